@@ -33,6 +33,9 @@ type Config struct {
 	// SegmentsOpen is the number of log files that a shard keeps open, or 0 for no limit. It may
 	// briefly have a quarter more.
 	SegmentsOpen int
+	// OutOfDescriptors, when set, reports whether the process has recently lacked a file descriptor.
+	// It is called on shard 0.
+	OutOfDescriptors func() bool
 	// MemoryBytes is the memory available to the node, which lowers its buffer limits; 0 means no
 	// limit.
 	MemoryBytes int64

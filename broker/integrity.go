@@ -25,7 +25,9 @@ func (s *Shard) scrubLogs(t *task.Task) {
 
 func (s *Shard) snapshotIntegrity(into *stats.Snapshot) {
 	s.scrubber.AddMetrics(into)
-	s.store.AddStrayMetrics(into)
+	if s.ctx.Index() == 0 {
+		into.Add(s.store.CountStrays(), "odradek_stray_logs")
+	}
 	r, indexes := s.replication.RepairCounts(), s.scrubber.IndexesRepaired()
 	snapshots := s.cluster.ReplacedSnapshots()
 	into.Add(r.Found+snapshots+indexes, "odradek_corruptions_total")

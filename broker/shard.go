@@ -55,6 +55,8 @@ type Shard struct {
 
 	handlers     session.Routes
 	certificates Certificates
+	// outOfDescriptors is Config.OutOfDescriptors.
+	outOfDescriptors func() bool
 	// updates are the metadata images that wait to be applied, in order.
 	updates []cluster.ImageUpdate
 	// identified is set on shard 0 once meta.properties is read, and stopRequested by Stop.
@@ -66,7 +68,7 @@ type Shard struct {
 // newShard builds the components and connects them.
 func newShard(ctx *shard.Context, c *Config) *Shard {
 	ctx.MemoryBytes = c.MemoryBytes
-	s := &Shard{ctx: ctx, certificates: c.Certificates}
+	s := &Shard{ctx: ctx, certificates: c.Certificates, outOfDescriptors: c.OutOfDescriptors}
 	s.shards = shard.Register(ctx, s)
 	ctx.Refuse = s.refuse
 	up := callbacks{s}
@@ -83,7 +85,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.partitions = partitions.New(ctx, s.store, up)
 	s.replication = replication.New(ctx, replication.Dependencies{Store: s.store,
 		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber})
-	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster)
+	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster, s.conditions)
 	s.router = coordination.New(ctx, s.partitions, s.cluster, s.replication)
 	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,
 		Router: s.router, Dialer: s.dialer, Cluster: s.cluster})

@@ -110,8 +110,18 @@ func (r *runner) logDiskSpace(path string, space diskio.Room) {
 	}
 }
 
-// logNoDescriptors omits the file's name, so that the log shows repeats only once per interval.
-func (r *runner) logNoDescriptors(cause error) {
+// descriptorShortageMemory is for how long a lack of descriptors makes the node unhealthy.
+const descriptorShortageMemory = 5 * time.Second
+
+// outOfDescriptors is broker.Config.OutOfDescriptors.
+func (r *runner) outOfDescriptors() bool {
+	last := r.lackedDescriptors.Load()
+	return last != nil && time.Since(*last) < descriptorShortageMemory
+}
+
+// noteNoDescriptors omits the file's name, so that the log shows repeats only once per interval.
+func (r *runner) noteNoDescriptors(cause error) {
+	r.lackedDescriptors.Store(new(time.Now()))
 	r.events().Error("cannot open a file; closing idle files and retrying", "error", cause,
 		"remedy", logdir.DescriptorsRemedy)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -48,6 +49,8 @@ type runner struct {
 	certificates *certs.Store
 	directories  *logdir.Set
 	broker       broker.Config
+	// lackedDescriptors is when a file last could not be opened for lack of them, or nil.
+	lackedDescriptors atomic.Pointer[time.Time]
 }
 
 // run runs the node until ctx is done or the node fails, and releases everything.
@@ -90,7 +93,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	r.directories, err = logdir.OpenAll(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
 			Tell:          func(space diskio.Room) { r.logDiskSpace(path, space) },
-			NoDescriptors: r.logNoDescriptors}
+			NoDescriptors: r.noteNoDescriptors}
 	})
 	if err != nil {
 		return err
@@ -107,6 +110,8 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		Ready:        r.onReady,
 		Tell:         r.log.Notice,
 		SetLogLevel:  r.log.SetLevel,
+
+		OutOfDescriptors: r.outOfDescriptors,
 	}
 	if r.broker.FirstUsers, err = logdir.InitialUsers(r.node.LogDir); err != nil {
 		return err

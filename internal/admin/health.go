@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/dirstate"
 	"odradek/internal/units"
 )
 
@@ -54,6 +55,9 @@ type BrokerHealth struct {
 	// failed and pending are the partitions that the broker should lead but does not serve, because
 	// of a storage error and for any other reason.
 	failed, pending []partitionKey
+	// impaired and conditions are what the broker reports in DescribeLogDirs, even if it is fenced.
+	impaired   dirstate.Report
+	conditions dirstate.Conditions
 }
 
 // Up reports whether the broker is unfenced and has not failed a probe.
@@ -133,6 +137,13 @@ const (
 	BrokerIsolated
 	VoterStale
 	PartitionsOffline
+	DiskStalled
+	OutOfInodes
+	OutOfDescriptors
+	HistoryConflict
+	RecoveringMetadata
+	CorruptReplicas
+	StrayLogs
 )
 
 func problemf(format string, args ...any) Problem {
@@ -157,13 +168,15 @@ func (h *Health) Problems() (all []Problem) {
 		case len(b.FailedDirs) > 0:
 			add(DiskFailed, id, "broker %d has a failed log directory: %s", id,
 				strings.Join(b.FailedDirs, ", "))
+		case len(b.impaired) > 0: // reportedProblems names the directories
 		case b.hasFullDisk():
-			add(DiskFull, id, "the disk of broker %d is full", id)
+			all = append(all, fullDisk(id, ""))
 		case len(b.failed) > 0:
 			add(StorageError, id, "broker %d has a storage error for %s", id, Abbreviate(b.failed))
 		case b.Quorum.Lost && !h.Quorum.Lost:
 			add(BrokerIsolated, id, "broker %d cannot reach the quorum leader", id)
 		}
+		all = append(all, h.Brokers[id].reportedProblems(id)...)
 	}
 	if h.Quorum.State != nil {
 		for _, id := range StaleVoters(h.Quorum.State) {

@@ -15,12 +15,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/dirstate"
 )
 
-// quorumRetryInterval is the backoff between DescribeQuorum requests.
-const quorumRetryInterval = 200 * time.Millisecond
+const (
+	// quorumRetryInterval is the backoff between DescribeQuorum requests.
+	quorumRetryInterval = 200 * time.Millisecond
+	// fencedTimeout is the longest that a broker that is down may delay a probe.
+	fencedTimeout = time.Second
+)
 
-// Probe queries the disks, partition leaders and quorum through all unfenced brokers concurrently.
+// Probe queries the disks, partition leaders and quorum through all brokers concurrently.
 // The client's first seed broker must be the source of h.
 //
 // Metadata alone is not enough: without a quorum, nothing fences dead brokers. Each request goes to
@@ -32,6 +37,8 @@ func (h *Health) Probe(ctx context.Context, client *kgo.Client, timeout time.Dur
 	for _, b := range h.Brokers {
 		if b.Unfenced {
 			all.Go(func() { b.Unreachable = b.probe(ctx, client, h.Metadata) })
+		} else if b.Endpoint != nil {
+			all.Go(func() { b.probeFenced(ctx, client) })
 		}
 	}
 	h.Quorum = probeQuorum(ctx, client.SeedBrokers()[0])
@@ -73,6 +80,15 @@ func (b *BrokerHealth) probe(ctx context.Context, client *kgo.Client, m *kadm.Me
 	})
 }
 
+// probeFenced requests the directories of a fenced broker, which may explain the fencing.
+func (b *BrokerHealth) probeFenced(ctx context.Context, client *kgo.Client) {
+	ctx, cancel := context.WithTimeout(ctx, fencedTimeout)
+	defer cancel()
+	_ = withBroker(ctx, client, b.Endpoint, func(broker kmsg.Requestor) error { // it is usually down
+		return b.probeDirs(ctx, broker)
+	})
+}
+
 func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) error {
 	q := kmsg.NewPtrDescribeLogDirsRequest()
 	if b.Logs == nil {
@@ -83,12 +99,18 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 		return err
 	}
 	b.Dirs = logDirsOf(response)
+	b.impaired = dirstate.Read(&response.UnknownTags)
+	b.conditions = dirstate.ReadConditions(&response.UnknownTags)
 	for _, dir := range b.Dirs {
 		if dir.Failed {
 			b.FailedDirs = append(b.FailedDirs, dir.Path)
 		} else if dir.TotalBytes > 0 {
 			b.DiskFull = new(b.hasFullDisk() || dir.Full())
 		}
+	}
+	if slices.ContainsFunc(b.impaired,
+		func(e dirstate.Entry) bool { return e.State&dirstate.Full != 0 }) {
+		b.DiskFull = new(true) // Dirs lacks a separate metadata directory
 	}
 	for id, size := range replicaSizes(response) {
 		if log, leads := b.Logs[id]; leads {

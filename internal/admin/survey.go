@@ -18,6 +18,8 @@ func (h *Health) Survey(ctx context.Context, client *kgo.Client, timeout time.Du
 		if b.Unfenced {
 			b.Logs = make(map[PartitionID]LogExtent, b.Leaders)
 			all.Go(func() { b.Unreachable = b.probe(ctx, client, h.Metadata) })
+		} else if b.Endpoint != nil {
+			all.Go(func() { b.probeFenced(ctx, client) })
 		}
 	}
 	all.Wait()

@@ -34,7 +34,9 @@ type quorumHistory struct {
 	written         task.Signal
 	// leaderCommitted is the latest high watermark of a quorum leader on another node.
 	leaderCommitted kafka.Offset
-	conflicts       int64
+	// conflicts counts the rejected peers, and conflictAt is when the last one was.
+	conflicts  int64
+	conflictAt kafka.Instant
 }
 
 // loadHistory reads the lineage from its file, or else infers it from the log.
@@ -80,9 +82,18 @@ func (m metadataMachine) LeaderCommitted(to kafka.Offset) { m.manager.history.le
 
 // Conflict counts a rejected peer of another history, and stops the node unless fatal is nil.
 func (m metadataMachine) Conflict(fatal error) {
+	m.manager.history.conflictAt = m.manager.World.Loop.Now()
 	if m.manager.history.conflicts++; fatal != nil && !m.manager.Stopping {
 		m.manager.Refuse(fatal)
 	}
+}
+
+// conflictMemory exceeds the interval at which a peer of another history makes contact.
+const conflictMemory = 10 * time.Second
+
+// HasHistoryConflict reports whether a peer of another history was rejected recently.
+func (s *Manager) HasHistoryConflict() bool {
+	return s.history.conflicts > 0 && s.World.Loop.Now().Since(s.history.conflictAt) < conflictMemory
 }
 
 // saveHistory updates the file in the background after the loader's image has changed.

@@ -263,3 +263,6 @@ func (s *Manager) awaitRecovery(t *task.Task) {
 
 // MetadataRecoveries returns how many corrupt metadata logs and files startup has set aside.
 func (s *Manager) MetadataRecoveries() int64 { return s.recovery.started }
+
+// IsRecovering reports whether the node has yet to recover its metadata log or its vote.
+func (s *Manager) IsRecovering() bool { return s.quorum != nil && s.quorum.Loss != raft.Loss{} }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"odradek/broker/quorum"
 	"odradek/broker/stats"
-	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
@@ -57,7 +56,7 @@ func (s *Manager) StartupStage() string {
 		return "opening the journal and the metadata log"
 	case s.quorum == nil:
 		return "opening partitions"
-	case !s.quorum.HasLeader() && s.quorum.Loss != raft.Loss{}:
+	case !s.quorum.HasLeader() && s.IsRecovering():
 		return "waiting for the other voters, to recover corrupt metadata"
 	case !s.quorum.HasLeader():
 		return "waiting for a quorum leader"
@@ -81,7 +80,7 @@ func (s *Manager) IsFenced() bool {
 func (s *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	s.Counters.Changes.AddTo(into)
 	if q := s.quorum; q != nil {
-		into.Add(stats.One(q.Loss != raft.Loss{}), "odradek_metadata_recovering")
+		into.Add(stats.One(s.IsRecovering()), "odradek_metadata_recovering")
 		into.Add(int64(q.Leader()), "kafka_server_raftmetrics_current_leader")
 		into.Add(stats.One(q.HasLeader()), "odradek_quorum_has_leader")
 		into.Add(s.history.conflicts, "odradek_quorum_history_conflicts_total")

@@ -50,6 +50,7 @@ func (s *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 		impaired.Add(dirstate.Node, dirstate.Stalled)
 	}
 	impaired.Write(&response.UnknownTags)
+	s.conditions(t).Write(&response.UnknownTags)
 	return response
 }
 

@@ -14,6 +14,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/dirstate"
 )
 
 // Cluster reaches the active controller.
@@ -28,6 +29,8 @@ type Manager struct {
 	store      *storage.Store
 	partitions *partitions.Table
 	cluster    Cluster
+	// conditions collects the node's faults from all shards.
+	conditions func(*task.Task) dirstate.Conditions
 
 	// moves has at most one entry for each partition. A task runs them while moving is set.
 	moves    *order.Map[kafka.TopicPartition, *move]
@@ -48,8 +51,9 @@ type namedPartition struct {
 }
 
 // New returns the Manager of a shard.
-func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, c Cluster) *Manager {
-	s := &Manager{Context: ctx, store: store, partitions: table, cluster: c,
+func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, c Cluster,
+	conditions func(*task.Task) dirstate.Conditions) *Manager {
+	s := &Manager{Context: ctx, store: store, partitions: table, cluster: c, conditions: conditions,
 		moves:      order.NewMap[kafka.TopicPartition, *move](kafka.TopicPartition.Compare),
 		unreported: order.NewMap[kafka.TopicPartition, struct{}](kafka.TopicPartition.Compare),
 		preferred:  map[namedPartition]*storage.Dir{}}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"odradek/broker/internal/salvage"
-	"odradek/broker/stats"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -34,12 +33,10 @@ type strayCount struct {
 	due kafka.Instant
 }
 
-// AddStrayMetrics adds the number of strays. Directories without any are not listed again.
-func (s *Store) AddStrayMetrics(into *stats.Snapshot) {
-	if s.Index() != 0 {
-		return
-	}
-	total, now := int64(0), s.World.Loop.Now()
+// CountStrays returns the number of strays, on shard 0. Directories without any are not listed
+// again.
+func (s *Store) CountStrays() (total int64) {
+	now := s.World.Loop.Now()
 	for _, d := range s.Dirs {
 		if c := &d.strayCount; d.failed == nil && !d.IsUnresponsive() && now >= c.due {
 			names, err := d.strays()
@@ -50,7 +47,7 @@ func (s *Store) AddStrayMetrics(into *stats.Snapshot) {
 		}
 		total += d.strayCount.strays
 	}
-	into.Add(total, "odradek_stray_logs")
+	return total
 }
 
 func (d *Dir) strays() (names []string, _ error) {

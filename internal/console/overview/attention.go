@@ -24,6 +24,15 @@ var remedies = map[admin.ProblemKind]string{
 	admin.DiskFull:   "Writes to it fail. " + freeSpace,
 	admin.StorageError: "Check the broker's log. Without another replica, restore the partition " +
 		"from a backup or delete the topic.",
+	admin.DiskStalled:      "Check its disks. It resumes without a restart when they do.",
+	admin.OutOfInodes:      "Delete topics or unrelated files, or grow the file system.",
+	admin.OutOfDescriptors: "Raise its limit on open files.",
+	admin.HistoryConflict:  "Stop the nodes that run on empty directories, and mount their disks.",
+	admin.RecoveringMetadata: "Start all other controllers, and check its disk. It cannot lead " +
+		"the quorum meanwhile.",
+	admin.CorruptReplicas: "Repair is automatic. If this lasts, check the broker's log.",
+	admin.StrayLogs: "Inspect them with `odradek dump-log`, and delete those that are not " +
+		"needed.",
 	admin.BrokerIsolated: "Check the network between it and the controller listeners.",
 	admin.VoterStale:     "Check that it is running and can reach the other controllers.",
 	admin.PartitionsOffline: "Reads and writes fail until an eligible replica returns. " +
@@ -51,12 +60,16 @@ func (f finding) Remedy() (all []phrase) {
 
 // findingsOf returns the problems that `cluster health` reports, followed by early warnings.
 func findingsOf(h *admin.Health) (all []finding) {
-	for _, p := range h.Problems() {
+	problems := h.Problems()
+	for i, p := range append(problems, h.Warnings()...) {
 		if b := h.Brokers[p.Node]; p.Kind == admin.VoterStale && b != nil && !b.Up() {
 			continue // already reported as a broker
 		}
 		f := finding{Tone: "bad", Summary: strings.ToUpper(p.Summary[:1]) + p.Summary[1:],
 			remedy: remedies[p.Kind]}
+		if i >= len(problems) {
+			f.Tone = "warn"
+		}
 		if p.Cause != nil {
 			f.Detail = p.Cause.Error()
 		}

@@ -36,8 +36,12 @@ For each broker, the table counts:
 On a terminal, a summary of the partitions and controllers follows.
 
 Every broker is contacted and must respond within 3 seconds, or within --timeout if set. The exit
-status is 1 if the quorum has no leader, a broker or voter is down or unreachable, a disk is full or
-has failed, or a partition is offline. The disk and quorum checks need Describe on the cluster.
+status is 1 if:
+  - the quorum has no leader, a broker or voter is down or unreachable, or a partition is offline;
+  - a disk is full, stalled or has failed, or a broker is out of inodes or file descriptors;
+  - a broker is recovering corrupt metadata, or rejects a node with another metadata history.
+Corrupt replicas and logs that were set aside are warnings on stderr. The disk and quorum checks
+need Describe on the cluster.
 
 Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
 the cluster-wide values quorum and healthy.`,
@@ -93,6 +97,9 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 	}
 	if h.Quorum == (admin.QuorumProbe{}) {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
+	}
+	for _, w := range h.Warnings() {
+		fmt.Fprintln(c.Err, "odradek: warning: "+w.Summary)
 	}
 	if problems := h.Problems(); len(problems) > 0 {
 		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + joinProblems(problems, "\n  ")}
