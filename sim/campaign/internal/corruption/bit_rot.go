@@ -96,11 +96,14 @@ func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch)
 			at += len(b)
 		}
 	}
-	// A flip may have raised the base offset of a batch that has since been deleted, and so is never
-	// repaired. It then overlaps its successor.
-	end := l.LogEndOffset()
+	return liveBatches(all, l.LogStartOffset(), l.LogEndOffset())
+}
+
+// liveBatches returns the batches in [start, end). A flip may have raised the base offset of a
+// batch that was then deleted instead of repaired. It overlaps its successor, and is not live.
+func liveBatches(all []storedBatch, start, end kafka.Offset) []storedBatch {
 	for i, b := range slices.Backward(all) {
-		if b.BaseOffset() < l.LogStartOffset() || b.NextOffset() > end {
+		if b.BaseOffset() < start || b.NextOffset() > end {
 			all[i].Batch = nil
 		} else {
 			end = b.BaseOffset()

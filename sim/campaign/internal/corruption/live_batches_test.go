@@ -1,0 +1,26 @@
+package corruption
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+// The batch at offset 224 has been deleted, and a flip has changed its base offset to 226.
+func TestADeletedBatchStaysDeletedWhenItsOffsetFlips(t *testing.T) {
+	var all []storedBatch
+	for position, base := range []kafka.Offset{223, 226, 225, 226} {
+		b := batch.NewBuilder()
+		b.Append(1, nil, nil)
+		all = append(all, storedBatch{Batch: b.At(base, 1).Build(), position: position})
+	}
+	var positions []int
+	for _, b := range liveBatches(all, 225, 227) {
+		positions = append(positions, b.position)
+	}
+	if !slices.Equal(positions, []int{2, 3}) {
+		t.Errorf("the batches at %v are live, want 2 and 3", positions)
+	}
+}
