@@ -20,6 +20,7 @@ func TestDisks(t *testing.T) {
 		{disksRun(434, 1), "a directory fails while the process ends"},
 		{disksRun(2017, 1), "a half-open connection holds request memory"},
 		{disksRun(132, 3), "a replica is reported as lost before it is created"},
+		{disksRun(30, 1), "a deleted topic's recovery point is in an unreadable directory"},
 	}
 	for seed := range uint64(8) {
 		if runs = append(runs, seedRun{disksRun(seed+1, 1), "disks"}); seed < 4 {

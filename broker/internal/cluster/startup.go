@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/broker/quorum"
 	"odradek/controller"
@@ -134,6 +135,7 @@ func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 		registration.LogDirs = s.store.OnlineIDs()
 	}
 	records := controller.RegisterBroker(c.view(), registration, c.log.end(), c.manager.topicIDs)
+	records = slices.DeleteFunc(records, s.store.EndsFirstEpochOfLost)
 	if err := c.propose(t, records); err != nil {
 		return fmt.Errorf("register the broker: %w", err)
 	}

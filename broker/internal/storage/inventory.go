@@ -163,9 +163,11 @@ func (d *Dir) hasReturned() bool {
 		func(e inventoryEntry) bool { return e.id == d.ID && e.state != dirPresent })
 }
 
-// knowsEveryDir reports whether the previous process has maintained the inventory.
+// knowsEveryDir reports whether the previous process has maintained the inventory. A directory with
+// only the metadata log cannot show that, because it has no clean shutdown marker.
 func (s *Store) knowsEveryDir() bool {
-	return s.inventory.text != "" && !s.Metadata.Recovered.FromKafka
+	return s.inventory.text != "" && !slices.ContainsFunc(s.Dirs,
+		func(d *Dir) bool { return d.Recovered != nil && d.Recovered.FromKafka })
 }
 
 // hasEveryDir reports whether startup has recovered every directory that the node has ever used.

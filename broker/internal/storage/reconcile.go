@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
@@ -24,9 +25,7 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 		}
 		for d := range s.recovered() {
 			checkMissingLog(d.Recovered, r)
-			// Also if the replica may be on an absent disk: the next startup has a later leader epoch.
-			if d.Recovered.WhyMissing(r.id) == nil &&
-				d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
+			if s.RecoveryError(r.id) == nil && d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
 				namesakes[d.Index] = true
 			}
 		}
@@ -155,6 +154,20 @@ func checkMissingLog(found *log.Recovered, r assignedReplica) {
 			"recovery-point-offset-checkpoint", dir,
 			found.RecoveryPoint(topic.Name, id.Partition))
 	}
+}
+
+// EndsFirstEpochOfLost reports whether a record of a standalone node's registration would only end
+// leader epoch 0 of a replica that stays offline. checkMissingLog needs that epoch once all
+// directories are back.
+func (s *Store) EndsFirstEpochOfLost(r record.Record) bool {
+	change, ok := r.(*record.PartitionChangeRecord)
+	if !ok {
+		return false
+	}
+	id := kafka.TopicPartition{Topic: change.TopicID, Partition: change.PartitionID}
+	p := s.Image.Partition(id)
+	return s.IsLost(id) && p != nil && p.LeaderEpoch == 0 && p.Leader == change.Leader &&
+		change.ISR == nil && change.Directories == nil && !p.Directory(s.Node.NodeID).IsAssigned()
 }
 
 // RemoveLeftovers finishes interrupted deletions in the background.
