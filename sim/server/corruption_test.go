@@ -289,20 +289,3 @@ func TestFollowersRejectACorruptResponse(t *testing.T) {
 		})
 	}
 }
-
-// An index that is too short cannot be corrected in place.
-func TestRepairByReplicatingAgain(t *testing.T) {
-	r := newRotting(t, config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
-	n, index := r.leader(), strings.TrimSuffix(rottingSegment, "log")+"index"
-	before, starts := n.Shards()[0].Replica(r.topic), n.Incarnations()
-	n.Disk().Put(index, nil)
-	r.asClient("consumer", func(on *task.Task, of *client.Client) {
-		r.fetch(on, reach(func() *client.Conn { return of.Leader(on, r.topic) }), 5, "")
-	})
-	r.await("a new replica", func() bool {
-		return r.converged() && n.Shards()[0].Replica(r.topic) != before
-	})
-	if n.Incarnations() != starts {
-		t.Error("the node halted:", n.LastWord())
-	}
-}

@@ -151,27 +151,33 @@ func TestARemovedReplicaStaysUntilTheLeaderIsVerified(t *testing.T) {
 	}
 }
 
+// compactWithoutFollower replicates a batch, stops the only follower, and lets the leader compact.
+func compactWithoutFollower(t *testing.T, stop func(*server.Node), keys ...string) *replicaSet {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.assignTo(s.first, s.second)
+	topic := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic,
+		ResourceName: "orders"}
+	for _, c := range [][2]string{{config.CleanupPolicy, "compact"}, {config.SegmentMs, "1000"},
+		{config.MinCleanableDirtyRatio, "0"}} {
+		topic.Configs = append(topic.Configs,
+			kmsg.AlterConfigsRequestResourceConfig{Name: c[0], Value: &c[1]})
+	}
+	s.request(&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{topic}})
+	s.commitKeys(keys...)
+	s.steps(func() { stop(s.second) })
+	for range 12 {
+		s.steps(func() { s.commitKeys("churn") })
+	}
+	return s
+}
+
 // The follower has to re-replicate, and has the only intact copy of a record. It has crashed before
 // it stored a high watermark.
 func TestACompactedLogStaysUntilTheLeaderIsVerified(t *testing.T) {
 	for name, keys := range map[string][]string{"same batch": {"precious"},
 		"compacted batch": {"churn", "precious"}} {
 		t.Run(name, func(t *testing.T) {
-			s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
-			s.assignTo(s.first, s.second)
-			topic := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic,
-				ResourceName: "orders"}
-			for _, c := range [][2]string{{config.CleanupPolicy, "compact"}, {config.SegmentMs, "1000"},
-				{config.MinCleanableDirtyRatio, "0"}} {
-				topic.Configs = append(topic.Configs,
-					kmsg.AlterConfigsRequestResourceConfig{Name: c[0], Value: &c[1]})
-			}
-			s.request(&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{topic}})
-			s.commitKeys(keys...)
-			s.steps(s.second.Kill)
-			for range 12 {
-				s.steps(func() { s.commitKeys("churn") })
-			}
+			s := compactWithoutFollower(t, (*server.Node).Kill, keys...)
 			s.steps(s.first.Stop, s.first.Start)
 			intact := s.rot(s.first, "precious")
 			s.second.Start()

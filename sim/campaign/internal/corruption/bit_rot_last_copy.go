@@ -71,7 +71,7 @@ func (s *BitRot) riskLastCopy() {
 }
 
 // fill creates the topic and replicates the record. It may share its batch with one that compaction
-// removes.
+// removes. If the next one is removed too, the corrupt range will include the follower's log end.
 func (c *lastCopy) fill() {
 	c.compacted = slices.ContainsFunc(c.Run.Shape.Settings,
 		func(e config.Entry) bool { return e.Name == config.CleanerBackoffMs })
@@ -86,7 +86,7 @@ func (c *lastCopy) fill() {
 	c.Await("the topic is known", func(*image.Partition) bool { return true })
 	c.write("first")
 	c.write([]string{"churn", precious}[c.draw.Below(2):]...)
-	c.write("churn")
+	c.write([]string{"churn", "last", "last", "last"}[c.draw.Below(4)])
 	c.Run.AwaitReplicas()
 }
 
