@@ -479,7 +479,7 @@ func (f *fetch) unpin() {
 }
 
 func (o *fetchOutcome) pin() {
-	if !o.pinned && o.records.File != nil {
+	if !o.pinned && o.records.Length > 0 && o.records.File != nil {
 		o.records.File.Pin()
 		o.pinned = true
 	}
