@@ -100,12 +100,24 @@ func TestRecordsThatAnUncleanLeaderLacksAreSetAside(t *testing.T) {
 	}
 }
 
-// rot flips a bit in the first occurrence of a text in a node's first segment.
-func (s *replicaSet) rot(n *server.Node, text string) (intact []byte) {
+// segmentWith returns the name and contents of a node's segment with a text.
+func (s *replicaSet) segmentWith(n *server.Node, text string) (name string, content []byte) {
 	s.t.Helper()
-	intact, _ = n.Disk().Contents(rottingSegment)
-	at := bytes.Index(intact, []byte(text))
-	if at < 0 || !n.Disk().Corrupt(rottingSegment, int64(at), 1) {
+	for _, name := range n.Disk().Names("orders-0") {
+		content, _ := n.Disk().Contents("orders-0/" + name)
+		if strings.HasSuffix(name, ".log") && bytes.Contains(content, []byte(text)) {
+			return "orders-0/" + name, content
+		}
+	}
+	s.t.Fatalf("node %d lacks %q", n.ID, text)
+	return "", nil
+}
+
+// rot flips a bit in the first occurrence of a text, and returns the intact segment.
+func (s *replicaSet) rot(n *server.Node, text string) []byte {
+	s.t.Helper()
+	name, intact := s.segmentWith(n, text)
+	if !n.Disk().Corrupt(name, int64(bytes.Index(intact, []byte(text))), 1) {
 		s.t.Fatal("the record is not on disk")
 	}
 	return intact
@@ -169,6 +181,19 @@ func compactWithoutFollower(t *testing.T, stop func(*server.Node), keys ...strin
 		s.steps(func() { s.commitKeys("churn") })
 	}
 	return s
+}
+
+// The leader has fewer records of the corrupt batch, so it cannot be repaired in place.
+func TestRepairByReplicatingAgain(t *testing.T) {
+	s := compactWithoutFollower(t, (*server.Node).Stop, "churn", "precious")
+	s.rot(s.second, "precious")
+	s.steps(s.second.Start)
+	s.world.RunFor(30 * time.Second)
+	s.expect(s.first, 2)
+	_, stored := s.segmentWith(s.second, "precious")
+	if bytes.Count(stored, []byte("precious")) != 2 || strayBytes(s.second) != nil {
+		t.Error("the follower has not replaced its log")
+	}
 }
 
 // The follower has to re-replicate, and has the only intact copy of a record. It has crashed before
