@@ -16,10 +16,7 @@ func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 		}),
 		decides(func(v View, _ *kafka.Caller, q *kmsg.BrokerRegistrationRequest) (
 			[]record.Record, *kmsg.BrokerRegistrationResponse) {
-			if s.defersRegistration(now(), v.Image, q) {
-				return nil, Refuse(q, kafka.ErrNotController).(*kmsg.BrokerRegistrationResponse)
-			}
-			return v.RegisterRequest(q, s.Live(now(), kafka.BrokerID(q.BrokerID)))
+			return s.register(now(), v, q)
 		}, func(r *kmsg.BrokerRegistrationResponse, each func(*int16)) { each(&r.ErrorCode) }),
 		decides(func(v View, _ *kafka.Caller, q *kmsg.BrokerHeartbeatRequest) (
 			[]record.Record, *kmsg.BrokerHeartbeatResponse) {

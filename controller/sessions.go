@@ -22,6 +22,7 @@ type Sessions struct {
 	// These change only within a decision, so another decision may read them on a worker thread.
 	reports    map[kafka.BrokerID]dirstate.Report
 	recoveries map[kafka.TopicPartition]*recovery
+	replaced   map[kafka.BrokerID]replacedIncarnations
 }
 
 type session struct {
@@ -48,6 +49,7 @@ type session struct {
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
 	s := &Sessions{timeout: timeout, slowTimeout: timeout,
 		reports:    map[kafka.BrokerID]dirstate.Report{},
+		replaced:   map[kafka.BrokerID]replacedIncarnations{},
 		recoveries: map[kafka.TopicPartition]*recovery{}}
 	for b := range img.Brokers() {
 		if !b.Fenced {

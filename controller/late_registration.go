@@ -1,0 +1,44 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+)
+
+// A request that a process sent before it died can arrive after its successor has registered. It
+// has the same log directories, so it would replace that registration and halt the running broker.
+
+// replacedMax is how many replaced incarnations of a broker the controller remembers.
+const replacedMax = 16
+
+// replacedIncarnations are a broker's previous incarnation IDs, and when the last was replaced.
+type replacedIncarnations struct {
+	ids []record.UUID
+	at  kafka.Instant
+}
+
+// register is RegisterRequest with the rules that depend on sessions.
+func (s *Sessions) register(now kafka.Instant, v View, q *kmsg.BrokerRegistrationRequest) (
+	[]record.Record, *kmsg.BrokerRegistrationResponse) {
+	id := kafka.BrokerID(q.BrokerID)
+	before, replaced := v.Image.Broker(id), s.replaced[id]
+	// The rejection ends with the session, because an old copy of a disk may repeat an incarnation.
+	if before != nil && before.IncarnationID != q.IncarnationID &&
+		slices.Contains(replaced.ids, q.IncarnationID) &&
+		(s.Live(now, id) || now.Since(replaced.at) < s.timeout) {
+		return nil, Refuse(q, kafka.ErrDuplicateBrokerRegistration).(*kmsg.BrokerRegistrationResponse)
+	}
+	if s.defersRegistration(now, v.Image, q) {
+		return nil, Refuse(q, kafka.ErrNotController).(*kmsg.BrokerRegistrationResponse)
+	}
+	records, response := v.RegisterRequest(q, s.Live(now, id))
+	if before != nil && len(records) > 0 {
+		ids := append(replaced.ids, before.IncarnationID)
+		s.replaced[id] = replacedIncarnations{ids: ids[max(len(ids)-replacedMax, 0):], at: now}
+	}
+	return records, response
+}
