@@ -42,7 +42,8 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
 		return true // it has founded a cluster at the address of a voter
 	case broker.IsUnregistered(reason):
-		return n.HaltCauses.Unregistered
+		// A node without its disk may go over from a second history to the original one.
+		return n.HaltCauses.Unregistered || n.unmounted != nil
 	case errors.Is(reason, env.ErrNoSpace):
 		return true // checkHalt has the rule for a full disk
 	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:

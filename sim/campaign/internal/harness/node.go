@@ -33,7 +33,7 @@ type Node struct {
 	// unmounted holds the files of the node's disk while it is not mounted; see unmount.go.
 	unmounted map[string][]byte
 	// MountPoint is the empty directory that stands in for a data disk, or nil. LostLogDir is set
-	// once the node has started without a data disk, which makes that restart unclean.
+	// once the node has started without one of its disks, which makes that restart unclean.
 	MountPoint *disk.Disk
 	LostLogDir bool
 	// endCorrupt is set by recoveryBegins.

@@ -11,7 +11,7 @@ import (
 func (n *Node) Unmount() {
 	n.KeepDown()
 	n.Kill()
-	n.unmounted = n.CopyFiles()
+	n.unmounted, n.LostLogDir = n.CopyFiles(), true
 	n.RestoreFiles(nil)
 	n.Run.World.Trace().Alarm(trace.Note{At: n.Run.World.Now(), Who: n.Name(), Kind: "loses",
 		Subject: "the mount of its disk"})

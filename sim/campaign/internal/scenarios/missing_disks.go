@@ -60,6 +60,9 @@ func BootWithoutDisks(r *harness.Run) {
 		n.Remount()
 		n.ClusterID = configured[n]
 	}
+	for _, n := range r.Cluster.All {
+		n.StartsAtHeal = n.Incarnations() // a node rejects another history at every start
+	}
 	r.AwaitReplicas()
 	r.AwaitQuorum()
 	for _, n := range r.Cluster.All {
