@@ -155,6 +155,34 @@ func TestTruncationSurvivesCorruption(t *testing.T) {
 	})
 }
 
+// Replay rereads the headers of a truncated segment.
+func TestReplayOfATruncationSurvivesCorruption(t *testing.T) {
+	const offsetAt, lengthAt, magicAt = 0, 8, 16
+	for _, number := range []int{0, 5} {
+		for _, at := range []int{offsetAt, lengthAt, magicAt} {
+			var crashed *rotting
+			withRotting(t, func(r *rotting) {
+				r.must(r.log.Truncate(r.task, 21))
+				r.flip(number, 8*at)
+				crashed = &rotting{T: t, disk: r.disk.Kill(), batches: r.batches[:7]}
+			})
+			config := log.DefaultConfig()
+			config.Replicated = true
+			withLog(t, crashed.disk, config, func(tt *task.Task, _ *node, l *log.Log) {
+				r := crashed
+				r.task, r.log = tt, l
+				r.must(l.Failed())
+				r.scrub()
+				all := l.Corruptions()
+				if l.LogEndOffset() != 21 || len(all) != 1 {
+					t.Fatalf("batch %d, byte %d: ends at %d, with %v", number, at, l.LogEndOffset(), all)
+				}
+				r.must(l.Repair(tt, all[0], r.batches[number:number+1]))
+			})
+		}
+	}
+}
+
 func TestScrubCorrectsIndexes(t *testing.T) {
 	for suffix, size := range map[string]int{".index": 8, ".timeindex": 12} {
 		withRotting(t, func(r *rotting) {

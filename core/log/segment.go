@@ -249,7 +249,10 @@ func (s *segment) reload(t *task.Task, position int64, next kafka.Offset, scratc
 			continue
 		}
 		h, err := w.at(at)
-		if err != nil {
+		if errors.Is(err, ErrCorrupt) {
+			at++ // search for the next header; a read or the scrub reports the corruption
+			continue
+		} else if err != nil {
 			return err
 		}
 		if h.timestamp > s.maxTimestamp {
@@ -268,7 +271,7 @@ func (s *segment) loadFirstTimestamp(t *task.Task, scratch []byte) error {
 	}
 	w := walker{segment: s, task: t, scratch: scratch}
 	h, err := w.at(0)
-	if errors.Is(err, ErrCorrupt) && s.corruptionAt(0) != nil {
+	if errors.Is(err, ErrCorrupt) {
 		return nil
 	}
 	s.firstTimestamp = h.timestamp
