@@ -222,3 +222,21 @@ func TestAMalformedCheckpoint(t *testing.T) {
 		}
 	}
 }
+
+func TestAMalformedCheckpointThatIsNotNeeded(t *testing.T) {
+	expectIgnored := func(disk *disktest.Disk, name string) {
+		put(t, disk, name, []byte("not a checkpoint"))
+		drive(task.NewLoop(0), 0, func(tt *task.Task) {
+			found, err := log.Recover(tt, disk)
+			if err != nil || len(found.Ignored) != 1 {
+				t.Errorf("%s is not ignored: %v", name, err)
+			}
+		})
+	}
+	expectIgnored(kafkaDirectory(t), "cleaner-offset-checkpoint")
+	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint"} {
+		empty := disktest.New()
+		withNode(t, empty, func(*task.Task, *node) {})
+		expectIgnored(empty, name)
+	}
+}

@@ -45,6 +45,8 @@ type Recovered struct {
 	BrokerEpoch kafka.BrokerEpoch
 	// Corrected names the checkpoint and marker files in which a flipped bit was corrected.
 	Corrected []string
+	// Ignored names the malformed checkpoint files whose offsets are not needed.
+	Ignored []string
 	// Restored counts the deferred logs whose directories were completed from the journal.
 	Restored int
 	// Spent is how long it took.
@@ -171,6 +173,8 @@ type recovery struct {
 	lastUsed *segment
 	// stopped is set when the last run ended in good order: see checkLeft.
 	stopped bool
+	// served is set if a run of this node has served the directory.
+	served bool
 	// known is the name of what the last run has left of the logs.
 	known string
 	// transactional is set when somebody may have written transactions to the directory.
@@ -189,14 +193,14 @@ func (r *recovery) run() (err error) {
 		return err
 	}
 	defer past.Close()
-	r.stopped, r.known = past.Stopped(), past.Name()
+	r.stopped, r.served, r.known = past.Stopped(), past.Served(), past.Name()
 	if err := r.readCleanShutdown(past); err != nil {
 		return err
 	}
 	if r.found.Journal, err = past.Survey(r.task, r.survey); err != nil {
 		return err
 	}
-	served := past.Served() && r.logs.Len() > 0
+	served := r.served && r.logs.Len() > 0
 	surveyed := r.now()
 	if err := r.findLogs(); err != nil {
 		return err

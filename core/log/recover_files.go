@@ -15,17 +15,27 @@ func isDisk(err error) bool {
 	return errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace)
 }
 
-// readOffsets reads one of Kafka's checkpoints of the log directory. A malformed
-// one matters only to a directory that Kafka left: the journal knows better.
+// readOffsets reads one of Kafka's checkpoints of the log directory. A malformed one matters only
+// for logs without a State. The cleaner's never does: without it, compaction starts over.
 func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
 	offsets, err := readOffsets(r.task, r.disk, name)
 	if !errors.Is(err, ErrTextFile) {
 		return offsets, err
 	}
-	if r.logs.Len() > 0 || r.hadOnlyMetadata() {
+	if name == cleanedToName || r.logs.Len() > 0 || r.hadOnlyMetadata() || r.isEmpty() {
+		r.found.Ignored = append(r.found.Ignored, name)
 		return nil, nil
 	}
 	return nil, fmt.Errorf("%w; correct the file, or delete it to do without its offsets", err)
+}
+
+// isEmpty reports whether this node has served the directory, and it has no partition.
+func (r *recovery) isEmpty() bool {
+	entries, err := r.disk.List("")
+	return r.served && err == nil && !slices.ContainsFunc(entries, func(e env.Entry) bool {
+		_, _, isPartition := parseDirName(e.Name)
+		return isPartition
+	})
 }
 
 // files is what a log's directory holds, by name.

@@ -64,6 +64,10 @@ func (s *Store) recoverDir(t *task.Task, d *Dir) error {
 		s.files.repaired++
 		w.Log.Warn("corrected a flipped bit", "file", d.PathOf(name), "remedy", "check the disk")
 	}
+	for _, name := range found.Ignored {
+		w.Log.Warn("ignored a malformed checkpoint", "file", d.PathOf(name),
+			"remedy", "check the disk; the next clean shutdown rewrites the file")
+	}
 	d.guardJournalNote()
 	found.CatchUp(w.Clock.Wall(), s.Node.ProducerIDExpirationMs)
 	w.Trace.Sometimes("a directory is restored from the journal", found.Restored > 0)
