@@ -198,7 +198,21 @@ func (s *BitRot) rotOnce(draw *chance.Stream) {
 	all := slices.DeleteFunc(storedBatches(n, id), func(b storedBatch) bool {
 		return b.NextOffset() > min(committed, logOf(n, id).SyncedEndOffset())
 	})
-	if len(all) > 0 {
-		s.flipBit(n, id, all[draw.Below(uint64(len(all)))], false, draw)
+	if len(all) == 0 {
+		return
 	}
+	b := all[draw.Below(uint64(len(all)))]
+	// With background flushes, a power loss can take a committed batch from all other replicas.
+	if !r.Shape.Durability.BackgroundFlush || slices.ContainsFunc(p.ISR, func(m kafka.BrokerID) bool {
+		return m != n.ID && hasSynced(r.Cluster.Node(m), id, b)
+	}) {
+		s.flipBit(n, id, b, false, draw)
+	}
+}
+
+// hasSynced reports whether a node has a durable copy of a batch.
+func hasSynced(n *harness.Node, id kafka.TopicPartition, b storedBatch) bool {
+	return slices.ContainsFunc(storedBatches(n, id), func(own storedBatch) bool {
+		return bytes.Equal(own.Batch, b.Batch) && own.NextOffset() <= logOf(n, id).SyncedEndOffset()
+	})
 }

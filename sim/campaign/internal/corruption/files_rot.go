@@ -81,6 +81,9 @@ func (f *rottenFile) remains() bool {
 	}
 	now, exists := f.contents()
 	if f.corrupt == nil {
+		if f.kind == leaderEpochs && l.LogEndOffset() == l.LogStartOffset() {
+			return false // an empty log has no epochs, and a recreated one starts without the file
+		}
 		return !exists && f.kind != transactionIndex && f.kind != ".snapshot" // these are optional
 	}
 	return len(f.corrupt) > 0 && bytes.Equal(now, f.corrupt)
