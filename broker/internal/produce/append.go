@@ -53,8 +53,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 	}
 	switch {
 	case e.unverified:
-		kept := verdict
-		e.verdict = &kept
+		e.keep(verdict)
 		return 0, false
 	case code != kafka.None:
 		h.reject(outcome, &batch.Verdict{Error: code})
@@ -64,6 +63,7 @@ func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, qu
 	if err != nil {
 		if errors.Is(err, journal.ErrCongested) {
 			e.spaceNeeded = len(verdict.Batch)
+			e.keep(verdict)
 			return 0, false
 		}
 		h.Dir.Fail(err)
@@ -97,6 +97,10 @@ func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict
 	h.Rules.Now, h.Rules.ProduceVersion = s.World.Clock.Wall(), version
 	verdict.Validate(e.records, &h.Rules)
 }
+
+// keep saves the verdict of an entry that must wait. Validation stamps a batch with LogAppendTime
+// in place, so a second one would reject it.
+func (e *produceEntry) keep(verdict batch.Verdict) { e.verdict = &verdict }
 
 // rejectImpaired sets a retriable error if the disk is full, or if waiting for it would hold up the
 // connection's other partitions. It reports whether it did.
