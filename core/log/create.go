@@ -34,11 +34,11 @@ func Create(
 		return l, nil
 	}
 	err = fmt.Errorf("create log %s: %w", dir, err)
+	_ = l.chain.close() // the files are empty
 	if !errors.Is(err, env.ErrNoSpace) {
 		home.Journal.Fail(err)
 		return nil, err
 	}
-	_ = l.chain.close() // the files are empty
 	l.discardDirectory()
 	return nil, err
 }
@@ -76,6 +76,9 @@ func (l *Log) create(t *task.Task) error {
 func (l *Log) createFiles(t *task.Task) error {
 	l.home.files.beginSync(t)
 	defer l.home.files.endSync()
+	if err := l.home.Journal.Failed(); err != nil {
+		return err // nothing closes idle files any more
+	}
 	disk, dir := l.home.Disk, l.chain.dir
 	err := replaceFile(t, disk, dir+"/"+metadataName, encodeMetadata(l.partition.Topic))
 	if err != nil {
