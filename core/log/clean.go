@@ -377,7 +377,7 @@ func (p *pass) check() error {
 		return err
 	}
 	return interruptedIf(l.closed || l.failed != nil || l.compaction.forbidden > 0 ||
-		l.compaction.cuts != p.cuts)
+		l.compaction.cuts != p.cuts || l.move.copying)
 }
 
 func interruptedIf(interrupted bool) error {

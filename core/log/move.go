@@ -40,7 +40,7 @@ type Move struct {
 
 // moveState is what a log knows about its move.
 type moveState struct {
-	// copying suspends compaction, which would replace the files that are copied.
+	// copying interrupts compaction, which would replace the files that are copied.
 	copying bool
 	// frozen defers every change of the log, and paused only appends. resumed signals their end.
 	frozen, paused bool
