@@ -84,7 +84,8 @@ func (s *Manager) whyMetadataStalls() string {
 		return "the metadata directory is " + s.store.Metadata.State().String()
 	case s.store.HasBlockedShard():
 		return "a shard is not responding"
-	case w.behind >= timeout && slices.ContainsFunc(s.store.Dirs, (*storage.Dir).IsStalled):
+	case w.behind >= 2*timeout && slices.ContainsFunc(s.store.Dirs, (*storage.Dir).IsStalled):
+		// A change that waits for a blocked directory is detached after one timeout.
 		return "a partition change waits for a stalled log directory"
 	}
 	return ""
