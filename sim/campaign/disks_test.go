@@ -21,6 +21,10 @@ func TestDisks(t *testing.T) {
 		{disksRun(2017, 1), "a half-open connection holds request memory"},
 		{disksRun(132, 3), "a replica is reported as lost before it is created"},
 		{disksRun(30, 1), "a deleted topic's recovery point is in an unreadable directory"},
+		{disksRun(221, 3), "logs are created in a failed directory, and their files stay open"},
+		{disksRun(300, 3), "a deposed controller with a stalled disk responds from stale metadata"},
+		{disksRun(322, 3), "a node gives up all roles just before a deletion is detached"},
+		{disksRun(1814, 3), "a move waits for a throttled compaction"},
 	}
 	for seed := range uint64(8) {
 		if runs = append(runs, seedRun{disksRun(seed+1, 1), "disks"}); seed < 4 {

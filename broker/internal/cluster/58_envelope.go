@@ -32,7 +32,7 @@ func (s *Manager) envelope(t *task.Task, outer *session.Request,
 		return reject(kafka.ErrUnsupportedVersion)
 	}
 	// The quorum leader can be described before it is active, provided that it has loaded the ACLs.
-	c := s.controller
+	c := s.leadingController()
 	if c == nil && !(isQuorumRequest(header.Key) && s.quorum.Leads() && s.Serving) {
 		return reject(kafka.ErrNotController)
 	}

@@ -56,6 +56,15 @@ func newActiveController(s *Manager) *activeController {
 	return c
 }
 
+// leadingController returns the controller that may respond to clients, or nil. A deposed leader
+// keeps its controller until it has stored the new epoch, which takes long on a stalled disk.
+func (s *Manager) leadingController() *activeController {
+	if s.quorum != nil && !s.quorum.Leads() {
+		return nil
+	}
+	return s.controller
+}
+
 // handle processes a request and returns the response once every shard has applied the metadata it
 // depends on. It returns nil if the node is stopping or the outcome is unknown.
 func (c *activeController) handle(t *task.Task, caller *kafka.Caller,

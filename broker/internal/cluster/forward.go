@@ -32,7 +32,7 @@ func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 	deadline := t.Now().Plus(forwardTimeout)
 	for ; t.Now() < deadline && !s.Stopping; t.Sleep(retryBackoff) {
 		leader := s.connectToQuorumLeader(t, deadline)
-		if c := s.controller; c != nil {
+		if c := s.leadingController(); c != nil {
 			if response := c.handle(t, caller, q); response != nil {
 				return response
 			}
