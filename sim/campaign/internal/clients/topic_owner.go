@@ -28,6 +28,8 @@ type TopicOwner struct {
 	Settings [][2]string
 	// Partitions is the number of partitions, if more than one. Most methods use only the first.
 	Partitions int
+	// DiskImpaired is set while the leader may reject writes because of a full or stalled disk.
+	DiskImpaired bool
 }
 
 // AddTopicOwner adds the client without creating its topic.
@@ -144,6 +146,8 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 			switch code := kafka.ErrorCode(rpc.ProduceResult(response, o.Topic, 0).ErrorCode); {
 			case code == kafka.None, code == kafka.ErrRequestTimedOut:
 				return code == kafka.None
+			case code == kafka.ErrKafkaStorageError && o.DiskImpaired:
+				o.Client.Refresh()
 			case !o.Run.Tolerates(code):
 				o.Fail("Produce to topic %s failed: %v", o.Topic.Name, code)
 				return true

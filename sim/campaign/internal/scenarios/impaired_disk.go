@@ -69,6 +69,7 @@ func ImpairDisk(r *harness.Run) {
 		faults = append(faults, m.hang)
 	}
 	process := n.Incarnations()
+	m.setImpaired(true)
 	faults[m.draw.Below(uint64(len(faults)))]()
 	r.AwaitReplicas()
 	r.AwaitConvergence("a node whose disk has recovered is ready", func() harness.Blocker {
@@ -77,6 +78,7 @@ func ImpairDisk(r *harness.Run) {
 		}
 		return harness.Blocker{}
 	})
+	m.setImpaired(false)
 	m.write()
 	for _, o := range m.owners {
 		o.Close()
@@ -119,6 +121,12 @@ func (m *impairment) prepare() bool {
 	}
 	m.dir, m.timeout = dirs[m.draw.Below(uint64(len(dirs)))], r.Shape.StallTimeout()
 	return true
+}
+
+func (m *impairment) setImpaired(impaired bool) {
+	for _, o := range m.owners {
+		o.DiskImpaired = impaired
+	}
 }
 
 func (m *impairment) begin(kind string) {
