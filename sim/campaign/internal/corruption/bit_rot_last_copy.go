@@ -60,6 +60,11 @@ func (s *BitRot) riskLastCopy() {
 	if !nodes[1].QuorumCanSpare() {
 		return
 	}
+	// A broker that has joined a static quorum cannot start while its only --join address is down.
+	if roles := r.Shape.Roles; roles.BrokersJoin && !r.Shape.DynamicQuorum &&
+		!nodes[0].IsController() && nodes[1].ID == roles.Voters[0] {
+		nodes[0], nodes[1] = nodes[1], nodes[0]
+	}
 	c := &lastCopy{TopicOwner: clients.AddTopicOwner(r, "last-copy-owner", lastCopyTopic), rot: s,
 		draw: draw, leader: nodes[0], follower: nodes[1], dir: log.DirName(lastCopyTopic, 0)}
 	if c.fill(); c.partition() != nil && c.partition().Leader == c.leader.ID {
