@@ -2,6 +2,8 @@ package serve
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -36,6 +38,10 @@ Piped output is tab-separated: directory, mount point, status.`,
 		rows, err := initialize(command.Context(), strings.Split(strings.Join(args, ","), ","))
 		if err != nil {
 			return commandError(c, err)
+		}
+		if os.Geteuid() == 0 {
+			fmt.Fprintln(c.Err, "odradek: note: a directory that root has created needs chown, unless "+
+				"the node runs as root")
 		}
 		return c.Print(rows, *asJSON)
 	}
