@@ -41,6 +41,12 @@ func (f *File) Name() string { return f.name }
 // Size returns the length in bytes as seen by this handle.
 func (f *File) Size() int64 { return f.size.Load() }
 
+// Unlinked reports whether the file was deleted or replaced, and so has no name left.
+func (f *File) Unlinked() bool {
+	var stat unix.Stat_t
+	return unix.Fstat(f.fd, &stat) == nil && stat.Nlink == 0
+}
+
 // Descriptor returns the descriptor for sendfile. It is valid while the file is pinned.
 func (f *File) Descriptor() int { return f.fd }
 

@@ -225,6 +225,9 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	if s := l.chain.active(); s.reserved > s.size {
 		l.awaitFile(t, s) // seal opens it to release that space
 	}
+	if err := l.restoreBeforeClose(t); err != nil {
+		return 0, err
+	}
 	opened := l.durable
 	for first := true; first || l.durable.offset < l.logEndOffset; first = false {
 		// Who had begun to append may come while the files are synced.

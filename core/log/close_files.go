@@ -171,7 +171,7 @@ func (s *segment) rest() bool {
 		_ = s.retire() // its contents no longer matter
 		return true
 	}
-	if s.kept || s.waiting > 0 || s.isUnsynced() || !s.isIdle() {
+	if s.kept || s.waiting > 0 || s.isUnsynced() || !s.isIdle() || s.holdsOnlyCopy() {
 		return false
 	}
 	s.written = s.size

@@ -31,6 +31,8 @@ type openFiles struct {
 	// segments are those whose log file is open. others counts the remaining handles.
 	segments []*segment
 	others   int
+	// onlyCopies counts the segments that stay open because their file has no name.
+	onlyCopies int
 	// loop and journal are nil during recovery, which closes files itself.
 	loop    *task.Loop
 	journal *journal.Journal
@@ -132,6 +134,7 @@ func (s *segment) closeFile() error {
 		f.segments[last] = nil
 		f.segments = f.segments[:last]
 		f.endLoan(s)
+		s.forgetOnlyCopy()
 	}
 	s.file = nil
 	return file.Close()

@@ -20,6 +20,8 @@ import (
 type RebuiltFiles struct {
 	OffsetIndexes, TimeIndexes, TransactionIndexes int64
 	Snapshots, LeaderEpochs, PartitionMetadata     int64
+	// Segments were restored from their open handles.
+	Segments int64
 }
 
 // Rebuilt returns the counts since startup.
@@ -29,6 +31,8 @@ func (h *Home) Rebuilt() RebuiltFiles { return h.rebuilt }
 func (h *Home) noteRebuilt(name string) {
 	h.log.Warn("rebuilt a corrupt file", "file", name)
 	switch r := &h.rebuilt; {
+	case strings.HasSuffix(name, logSuffix):
+		r.Segments++
 	case strings.HasSuffix(name, indexSuffix):
 		r.OffsetIndexes++
 	case strings.HasSuffix(name, timeIndexSuffix):

@@ -92,24 +92,27 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 }
 
 // snapshotsFrom lists the offsets of the snapshot files from an offset on.
-func (l *Log) snapshotsFrom(from kafka.Offset) (offsets []kafka.Offset, err error) {
-	entries, err := l.home.Disk.List(l.chain.dir)
+func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offset) {
 	for _, entry := range entries {
 		if offset, ok := parseName(entry.Name, snapshotSuffix); ok && offset >= from {
 			offsets = append(offsets, offset)
 		}
 	}
-	return offsets, err
+	return offsets
 }
 
 // scrubFiles checks the files other than segments and their offset and time indexes, as far as the
-// scrub has come. Errors are only logged, because they say nothing about the batches.
+// scrub has come, and that open segments still have their names. Errors are only logged, because
+// they say nothing about the batches.
 func (c *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	l := c.log
 	if !c.started {
-		var err error
 		c.started, c.filesFrom = true, l.chain.segments[l.chain.find(c.filesFrom)].base
-		c.snapshots, err = l.snapshotsFrom(c.filesFrom)
+		entries, err := l.home.Disk.List(l.chain.dir)
+		c.snapshots = snapshotsFrom(entries, c.filesFrom)
+		if err == nil || errors.Is(err, env.ErrNotExist) {
+			err = l.scrubDetached(t, entries)
+		}
 		l.warnNotRebuilt(cmp.Or(err, l.scrubTextFiles(t)))
 	}
 	for len(c.snapshots) > 0 && c.snapshots[0] < end && l.Failed() == nil {

@@ -32,6 +32,10 @@ type segment struct {
 	// draining is set while the files are synced in order to be closed, compacting while a
 	// compaction writes them, and obsolete once the segment was replaced or its log deleted.
 	draining, compacting, obsolete bool
+	// onlyCopy is set while the log file stays open because it has no name. detached are the handles
+	// that a restored file has replaced: see unlinked.go.
+	onlyCopy bool
+	detached []env.File
 	// overBound is set for a segment that a roll has created at the bound, until it is admitted.
 	overBound bool
 	// lent is set if a response may hold the log file. lentAt is when it was last lent.
@@ -338,6 +342,9 @@ func (s *segment) acquire() { s.readers++ }
 func (s *segment) release() {
 	s.readers--
 	assert.That(s.readers >= 0, "a segment is released as often as it was acquired")
+	if s.detached != nil && s.readers == 0 {
+		s.closeDetached()
+	}
 	switch f := s.disk; {
 	case s.readers > 0:
 	case s.retired:

@@ -41,6 +41,20 @@ func (f *file) Size() int64 {
 	return f.File.Size()
 }
 
+// Unlinked reports whether the file is known to have no name left.
+func (f *file) Unlinked() bool {
+	inner, ok := f.File.(interface{ Unlinked() bool })
+	if !ok || f.closed {
+		return false
+	}
+	unlinked := false
+	stat := func() error {
+		unlinked = inner.Unlinked()
+		return nil
+	}
+	return f.disk.try("stat", f.Name(), stat, nil) == nil && unlinked
+}
+
 // fallBehind records the size that the file has for its user until the queued calls are complete.
 func (f *file) fallBehind(size int64, truncated bool) {
 	f.behind, f.size, f.truncated = f.behind+1, size, truncated

@@ -16,6 +16,7 @@ func (s *Scrubber) AddMetrics(into *stats.Snapshot) {
 		"shard", shard)
 	const rebuilt = "odradek_files_rebuilt_total"
 	r := s.rebuilt()
+	into.Add(r.Segments, rebuilt, "kind", "segment")
 	into.Add(r.OffsetIndexes, rebuilt, "kind", "offset_index")
 	into.Add(r.TimeIndexes, rebuilt, "kind", "time_index")
 	into.Add(r.TransactionIndexes, rebuilt, "kind", "transaction_index")
@@ -32,6 +33,7 @@ func (s *Scrubber) rebuilt() (sum log.RebuiltFiles) {
 			continue
 		}
 		r := d.Logs.Rebuilt()
+		sum.Segments += r.Segments
 		sum.OffsetIndexes += r.OffsetIndexes
 		sum.TimeIndexes += r.TimeIndexes
 		sum.TransactionIndexes += r.TransactionIndexes
@@ -51,5 +53,5 @@ func (s *Scrubber) IndexesRepaired() int64 {
 // OtherFilesRepaired returns the number of other corrupt files of partitions and journals.
 func (s *Scrubber) OtherFilesRepaired() int64 {
 	r := s.rebuilt()
-	return r.Snapshots + r.LeaderEpochs + r.PartitionMetadata + s.journalFiles
+	return r.Segments + r.Snapshots + r.LeaderEpochs + r.PartitionMetadata + s.journalFiles
 }
