@@ -90,6 +90,29 @@ func TestDumpFindsOutOfOrderOffsets(t *testing.T) {
 	}
 }
 
+func TestDumpFindsMissingRecords(t *testing.T) {
+	for size, want := range map[int]string{
+		0:   "sample-0: the log ends at offset 0, but had records up to offset 19",
+		286: "sample-0: the log ends at offset 6",
+		-1:  "",
+	} {
+		dir := copySample(t, "00000000000000000000.log", func(data []byte) []byte {
+			if size < 0 {
+				return data
+			}
+			return data[:size]
+		})
+		checkpoint := filepath.Join(dir, "..", "recovery-point-offset-checkpoint")
+		if err := os.WriteFile(checkpoint, []byte("0\n1\nsample 0 19\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
+		if (status == clierr.ExitOK) != (want == "") || !strings.Contains(stderr, want) {
+			t.Errorf("size %d: exit status %d, got\n%s\nwant %s", size, status, stderr, want)
+		}
+	}
+}
+
 // Trailing zeros are preallocated space, not corruption.
 func TestDumpPreallocatedSpace(t *testing.T) {
 	dir := t.TempDir()

@@ -29,6 +29,7 @@ const importOrder = `
 
 	replica, controller < broker;
 	internal/textsum < core/journal;
+	core/batch < internal/logholes < core/log;
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;

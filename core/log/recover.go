@@ -175,6 +175,8 @@ type recovery struct {
 	stopped bool
 	// served is set if a run of this node has served the directory.
 	served bool
+	// marker is the text of the clean shutdown marker.
+	marker string
 	// known is the name of what the last run has left of the logs.
 	known string
 	// transactional is set when somebody may have written transactions to the directory.

@@ -29,6 +29,7 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	} else if status == textsum.Mismatch {
 		text = nil
 	}
+	r.marker = string(text)
 	r.found.Clean, r.found.BrokerEpoch = err == nil, cleanShutdownEpoch(string(text))
 	if err := r.correctCheckpoints(string(text)); err != nil {
 		return err

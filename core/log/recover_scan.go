@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/logholes"
 )
 
 // readDirectories finds out which directory is whose.
@@ -278,7 +279,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if s := r.formerMetadata(l.Partition); s != nil {
 		l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint = s.logStartOffset, s.end.offset
 	}
-	start, clean := l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint
+	start := l.kafkaLeft.logStartOffset
 	list, err := r.listFiles(l.Dir)
 	if err != nil {
 		return err
@@ -292,30 +293,16 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if err != nil {
 		return err
 	}
+	scanned, err := r.scanSegments(l, bases)
+	if err != nil {
+		return err
+	}
+	if err := r.checkComplete(l, list, scanned); err != nil {
+		return err
+	}
 	if len(bases) == 0 {
 		if _, err := c.add(0); err != nil {
 			return err
-		}
-	} else if err := r.producersAt(l, bases[0]); err != nil {
-		return err
-	}
-	for i, base := range bases {
-		s := newSegment(r.files, l.Dir, base)
-		size, err := r.openForScan(s)
-		if err != nil {
-			return err
-		}
-		if size == 0 && len(c.segments) > 0 && base < c.end() {
-			_ = s.closeFiles() // they are empty
-			continue           // left over from a roll that found the disk full
-		}
-		c.segments = append(c.segments, s)
-		whole, err := r.scanSegmentKeeping(l, s, size, clean, i+1 < len(bases))
-		if err != nil {
-			return err
-		}
-		if whole && i+1 < len(bases) {
-			s.seal()
 		}
 	}
 	if known := r.before[l.Partition]; known != nil {
@@ -337,6 +324,40 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 		return err
 	}
 	return r.removeDeleted(l, list)
+}
+
+// scanSegments reads the segments of a log without a State into its chain.
+func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]logholes.Segment, error) {
+	if len(bases) == 0 {
+		return nil, nil
+	}
+	if err := r.producersAt(l, bases[0]); err != nil {
+		return nil, err
+	}
+	var scanned []logholes.Segment
+	c := l.chain
+	for i, base := range bases {
+		s := newSegment(r.files, l.Dir, base)
+		size, err := r.openForScan(s)
+		if err != nil {
+			return nil, err
+		}
+		if size == 0 && len(c.segments) > 0 && base < c.end() {
+			_ = s.closeFiles() // they are empty
+			continue           // left over from a roll that found the disk full
+		}
+		c.segments = append(c.segments, s)
+		more := i+1 < len(bases)
+		keyless, err := r.scanSegmentKeeping(l, s, size, more)
+		if err != nil {
+			return nil, err
+		}
+		if more {
+			s.seal()
+		}
+		scanned = append(scanned, logholes.Segment{Base: base, Next: s.next, Keyless: keyless})
+	}
+	return scanned, nil
 }
 
 // removeDeleted removes segments that Kafka has deleted and not yet removed when it
@@ -369,10 +390,10 @@ func (r *recovery) dropDeleted(
 }
 
 // scanSegmentKeeping is scanSegment for a log of which some is known to have
-// been durable: it cuts nothing of that off.
+// been durable: it cuts nothing of that off. keyless describes the first batch.
 func (r *recovery) scanSegmentKeeping(
-	l *RecoveredLog, s *segment, size int64, durable kafka.Offset, more bool,
-) (whole bool, err error) {
+	l *RecoveredLog, s *segment, size int64, more bool,
+) (keyless bool, err error) {
 	reader := batchReader{file: s.file, end: size, task: r.task}
 	for s.size < size {
 		b, err := reader.at(s.size)
@@ -387,13 +408,16 @@ func (r *recovery) scanSegmentKeeping(
 			if old := reader.oldMessage(s.size); old != nil {
 				return false, fmt.Errorf("%s at %d: %w", s.name, s.size, old)
 			}
-			if isDisk(err) || more || s.next < durable {
+			if isDisk(err) || more || s.next < l.kafkaLeft.recoveryPoint {
 				return false, scanError(s.name, s.size, err)
 			}
-			return false, s.file.Truncate(s.size)
+			return keyless, s.file.Truncate(s.size)
+		}
+		if s.size == 0 {
+			keyless = logholes.IsKeyless(b)
 		}
 		l.live.note(b, s.next)
 		s.note(b, DefaultConfig().IndexIntervalBytes)
 	}
-	return true, nil
+	return keyless, nil
 }

@@ -14,17 +14,20 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/core/kafka"
+	"odradek/internal/logholes"
 	"odradek/internal/units"
 )
 
 // Command returns `odradek dump-log`.
 func Command(c *console.Console) *cobra.Command {
-	d := &dump{console: c}
+	d := &dump{console: c, checkpoints: map[string]map[string][]kafka.Offset{}}
 	command := &cobra.Command{
 		Use:   "dump-log (FILE | DIRECTORY)... [flags]",
 		Short: "Show and verify the files of a partition",
 		Long: `Print and verify partition files written by Odradek or Apache Kafka. The checks cover
-lengths, checksums, offset order and index entries. A directory expands to the files in it.
+lengths, checksums, offset order and index entries. A directory expands to the files in it, and is
+checked for missing records against the checkpoints of its log directory.
 
 Supported files are .log, .checkpoint (metadata snapshot), .index, .timeindex, .txnindex, .snapshot
 (producer state) and text checkpoints. The command needs no broker and is safe to run alongside one,
@@ -68,22 +71,32 @@ type dump struct {
 	file       string // current file
 	headerKind string // row kind of the last printed header
 	problems   int
+	// segments are those of the current argument.
+	segments []logholes.Segment
+	// checkpoints caches the entries of checkpoint files, by path and partition directory.
+	checkpoints map[string]map[string][]kafka.Offset
 }
 
 func (d *dump) run(paths []string) error {
 	d.out = bufio.NewWriterSize(d.console.Out, console.BufferBytes)
 	d.records = d.records || d.offsetsDecoder
-	files, err := d.expand(paths)
+	expanded, err := d.expand(paths)
 	if err != nil {
 		return err
 	}
-	for i, file := range files {
-		if i > 0 && d.isTerminal() && !d.verify {
-			fmt.Fprintln(d.out)
+	for i, files := range expanded {
+		d.segments = nil
+		for _, file := range files {
+			if d.file != "" && d.isTerminal() && !d.verify {
+				fmt.Fprintln(d.out)
+			}
+			d.file, d.headerKind = file, ""
+			if err := d.show(file); err != nil {
+				return errors.Join(clierr.File(err), d.out.Flush())
+			}
 		}
-		d.file, d.headerKind = file, ""
-		if err := d.show(file); err != nil {
-			return errors.Join(clierr.File(err), d.out.Flush())
+		if files[0] != paths[i] { // a directory
+			d.checkComplete(paths[i], files)
 		}
 	}
 	if err := d.out.Flush(); err != nil {
@@ -99,9 +112,9 @@ func (d *dump) run(paths []string) error {
 // isTerminal reports whether the output is for a terminal.
 func (d *dump) isTerminal() bool { return d.console.OutTerminal && !*d.asJSON }
 
-// expand replaces each directory with the supported files in it.
-func (d *dump) expand(paths []string) ([]string, error) {
-	var files []string
+// expand returns the files of each path: the path itself, or the supported files in a directory.
+func (d *dump) expand(paths []string) ([][]string, error) {
+	var files [][]string
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
@@ -112,7 +125,7 @@ func (d *dump) expand(paths []string) ([]string, error) {
 				return nil, &clierr.Error{Message: path + ": unsupported file type",
 					Hint: "`odradek dump-log --help` lists the supported file types"}
 			}
-			files = append(files, path)
+			files = append(files, []string{path})
 			continue
 		}
 		found, err := supportedFiles(path)
@@ -123,7 +136,7 @@ func (d *dump) expand(paths []string) ([]string, error) {
 			fmt.Fprintf(d.console.Err, "hint: records are stored in partition directories, such as %s\n",
 				partition)
 		}
-		files = append(files, found...)
+		files = append(files, found)
 	}
 	return files, nil
 }
@@ -206,6 +219,9 @@ func (d *dump) show(path string) error {
 	return readerFor(path)(d, in, info.Size())
 }
 
+// noPosition is the position of a problem that concerns a whole directory.
+const noPosition = -1
+
 // problem reports a failed check in the current file without stopping the dump.
 func (d *dump) problem(at int64, format string, args ...any) {
 	d.problems++
@@ -216,5 +232,8 @@ func (d *dump) problem(at int64, format string, args ...any) {
 	}
 	// Problems go to stderr, so they remain visible when stdout is redirected.
 	_ = d.out.Flush()
-	fmt.Fprintf(d.console.Err, "%s: at byte %d: %s\n", d.file, at, message)
+	if at != noPosition {
+		message = fmt.Sprintf("at byte %d: %s", at, message)
+	}
+	fmt.Fprintf(d.console.Err, "%s: %s\n", d.file, message)
 }

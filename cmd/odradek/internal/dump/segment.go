@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/logholes"
 	"odradek/internal/units"
 )
 
@@ -30,6 +31,7 @@ type segmentWalk struct {
 	epoch    kafka.LeaderEpoch
 	newest   kafka.Timestamp
 	buffer   []byte
+	keyless  bool // of the first batch
 }
 
 // segment prints a .log file or a metadata snapshot; both consist of record batches.
@@ -46,6 +48,10 @@ func (d *dump) segment(in *os.File, size int64) error {
 		}
 		d.batch(w, b)
 		w.position += int64(len(b))
+	}
+	if filepath.Ext(in.Name()) == ".log" {
+		d.segments = append(d.segments,
+			logholes.Segment{Base: baseOffsetOf(in.Name()), Next: w.next, Keyless: w.keyless})
 	}
 	if w.batches == 0 {
 		d.summary("no batches")
@@ -159,7 +165,7 @@ func (d *dump) batch(w *segmentWalk, b batch.Batch) {
 		d.showRecords(w, b)
 	}
 	if w.batches == 0 {
-		w.first = b.BaseOffset()
+		w.first, w.keyless = b.BaseOffset(), logholes.IsKeyless(b)
 	}
 	w.batches++
 	w.records += int64(b.RecordCount())

@@ -1,0 +1,36 @@
+package log
+
+import (
+	"fmt"
+
+	"odradek/core/kafka"
+	"odradek/internal/logholes"
+)
+
+// checkComplete fails if the other files show that a log without a State has lost records.
+func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes.Segment) error {
+	if l.Partition.Topic == kafka.MetadataTopicID() {
+		return nil // see checkScannedMetadata
+	}
+	lines := r.found.kafka.recovery
+	at, _ := lineOf(lines, l.Topic, l.Partition.Partition)
+	if at+1 < len(lines) && lines[at].compare(lines[at+1]) == 0 {
+		return nil // one of the entries belongs to a deleted topic whose log was missing
+	}
+	evidence := logholes.Log{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
+		RecoveryPoint: l.kafkaLeft.recoveryPoint, Start: l.kafkaLeft.logStartOffset}
+	for _, e := range list {
+		evidence.Files = append(evidence.Files, e.Name)
+	}
+	evidence.Epochs = func() string {
+		// An unreadable file is no evidence, and readEpochs reports the error.
+		text, _ := readWhole(r.task, r.disk, l.Dir+"/"+epochsName, textBytesMax)
+		return string(text)
+	}
+	if err := evidence.Check(); err != nil {
+		return fmt.Errorf("%w: %s: %w; if no other replica has the records, restore the files or, to"+
+			" accept the loss, stop the node and delete the partition's entry from %s",
+			ErrCorrupt, l.Dir, err, recoveryName)
+	}
+	return nil
+}

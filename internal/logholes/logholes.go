@@ -1,0 +1,112 @@
+package logholes
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+// Segment describes the batches of a .log file.
+type Segment struct {
+	// Next is the offset after the last batch, or Base if there is none.
+	Base, Next kafka.Offset
+	// Keyless is the result of IsKeyless for the first batch.
+	Keyless bool
+}
+
+// Log is the evidence about one partition.
+type Log struct {
+	// Segments are in offset order.
+	Segments []Segment
+	// Files are the names in the partition's directory.
+	Files []string
+	// RecoveryPoint and Start are from the checkpoints, and negative without an entry.
+	RecoveryPoint, Start kafka.Offset
+	// Clean is set if there is a clean shutdown marker, and Marker is its text.
+	Clean  bool
+	Marker string
+	// Epochs returns the text of leader-epoch-checkpoint. It is rarely called.
+	Epochs func() string
+}
+
+// Check returns an error that names the first offsets that are provably missing, or nil.
+func (l *Log) Check() error {
+	// A shutdown or roll leaves a producer snapshot at the recovery point. Truncation deletes it.
+	if l.RecoveryPoint <= 0 || !l.Clean && !l.has(l.RecoveryPoint, ".snapshot") {
+		return nil
+	}
+	var end kafka.Offset
+	for i, s := range l.Segments {
+		from, to := max(end, l.Start), min(s.Base, l.RecoveryPoint)
+		if from < to {
+			if why := l.explainGap(i, end, to); why != "" {
+				return fmt.Errorf("offsets %d to %d are missing: %s", from, to-1, why)
+			}
+		}
+		end = max(end, s.Next)
+	}
+	if end < l.RecoveryPoint {
+		return fmt.Errorf("the log ends at offset %d, but had records up to offset %d",
+			end, l.RecoveryPoint)
+	}
+	return nil
+}
+
+// explainGap returns the evidence that the gap before segment i had records, or "".
+func (l *Log) explainGap(i int, from, to kafka.Offset) string {
+	if i == 0 && !l.Clean {
+		return "" // retention may have advanced since the checkpoint
+	}
+	for _, name := range l.Files {
+		digits, suffix, _ := strings.Cut(name, ".")
+		n, err := strconv.ParseInt(digits, 10, 64)
+		base := kafka.Offset(n)
+		if err == nil && (suffix == "index" || suffix == "timeindex") && from <= base && base < to &&
+			!l.has(base, ".log") && !l.has(base, ".log.deleted") {
+			return name + " has no segment"
+		}
+	}
+	if i == 0 && l.startIsExact() {
+		return "the first segment begins after the log start offset"
+	}
+	before := slices.Clone(l.Segments[:i])
+	slices.Reverse(before)
+	if beginsKeyless(before) && beginsKeyless(l.Segments[i:]) {
+		return "the adjacent segments have records without keys, so they were not compacted"
+	}
+	return ""
+}
+
+// startIsExact reports whether the first segment must contain Start, or 0 without an entry. Kafka
+// omits most entries, and with tiered storage its log starts before the first local segment.
+func (l *Log) startIsExact() bool {
+	if !strings.Contains(l.Marker, `"odradekStates"`) {
+		return false
+	}
+	if l.Start >= 0 {
+		return true
+	}
+	words := strings.Fields(l.Epochs()) // version, count, first epoch, its start offset
+	return len(words) >= 4 && words[3] == "0"
+}
+
+func (l *Log) has(base kafka.Offset, suffix string) bool {
+	return slices.Contains(l.Files, fmt.Sprintf("%020d%s", base, suffix))
+}
+
+// beginsKeyless returns Keyless of the first segment that is not empty.
+func beginsKeyless(segments []Segment) bool {
+	i := slices.IndexFunc(segments, func(s Segment) bool { return s.Next > s.Base })
+	return i >= 0 && segments[i].Keyless
+}
+
+// IsKeyless reports whether a valid batch begins with a record that has no key. Compaction removes
+// such records, and a compacted topic rejects them.
+func IsKeyless(b batch.Batch) bool {
+	records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
+	return records.Next() && records.Record().Key == nil
+}
