@@ -299,6 +299,7 @@ func TestUncommittedFirstEpochIsNoHistory(t *testing.T) {
 	}
 }
 
+// Node 3 has no partitions. If it registered, the two histories would share a directory ID.
 func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
 	m, ids := newMembers(t), nodeIDs(1, 2, 3)
 	m.add(false, ids, ids...)
@@ -306,7 +307,7 @@ func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
 		n.LogDirs = []sim.LogDir{n.AddDisk("/data")}
 	}
 	m.agree(3, ids...)
-	for _, id := range ids {
+	for _, id := range ids[:2] {
 		m.createTopic(fmt.Sprint("orders-", id), id)
 	}
 	remount := m.unmount(ids...)
@@ -320,10 +321,12 @@ func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
 	remount()
 	m.start(ids...)
 	m.agree(3, ids...)
-	m.unmount(2) // one metadata disk can be replaced
-	m.start(2)
-	m.agree(3, ids...)
-	for _, id := range ids {
+	for _, id := range ids[1:] { // one metadata disk can be replaced
+		m.unmount(id)
+		m.start(id)
+		m.agree(3, ids...)
+	}
+	for _, id := range ids[:2] {
 		m.hasTopic(fmt.Sprint("orders-", id), id)
 	}
 }

@@ -162,10 +162,12 @@ func (s *Manager) scrubHistory(t *task.Task) {
 }
 
 // checkDataHistory keeps a node that has only lost its metadata directory from registering with a
-// quorum that has never known it, which would set all its partitions aside.
+// quorum that has never known it. That would set all its partitions aside, and even a directory
+// without any would give both histories an ID in common.
 func (s *Manager) checkDataHistory(t *task.Task) error {
 	used := slices.IndexFunc(s.store.Dirs, func(d *storage.Dir) bool {
-		return d != s.store.Metadata && d.Recovered != nil && len(d.Recovered.Logs) > 0
+		return d != s.store.Metadata && d.Recovered != nil &&
+			(len(d.Recovered.Logs) > 0 || s.store.IsInventoryLost())
 	})
 	for used >= 0 && !s.Stopping && !slices.ContainsFunc(s.store.Dirs, s.isInMetadata) {
 		committed := max(s.history.leaderCommitted, s.quorum.HighWatermark())

@@ -94,6 +94,13 @@ func (s *Store) MarkInventoryLost(t *task.Task) error {
 	return s.writeInventory(t, []inventoryEntry{unknownEntry()})
 }
 
+// IsInventoryLost reports whether the node has directories from before its inventory, and has not
+// accounted for their replicas since.
+func (s *Store) IsInventoryLost() bool {
+	return slices.ContainsFunc(s.inventory.entries,
+		func(e inventoryEntry) bool { return !e.id.IsAssigned() && e.state != dirRetired })
+}
+
 // updateInventory lists the current directories. settled retires the absent ones.
 func (s *Store) updateInventory(t *task.Task, settled bool) error {
 	if len(s.All) == 1 && s.inventory.text == "" {

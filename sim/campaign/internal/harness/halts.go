@@ -42,8 +42,7 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
 		return true // it has founded a cluster at the address of a voter
 	case broker.IsUnregistered(reason):
-		// A node without its disk may go over from a second history to the original one.
-		return n.HaltCauses.Unregistered || n.unmounted != nil
+		return n.HaltCauses.Unregistered
 	case errors.Is(reason, env.ErrNoSpace):
 		return true // checkHalt has the rule for a full disk
 	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
