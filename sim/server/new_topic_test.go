@@ -23,8 +23,9 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 			defer of.Close()
 			of.Any(on)
 			for round := range 60 {
-				// A voter that is still flushing the previous topic would not have received the next.
-				on.Sleep(50 * time.Millisecond)
+				// A voter that is still flushing the previous topic, or the history that follows it by
+				// 200 ms, would not have received the next.
+				on.Sleep(300 * time.Millisecond)
 				maker, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
 				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)
 				_, made := of.Broker(on, maker).Call(on, creation(name, leader))
@@ -44,7 +45,7 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 			done = true
 		})
 	})
-	if c.world.RunFor(10 * time.Second); !done {
+	if c.world.RunFor(30 * time.Second); !done {
 		t.Error("the client is not done")
 	}
 	c.end()

@@ -18,6 +18,10 @@ type fileKind struct {
 // MetadataSnapshot is a kind of file at which crashes are aimed by name.
 const MetadataSnapshot = "metadata snapshot"
 
+// CompactedIndex is an index that a compaction is writing. It is truncated only after a failed
+// write.
+const CompactedIndex = "compacted index"
+
 // otherFile is the kind of unclassified files.
 const otherFile = "other"
 
@@ -49,7 +53,8 @@ var fileKinds = []fileKind{
 	{QuorumState, globOf("__cluster_metadata-0/quorum-state*"), replaced},
 	{"compacted segment", globOf("*/*.log.*.cleaned"),
 		verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
-	{"compacted index", globOf("*/*.cleaned"), verbs(disk.Create, disk.Write, disk.Sync, disk.Remove)},
+	{CompactedIndex, globOf("*/*.cleaned"),
+		verbs(disk.Create, disk.Write, disk.Sync, disk.Truncate, disk.Remove)},
 	{"segment", globOf("*/*.log"),
 		verbs(disk.Create, disk.Reserve, disk.Write, disk.StartWriteback, disk.Sync, disk.Truncate,
 			disk.Rename, disk.Remove)},
