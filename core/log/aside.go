@@ -51,6 +51,7 @@ func (l *Log) renameAndDelete(t *task.Task, dir string) (journal.Sequence, error
 		err = l.home.Disk.Rename(l.chain.dir, dir)
 	}
 	if err == nil {
+		l.chain.leaving = true // a task that still works on the log must not use its old name
 		err = l.home.Disk.SyncDir(t, "")
 	}
 	if err != nil {
