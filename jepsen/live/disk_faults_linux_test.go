@@ -308,8 +308,11 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 			return err
 		}
 		c.configure(p, self)
-		if err := errors.Join(c.volumes[p][0].data.detach(), c.volumes[p][1].data.detach(),
-			p.Launch()); err != nil {
+		if err := errors.Join(c.volumes[p][0].data.detach(), c.volumes[p][1].data.detach()); err != nil {
+			return err
+		}
+		// A node refuses to found a cluster over what an earlier fault left in the mount point.
+		if err := errors.Join(os.RemoveAll(c.logDirs(p)[1]), p.Launch()); err != nil {
 			return err
 		}
 	}
