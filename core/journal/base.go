@@ -29,6 +29,8 @@ const (
 	baseMagic = 0x6c6e726a_65736162
 	// baseHeaderSize is the size of the base's header; doc.go draws it.
 	baseHeaderSize = 64
+	// baseServed is the flag for Summary.Served. Earlier releases write zero and ignore it.
+	baseServed = 1
 	// baseReadBytes is how much of a base is read at a time. There is no bound for the
 	// whole: a node with very many producers writes a long one, and has to start again.
 	baseReadBytes = 64 << 20
@@ -44,15 +46,14 @@ func Begin(
 	t *task.Task, disk env.Disk, previous Summary, salt uint64, shards int, states iter.Seq[Entry],
 ) (Run, error) {
 	run := Run{Number: previous.Run.Number + 1, Salt: salt}
-	if err := begin(t, disk, run, shards, states); err != nil {
+	base := encodeBase(run, shards, previous.Served, states)
+	if err := begin(t, disk, shards, base); err != nil {
 		return Run{}, fmt.Errorf("begin run %d: %w", run.Number, err)
 	}
 	return run, nil
 }
 
-func begin(
-	t *task.Task, disk env.Disk, run Run, shards int, states iter.Seq[Entry],
-) error {
+func begin(t *task.Task, disk env.Disk, shards int, base []byte) error {
 	if err := disk.MakeDir(directory); err != nil && !errors.Is(err, env.ErrExist) {
 		return err
 	}
@@ -62,8 +63,7 @@ func begin(
 	if err := removeIfThere(disk, baseCopyName); err != nil {
 		return err
 	}
-	err := env.ReplaceFile(t, disk, baseName, baseNewName, encodeBase(run, shards, states))
-	if err != nil {
+	if err := env.ReplaceFile(t, disk, baseName, baseNewName, base); err != nil {
 		return err
 	}
 	if err := disk.SyncDir(t, directory); err != nil {
@@ -91,7 +91,7 @@ func removeOtherShards(disk env.Disk, shards int) error {
 	return nil
 }
 
-func encodeBase(run Run, shards int, states iter.Seq[Entry]) []byte {
+func encodeBase(run Run, shards int, served bool, states iter.Seq[Entry]) []byte {
 	bytes := make([]byte, baseHeaderSize)
 	count := uint32(0)
 	for e := range states {
@@ -108,6 +108,9 @@ func encodeBase(run Run, shards int, states iter.Seq[Entry]) []byte {
 	binary.LittleEndian.PutUint64(header[24:], uint64(len(bytes)-baseHeaderSize))
 	binary.LittleEndian.PutUint32(header[32:], uint32(shards))
 	binary.LittleEndian.PutUint32(header[36:], count)
+	if served {
+		header[40] = baseServed
+	}
 	binary.LittleEndian.PutUint32(header[60:], baseChecksum(bytes))
 	return bytes
 }
@@ -123,6 +126,7 @@ type base struct {
 	run     Run
 	mark    string
 	shards  int
+	served  bool
 	entries []byte
 	count   uint32
 	// bytes is the whole file.
@@ -161,6 +165,7 @@ func readBase(t *task.Task, disk env.Disk, name string) (base, error) {
 	return base{
 		run: run, mark: markOf(run, bytes),
 		shards:  int(binary.LittleEndian.Uint32(bytes[32:])),
+		served:  bytes[40]&baseServed != 0,
 		count:   binary.LittleEndian.Uint32(bytes[36:]),
 		entries: bytes[baseHeaderSize:], bytes: bytes,
 	}, nil

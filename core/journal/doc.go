@@ -67,7 +67,8 @@
 //	60 header crc  uint32  CRC-32C of     24 length      uint64
 //	     the run's salt and bytes 0-59    32 shards      uint32
 //	                                      36 entries     uint32
-//	                                      40 zeros, 60 crc uint32 of the rest
+//	                                      40 flags       uint8   1: served
+//	                                      41 zeros, 60 crc uint32 of the rest
 //
 // A frame is current only if its run, shard, generation and sequence have the expected values
 // and its checksum, seeded with the run's salt, matches. The salt is random and never sent to

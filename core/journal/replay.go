@@ -26,6 +26,9 @@ type Summary struct {
 	Run Run
 	// Shards has one element for each shard that left a journal.
 	Shards []ShardSummary
+	// Served is set by the caller of Begin. It is what Past.Served reports if the new run crashes
+	// before it has written a note.
+	Served bool
 }
 
 // ShardSummary is what one shard's journal held.
@@ -85,7 +88,12 @@ func (p *Past) Stopped() bool { return p.base.run.Number > 0 && p.note == nil }
 
 // Served reports whether a node has served on the journals' logs: if not, the logs are those that
 // it has found.
-func (p *Past) Served() bool { return p.left || p.note != nil && !p.note.unserved }
+func (p *Past) Served() bool {
+	if p.note != nil {
+		return !p.note.unserved
+	}
+	return p.left || p.base.served
+}
 
 // Close gives the files up.
 func (p *Past) Close() {

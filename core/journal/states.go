@@ -24,7 +24,7 @@ const (
 // logs and journals of the run were closed.
 func WriteStates(t *task.Task, disk env.Disk, run Run, states iter.Seq[Entry]) (
 	mark string, err error) {
-	bytes := encodeBase(run, 0, states)
+	bytes := encodeBase(run, 0, false, states)
 	err = env.ReplaceFile(t, disk, statesName, statesNewName, bytes)
 	if err == nil {
 		err = disk.SyncDir(t, "")

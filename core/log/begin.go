@@ -14,7 +14,9 @@ import (
 func (r *Recovered) Begin(
 	t *task.Task, disk env.Disk, salt uint64, shards int,
 ) (journal.Run, error) {
-	run, err := journal.Begin(t, disk, r.Journal, salt, shards, r.states())
+	previous := r.Journal
+	previous.Served = !r.FromKafka
+	run, err := journal.Begin(t, disk, previous, salt, shards, r.states())
 	if err == nil {
 		err = removeIfThere(disk, shutdownName)
 	}

@@ -238,5 +238,38 @@ func TestAMalformedCheckpointThatIsNotNeeded(t *testing.T) {
 		empty := disktest.New()
 		withNode(t, empty, func(*task.Task, *node) {})
 		expectIgnored(empty, name)
+		put(t, empty, "odradek.scrub-0", []byte("a file that is named like a partition"))
+		if err := empty.MakeDir(log.DirName(kafka.MetadataTopic, 0)); err != nil {
+			t.Fatal(err)
+		}
+		expectIgnored(empty, name)
+	}
+}
+
+// A startup that crashes before it has written the journal note does not change whether the
+// directory counts as Kafka's.
+func TestACrashedStartupKeepsTheOrigin(t *testing.T) {
+	ours, kafkas := disktest.New(), kafkaDirectory(t)
+	withLog(t, ours, tiny(), func(tt *task.Task, n *node, l *log.Log) {
+		if err := n.close(tt, l); err != nil {
+			t.Error(err)
+		}
+	})
+	put(t, kafkas, "orders-0/00000000000000000000.log", records(1, 100, 1))
+	put(t, kafkas, "recovery-point-offset-checkpoint", []byte("0\n1\norders 0 1\n"))
+	for _, disk := range []*disktest.Disk{ours, kafkas} {
+		for start := range 3 {
+			drive(task.NewLoop(0), 0, func(tt *task.Task) {
+				found, err := log.Recover(tt, disk)
+				if err == nil {
+					_, err = found.Begin(tt, disk, 1, 1)
+				}
+				if err != nil {
+					t.Error(err)
+				} else if want := disk == kafkas; found.FromKafka != want {
+					t.Errorf("startup %d: FromKafka is %v, want %v", start, found.FromKafka, want)
+				}
+			})
+		}
 	}
 }

@@ -29,12 +29,13 @@ func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
 	return nil, fmt.Errorf("%w; correct the file, or delete it to do without its offsets", err)
 }
 
-// isEmpty reports whether this node has served the directory, and it has no partition.
+// isEmpty reports whether this node has served the directory, and it has no partition other than
+// the metadata log. That log has no State while it is being replaced.
 func (r *recovery) isEmpty() bool {
 	entries, err := r.disk.List("")
 	return r.served && err == nil && !slices.ContainsFunc(entries, func(e env.Entry) bool {
-		_, _, isPartition := parseDirName(e.Name)
-		return isPartition
+		topic, _, isPartition := parseDirName(e.Name)
+		return e.Dir && isPartition && topic != kafka.MetadataTopic
 	})
 }
 
