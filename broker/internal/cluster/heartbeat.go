@@ -31,7 +31,11 @@ func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatRe
 	response, _ := s.callController(t, lifecycleChannel, q, t.Now().Plus(max(interval,
 		time.Second))).(*kmsg.BrokerHeartbeatResponse)
 	if response != nil && kafka.ErrorCode(response.ErrorCode) == kafka.ErrStaleBrokerEpoch && !stop {
-		s.World.Halt(ErrUnregistered)
+		// A controller with another metadata history rejects the epoch too, so the broker waits for
+		// its own metadata to agree, unless it cannot apply any.
+		if s.MetadataStalled || s.brokerEpochIn(s.metadataLoader) != s.registered {
+			s.World.Halt(ErrUnregistered)
+		}
 	}
 	if response != nil && response.ErrorCode != 0 {
 		return nil
