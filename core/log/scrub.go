@@ -18,11 +18,10 @@ type Scrub struct {
 	at        cursor
 	// audit is nil if the scrub entered the current segment in the middle.
 	audit *indexAudit
-	// started is set by the first step. The transaction indexes of the segments from filesFrom on
-	// and the snapshots at the given offsets are yet to be checked.
-	started   bool
+	// The transaction indexes of the segments from filesFrom on and the snapshots at the given
+	// offsets are yet to be checked. snapshots is nil until the first step.
 	filesFrom kafka.Offset
-	snapshots []kafka.Offset
+	snapshots *[]kafka.Offset
 }
 
 // Scrubbed is the result of a step.

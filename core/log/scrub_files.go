@@ -106,18 +106,19 @@ func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offs
 // they say nothing about the batches.
 func (c *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	l := c.log
-	if !c.started {
-		c.started, c.filesFrom = true, l.chain.segments[l.chain.find(c.filesFrom)].base
+	if c.snapshots == nil {
+		c.filesFrom = l.chain.segments[l.chain.find(c.filesFrom)].base
 		entries, err := l.home.Disk.List(l.chain.dir)
-		c.snapshots = snapshotsFrom(entries, c.filesFrom)
+		snapshots := snapshotsFrom(entries, c.filesFrom)
+		c.snapshots = &snapshots
 		if err == nil || errors.Is(err, env.ErrNotExist) {
 			err = l.scrubDetached(t, entries)
 		}
 		l.warnNotRebuilt(cmp.Or(err, l.scrubTextFiles(t)))
 	}
-	for len(c.snapshots) > 0 && c.snapshots[0] < end && l.Failed() == nil {
-		l.warnNotRebuilt(l.scrubSnapshot(t, c.snapshots[0]))
-		c.snapshots = c.snapshots[1:]
+	for left := *c.snapshots; len(left) > 0 && left[0] < end && l.Failed() == nil; left = left[1:] {
+		l.warnNotRebuilt(l.scrubSnapshot(t, left[0]))
+		*c.snapshots = left[1:]
 	}
 	if c.filesFrom >= end {
 		return
