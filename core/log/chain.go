@@ -110,7 +110,8 @@ func (c *chain) addAnywhere(base kafka.Offset) (*segment, error) {
 	s := newSegment(c.disk, c.dir, base)
 	err := s.create()
 	if errors.Is(err, env.ErrExist) {
-		if err = s.remove(); err == nil {
+		// If only an index existed, the log file is open.
+		if err = errors.Join(s.closeFiles(), s.remove()); err == nil {
 			err = s.create()
 		}
 	}

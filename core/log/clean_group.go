@@ -187,7 +187,7 @@ func (p *pass) make(base kafka.Offset) error {
 	err := s.create()
 	if errors.Is(err, env.ErrExist) {
 		// Of a pass that a crash has cut short, before a State spoke of it.
-		if err = s.remove(); err == nil {
+		if err = errors.Join(s.closeFiles(), s.remove()); err == nil {
 			err = s.create()
 		}
 	}
