@@ -21,8 +21,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	dir = l.uniqueName(straySuffix)
-	deletion, err := l.renameAndDelete(t, dir)
+	dir, deletion, err := l.renameAndDelete(t)
 	if err == nil {
 		err = l.home.Journal.Await(t, deletion, kafka.Never)
 	}
@@ -36,10 +35,10 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 }
 
 // renameAndDelete takes the log offline, renames its directory and appends its deletion.
-func (l *Log) renameAndDelete(t *task.Task, dir string) (journal.Sequence, error) {
+func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err error) {
 	l.maintenance.acquire(t)
 	defer l.maintenance.release()
-	err := l.home.Journal.Failed()
+	err = l.home.Journal.Failed()
 	if err == nil && l.failed == nil {
 		l.goOffline(fmt.Errorf("%s was set aside: %w", l.chain.dir, ErrClosed))
 		// The journal will not restore what the files lack. A full disk must not block the rename.
@@ -48,7 +47,7 @@ func (l *Log) renameAndDelete(t *task.Task, dir string) (journal.Sequence, error
 		}
 	}
 	if err == nil {
-		err = l.home.Disk.Rename(l.chain.dir, dir)
+		dir, err = l.renameToStray(l.home.Disk)
 	}
 	if err == nil {
 		l.chain.leaving = true // a task that still works on the log must not use its old name
@@ -56,10 +55,21 @@ func (l *Log) renameAndDelete(t *task.Task, dir string) (journal.Sequence, error
 	}
 	if err != nil {
 		l.home.Journal.Fail(err)
-		return 0, err
+		return "", 0, err
 	}
 	// Only now: recovery deletes a directory that still has the name of a deleted log.
-	return l.appendDeletion(), nil
+	return dir, l.appendDeletion(), nil
+}
+
+// renameToStray renames the directory with the log's name on a disk. An older stray can have the
+// first name that it tries, because unique numbers restart when the journal and the states are lost.
+func (l *Log) renameToStray(disk env.Disk) (dir string, err error) {
+	for {
+		dir = l.uniqueName(straySuffix)
+		if err = disk.Rename(l.chain.dir, dir); !errors.Is(err, env.ErrExist) {
+			return dir, err
+		}
+	}
 }
 
 // isDeletedName reports whether a directory is that of a deleted partition, which has the name

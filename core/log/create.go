@@ -48,7 +48,7 @@ func (l *Log) makeDirectory() error {
 	disk, dir := l.home.Disk, l.chain.dir
 	err := disk.MakeDir(dir)
 	if errors.Is(err, env.ErrExist) {
-		if err = disk.Rename(dir, l.uniqueName(straySuffix)); err == nil {
+		if _, err = l.renameToStray(disk); err == nil {
 			err = disk.MakeDir(dir)
 		}
 	}

@@ -61,7 +61,7 @@ func (m *Move) completeCopy(t *task.Task) error {
 	}
 	_, absent := awaitList(t, disk, l.chain.dir)
 	if err == nil && !errors.Is(absent, env.ErrNotExist) {
-		err = disk.Rename(l.chain.dir, l.uniqueName(straySuffix))
+		_, err = l.renameToStray(disk)
 	}
 	for _, dir := range []string{m.dir, ""} {
 		if err == nil {

@@ -77,11 +77,11 @@ func (d *Dir) SetAside(t *task.Task, l *log.Log) (string, error) {
 // CopyAside copies a log's batches from an offset on to a new stray, and returns its name.
 func (d *Dir) CopyAside(t *task.Task, l *log.Log, topic string, id kafka.TopicPartition,
 	from kafka.Offset) (string, error) {
-	name := d.strayName(topic, id.Partition)
-	if err := d.Disk.MakeDir(name); err != nil {
+	name, err := d.makeStray(topic, id.Partition, d.Disk.MakeDir)
+	if err != nil {
 		return "", err
 	}
-	err := salvage.Files{Disk: d.Disk, Dir: l.Dir()}.Copy(t, from, name)
+	err = salvage.Files{Disk: d.Disk, Dir: l.Dir()}.Copy(t, from, name)
 	if err == nil {
 		err = env.ReplaceFile(t, d.Disk, name+topicIDFile, name+topicIDFile+".tmp",
 			topicIDText(id.Topic))
@@ -105,9 +105,17 @@ func (d *Dir) RemoveStray(t *task.Task, name string) error {
 	return err
 }
 
-func (d *Dir) strayName(topic string, partition kafka.Partition) string {
-	suffix := fmt.Sprintf("-%d.%032x%s", partition, d.Journal.Unique(), straySuffix)
-	return topic[:min(len(topic), env.NameBytesMax-len(suffix))] + suffix
+// makeStray calls create with new names until one is free. Names repeat after the journal and the
+// states were lost.
+func (d *Dir) makeStray(topic string, partition kafka.Partition, create func(name string) error) (
+	string, error) {
+	for {
+		suffix := fmt.Sprintf("-%d.%032x%s", partition, d.Journal.Unique(), straySuffix)
+		name := topic[:min(len(topic), env.NameBytesMax-len(suffix))] + suffix
+		if err := create(name); !errors.Is(err, env.ErrExist) {
+			return name, err
+		}
+	}
 }
 
 func topicIDText(id kafka.TopicID) []byte {
@@ -157,15 +165,16 @@ func (d *Dir) KeepIncompleteCopy(t *task.Task, name string, id kafka.TopicPartit
 	if end, _, err := (salvage.Files{Disk: d.Disk, Dir: name}).End(t); end == 0 && err == nil {
 		return false, nil
 	}
-	stray := d.strayName(topic, id.Partition)
-	if err := d.Disk.Rename(name, stray); err != nil {
+	stray, err := d.makeStray(topic, id.Partition,
+		func(stray string) error { return d.Disk.Rename(name, stray) })
+	if err != nil {
 		return false, err
 	}
 	d.straysChanged(t)
 	d.store.World.Trace.Sometimes("the copy of a move is kept because its source has failed", true)
 	d.store.World.Log.Warn("set the incomplete copy of a move aside, because its source is offline",
 		"directory", d.PathOf(stray), "remedy", "delete it once the partition is online")
-	err := env.ReplaceFile(t, d.Disk, stray+topicIDFile, stray+topicIDFile+".tmp",
+	err = env.ReplaceFile(t, d.Disk, stray+topicIDFile, stray+topicIDFile+".tmp",
 		topicIDText(id.Topic))
 	return true, errors.Join(err, d.Disk.SyncDir(t, ""))
 }
