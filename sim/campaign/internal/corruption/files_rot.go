@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -79,6 +80,10 @@ func (f *rottenFile) remains() bool {
 	if l == nil || isDeleted(f.partitionFile, l) || !bytes.HasPrefix(f.segment(), f.batches) {
 		return false
 	}
+	if strings.HasSuffix(f.kind, "index") && f.kind != transactionIndex &&
+		hasCorruptBatchBelow(f.segment(), l.LogStartOffset()) {
+		return false // such a batch is never repaired, so its segment is not indexed again
+	}
 	now, exists := f.contents()
 	if f.corrupt == nil {
 		if f.kind == leaderEpochs && l.LogEndOffset() == l.LogStartOffset() {
@@ -87,6 +92,19 @@ func (f *rottenFile) remains() bool {
 		return !exists && f.kind != transactionIndex && f.kind != ".snapshot" // these are optional
 	}
 	return len(f.corrupt) > 0 && bytes.Equal(now, f.corrupt)
+}
+
+func hasCorruptBatchBelow(segment []byte, logStart kafka.Offset) bool {
+	for {
+		b, rest, err := batch.Next(segment)
+		if err != nil || b.BaseOffset() >= logStart {
+			return false
+		}
+		if b.Check() != nil {
+			return true
+		}
+		segment = rest
+	}
 }
 
 // isDeleted reports whether a file belongs to a segment below the log start offset.
