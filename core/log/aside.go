@@ -62,7 +62,7 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 }
 
 // renameToStray renames the directory with the log's name on a disk. An older stray can have the
-// first name that it tries, because unique numbers restart when the journal and the states are lost.
+// first name that it tries: unique numbers restart when the journal and the states are lost.
 func (l *Log) renameToStray(disk env.Disk) (dir string, err error) {
 	for {
 		dir = l.uniqueName(straySuffix)

@@ -28,7 +28,7 @@ func logDirDefinitions() []Definition {
 		{Name: AutoInitLogDirs, Type: Boolean, Default: "true", Importance: High,
 			Doc: "Whether the node initializes a missing or empty log directory. Set it to false, so" +
 				" that an unmounted disk is not mistaken for a new one, and prepare new directories with" +
-				" `odradek init`."},
+				" `odradek init DIR`."},
 		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
 				" controller. It then stops, so that its partitions get new leaders."},
