@@ -110,12 +110,14 @@ func onDiskWith(t testing.TB, dir string, o Options, body func(tk *task.Task, d 
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer func() { // also after Skip, or the reserve is filled while TempDir is removed
+		if err := directory.Close(); err != nil {
+			t.Error(err)
+		}
+	}()
 	r.loop.Spawn("body", func(tk *task.Task) { body(tk, disk) })
 	r.run()
 	r.end(disk)
-	if err := directory.Close(); err != nil {
-		t.Error(err)
-	}
 }
 
 func must(t testing.TB, err error) {
