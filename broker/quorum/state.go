@@ -22,8 +22,8 @@ import (
 //	{"clusterId":"","leaderId":1,"leaderEpoch":2,"votedId":-1,"appliedOffset":0,
 //	 "currentVoters":[{"voterId":1}],"data_version":0}
 //
-// Where the log says who votes it is of version 1, which has votedDirectoryId and no voters. Kafka
-// ignores the field odradekChecksum.
+// If the log contains the voter set, the file has version 1, with votedDirectoryId and no voters.
+// Kafka ignores the field odradekChecksum.
 const StateName = "quorum-state"
 
 // stateBytesMax bounds what is read of it.
