@@ -18,9 +18,9 @@ import (
 
 // Format returns the message of an error, followed by a hint line if there is a known remedy.
 func Format(err error) string {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+	if joined := splitJoined(err); joined != nil {
 		var parts []string
-		for _, one := range joined.Unwrap() {
+		for _, one := range joined {
 			parts = append(parts, Format(one))
 		}
 		return strings.Join(dedupHints(parts), "\nodradek: ")
@@ -37,6 +37,16 @@ func Format(err error) string {
 		return message + "\nhint: " + hint
 	}
 	return message
+}
+
+// splitJoined returns the arguments of errors.Join, or nil for another error. One of fmt.Errorf
+// with several %w has the same method, but also text of its own, such as a remedy.
+func splitJoined(err error) []error {
+	several, ok := err.(interface{ Unwrap() []error })
+	if !ok || fmt.Sprint(errors.Join(several.Unwrap()...)) != err.Error() {
+		return nil
+	}
+	return several.Unwrap()
 }
 
 // dedupHints keeps only the last occurrence of each hint.

@@ -2,6 +2,7 @@ package clierr
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -25,6 +26,13 @@ func TestHintsAreDeduplicated(t *testing.T) {
 		!strings.HasSuffix(got, "hint: "+hints[kerr.OffsetOutOfRange]) ||
 		!strings.Contains(got, hints[kerr.MessageTooLarge]) {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestFormatKeepsTheTextBetweenWrappedErrors(t *testing.T) {
+	err := fmt.Errorf("%w: /disk1: %w; replace the disk", errors.New("failed"), errors.New("EIO"))
+	if got := Format(err); got != err.Error() {
+		t.Errorf("got %q, want %q", got, err)
 	}
 }
 
