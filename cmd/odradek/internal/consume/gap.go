@@ -69,17 +69,7 @@ func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error)
 func (r *reader) fetchAt(ctx context.Context, p *partitionRange, offset int64) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	request := kmsg.NewPtrFetchRequest()
-	request.MaxBytes = consumerPartitionBytesMax
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = r.topic, p.topicID
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition = p.partition
-	partition.FetchOffset = offset
-	partition.PartitionMaxBytes = consumerPartitionBytesMax
-	topic.Partitions = append(topic.Partitions, partition)
-	request.Topics = append(request.Topics, topic)
-	raw, err := r.client.Broker(int(p.leader)).RetriableRequest(ctx, request)
+	raw, err := r.client.Broker(int(p.leader)).RetriableRequest(ctx, r.fetchRequest(p, offset))
 	if err != nil {
 		return nil, err
 	}
@@ -93,4 +83,22 @@ func (r *reader) fetchAt(ctx context.Context, p *partitionRange, offset int64) (
 		}
 	}
 	return nil, nil
+}
+
+// fetchRequest returns a request that fails whenever the client's own would.
+func (r *reader) fetchRequest(p *partitionRange, offset int64) *kmsg.FetchRequest {
+	request := kmsg.NewPtrFetchRequest()
+	request.MaxBytes = consumerPartitionBytesMax
+	if r.committed {
+		request.IsolationLevel = 1
+	}
+	topic := kmsg.NewFetchRequestTopic()
+	topic.Topic, topic.TopicID = r.topic, p.topicID
+	partition := kmsg.NewFetchRequestTopicPartition()
+	partition.Partition = p.partition
+	partition.FetchOffset = offset
+	partition.PartitionMaxBytes = consumerPartitionBytesMax
+	topic.Partitions = append(topic.Partitions, partition)
+	request.Topics = append(request.Topics, topic)
+	return request
 }

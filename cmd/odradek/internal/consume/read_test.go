@@ -25,3 +25,13 @@ func TestCorruptBatchErrorHasOffset(t *testing.T) {
 	p.Records = []*kgo.Record{{Offset: 44}}
 	clitest.ExpectText(t, clierr.Format(r.fetchError(p, nil)), "offset 45 is corrupt")
 }
+
+// A broker that cannot rebuild a transaction index fails only read_committed fetches.
+func TestIdlePartitionIsProbedAtTheSameIsolationLevel(t *testing.T) {
+	for level, committed := range []bool{false, true} {
+		r := &reader{consume: &consume{committed: committed}}
+		if got := r.fetchRequest(&partitionRange{}, 0).IsolationLevel; int(got) != level {
+			t.Errorf("--committed=%v: isolation level %d", committed, got)
+		}
+	}
+}
