@@ -146,15 +146,14 @@ func (l *leader) change(n *Node, e *Change) {
 	n.do(&AppendVoters{next})
 }
 
-// settleChange answers who has asked for a change that is committed. A leader that is not a voter
-// any more has led until now, and gives up.
+// settleChange responds to the request for a committed change. A leader that is not a voter
+// resigns once its removal is committed, also if it was elected after that removal was appended.
 func (l *leader) settleChange(n *Node) {
-	if l.pending == nil || n.highWatermark < l.pending.end {
-		return
+	if l.pending != nil && n.highWatermark >= l.pending.end {
+		n.reply(l.pending.tag, kafka.None)
+		l.pending = nil
 	}
-	n.reply(l.pending.tag, kafka.None)
-	l.pending = nil
-	if !n.votes() {
+	if l.pending == nil && !n.stands() {
 		l.resign(n)
 	}
 }

@@ -59,6 +59,9 @@ func (r *Run) QuorumBlocker() Blocker {
 	if led.HighWatermark() < end {
 		return Blocker{"RL-WritesResolved", leader.Name() + " has uncommitted metadata records"}
 	}
+	if !led.Votes() {
+		return Blocker{"RL-RemovedLeaderResigns", leader.Name() + " leads the quorum but is no voter"}
+	}
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q == nil || q.Leader() != leader.ID || q.Epoch() != led.Epoch() {
 			return Blocker{"RL-NotStuckProspective", n.Name() + " does not follow the quorum's leader"}
@@ -130,6 +133,13 @@ func (n *Node) IsVoterFor(other *Node) bool {
 		slices.ContainsFunc(other.Quorum().Voters(), func(v record.VoterNode) bool {
 			return own.Self.Is(raft.Voter{ID: v.ID, Directory: kafka.TopicID(v.DirectoryID)})
 		})
+}
+
+// StartsWithout reports whether the node can start while another is down. A broker that has joined
+// a static quorum needs its only --join address.
+func (n *Node) StartsWithout(other *Node) bool {
+	s := n.Run.Shape
+	return !s.Roles.BrokersJoin || s.DynamicQuorum || n.IsController() || other.ID != s.Roles.Voters[0]
 }
 
 // QuorumCanSpare reports whether the other voters are a majority.
