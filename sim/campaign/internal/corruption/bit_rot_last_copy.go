@@ -60,9 +60,7 @@ func (s *BitRot) riskLastCopy() {
 	if !nodes[1].QuorumCanSpare() {
 		return
 	}
-	// A broker that has joined a static quorum cannot start while its only --join address is down.
-	if roles := r.Shape.Roles; roles.BrokersJoin && !r.Shape.DynamicQuorum &&
-		!nodes[0].IsController() && nodes[1].ID == roles.Voters[0] {
+	if !nodes[0].StartsWithout(nodes[1]) {
 		nodes[0], nodes[1] = nodes[1], nodes[0]
 	}
 	c := &lastCopy{TopicOwner: clients.AddTopicOwner(r, "last-copy-owner", lastCopyTopic), rot: s,

@@ -1,6 +1,7 @@
 package corruption
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"time"
@@ -31,8 +32,9 @@ type NodeFileRot struct {
 	draw chance.Stream
 	// victim is nil in a run without the scenario.
 	victim *harness.Node
-	// flips are those of the small files, and logFlipped is set once the metadata log has had one.
+	// flips are those of the small files. logFlipped is set once the metadata log has had logFlip.
 	flips      []flippedFile
+	logFlip    flippedFile
 	logFlipped bool
 }
 
@@ -55,6 +57,7 @@ func (s *NodeFileRot) Start() {
 	var next func()
 	next = func() {
 		if !r.Healed {
+			s.undoFatalFlip()
 			s.flipOnce(&draw)
 			r.World.RunAt(r.World.Now().Plus(draw.Tail(150*time.Millisecond)), next)
 		}
@@ -65,7 +68,7 @@ func (s *NodeFileRot) Start() {
 func (s *NodeFileRot) flipOnce(draw *chance.Stream) {
 	if segments := nodeFiles(s.victim, isMetadataSegment); draw.OneIn(4) && !s.logFlipped &&
 		len(segments) > 0 && hasOtherVoters(s.victim) {
-		_, s.logFlipped = segments[len(segments)-1].flip(s.victim, draw)
+		s.logFlip, s.logFlipped = segments[len(segments)-1].flip(s.victim, draw)
 	}
 	n := anyOf(draw, s.run.Cluster.All)
 	intact := slices.DeleteFunc(nodeFiles(n, isCorrectable), func(f nodeFile) bool {
@@ -80,6 +83,14 @@ func (s *NodeFileRot) flipOnce(draw *chance.Stream) {
 	}
 }
 
+// undoFatalFlip restores the metadata log if voters have been removed since its flip, because only
+// an operator could recover that quorum. It reports false if it must be retried.
+func (s *NodeFileRot) undoFatalFlip() bool {
+	f, n := s.logFlip, s.victim
+	return !s.logFlipped || !n.Serves() || hasOtherVoters(n) ||
+		!bytes.HasPrefix(f.contents(), f.corrupt) || f.disk.Corrupt(f.name, f.at, f.mask)
+}
+
 // hasOtherVoters reports whether the other voters can elect a leader for the node to recover from.
 func hasOtherVoters(n *harness.Node) bool {
 	q := n.Quorum()
@@ -92,6 +103,7 @@ func (s *NodeFileRot) AfterHeal(checker *invariants.Checker) {
 	if n == nil {
 		return
 	}
+	r.Await("a fatal flip is undone", harness.StepTimeout, s.undoFatalFlip)
 	for _, f := range s.flips { // the following faults and checks assume intact files
 		r.Await("an unread bit flips back", harness.StepTimeout, func() bool {
 			return !f.remains() || f.disk.Corrupt(f.name, f.at, f.mask)

@@ -94,7 +94,8 @@ func (s *scenario) remount() {
 	r, follower := s.run, s.node
 	leader := oneOf(&s.draw, slices.DeleteFunc(slices.Clone(r.Cluster.Brokers),
 		func(n *harness.Node) bool { return n == follower }))
-	if r.AwaitQuorum(); r.World.Failure() != nil || !leader.QuorumCanSpare() {
+	if r.AwaitQuorum(); r.World.Failure() != nil || !leader.QuorumCanSpare() ||
+		!follower.StartsWithout(leader) {
 		return
 	}
 	o := clients.AddTopicOwner(r, "remounter", invariants.UncleanTopic)
