@@ -57,6 +57,8 @@ type partitionQueue struct {
 	acknowledged kafka.Offset
 	// unacked are the batches without a final outcome, in order.
 	unacked []*pendingBatch
+	// sent counts the batches that were sent at least once.
+	sent int
 }
 
 // pendingBatch is a batch without a final outcome.
@@ -64,6 +66,8 @@ type pendingBatch struct {
 	stream *partitionQueue
 	bytes  batch.Batch
 	record *history.Produced
+	// number is the batch's position among those that were sent, from 1.
+	number int
 	// inFlight is set while the batch is in flight.
 	inFlight bool
 	// inDoubt is set if an earlier attempt may have succeeded.
@@ -223,7 +227,10 @@ func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 		} else if !p.Client.Leads(f.conn, on) {
 			continue
 		}
-		one.inFlight = true
+		if one.inFlight = true; one.number == 0 {
+			s.sent++
+			one.number = s.sent
+		}
 		request.Add(s.topic, s.partition, one.bytes)
 		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
 		f.parcels = append(f.parcels, one)
@@ -274,9 +281,11 @@ func (p *idempotentProducer) receive(t *task.Task) {
 	}
 }
 
-// mayBeUnknown reports whether a leader may fail to recognize a retry: see MayLackState.
+// mayBeUnknown reports whether a leader may fail to recognize a retry: see MayLackState. As in
+// Kafka, it also forgets a batch once inFlightMax later ones have overtaken its response.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
-	return one.inDoubt && p.Run.Recorder.MayLackState(one.record)
+	evicted := one.overtaker != nil && one.stream.sent-one.number >= inFlightMax
+	return one.inDoubt && (evicted || p.Run.Recorder.MayLackState(one.record))
 }
 
 // wasReordered reports whether an acknowledged batch was appended after its successor, by a leader

@@ -22,6 +22,8 @@ const tinyJournalBytes = 64 << 10
 type responseChecker struct {
 	run      *harness.Run
 	produced []producedBytes
+	// movedAt is when a replica last switched to another log directory.
+	movedAt kafka.Instant
 }
 
 // producedBytes is the size of a Produce request and the time of its response.
@@ -33,6 +35,11 @@ type producedBytes struct {
 // WatchResponses checks every response that an actor receives in a steady period.
 func WatchResponses(r *harness.Run) {
 	c := &responseChecker{run: r}
+	r.OnEvent(func(_ *harness.Node, kind, _ string) {
+		if kind == "replica moved" {
+			c.movedAt = r.World.Now()
+		}
+	})
 	r.OnResponse(func(a *harness.Actor, call *client.Call, response kmsg.Response,
 		latency time.Duration) {
 		if r.WatchesSteady() {
@@ -47,6 +54,9 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	due := harness.LatencyMax
 	if a.Run.Shape.Journal.FileBytes <= tinyJournalBytes {
 		due += harness.LatencyMax
+	}
+	if c.run.World.Now().Since(c.movedAt) < latency {
+		due += harness.LatencyMax // a switch pauses appends and the shard's partition changes
 	}
 	switch request := call.Request.(type) {
 	case *kmsg.FetchRequest:
