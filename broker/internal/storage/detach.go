@@ -17,11 +17,7 @@ import (
 
 // IsUnresponsive reports whether the directory is blocked or hung while the node has others.
 func (d *Dir) IsUnresponsive() bool {
-	if len(d.store.All) == 1 || d.failed != nil {
-		return false
-	}
-	disk, guarded := d.Disk.(env.HangingDisk)
-	return guarded && disk.Hung() || d.IsBlocked()
+	return len(d.store.All) > 1 && d.failed == nil && (d.isHung() || d.IsBlocked())
 }
 
 // acceptsLogs reports whether a log can be created. A detached change may concern the same name.

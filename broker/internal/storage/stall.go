@@ -34,11 +34,10 @@ func (d *Dir) check(probeAfter int) (result sample) {
 	if j == nil || d.failed != nil {
 		return result
 	}
-	stats := j.Stats()
-	result = sample{waited: w.waited, advanced: stats.Commits+stats.Syncs != w.steps}
+	result = sample{waited: w.waited, advanced: d.steps() != w.steps}
 	pending := j.Committed() < j.Appended() || errors.Is(j.Ready(0), journal.ErrCongested)
-	w.steps, w.waited, w.idle = stats.Commits+stats.Syncs, w.waited+1, w.idle+1
-	if disk, hangs := d.Disk.(env.HangingDisk); hangs && disk.Hung() {
+	w.steps, w.waited, w.idle = d.steps(), w.waited+1, w.idle+1
+	if d.isHung() {
 		result.advanced, pending = false, true
 	}
 	if result.advanced || !pending || !w.pending {
@@ -53,6 +52,17 @@ func (d *Dir) check(probeAfter int) (result sample) {
 	}
 	w.pending, result.waited = pending, max(result.waited, w.waited)
 	return result
+}
+
+// steps returns how many I/O operations this shard's journal has completed.
+func (d *Dir) steps() int64 {
+	stats := d.Journal.Stats()
+	return stats.Commits + stats.Syncs
+}
+
+func (d *Dir) isHung() bool {
+	disk, guarded := d.Disk.(env.HangingDisk)
+	return guarded && disk.Hung()
 }
 
 const (
