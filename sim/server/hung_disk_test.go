@@ -9,7 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/client"
 	"odradek/sim/disk"
 )
 
@@ -104,6 +109,72 @@ func TestPartitionChangesPassAHungDisk(t *testing.T) {
 				s.expectHosted(c.left...)
 			})
 		}
+	}
+}
+
+// A change of several batches can be neither completed nor withdrawn while the disk hangs.
+func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
+	for spared := range 9 {
+		t.Run(fmt.Sprint(spared), func(t *testing.T) {
+			t.Parallel()
+			s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+			s.boots = oneRecordPerBatch
+			for _, n := range s.nodes {
+				n.LogDirs = []sim.LogDir{{Path: "/metadata", Disk: n.Disk()}, n.AddDisk("/data")}
+				s.steps(n.Kill, n.Start)
+			}
+			n := s.controller()
+			thaw := stop(n.Disk(), spared)
+			s.driver.Spawn(0, "create", func(on *task.Task, w *env.World) {
+				of := s.client(w)
+				defer of.Close()
+				of.Broker(on, n.ID).Call(on, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
+					Topics: []kmsg.CreateTopicsRequestTopic{
+						{Topic: "wide", NumPartitions: 5, ReplicationFactor: 3}}})
+			})
+			s.world.RunFor(stallNoticed)
+			s.expectReturn(n, thaw)
+			// The next controller may have aborted the change.
+			if topic := s.controller().Shards()[0].Metadata().Topic("wide"); topic != nil &&
+				topic.PartitionCount() != 5 {
+				t.Errorf("the topic has %d of 5 partitions", topic.PartitionCount())
+			}
+		})
+	}
+}
+
+// oneRecordPerBatch treats each metadata record like a large batch, which is written at once.
+func oneRecordPerBatch(w *env.World) {
+	w.Lower = func(name string, lowest, usual int) int {
+		if name == "metadata records per batch" || name == "bytes that bypass the journal" {
+			return lowest
+		}
+		return usual
+	}
+}
+
+// Requests must not fail until the next periodic check has seen the disk's progress.
+func TestStalledDiskServesAsSoonAsItResumes(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 4)
+	d := s.addDataDisk(s.first)
+	s.steps(func() { s.createIn("t-old", "/data") })
+	produce := func() kafka.ErrorCode {
+		b, _ := new(client.Builder).Build(client.Origin{Client: 2},
+			client.Shape{Records: 1, ValueBytes: 100, Timestamp: s.driver.Wall()}, client.Anonymous())
+		response := s.call(s.first, &kmsg.ProduceRequest{Version: 9, Acks: 1, TimeoutMillis: 1000,
+			Topics: []kmsg.ProduceRequestTopic{{Topic: "t-old",
+				Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b}}}}})
+		return kafka.ErrorCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
+	}
+	d.Stall()
+	s.world.RunFor(stallNoticed)
+	if code := produce(); code != kafka.ErrKafkaStorageError {
+		t.Fatalf("Produce to the stalled disk returns %v", code)
+	}
+	d.Resume()
+	s.world.RunFor(50 * time.Millisecond)
+	if code := produce(); code != kafka.None {
+		t.Errorf("Produce to the resumed disk fails with %v", code)
 	}
 }
 

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/broker/internal/shard"
 	"odradek/core/assert"
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/record"
@@ -114,15 +116,35 @@ func (m *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 		}
 	}
 	for i, b := range batches {
-		if err := m.append(t, b); err != nil {
-			if i > 0 && !errors.Is(err, errNotLeader) {
-				// The open transaction cannot be completed. The next startup aborts it.
-				m.manager.World.Halt(fmt.Errorf("a metadata transaction was only partly written: %w", err))
-			}
+		err := m.append(t, b)
+		if i > 0 && err != nil {
+			err = m.retryInTransaction(t, b, err)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// retryInTransaction appends a batch that has failed with err after earlier ones of its change were
+// appended. No other change can follow those, so it waits for a disk that is hung or exhausted.
+// After any other disk error, or with an exhausted disk at shutdown, the node halts, and the next
+// active controller aborts the transaction.
+func (m *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error) error {
+	s, epoch := m.manager, m.epoch()
+	for shard.IsFullDisk(err) && (!s.Stopping || errors.Is(err, env.ErrHung)) {
+		s.World.Trace.Event("metadata transaction waits for the disk", "", int64(m.end()), 0)
+		s.resignation.appendFailed = true
+		if t.Sleep(retryBackoff); m.epoch() != epoch {
+			return errNotLeader
+		}
+		err = m.append(t, b)
+	}
+	if err != nil && !errors.Is(err, errNotLeader) {
+		s.World.Halt(fmt.Errorf("a metadata transaction was only partly written: %w", err))
+	}
+	return err
 }
 
 // proposeLeader appends the record with which every leader begins its epoch.
