@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	siteHangs = "disks: a file system hangs"
+	siteHangs  = "disks: a file system hangs"
+	siteStalls = "disks: one device of several stalls"
 	// sparedBitsMax bounds the calls that still return after a hang is set up, as a power of two.
 	sparedBitsMax = 7
 	// The typical time between two hangs during the faults, and their typical length.
@@ -40,8 +41,8 @@ func (w *Workload) hangLater() {
 	})
 }
 
-// freeze checks that a node applies metadata and serves its other disks while the target's file
-// system hangs, and that the target then returns without a restart.
+// freeze checks that a node applies metadata and serves its other disks while the target does not
+// respond, and that the target then returns without a restart.
 func (s *scenario) freeze() {
 	n, r, draw := s.node, s.run, &s.hangs
 	// A writeback error from the fault phase may be pending, and would fail the disk.
@@ -62,8 +63,7 @@ func (s *scenario) freeze() {
 	process := n.Incarnations()
 	s.scripted = true
 	defer func() { s.scripted = false }()
-	note(n, "file system hangs", s.target.Path)
-	s.target.Disk.Hang(draw.Uint64(), draw.Below(2)*draw.Below(8))
+	thaw := s.stopTarget()
 	steps := []func(){
 		func() { owners[0].Do("a topic on the hung disk is deleted", owners[0].Delete) },
 		func() { create(2) },
@@ -88,7 +88,13 @@ func (s *scenario) freeze() {
 	r.Sometimes(siteHangs, s.target.Disk.Hung())
 	s.write()
 	s.awaitOthersServed()
-	s.target.Disk.Thaw()
+	thaw()
+	s.await("a node is ready once its disk responds", func() harness.Blocker {
+		if reason := n.NotReady(); reason != "" {
+			return harness.Blockerf(ruleIsolation, "%s is not ready: %s", n.Name(), reason)
+		}
+		return harness.Blocker{}
+	})
 	s.settle()
 	for _, o := range owners[1:] {
 		s.await("a disk that no longer hangs accepts writes", func() harness.Blocker {
@@ -100,6 +106,21 @@ func (s *scenario) freeze() {
 		})
 		o.Close()
 	}
+}
+
+// stopTarget hangs the target's file system, or stalls only its device. The broker's calls fail on
+// the first, but wait on the second, which needs other code.
+func (s *scenario) stopTarget() (thaw func()) {
+	d, draw := s.target.Disk, &s.hangs
+	stalls := draw.OneIn(2)
+	if s.run.Sometimes(siteStalls, stalls); stalls {
+		note(s.node, "device stalls", s.target.Path)
+		d.Stall()
+		return d.Resume
+	}
+	note(s.node, "file system hangs", s.target.Path)
+	d.Hang(draw.Uint64(), draw.Below(2)*draw.Below(8))
+	return d.Thaw
 }
 
 // awaitOthersServed waits until the node's replicas on other disks than the target are in the ISR.

@@ -32,7 +32,7 @@ const (
 // Sites returns the coverage sites that a campaign of this workload must reach.
 func Sites() []string {
 	return []string{siteFails, siteFailsDown, siteReturns, siteReplaced, siteDrained, siteFull,
-		siteUnmounted, siteRemounted, siteHangs}
+		siteUnmounted, siteRemounted, siteHangs, siteStalls}
 }
 
 // scenario is a script about one disk of a healed cluster.
