@@ -26,7 +26,7 @@ func (r *RecoveredLog) CompareProgress(other *RecoveredLog) int {
 	case other.Err != nil && !other.known:
 		return -1
 	}
-	a, b := r.lastEpoch(), other.lastEpoch()
+	a, b := r.LastLeaderEpoch(), other.LastLeaderEpoch()
 	if a != b && a != kafka.NoLeaderEpoch && b != kafka.NoLeaderEpoch {
 		return cmp.Compare(a, b)
 	}
@@ -34,7 +34,8 @@ func (r *RecoveredLog) CompareProgress(other *RecoveredLog) int {
 		cmp.Compare(r.LogStartOffset(), other.LogStartOffset()))
 }
 
-func (r *RecoveredLog) lastEpoch() kafka.LeaderEpoch {
+// LastLeaderEpoch returns the leader epoch of the last batch, or kafka.NoLeaderEpoch.
+func (r *RecoveredLog) LastLeaderEpoch() kafka.LeaderEpoch {
 	e := epochs{entries: r.state.epochs}
 	return e.at(r.LogEndOffset() - 1)
 }

@@ -37,7 +37,7 @@ func (r *RecoveredLog) KnownEnd() (kafka.Offset, kafka.LeaderEpoch) {
 	if !r.known || r.pending() {
 		return kafka.NoOffset, kafka.NoLeaderEpoch
 	}
-	return r.LogEndOffset(), r.lastEpoch()
+	return r.LogEndOffset(), r.LastLeaderEpoch()
 }
 
 // complete ends the recovery of a log that is well so far.

@@ -25,6 +25,8 @@ func TestDisks(t *testing.T) {
 		{disksRun(300, 3), "a deposed controller with a stalled disk responds from stale metadata"},
 		{disksRun(322, 3), "a node gives up all roles just before a deletion is detached"},
 		{disksRun(1814, 3), "a move waits for a throttled compaction"},
+		{disksRun(511, 1), "the metadata disk hangs inside a transaction"},
+		{disksRun(1006, 1), "the target of a move returns while its source is absent"},
 	}
 	for seed := range uint64(8) {
 		if runs = append(runs, seedRun{disksRun(seed+1, 1), "disks"}); seed < 4 {

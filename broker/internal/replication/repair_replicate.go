@@ -35,10 +35,8 @@ func (s *Manager) ReplaceMissing(_ *task.Task, change image.TopicChange) {
 		if s.get(id) != nil || !s.partitions.HasReplica(id, p) || !s.isDispensable(p) {
 			continue
 		}
-		if corruption := s.corruptionOf(id); corruption != nil {
-			if s.store.Located(id) == nil {
-				s.recordReplacement(topic, id, corruption)
-			}
+		if corruption := s.corruptionOf(id); corruption != nil && !s.store.HasLog(id) {
+			s.recordReplacement(topic, id, corruption)
 		}
 	}
 }

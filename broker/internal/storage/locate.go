@@ -57,11 +57,9 @@ func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *
 		}
 		best, newest = d, known
 	}
-	if best != nil && !newest.Adopted() && best.Returned && assigned.IsAssigned() &&
-		!s.isRecovered(assigned) && s.isCandidate(p) {
-		// The replica was recreated while this disk was away, and has caught up on one that is absent
-		// now. An election would mistake this copy for that one.
-		return nil
+	if best != nil && newest.Err == nil && newest.LogEndOffset() == 0 &&
+		best.isUnconfirmed(newest, p) {
+		return nil // an empty log may have no directory in which an operator could release it
 	}
 	return best
 }
@@ -77,10 +75,15 @@ func (s *Store) isCandidate(p *image.Partition) bool {
 func (s *Store) findLost(t *task.Task, now *image.Image) error {
 	unread := s.unreadDir()
 	absent, anyAbsent := s.absentDir()
-	settled := unread == nil
 	clear(s.lost)
 	for r := range s.replicas(now) {
-		_, known := s.find(r.id)
+		d, known := s.find(r.id)
+		if known != nil {
+			if err := d.checkConfirmed(known, r); err != nil {
+				s.lost[r.id], known.Err = err, err
+				continue
+			}
+		}
 		elsewhere := r.dir.IsAssigned() && !s.isRecovered(r.dir) ||
 			r.dir == record.LostDirectory() && known == nil
 		switch {
@@ -100,7 +103,6 @@ func (s *Store) findLost(t *task.Task, now *image.Image) error {
 		case unread != nil:
 			s.lost[r.id] = log.Missing("it may be in the failed log directory %s", unread.Path)
 		case anyAbsent:
-			settled = false
 			s.lost[r.id] = log.Missing("it may be in the absent log directory with directory.id=%s; "+
 				"restore that and add it to log.dirs", kafka.TopicID(absent))
 		}
@@ -109,7 +111,8 @@ func (s *Store) findLost(t *task.Task, now *image.Image) error {
 		s.inventory.entries = append(s.inventory.entries, inventoryEntry{state: dirRetired})
 	}
 	s.World.Trace.Sometimes("a replica's log directory is unavailable at startup", len(s.lost) > 0)
-	return s.updateInventory(t, settled)
+	// Any absent directory may be the target of a lost replica's move, so none is retired.
+	return s.updateInventory(t, unread == nil && len(s.lost) == 0)
 }
 
 // unreadDir returns a directory that failed before it was recovered, or nil.
@@ -125,7 +128,7 @@ func (s *Store) unreadDir() *Dir {
 // Missing returns the replicas of a standalone node whose logs Reconcile has not found.
 func (s *Store) Missing() (ids []kafka.TopicPartition) {
 	for r := range s.replicas(s.Image) {
-		if s.Located(r.id) == nil && s.RecoveryError(r.id) != nil {
+		if (!s.HasLog(r.id) || s.IsLost(r.id)) && s.RecoveryError(r.id) != nil {
 			ids = append(ids, r.id)
 		}
 	}

@@ -91,14 +91,9 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
 		}
-		if used, assigned := current[known.Partition]; assigned && dir != "" {
-			remedy := StrayRemedy
-			if used == nil {
-				remedy = "mount the disk with the newer copy; if that is lost, stop the node and rename this " +
-					"directory to " + known.Dir + ", which accepts the loss of the newer records"
-			}
+		if _, assigned := current[known.Partition]; assigned && dir != "" {
 			d.store.World.Log.Warn("moved an outdated copy of a partition aside", "directory", d.PathOf(dir),
-				"remedy", remedy)
+				"remedy", StrayRemedy)
 		} else if dir != "" {
 			aside = append(aside, d.PathOf(dir))
 		}

@@ -205,12 +205,20 @@ func (s *Store) recovered() iter.Seq[*Dir] {
 	}
 }
 
-// Located returns the directory in which startup found a partition's current log, or nil.
-func (s *Store) Located(id kafka.TopicPartition) *Dir {
-	if d, _ := s.find(id); !s.IsLost(id) {
-		return d
+// HasLog reports whether startup has found a log of the partition, even one that stays offline.
+func (s *Store) HasLog(id kafka.TopicPartition) bool {
+	_, known := s.find(id)
+	return known != nil
+}
+
+// RecoveredEpoch returns the last leader epoch of an intact log that is not open yet, or
+// kafka.NoLeaderEpoch.
+func (s *Store) RecoveredEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
+	_, known := s.find(id)
+	if known == nil || known.Err != nil {
+		return kafka.NoLeaderEpoch
 	}
-	return nil
+	return known.LastLeaderEpoch()
 }
 
 // IsLost reports whether a replica's records may be in a directory that startup could not read.

@@ -1,0 +1,49 @@
+package storage
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+)
+
+// Startup may find a log that the metadata assigns to another directory, which is absent. The log
+// is outdated if its disk was restored, or was away while the replica was recreated. It is the only
+// copy if the replica had just moved. Only the absent directory can tell, so the log is
+// unconfirmed: it stays in place and offline.
+//
+// An operator releases it with a file in its directory. The name ends in the ID of the absent
+// directory, so that the file cannot apply to a later loss.
+const lostDirPrefix = "odradek.lost-"
+
+// isUnconfirmed reports whether an election could mistake a log for a newer copy that is absent. A
+// log that an operator has put here, or whose directory has a new ID, is meant to replace that.
+func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
+	s := d.store
+	assigned := p.Directory(s.Node.NodeID)
+	return assigned.IsAssigned() && !s.isRecovered(assigned) && s.isCandidate(p) &&
+		!known.Adopted() &&
+		slices.ContainsFunc(s.inventory.entries, func(e inventoryEntry) bool { return e.id == d.ID })
+}
+
+// checkConfirmed returns why a replica's only recovered log must stay offline, or nil.
+func (d *Dir) checkConfirmed(known *log.RecoveredLog, r assignedReplica) error {
+	if !d.isUnconfirmed(known, r.Partition) {
+		return nil
+	}
+	absent := kafka.TopicID(r.dir).String()
+	name := known.Dir + "/" + lostDirPrefix + absent
+	if file, err := d.Disk.Open(name); err == nil {
+		_ = file.Close() // it was not written
+		return nil
+	}
+	d.store.World.Trace.Sometimes("a log is unconfirmed while its directory is absent", true)
+	accept := "create the empty file " + d.PathOf(name) + " and restart"
+	if len(r.Replicas) > 1 {
+		accept = "elect another replica with odradek leaders elect --unclean, or if none survives, " +
+			accept
+	}
+	return log.Missing("the log directory with directory.id=%s may have a newer copy; mount that "+
+		"disk, or accept the loss of its records: %s", absent, accept)
+}
