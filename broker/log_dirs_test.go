@@ -248,6 +248,102 @@ func TestPartitionsAreCopiedBetweenDisks(t *testing.T) {
 	}
 }
 
+// moveUnreported moves the partitions of disk a to b. The metadata does not show that yet.
+func (n *diskNode) moveUnreported() {
+	topic := kmsg.AlterReplicaLogDirsRequestDirTopic{Topic: testTopic}
+	for p, home := range n.home {
+		if home == "a" {
+			topic.Partitions = append(topic.Partitions, int32(p))
+		}
+	}
+	n.advance(time.Second)
+	n.response(&kmsg.AlterReplicaLogDirsRequest{Version: 2,
+		Dirs: []kmsg.AlterReplicaLogDirsRequestDir{
+			{Dir: "b", Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{topic}}}})
+	if n.runUntilIdle(); strings.Contains(n.listing("a"), testTopic) {
+		n.t.Fatalf("the partitions have not moved: %s", n.listing("a"))
+	}
+}
+
+// The target of a move returns while the source, which the metadata still names, is absent.
+func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
+	for name, resolve := range map[string]func(n *diskNode){
+		"the source returns": func(n *diskNode) { n.boot("m", "a", "b", "c") },
+		"the loss is accepted": func(n *diskNode) {
+			properties, err := n.disks["a"].Bytes("meta.properties")
+			n.must(err)
+			_, rest, _ := strings.Cut(string(properties), "directory.id=")
+			id, _, _ := strings.Cut(rest, "\n")
+			for p := range n.home {
+				n.write("b", fmt.Sprint(testTopic, "-", p, "/odradek.lost-", id), nil)
+			}
+			n.boot("m", "b", "c")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newDiskNode(t)
+			n.moveUnreported()
+			n.boot("m", "c")
+			for run := range int64(3) {
+				n.boot("m", "b", "c")
+				if n.expect(map[string]int64{"b": 1 + run}); run > 0 {
+					n.stop()
+				}
+			}
+			resolve(n)
+			n.expect(map[string]int64{"a": 1, "b": 4})
+		})
+	}
+}
+
+func TestSourceOfAMoveReturnsBeforeItsTarget(t *testing.T) {
+	n := newDiskNode(t)
+	n.moveUnreported()
+	n.boot("m", "c")
+	n.boot("m", "a", "c")
+	n.expect(nil)
+	n.boot("m", "a", "b", "c")
+	n.expect(map[string]int64{"a": 1, "b": 1})
+}
+
+func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
+	n := newDiskNode(t)
+	n.stop()
+	backup := n.disks["a"]
+	n.boot("m", "a", "b")
+	n.moveUnreported()
+	n.advance(time.Second)
+	n.expect(map[string]int64{"a": 1, "b": 1})
+	n.stop()
+	n.disks["a"] = backup
+	n.boot("m", "a", "c")
+	n.expect(nil)
+	n.boot("m", "a", "b", "c")
+	n.expect(map[string]int64{"a": 2, "b": 2})
+}
+
+func TestRestoredMetadataCatchesUpWithTheLogs(t *testing.T) {
+	for _, clean := range []bool{true, false} {
+		n := newDiskNode(t)
+		n.stop()
+		backup := n.disks["m"]
+		for run := range int64(3) {
+			n.boot("m", "a", "b")
+			if n.expect(map[string]int64{"a": 1 + run, "b": 1 + run}); clean {
+				n.stop()
+			}
+		}
+		n.disks["m"] = backup
+		n.boot("m", "a", "b")
+		n.expect(map[string]int64{"a": 4, "b": 4})
+		now := n.shard.Metadata()
+		if epoch := now.Partition(kafka.TopicPartition{Topic: n.topic}).LeaderEpoch; epoch != 4 ||
+			now.NextProducerID() < 1<<32 {
+			t.Errorf("clean: %v; leader epoch %d, next producer ID %d", clean, epoch, now.NextProducerID())
+		}
+	}
+}
+
 func TestEmptyDataDiskDoesNotStartASecondMetadataLog(t *testing.T) {
 	n := newDiskNode(t)
 	n.boot("m", "a", "b", "new")

@@ -128,6 +128,9 @@ func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 	if err := c.activateStandalone(t); err != nil {
 		return fmt.Errorf("activate the controller: %w", err)
 	}
+	if err := c.propose(t, s.catchUpWithLogs(c.image)); err != nil {
+		return fmt.Errorf("advance the leader epochs: %w", err)
+	}
 	registration := controller.Registration{BrokerID: s.Node.NodeID,
 		Missing: s.store.Missing(),
 		LogDir:  s.store.Dirs[0].ID, Listeners: listeners, Rack: s.Node.Rack}
