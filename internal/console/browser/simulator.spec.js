@@ -10,8 +10,8 @@ test("steps through an election and a truncation", async ({ page, cluster }) => 
   const oldLeader = page.getByRole("row", { name: "broker-2" });
 
   await page.getByRole("button", { name: "Next election" }).click();
-  await expect(explanation).toContainText("The controller elects broker-3 as leader in epoch 3.");
-  await expect(page.locator("#assignment")).toContainText("Leader broker-3");
+  await expect(explanation).toContainText("The controller elects broker-1 as leader in epoch 2.");
+  await expect(page.locator("#assignment")).toContainText("Leader broker-1");
   await expect(oldLeader).toContainText("stale leader");
 
   await page.keyboard.press("t");
