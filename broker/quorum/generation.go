@@ -38,6 +38,9 @@ func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
 	return epoch >= 0 && ahead <= -generationGap || ahead >= generationGap && hasHistory
 }
 
+// keepOldCopy completes the advice to empty a directory.
+const keepOldCopy = "keep the old directories, which may have the only replica of a partition"
+
 // rejectsFork is isFork, and logs a fork. A request from one gets INCONSISTENT_CLUSTER_ID, which
 // carries no epoch: Apache Kafka would follow a higher one.
 func (q *Quorum) rejectsFork(from kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
@@ -47,11 +50,12 @@ func (q *Quorum) rejectsFork(from kafka.BrokerID, epoch kafka.LeaderEpoch) bool 
 	if epoch < q.Epoch() {
 		q.World.Log.Warn("rejected a node whose metadata predates the recovery of this quorum",
 			"broker", from, "epoch", epoch,
-			"remedy", "if it is a lost voter, restart it with an empty log directory")
+			"remedy", "if it is a lost voter, restart it with an empty log directory; "+keepOldCopy)
 	} else {
 		q.World.Log.Error("rejected a node that forked the metadata by --lost-voters or a takeover",
 			"broker", from, "epoch", epoch, "remedy", "keep one side and restart the nodes of the other "+
-				"with empty log directories; a surviving voter needs the same --lost-voters instead")
+				"with empty log directories; a surviving voter needs the same --lost-voters instead; "+
+				keepOldCopy)
 	}
 	return true
 }

@@ -281,7 +281,7 @@ func (r *repair) logNew() {
 func (r *repair) remedy() string {
 	h, text := r.hosted, "stop the node and restore the directory from a backup"
 	if h.manager.store.IsLost(h.Partition) {
-		return "keep this directory, which is intact, and follow the advice in the error"
+		return "keep this directory, which may be the only copy, and follow the advice in the error"
 	}
 	if len(h.Log.Corruptions()) > 0 {
 		text = fmt.Sprintf("copy a backup of the directory to %s.backup-stray", h.Dir.PathOf(h.Log.Dir()))
