@@ -27,6 +27,7 @@ func TestDisks(t *testing.T) {
 		{disksRun(1814, 3), "a move waits for a throttled compaction"},
 		{disksRun(511, 1), "the metadata disk hangs inside a transaction"},
 		{disksRun(1006, 1), "the target of a move returns while its source is absent"},
+		{disksRun(3020, 3), "the last ISR member has an outdated copy, and its disk is absent"},
 	}
 	for seed := range uint64(8) {
 		if runs = append(runs, seedRun{disksRun(seed+1, 1), "disks"}); seed < 4 {

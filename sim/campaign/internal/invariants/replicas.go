@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"errors"
 	"slices"
 
 	"odradek/core/kafka"
@@ -183,10 +184,11 @@ func (v *Checker) checkReplica(r observedReplica) {
 }
 
 // electable returns a replica's partition in the newest metadata, or nil if the replica cannot be
-// elected.
+// elected. A log that stays offline while the replica's own disk is absent does not stand for it.
 func (v *Checker) electable(r observedReplica) *image.Partition {
 	p := v.newest.Partition(r.id)
-	if p == nil || !mayBeElected(p, r.on.ID) ||
+	_, unconfirmed := errors.AsType[*log.MissingError](r.Log.Failed())
+	if p == nil || unconfirmed || !mayBeElected(p, r.on.ID) ||
 		r.on == v.restored && !slices.Contains(p.ISR, r.on.ID) {
 		return nil
 	}
