@@ -30,6 +30,13 @@ func (w *World) MendOneWay(from, to *Node) { w.network.Mend(from.index, to.index
 // Slow makes everything between two nodes factor times slower; 0 ends that.
 func (w *World) Slow(a, b *Node, factor int) { w.network.Slow(a.index, b.index, factor) }
 
+// AddLatency delays everything between two nodes by d, in each direction; 0 ends that. Unlike Slow,
+// it does not stretch the tail of the latency.
+func (w *World) AddLatency(a, b *Node, d time.Duration) {
+	w.network.AddLatency(a.index, b.index, d)
+	w.network.AddLatency(b.index, a.index, d)
+}
+
 // LimitBandwidth bounds the bytes per second between two nodes, in each direction; 0 ends that.
 func (w *World) LimitBandwidth(a, b *Node, bytesPerSecond int64) {
 	w.network.LimitBandwidth(a.index, b.index, bytesPerSecond)

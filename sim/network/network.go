@@ -46,6 +46,8 @@ type link struct {
 	cuts  int
 	slow  int // how many times slower than usual, 0 for not
 	noise chance.Stream
+	// added is a constant latency on top of the drawn one.
+	added time.Duration
 	// bandwidth is in bytes per second, 0 for no limit.
 	bandwidth int64
 	// resolvesTo, if set, is the host that the sender reaches by the receiver's name.
@@ -83,7 +85,7 @@ func (n *Network) latency(from, to *Host) time.Duration {
 		n.plan.Fired(fault.NetworkSpike)
 		d *= time.Duration(10 + v%1000)
 	}
-	return min(d, latencyMax)
+	return min(d+l.added, latencyMax)
 }
 
 // Cut stops what one node sends another until as many calls of Mend. It reports
@@ -132,6 +134,11 @@ func (n *Network) retransmit(from, to *Host) time.Duration {
 	return n.link(from, to).noise.Between(time.Millisecond, time.Second)
 }
 
+// AddLatency delays everything from one node to another by a constant; 0 ends that.
+func (n *Network) AddLatency(from, to int, d time.Duration) {
+	n.link(n.hosts[from], n.hosts[to]).added = d
+}
+
 // Slow makes everything between two nodes factor times slower; 0 ends that.
 func (n *Network) Slow(a, b, factor int) bool {
 	if a == b || a >= len(n.hosts) || b >= len(n.hosts) {
@@ -173,7 +180,7 @@ func (n *Network) Heal() {
 	for _, from := range n.hosts {
 		for _, to := range n.hosts {
 			l := n.link(from, to)
-			l.slow, l.bandwidth, l.resolvesTo = 0, 0, nil
+			l.slow, l.added, l.bandwidth, l.resolvesTo = 0, 0, 0, nil
 			if l.cuts > 0 {
 				l.cuts = 1
 				n.Mend(from.node, to.node)

@@ -6,9 +6,9 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// snapshotSlower is the slowdown of the link that carries the snapshot. One chunk still arrives
-// well within the fetch timeout.
-const snapshotSlower = 4
+// snapshotDelay is the latency that is added to the link that carries the snapshot, as a multiple
+// of the usual one. One chunk still arrives well within the fetch timeout.
+const snapshotDelay = 4
 
 // needSnapshot makes the leader of three static voters depend on one with a new disk, which fetches
 // a snapshot over a slow link while the third is isolated.
@@ -25,7 +25,7 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 		func(other *harness.Node) bool { return other != n && other != leader })]
 	committed := q.HighWatermark()
 	lacks := func() bool { return n.Quorum() == nil || n.Quorum().HighWatermark() < committed }
-	r.World.Slow(leader.Node.Node, n.Node.Node, snapshotSlower)
+	r.World.AddLatency(leader.Node.Node, n.Node.Node, snapshotDelay*r.World.Latency())
 	// An empty voter can keep a leader in office, but cannot elect one.
 	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout),
 		func() bool { return n.Quorum() == nil || !n.Quorum().HasLeader() })
@@ -37,6 +37,6 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 		leader.Violation("RL-CheckQuorum", "A voter that gets a snapshot counts as fetching.",
 			"node %d did not receive the committed metadata within %v", n.ID, harness.ConvergenceTimeout)
 	}
-	r.World.Slow(leader.Node.Node, n.Node.Node, 0)
+	r.World.AddLatency(leader.Node.Node, n.Node.Node, 0)
 	r.Reconnect(third)
 }
