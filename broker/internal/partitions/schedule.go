@@ -123,7 +123,7 @@ func (s *Table) partitionsPerTurn() int {
 
 // CheckSchedules returns an error if a sweep would skip the partition when it has work to do.
 func (h *Hosted) CheckSchedules() error {
-	if h.Truncating || h.Log.Failed() != nil {
+	if h.Truncating || h.IsSwitching() || h.Log.Failed() != nil {
 		return nil
 	}
 	now := h.table.World.Clock.Wall()
