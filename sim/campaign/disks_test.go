@@ -28,6 +28,7 @@ func TestDisks(t *testing.T) {
 		{disksRun(511, 1), "the metadata disk hangs inside a transaction"},
 		{disksRun(1006, 1), "the target of a move returns while its source is absent"},
 		{disksRun(3020, 3), "the last ISR member has an outdated copy, and its disk is absent"},
+		{disksRun(3431, 3), "the metadata disk hangs when the voter set changes"},
 	}
 	for seed := range uint64(8) {
 		if runs = append(runs, seedRun{disksRun(seed+1, 1), "disks"}); seed < 4 {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/membership"
+	"odradek/broker/internal/shard"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -61,13 +62,16 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 		for s.controller == nil && s.quorum.Leads() && s.quorum.Epoch() == epoch {
 			s.quorum.AwaitMove(t, t.Now().Plus(retryBackoff))
 		}
-		c := s.controller
-		if c == nil || !c.lock(t) {
-			return // the quorum responds to the requester
-		}
-		defer c.unlock()
-		if err := c.log.proposeVoters(t, &record.Voters{Voters: nodes}); err != nil {
-			s.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
+		// If this node stops leading, the quorum responds to the requester. Until then it accepts no
+		// other change, so the append must outlast a disk that is hung or full.
+		for c := s.controller; c != nil && !s.Stopping && c.lock(t); t.Sleep(retryBackoff) {
+			err := c.log.proposeVoters(t, &record.Voters{Voters: nodes})
+			if c.unlock(); err != nil {
+				s.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
+			}
+			if !shard.IsFullDisk(err) {
+				return
+			}
 		}
 	})
 }
