@@ -43,6 +43,28 @@ func TestNobodyJoinsBelowAStartThatWasTold(t *testing.T) {
 	}
 }
 
+// Retention has deleted the leader's records up to the follower's log end offset. The follower's
+// own may be from a deposed leader, and it would serve them if it were elected.
+func TestFollowerDeletesUncheckedRecordsBeforeItJoins(t *testing.T) {
+	const other = 2
+	w := newWorld(t)
+	r := w.replica
+	r.Assign(0, Assignment{Leader: self, Epoch: 1, Version: 1,
+		Replicas: []kafka.BrokerID{self, other}, ISR: []kafka.BrokerID{self}})
+	end, err := w.append(10)
+	if w.settle(); err != nil || r.Log.DeleteRecords(end) != nil {
+		t.Fatal("cannot append or delete records", err)
+	}
+	w.settle()
+	for _, start := range []kafka.Offset{0, end} {
+		r.FetchedBy(0, other, 1, end, start)
+		p := r.Propose(0, time.Second, func(kafka.BrokerID, kafka.BrokerEpoch) bool { return true })
+		if joins := p != nil; joins != (start == end) {
+			t.Errorf("with log start offset %d, the follower joins: %v", start, joins)
+		}
+	}
+}
+
 // A delayed fetch reports a stale log start offset for the follower.
 func TestALateFetchTakesNoToldStartBack(t *testing.T) {
 	const other = 2

@@ -134,6 +134,12 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.
 	r.advance()
 }
 
+// hasOnlyUnchecked reports whether the follower has records, and all are below the leader's log
+// start offset. No epochs remain to compare them, so they may never have been committed.
+func (f *follower) hasOnlyUnchecked(leaderStart kafka.Offset) bool {
+	return f.start >= 0 && f.start < f.end && f.end <= leaderStart
+}
+
 // Member is a proposed ISR member. It includes the broker epoch because a restarted broker may have
 // a shorter log.
 type Member struct {
@@ -180,7 +186,7 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 		case is && f.end != end && f.lags(now, lag):
 			stays = false
 		case !is && f.end != kafka.NoOffset && f.end >= max(r.highWatermark, r.began) &&
-			f.start >= r.deletedTo:
+			f.start >= r.deletedTo && !f.hasOnlyUnchecked(r.Log.LogStartOffset()):
 			stays = mayJoin(f.id, f.process)
 		}
 		if changed = changed || stays != is; stays {
