@@ -185,12 +185,13 @@ func sharingIn(ctx context.Context, address string) (said string, err error) {
 // refusesToShare checks that consumers cannot create a group with the share group's ID. Kafka could
 // not load that partition of __consumer_offsets afterwards.
 func refusesToShare(ctx context.Context, s *suite, b *broker) error {
-	for protocol, code := range map[string]string{
-		"classic": "INCONSISTENT_GROUP_PROTOCOL", "consumer": "GROUP_ID_NOT_FOUND"} {
+	// The command's message for INCONSISTENT_GROUP_PROTOCOL and GROUP_ID_NOT_FOUND.
+	const want = "is a queue, not a consumer group"
+	for _, protocol := range []string{"classic", "consumer"} {
 		err := s.fillStep(ctx, b.address, []string{"consume", "plain", "--group", sharingGroup,
 			"--protocol", protocol, "--max", "1"})
-		if err == nil || !strings.Contains(err.Error(), code) {
-			return fmt.Errorf("a %s group has the id of a share group: %v, want %s", protocol, err, code)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			return fmt.Errorf("a %s group has the id of a share group: %v, want %s", protocol, err, want)
 		}
 	}
 	return nil
