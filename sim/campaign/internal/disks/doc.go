@@ -2,8 +2,8 @@
 //
 // During the faults an operator moves replicas, and breaks, adds and reorders disks, and nodes boot
 // with empty mount points. A failed directory stays offline until its node restarts, so a
-// supervisor restarts such nodes. Afterwards scripted scenarios fail, fill, replace, remove and
-// remount one disk at a time.
+// supervisor restarts such nodes. Afterwards scripted scenarios fail, fill, hang, stall, replace,
+// remove and remount one disk at a time.
 //
 // What it must never do: destroy the last copy of a committed record. The run's other checks apply
 // unchanged.
