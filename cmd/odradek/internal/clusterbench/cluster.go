@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/jepsen/live"
 )
@@ -46,7 +47,7 @@ func (r *run) start(ctx context.Context, roundTrip time.Duration,
 		arguments = append(arguments, "--profile", r.profileDir)
 	}
 	c, err := r.startProgram(ctx, r.binary, roundTrip, arguments)
-	if err == nil {
+	if c != nil { // also after an error, so that close saves the logs
 		c.profileDir = r.profileDir
 	}
 	return c, err
@@ -125,10 +126,13 @@ func (c *cluster) await(ctx context.Context, operation string,
 	}
 }
 
-// awaitBrokers waits until all brokers are unfenced.
+// awaitBrokers waits until all brokers are unfenced. It sends its own request, because kadm's
+// BrokerMetadata returns the client's cached list of brokers, which can be minutes old.
 func (c *cluster) awaitBrokers(ctx context.Context) error {
 	return c.await(ctx, "wait for the brokers", func(ctx context.Context) error {
-		metadata, err := c.admin.BrokerMetadata(ctx)
+		request := kmsg.NewPtrMetadataRequest()
+		request.Topics = []kmsg.MetadataRequestTopic{} // nil would list every topic
+		metadata, err := request.RequestWith(ctx, c.client)
 		if err == nil && len(metadata.Brokers) < nodeCount {
 			return fmt.Errorf("%d of %d brokers are available", len(metadata.Brokers), nodeCount)
 		}
