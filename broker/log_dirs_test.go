@@ -55,6 +55,7 @@ func (n *diskNode) boot(metadata string, dirs ...string) {
 	}
 	h := &testNode{t: n.t, loop: task.NewLoop(1), topic: n.topic}
 	n.testNode, n.halted, n.boots = h, nil, n.boots+1
+	h.wallOffset = 10_000 * kafka.Timestamp(n.boots)
 	w := &env.World{Loop: h.loop, Clock: h, Random: &counterRandom{n: 100 * n.boots}, Network: h,
 		Disk: n.disks[metadata], Shards: h, Trace: h,
 		Beside: func(_ *task.Task, work func()) { work() },
@@ -307,19 +308,29 @@ func TestSourceOfAMoveReturnsBeforeItsTarget(t *testing.T) {
 }
 
 func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
-	n := newDiskNode(t)
-	n.stop()
-	backup := n.disks["a"]
-	n.boot("m", "a", "b")
-	n.moveUnreported()
-	n.advance(time.Second)
-	n.expect(map[string]int64{"a": 1, "b": 1})
-	n.stop()
-	n.disks["a"] = backup
-	n.boot("m", "a", "c")
-	n.expect(nil)
-	n.boot("m", "a", "b", "c")
-	n.expect(map[string]int64{"a": 2, "b": 2})
+	const inventory = "odradek.log-dirs"
+	for name, damage := range map[string]func(n *diskNode){
+		"intact inventory":  func(*diskNode) {},
+		"missing inventory": func(n *diskNode) { n.must(n.disks["m"].Remove(inventory)) },
+		"empty inventory":   func(n *diskNode) { n.write("m", inventory, nil) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newDiskNode(t)
+			n.stop()
+			backup := n.disks["a"]
+			n.boot("m", "a", "b")
+			n.moveUnreported()
+			n.advance(time.Second)
+			n.expect(map[string]int64{"a": 1, "b": 1})
+			n.stop()
+			n.disks["a"] = backup
+			damage(n)
+			n.boot("m", "a", "c")
+			n.expect(nil)
+			n.boot("m", "a", "b", "c")
+			n.expect(map[string]int64{"a": 2, "b": 2})
+		})
+	}
 }
 
 func TestRestoredMetadataCatchesUpWithTheLogs(t *testing.T) {

@@ -22,6 +22,9 @@ import (
 // its listener and read responses from fake connections. Unlike the simulator, it has no fault
 // injection or tracing, so it can also measure CPU time and allocations.
 type testNode struct {
+	// wallOffset shifts the wall clock, which otherwise stands still.
+	wallOffset kafka.Timestamp
+
 	t     testing.TB
 	shard *Shard
 	loop  *task.Loop
@@ -106,7 +109,7 @@ func (h *testNode) runUntilIdle() {
 // testNode implements its own clock, network, mailboxes and trace.
 
 func (h *testNode) Now() kafka.Instant    { return h.loop.Now() }
-func (h *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 }
+func (h *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 + h.wallOffset }
 
 func (h *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.Listener, error) {
 	h.door = door

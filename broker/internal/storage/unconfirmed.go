@@ -23,7 +23,13 @@ func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
 	s := d.store
 	assigned := p.Directory(s.Node.NodeID)
 	return assigned.IsAssigned() && !s.isRecovered(assigned) && s.isCandidate(p) &&
-		!known.Adopted() &&
+		!known.Adopted() && d.mayHaveKeptID()
+}
+
+// mayHaveKeptID reports whether the inventory lists the directory, or is lost and cannot tell.
+func (d *Dir) mayHaveKeptID() bool {
+	s := d.store
+	return s.IsInventoryLost() || s.inventory.text == "" && len(s.All) > 1 ||
 		slices.ContainsFunc(s.inventory.entries, func(e inventoryEntry) bool { return e.id == d.ID })
 }
 
