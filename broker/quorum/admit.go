@@ -56,8 +56,8 @@ var ErrSnapshot = errors.New("invalid snapshot")
 // logRejected logs that a response of the leader was not applied.
 func (q *Quorum) logRejected(leader kafka.BrokerID, reason any) {
 	q.World.Log.Error("rejected metadata from the quorum leader", "leader", leader, "error", reason,
-		"remedy", "if the leader runs on an old or forked log directory, restart it with an empty one;"+
-			" if the quorum was recovered with --lost-voters, do so with this node")
+		"remedy", "if the leader runs on an old or forked log directory, restart it with an empty one; "+
+			keepOldCopy)
 }
 
 // checkBatches validates fetched batches before any of them is appended. The metadata log has no

@@ -134,9 +134,23 @@ func (q *Quorum) mayRequestVote(h historian, id kafka.BrokerID) bool {
 	return true
 }
 
+// stopIfAheadOfFork stops a node that has rejected the leader of a recovered quorum, and reports
+// whether it did. The fork lacks records that the node has applied, and a process cannot undo them.
+// A restart can, unless they are in a snapshot.
+func (q *Quorum) stopIfAheadOfFork(leader kafka.BrokerID) bool {
+	h, ok := q.Machine.(historian)
+	if !ok || h.Lineage().IsEmpty() || q.Epoch()-h.Lineage().Last.LeaderEpoch < GenerationGap {
+		return false
+	}
+	h.Conflict(fmt.Errorf("%w: node %d has recovered it with --lost-voters, and lacks changes that "+
+		"this node has applied. To give them up, restart this node. If it exits again, first move "+
+		"only %s-0 out of its log directory", lineage.ErrMetadataHistory, leader, kafka.MetadataTopic))
+	return true
+}
+
 // lacks reports whether the log is known to lack a batch that no --lost-voters has given up.
 func (q *Quorum) lacks(b image.Provenance) bool {
-	if b.LastOffset < q.Log.LogStartOffset() || q.Epoch()-b.LeaderEpoch >= generationGap {
+	if b.LastOffset < q.Log.LogStartOffset() || q.Epoch()-b.LeaderEpoch >= GenerationGap {
 		return false
 	}
 	if b.LastOffset >= q.Log.LogEndOffset() {

@@ -45,7 +45,9 @@ func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
 		}
 		q.Appended(e.Epoch)
 	case *raft.Reject:
-		q.logRejected(e.Leader, e.Reason)
+		if !q.stopIfAheadOfFork(e.Leader) {
+			q.logRejected(e.Leader, e.Reason)
+		}
 	case *raft.Cede:
 		q.Machine.Ceded(e.Epoch)
 	case *raft.Commit:

@@ -17,8 +17,8 @@ import (
 // apart are of different generations and reject each other. The epoch is durable and part of every
 // message, so this needs neither a high watermark nor a new field.
 
-// generationGap is the distance between epochs from which they are of different generations.
-const generationGap = 1 << 20
+// GenerationGap is the distance between epochs from which they are of different generations.
+const GenerationGap = 1 << 20
 
 // orphanTimeouts is for how many fetch timeouts an observer must have had no leader before it
 // follows a later generation.
@@ -27,7 +27,7 @@ const orphanTimeouts = 5
 // ForkEpoch is the epoch at which a fork begins. Rank, from 0, separates the forks that different
 // survivors make of one quorum.
 func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
-	return last + kafka.LeaderEpoch(2*generationGap*(1+rank))
+	return last + kafka.LeaderEpoch(2*GenerationGap*(1+rank))
 }
 
 // isFork reports whether a peer's epoch is of another generation. An empty log has no history to
@@ -35,7 +35,7 @@ func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
 func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
 	ahead := int64(epoch) - int64(q.Epoch())
 	hasHistory := q.Log.LogEndOffset() > 0 || q.Loss.Log.End > 0 && q.Epoch() > 0
-	return epoch >= 0 && ahead <= -generationGap || ahead >= generationGap && hasHistory
+	return epoch >= 0 && ahead <= -GenerationGap || ahead >= GenerationGap && hasHistory
 }
 
 // keepOldCopy completes the advice to empty a directory.

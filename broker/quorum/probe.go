@@ -40,7 +40,7 @@ type probe struct {
 }
 
 // probeEpoch is an epoch of this node's generation that deposes no leader.
-func (q *Quorum) probeEpoch() kafka.LeaderEpoch { return max(q.Epoch()-generationGap/2, 0) }
+func (q *Quorum) probeEpoch() kafka.LeaderEpoch { return max(q.Epoch()-GenerationGap/2, 0) }
 
 // run returns an error that wraps lineage.ErrMetadataHistory if the histories differ.
 func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
@@ -49,7 +49,7 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 		return err
 	}
 	leads := func() bool { return p.answer.Leader == p.id }
-	if p.own.IsEmpty() || !leads() || p.answer.Epoch-want.LeaderEpoch >= generationGap {
+	if p.own.IsEmpty() || !leads() || p.answer.Epoch-want.LeaderEpoch >= GenerationGap {
 		p.verified = leads()
 		return p.compareLineages()
 	}
@@ -189,7 +189,7 @@ func (p *probe) compareLineages() error {
 	switch apart := theirs.LeaderEpoch - own.LeaderEpoch; {
 	case p.own.Unrelated(p.theirs):
 		return errUnrelated()
-	case max(apart, -apart) >= generationGap:
+	case max(apart, -apart) >= GenerationGap:
 	case lineage.Contradict(own, theirs),
 		theirs.LastOffset < own.LastOffset && !p.q.lacks(own) && p.q.lacks(theirs):
 		return fmt.Errorf("%w: it has committed another record at offset %d, in epoch %d",
