@@ -86,12 +86,20 @@ func (s *replicaSet) do(step func(*task.Task, *client.Client)) {
 // commit writes one record with acks=all.
 func (s *replicaSet) commit() {
 	s.t.Helper()
+	s.commitAs(client.Anonymous())
+}
+
+func (s *replicaSet) commitAs(producer client.Producer) {
+	s.t.Helper()
 	s.do(func(on *task.Task, of *client.Client) {
 		n := uint32(len(s.acknowledged))
 		b, _ := new(client.Builder).Build(client.Origin{Client: 1, Operation: n},
-			client.Shape{Records: 1, ValueBytes: 100, Timestamp: s.driver.Wall()}, client.Anonymous())
+			client.Shape{Records: 1, ValueBytes: 100, Timestamp: s.driver.Wall()}, producer)
 		for {
 			if offset, ok := s.produce(on, of, b); ok {
+				if before, twice := s.acknowledged[offset]; twice {
+					s.t.Errorf("records %d and %d are both at offset %d", before, n, offset)
+				}
 				s.acknowledged[offset] = n
 				return
 			}

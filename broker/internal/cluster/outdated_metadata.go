@@ -1,38 +1,81 @@
 package cluster
 
 import (
+	"odradek/broker/quorum"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 )
 
-// skippedProducerIDs is more than a node can have assigned since a backup of its metadata.
-const skippedProducerIDs = 1 << 32
+// After a fork of the quorum or a restore of the metadata directory, the metadata may lack
+// elections and producer IDs that the logs already have. A reused leader epoch would hide that
+// replicas have diverged. The batches of a reused producer ID could be acknowledged as duplicates
+// and dropped.
 
-// catchUpWithLogs returns the records that a standalone node needs if its metadata is older than
-// its logs, as after a restore of only the metadata directory. Otherwise it would append in leader
-// epochs that have ended, and give new producers the IDs of those in the logs.
+const (
+	// producerIDsPerGeneration exceeds the Unix time in milliseconds. All generations together stay
+	// below 2^53, so JavaScript represents their IDs exactly.
+	producerIDsPerGeneration = 1 << 42
+	// skippedProducerIDs is more than a node can have assigned since a backup of its metadata.
+	skippedProducerIDs = 1 << 32
+)
+
+// firstProducerID returns the start of the range of IDs for the generation of a quorum epoch.
+func firstProducerID(epoch kafka.LeaderEpoch) kafka.ProducerID {
+	return kafka.ProducerID(epoch/quorum.GenerationGap) * producerIDsPerGeneration
+}
+
+// skipProducerIDs returns a record after which no ID below next is assigned.
+func skipProducerIDs(next kafka.ProducerID) record.Record {
+	return &record.ProducerIDsRecord{BrokerID: kafka.NoBroker, BrokerEpoch: -1, NextProducerID: next}
+}
+
+// beginGeneration returns the records that move leader epochs and producer IDs into the range of
+// the quorum's generation, or nil if that has been done.
+func beginGeneration(now *image.Image, epoch kafka.LeaderEpoch) (records []record.Record) {
+	if now.NextProducerID() >= firstProducerID(epoch) {
+		return nil
+	}
+	for topic := range now.Topics() {
+		for i, p := range topic.Partitions() {
+			r := p.Record(topic.ID, i)
+			r.LeaderEpoch = max(p.LeaderEpoch+1, epoch-epoch%quorum.GenerationGap)
+			r.PartitionEpoch++
+			records = append(records, r)
+		}
+	}
+	// It comes last, so that the next controller repeats a change that was only partly written.
+	return append(records, skipProducerIDs(firstProducerID(epoch)))
+}
+
+// catchUpWithLogs returns the records that a standalone node needs if its metadata may be older
+// than its logs.
 func (s *Manager) catchUpWithLogs(now *image.Image) (records []record.Record) {
 	for topic := range now.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 			if epoch := s.store.RecoveredEpoch(id); epoch > p.LeaderEpoch {
-				records = append(records, &record.PartitionRecord{
-					TopicID: id.Topic, PartitionID: id.Partition, Replicas: p.Replicas, ISR: p.ISR,
-					RemovingReplicas: p.RemovingReplicas, AddingReplicas: p.AddingReplicas, ELR: p.ELR,
-					LastKnownELR: p.LastKnownELR, Directories: p.Directories, Leader: p.Leader,
-					RecoveryState: p.RecoveryState, LeaderEpoch: epoch, PartitionEpoch: p.PartitionEpoch + 1})
+				r := p.Record(topic.ID, i)
+				r.LeaderEpoch, r.PartitionEpoch = epoch, p.PartitionEpoch+1
+				records = append(records, r)
 			}
 		}
 	}
-	if len(records) == 0 {
+	// Producer IDs follow the clock, because the same backup may be restored twice.
+	next := firstProducerID(s.metadataLog.epoch()) + kafka.ProducerID(s.World.Clock.Wall())
+	switch clockIsBehind := next <= now.NextProducerID(); {
+	case len(records) > 0:
+		s.World.Log.Warn("the metadata is older than the logs; advancing leader epochs and producer IDs",
+			"partitions", len(records),
+			"remedy", "repeat any newer changes of topics, configs, users and ACLs")
+		if clockIsBehind {
+			next = now.NextProducerID() + skippedProducerIDs
+		}
+	case len(s.store.All) > 1 && now.TopicCount() > 0 && !clockIsBehind:
+		// A restore may go unnoticed, for example while the directory with the newer logs is absent.
+	default:
 		return nil
 	}
-	s.World.Log.Warn("the metadata is older than the logs; advancing leader epochs and producer IDs",
-		"partitions", len(records),
-		"remedy", "repeat any newer changes of topics, configs, users and ACLs")
 	// It comes first, in case only a part of the records is written.
-	skip := &record.ProducerIDsRecord{BrokerID: kafka.NoBroker, BrokerEpoch: -1,
-		NextProducerID: now.NextProducerID() + skippedProducerIDs}
-	return append([]record.Record{skip}, records...)
+	return append([]record.Record{skipProducerIDs(next)}, records...)
 }

@@ -128,7 +128,11 @@ func (s *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 	if err := c.activateStandalone(t); err != nil {
 		return fmt.Errorf("activate the controller: %w", err)
 	}
-	if err := c.propose(t, s.catchUpWithLogs(c.image)); err != nil {
+	err := c.propose(t, beginGeneration(c.image, c.log.epoch()))
+	if err == nil {
+		err = c.propose(t, s.catchUpWithLogs(c.image))
+	}
+	if err != nil {
 		return fmt.Errorf("advance the leader epochs: %w", err)
 	}
 	registration := controller.Registration{BrokerID: s.Node.NodeID,

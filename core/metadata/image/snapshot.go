@@ -57,7 +57,7 @@ func (i *Image) putTopics(put func(record.Record)) {
 	for topic := range i.TopicsByID() {
 		put(&record.TopicRecord{Name: topic.Name, TopicID: topic.ID})
 		for p, partition := range topic.partitions {
-			put(partition.record(topic.ID, p))
+			put(partition.Record(topic.ID, p))
 		}
 	}
 }

@@ -114,8 +114,8 @@ func nonEmpty[T any](values []T) []T {
 	return slices.Clone(values)
 }
 
-// record is the partition as one record.
-func (p *Partition) record(topic kafka.TopicID, index int) *record.PartitionRecord {
+// Record returns the record that creates or replaces the partition with this state.
+func (p *Partition) Record(topic kafka.TopicID, index int) *record.PartitionRecord {
 	return &record.PartitionRecord{
 		PartitionID:      kafka.Partition(index),
 		TopicID:          topic,
