@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/broker/quorum"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
@@ -60,6 +61,11 @@ Piped output is tab-separated: partition, surviving replicas, lost records (late
 			fmt.Fprintf(k.Console.Err, "%s: %d intact, %d missing their latest records, %d completely "+
 				"lost\n",
 				units.Plural(int64(l.intact+l.stale+l.lost), "partition"), l.intact, l.stale, l.lost)
+			if l.unverified > 0 {
+				fmt.Fprintf(k.Console.Err, "odradek: note: the ISRs of %s may predate a recovery with "+
+					"--lost-voters; if the survivors' metadata was behind, they lack records although they "+
+					"count as intact\n", units.Plural(int64(l.unverified), "partition"))
+			}
 			if !*execute {
 				return nil
 			}
@@ -75,6 +81,9 @@ type loss struct {
 	// intact, stale and lost count the partitions with a surviving ISR member, with only out-of-sync
 	// survivors, and with no surviving replica.
 	intact, stale, lost int
+	// unverified counts the intact partitions that have been through a fork of the quorum, which
+	// advances their leader epochs.
+	unverified int
 	// elect holds the stale partitions.
 	elect kadm.TopicsSet
 }
@@ -92,7 +101,9 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 			left, what := others(p.Replicas), "all"
 			switch {
 			case len(others(p.ISR)) > 0:
-				l.intact++
+				if l.intact++; p.LeaderEpoch >= quorum.GenerationGap {
+					l.unverified++
+				}
 				continue
 			case len(left) > 0:
 				l.stale++
