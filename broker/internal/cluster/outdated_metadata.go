@@ -16,8 +16,9 @@ const (
 	// producerIDsPerGeneration exceeds the Unix time in milliseconds. All generations together stay
 	// below 2^53, so JavaScript represents their IDs exactly.
 	producerIDsPerGeneration = 1 << 42
-	// skippedProducerIDs is more than a node can have assigned since a backup of its metadata.
-	skippedProducerIDs = 1 << 32
+	// skippedProducerIDs is the margin after a restore, for a wrong clock or a burst of producers.
+	// The clock needs five hours to overtake it.
+	skippedProducerIDs = 1 << 24
 )
 
 // firstProducerID returns the start of the range of IDs for the generation of a quorum epoch.
@@ -63,15 +64,13 @@ func (s *Manager) catchUpWithLogs(now *image.Image) (records []record.Record) {
 	}
 	// Producer IDs follow the clock, because the same backup may be restored twice.
 	next := firstProducerID(s.metadataLog.epoch()) + kafka.ProducerID(s.World.Clock.Wall())
-	switch clockIsBehind := next <= now.NextProducerID(); {
+	switch {
 	case len(records) > 0:
 		s.World.Log.Warn("the metadata is older than the logs; advancing leader epochs and producer IDs",
 			"partitions", len(records),
 			"remedy", "repeat any newer changes of topics, configs, users and ACLs")
-		if clockIsBehind {
-			next = now.NextProducerID() + skippedProducerIDs
-		}
-	case len(s.store.All) > 1 && now.TopicCount() > 0 && !clockIsBehind:
+		next = max(next, now.NextProducerID()) + skippedProducerIDs
+	case len(s.store.All) > 1 && now.TopicCount() > 0 && next > now.NextProducerID():
 		// A restore may go unnoticed, for example while the directory with the newer logs is absent.
 	default:
 		return nil
