@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -32,8 +33,7 @@ func (s *replicaSet) commitAsNewProducer(from *server.Node) {
 // assignments of producer IDs. The brokers get the flags, and keep running.
 func forkFromOutdatedController(t *testing.T, flags ...config.Entry) *replicaSet {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
-	survivor := s.all[3]
-	s.steps(survivor.Stop)
+	s.steps(s.all[3].Stop)
 	for range 3 {
 		for _, n := range s.nodes {
 			if err := n.AddFlags(flags...); err != nil {
@@ -43,9 +43,14 @@ func forkFromOutdatedController(t *testing.T, flags ...config.Entry) *replicaSet
 			s.commitAsNewProducer(n)
 		}
 	}
-	survivor.Lost = nodeIDs(5, 6)
-	s.steps(s.all[4].Kill, s.all[5].Kill, survivor.Start)
+	s.fork()
 	return s
+}
+
+// fork loses controllers 5 and 6, and recovers the quorum from controller 4, which is stopped.
+func (s *replicaSet) fork() {
+	s.all[3].Lost = nodeIDs(5, 6)
+	s.steps(s.all[4].Kill, s.all[5].Kill, s.all[3].Start)
 }
 
 // expectBrokersExit waits until the brokers have found the recovered quorum.
@@ -93,4 +98,61 @@ func TestBrokersWithSnapshotsBeyondTheForkKeepTheirPartitions(t *testing.T) {
 	}
 	s.startBrokers()
 	s.expectNothingReused()
+}
+
+// The fork's snapshot ends after, at or before the last record that the brokers have applied.
+func TestRunningBrokersFollowTheSnapshotOfAForkOrExit(t *testing.T) {
+	for lost := range 9 {
+		t.Run(fmt.Sprint(lost, " lost changes"), func(t *testing.T) {
+			s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+			s.steps(s.all[3].Stop)
+			for i := range lost {
+				s.call(s.first, &kmsg.IncrementalAlterConfigsRequest{
+					Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+						ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
+						Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+							{Name: "retention.ms", Value: new(fmt.Sprint(100_000_000 + i))}}}}})
+			}
+			s.world.RunFor(time.Second)
+			err := s.all[3].AddFlags(config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.fork()
+			s.world.RunFor(time.Minute)
+			for _, n := range s.nodes {
+				if !n.Up() {
+					s.steps(n.Start)
+				}
+			}
+			s.world.RunFor(10 * time.Second)
+			for _, n := range s.nodes {
+				if p := n.Shards()[0].Metadata().Partition(s.topic); p.LeaderEpoch < 1<<21 {
+					t.Errorf("broker %d has the partition of the lost history: %+v", n.ID, p)
+				}
+			}
+		})
+	}
+}
+
+// The survivor's ISR has a replica that lacks the last record. The others are killed before they
+// checkpoint their high watermarks.
+func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+	s.world.RunFor(20 * time.Second)
+	s.steps(s.all[3].Stop, s.first.Stop)
+	s.commit()
+	s.second.Kill()
+	s.third.Kill()
+	s.fork()
+	s.steps(s.first.Start)
+	s.world.RunFor(40 * time.Second)
+	s.steps(s.second.Start, s.third.Start)
+	s.world.RunFor(40 * time.Second)
+	s.expect(s.first, 3)
+	for _, n := range []*server.Node{s.second, s.third} {
+		if strayBytes(n) == nil {
+			t.Errorf("broker %d has no stray: %v", n.ID, n.Disk().Names(""))
+		}
+	}
 }

@@ -167,12 +167,13 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 
 // replace resets the loader to a snapshot and publishes the difference.
 func (l *metadataLoader) replace(loaded *image.Image) {
-	if loaded.Provenance().LastOffset < l.next {
+	forked := IsFork(l.image, loaded) // it has other records at the same offsets
+	if loaded.Provenance().LastOffset < l.next && !forked {
 		return
 	}
 	before := l.image.Provenance().LastOffset
 	changes := image.Difference(l.image, loaded)
-	if !IsFork(l.image, loaded) {
+	if !forked {
 		l.noteRemoved(changes)
 	}
 	l.image, l.delta = loaded, loaded.Begin()

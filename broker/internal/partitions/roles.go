@@ -74,7 +74,8 @@ func (h *Hosted) checkAssignment(a replica.Assignment) error {
 		return nil
 	}
 	return fmt.Errorf("the quorum's metadata has diverged from this node's: %s-%d has leader %d in "+
-		"epoch %d after leader %d in epoch %d; restart this node with an empty log directory",
+		"epoch %d after leader %d in epoch %d; restart this node with an empty log directory, and "+
+		"keep the old one, which may have the only replica of a partition",
 		h.Topic, h.Partition.Partition, a.Leader, a.Epoch, h.Leader(), h.Epoch())
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"odradek/broker/internal/storage"
+	"odradek/broker/quorum"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -51,10 +52,11 @@ func (f *fetched) mayTruncate(to kafka.Offset) error {
 
 // committedEnd returns the end of the records that may be committed, before a truncation to an
 // offset. The checkpointed high watermark says nothing about a disk that was away, and may be
-// missing.
+// missing. After a fork of the quorum, the leader may lack committed records beyond it.
 func (h *partition) committedEnd(to kafka.Offset) kafka.Offset {
 	start := h.Log.LogStartOffset()
-	if !h.matched && (h.Dir.Returned || max(to, h.HighWatermark()) <= start) {
+	forked := h.Epoch()-h.Log.LastLeaderEpoch() >= quorum.GenerationGap
+	if !h.matched && (forked || h.Dir.Returned || max(to, h.HighWatermark()) <= start) {
 		return h.Log.LogEndOffset()
 	}
 	return h.HighWatermark()
