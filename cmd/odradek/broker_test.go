@@ -51,19 +51,29 @@ func restartTestBroker(t *testing.T, b *testBroker) *testBroker {
 
 func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *testBroker {
 	t.Helper()
+	// One shard makes producer IDs predictable. Groups do not wait for more members.
+	b := startCommand(t, append([]string{"serve", "--listeners", "PLAINTEXT://" + address,
+		"--log.dirs", dir, "--shards", "1", "--group.initial.rebalance.delay.ms", "0"}, settings...)...)
+	b.dir, b.address = dir, b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
+	return b
+}
+
+// startCommand runs a command until it is cancelled or the test ends, and sets only the result's
+// log, cancel and status. The test's cleanup waits for it, because a shutdown writes to files in
+// the temporary directory.
+func startCommand(t testing.TB, args ...string) *testBroker {
 	ctx, cancel := context.WithCancel(context.Background())
-	b := &testBroker{dir: dir, cancel: cancel,
-		log: newWatchedBuffer(), status: make(chan int, 1)}
-	t.Cleanup(cancel)
+	b := &testBroker{cancel: cancel, log: newWatchedBuffer(), status: make(chan int, 1)}
 	c := &console.Console{In: strings.NewReader(""), Out: b.log, Err: b.log,
 		Getenv: func(name string) string {
 			return map[string]string{"NOTIFY_SOCKET": os.Getenv("NOTIFY_SOCKET")}[name]
 		}, Now: time.Now}
-	// One shard makes producer IDs predictable. Groups do not wait for more members.
-	args := append([]string{"serve", "--listeners", "PLAINTEXT://" + address, "--log.dirs", b.dir,
-		"--shards", "1", "--group.initial.rebalance.delay.ms", "0"}, settings...)
-	go func() { b.status <- run(ctx, args, c) }() // exits on cancel
-	b.address = b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
+	var running sync.WaitGroup
+	running.Go(func() { b.status <- run(ctx, args, c) })
+	t.Cleanup(func() {
+		cancel()
+		running.Wait()
+	})
 	return b
 }
 

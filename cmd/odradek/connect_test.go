@@ -1,30 +1,20 @@
 package main
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/console"
 	"odradek/core/assert/golden"
 )
 
-// startConnect runs a connect command against b until the test ends or it is cancelled. The result
-// is not a broker: only its log, cancel and status are set.
+// startConnect is startCommand for a connect command against b.
 func startConnect(t *testing.T, b *testBroker, args ...string) *testBroker {
-	ctx, cancel := context.WithCancel(t.Context())
-	p := &testBroker{cancel: cancel, log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{Out: p.log, Err: p.log, Now: time.Now,
-		Getenv: func(string) string { return "" }}
-	args = slices.Concat([]string{"connect"}, args, []string{"-b", b.address})
-	go func() { p.status <- run(ctx, args, c) }() // exits on cancel
-	return p
+	return startCommand(t, slices.Concat([]string{"connect"}, args, []string{"-b", b.address})...)
 }
 
 func stopConnect(t *testing.T, p *testBroker) {

@@ -1,20 +1,17 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/console"
 	"odradek/core/metadata/config"
 )
 
@@ -68,15 +65,10 @@ func TestTheLogLevelAndHealthRespectACLs(t *testing.T) {
 func TestProbesAndMetricsWithoutAQuorum(t *testing.T) {
 	own, other := clitest.SilentListener(t), clitest.SilentListener(t)
 	own.Close()
-	ctx, cancel := context.WithCancel(t.Context())
-	b := &testBroker{log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{Out: b.log, Err: b.log, Getenv: func(string) string { return "" },
-		Now: time.Now}
-	args := []string{"serve", "--log.dirs", t.TempDir(), "--metrics.listener", "127.0.0.1:0",
+	b := startCommand(t, "serve", "--log.dirs", t.TempDir(), "--metrics.listener", "127.0.0.1:0",
 		"--listeners", fmt.Sprint("PLAINTEXT://127.0.0.1:0,CONTROLLER://", own.Addr()),
 		"--controller.quorum.voters", fmt.Sprintf("1@%s,2@%s", own.Addr(), other.Addr()),
-		"--shards", "1"}
-	go func() { b.status <- run(ctx, args, c) }() // ends with cancel
+		"--shards", "1")
 	url := b.awaitLog(t, `metrics at (\S+)/metrics`)
 	for ready := ""; !strings.Contains(ready, "quorum") && !t.Failed(); {
 		clitest.ExpectText(t, httpStatusAndBody(t, url+"/healthz"), "200 ok")
@@ -86,8 +78,6 @@ func TestProbesAndMetricsWithoutAQuorum(t *testing.T) {
 		clitest.ExpectText(t, ready, "503")
 	}
 	clitest.ExpectText(t, httpStatusAndBody(t, url+"/metrics"), "odradek_quorum_has_leader 0")
-	cancel()
-	<-b.status
 }
 
 func TestLoggersAndTopicsInOneRequest(t *testing.T) {
