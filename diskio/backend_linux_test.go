@@ -208,7 +208,8 @@ func TestMoreWritesThanSlots(t *testing.T) {
 }
 
 func TestADirectoryIsSyncedWithoutADescriptor(t *testing.T) {
-	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
+	// The reserve would open and close descriptors in the background.
+	onDiskWith(t, t.TempDir(), Options{Way: WayBest, NoReserve: true}, func(tk *task.Task, d *Disk) {
 		must(t, d.MakeDir("topic-0"))
 		create(t, d, "topic-0/file", 0)
 		lowest, err := unix.Dup(0)

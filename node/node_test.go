@@ -150,10 +150,9 @@ func TestDirectoryOfAnotherNode(t *testing.T) {
 
 // The timeout grows until the first attempt to join has had time to fail.
 func TestJoinTimeoutReportsTheCause(t *testing.T) {
-	standalone, closed := start(t, testConfig(t)).Addrs()[0], listen(t)
-	closed.Close()
+	standalone, closed := start(t, testConfig(t)).Addrs()[0], must(loopback.FreeAddress())
 	for target, want := range map[string]string{standalone: "is standalone",
-		closed.Addr().String(): "connection refused"} {
+		closed: "connection refused"} {
 		var log bytes.Buffer
 		c := testConfig(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
 		c.Join, c.Logger = []string{target}, slog.New(slog.NewTextHandler(&log, nil))

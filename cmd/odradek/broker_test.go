@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/assert/golden"
+	"odradek/internal/loopback"
 )
 
 // TestAgainstBroker runs the scripts in testdata/broker against a real broker. The format is that
@@ -40,7 +41,17 @@ type testBroker struct {
 
 func startTestBroker(t testing.TB, settings ...string) *testBroker {
 	t.Helper()
-	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), "127.0.0.1:0", settings...)
+	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), freeAddress(t), settings...)
+}
+
+// freeAddress returns an address that no other test is given, even while its broker restarts.
+func freeAddress(t testing.TB) string {
+	t.Helper()
+	address, err := loopback.FreeAddress()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return address
 }
 
 // restartTestBroker starts a stopped broker again with the same directory and address.

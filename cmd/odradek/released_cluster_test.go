@@ -10,8 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/internal/loopback"
 )
 
 // A node with a data directory from the released binary can grow into a cluster, and the joining
@@ -68,11 +66,8 @@ func withoutBrokerConfigs(snapshot string) string {
 // withControllers returns the listener flags for a node that others can join.
 func withControllers(t *testing.T) []string {
 	t.Helper()
-	address, err := loopback.FreeAddress()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return []string{"--listeners", "PLAINTEXT://127.0.0.1:0,CONTROLLER://" + address}
+	return []string{"--listeners",
+		"PLAINTEXT://" + freeAddress(t) + ",CONTROLLER://" + freeAddress(t)}
 }
 
 // moveAll reassigns every partition to the given nodes and waits for completion.

@@ -38,7 +38,7 @@ func startDegradedCluster(t *testing.T) (first *testBroker, restartSecond func()
 	if _, err := create.RequestWith(t.Context(), client); err != nil {
 		t.Fatal(err)
 	}
-	first.eventually(t, "odradek reassignments start --topic t:1 --replicas 1,2", "")
+	first.eventually(t, "odradek reassignments start --topic t:1 --replicas 1,2", "started 1")
 	first.eventually(t, "odradek topics describe t", "t\t1\t1\t\\d+\t1,2\t1,2\t")
 	first.runLine(t, "odradek topics alter t --config min.insync.replicas=2")
 	for partition, values := range map[string]string{"0": "a", "1": `b\nc`, "2": "d"} {

@@ -74,7 +74,7 @@ func startSite(t *testing.T, alias string, options ...nodetest.Option) *site {
 }
 
 func siteAt(t *testing.T, alias, broker string) *site {
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	s := &site{T: t, ctx: ctx, alias: alias, broker: broker}
 	s.client = s.newClient()

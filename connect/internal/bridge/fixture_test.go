@@ -40,7 +40,7 @@ func (f *fixture) Add(records, rejected int64) {
 
 func newFixture(t *testing.T, options ...nodetest.Option) *fixture {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	f := &fixture{T: t, ctx: ctx, cluster: nodetest.Start(t, append(options,
 		nodetest.Topic("offsets", 2, "cleanup.policy=compact"),

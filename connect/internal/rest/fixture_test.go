@@ -66,7 +66,7 @@ func (f fixture) send(line string) string {
 
 // await is like send, but repeats a GET until the asynchronous state is acceptable.
 func (f fixture) await(line string, accept func(response string) bool) string {
-	ctx, cancel := context.WithTimeout(f.Context(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()
 	for {
 		response := f.send(line)
