@@ -22,7 +22,7 @@ import (
 // its listener and read responses from fake connections. Unlike the simulator, it has no fault
 // injection or tracing, so it can also measure CPU time and allocations.
 type testNode struct {
-	// wallOffset shifts the wall clock, which otherwise stands still.
+	// wallOffset is added to the wall clock, which is otherwise constant.
 	wallOffset kafka.Timestamp
 
 	t     testing.TB

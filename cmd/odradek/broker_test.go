@@ -44,7 +44,7 @@ func startTestBroker(t testing.TB, settings ...string) *testBroker {
 	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), freeAddress(t), settings...)
 }
 
-// freeAddress returns an address that no other test is given, even while its broker restarts.
+// freeAddress returns an address that stays reserved for a minute, so that a broker can restart.
 func freeAddress(t testing.TB) string {
 	t.Helper()
 	address, err := loopback.FreeAddress()
