@@ -29,7 +29,7 @@ ODRADEK := $(GO) run ./cmd/odradek
 NPM := PATH="$(CURDIR)/bin/_node/bin:$$PATH" npm -s
 
 # Packages that need the race detector. All others are single-threaded, which cmd/tidy enforces.
-THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gateway internal/console \
+THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gateway internal/app/console \
 	connect/worker connect/mirror connect/internal/bridge connect/internal/rest)
 
 # Packages whose tests have golden files and the flag -rewrite.

@@ -6,7 +6,7 @@ import (
 	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/dirstate"
+	"odradek/internal/base/dirstate"
 )
 
 // conditions collects the node's faults for DescribeLogDirs, from the shards that respond.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/editdistance"
+	"odradek/internal/base/editdistance"
 )
 
 // typoDistanceMax is how far an unknown key may be from the setting that is suggested for it.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/dirstate"
+	"odradek/internal/base/dirstate"
 )
 
 // A broker reports its full and stalled directories in its heartbeats, and a replica in one of them

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/dirstate"
+	"odradek/internal/base/dirstate"
 )
 
 // Sessions are what the active controller knows of brokers beside the metadata: when it has heard

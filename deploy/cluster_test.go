@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 	"odradek/internal/testserver"
 )
 

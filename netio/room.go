@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/admission"
+	"odradek/internal/base/admission"
 )
 
 // stuckSpan is how long the first connection in the queue waits for memory under BufferedBytesMax.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/logdir"
+	"odradek/internal/app/logdir"
 )
 
 func TestRecordsSurviveChangesOfLogDirs(t *testing.T) {

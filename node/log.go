@@ -11,9 +11,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
-	"odradek/internal/logdir"
+	"odradek/internal/app/logdir"
+	"odradek/internal/base/units"
 	"odradek/internal/logging"
-	"odradek/internal/units"
 	"odradek/netio"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/logdir"
-	"odradek/internal/nodeopts"
+	"odradek/internal/app/logdir"
+	"odradek/internal/app/nodeopts"
 )
 
 // Errors of Start, for use with errors.Is.

@@ -20,8 +20,8 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/loopback"
-	"odradek/internal/nodeopts"
+	"odradek/internal/app/nodeopts"
+	"odradek/internal/base/loopback"
 	"odradek/netio"
 )
 

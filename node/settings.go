@@ -12,9 +12,9 @@ import (
 	"odradek/broker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/logdir"
-	"odradek/internal/memlimit"
-	"odradek/internal/nodeopts"
+	"odradek/internal/app/logdir"
+	"odradek/internal/app/nodeopts"
+	"odradek/internal/base/memlimit"
 	"odradek/netio"
 	"odradek/node/internal/join"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 	"odradek/node"
 	"odradek/node/nodetest"
 )

@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // StateName is the file that has what a node must not forget, beside its log, in Kafka's format:

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 // secured is a broker that `odradek security try` has set up, with a listener for each protocol.

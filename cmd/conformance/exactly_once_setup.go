@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 	"odradek/jepsen/live"
 )
 

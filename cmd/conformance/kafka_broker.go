@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 // kafkaProperties are those of one node of Apache Kafka that is broker and controller, with a

@@ -16,7 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 // command runs a program and returns what it printed.

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/measure"
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 // javaProperties configures a distributed worker, the only kind with exactly-once sources.

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/assert/golden"
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 // TestAgainstBroker runs the scripts in testdata/broker against a real broker. The format is that

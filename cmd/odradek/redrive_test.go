@@ -19,7 +19,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin/queue"
+	"odradek/internal/app/admin/queue"
 )
 
 // redriveFixture is a broker with the queue q, whose topic jobs has two partitions.

@@ -28,14 +28,14 @@ const importOrder = `
 		< controller;
 
 	replica, controller < broker;
-	internal/textsum < core/journal;
+	internal/base/textsum < core/journal;
 	core/batch < internal/logholes < core/log;
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;
-	internal/admission < netio, sim;
+	internal/base/admission < netio, sim;
 	core/env < internal/diskguard < netio, diskio, sim;
-	internal/dirstate < controller, internal/admin;
+	internal/base/dirstate < controller, internal/app/admin;
 	core/metadata/config < netio/certs, diskio/providers;
 
 	# The simulator, and the checkers of simulated and real runs.
@@ -47,33 +47,35 @@ const importOrder = `
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 
 	# A real node, which links neither the simulator nor the command line.
-	internal/logging, netio/certs < internal/nodeopts;
-	broker, diskio, internal/nodeopts, internal/units < internal/logdir;
+	internal/logging, netio/certs < internal/app/nodeopts;
+	broker, diskio, internal/app/nodeopts, internal/base/units < internal/app/logdir;
 	core/telemetry < internal/clientmetrics;
-	internal/memlimit < node;
-	netio, diskio/providers, internal/admin, internal/clientmetrics, internal/logdir < node < cmd;
+	internal/base/memlimit < node;
+	netio, diskio/providers, internal/app/admin, internal/clientmetrics, internal/app/logdir
+		< node < cmd;
 
 	# Libraries that are Kafka clients. Only their test packages link the broker.
 	core/batch, core/order < internal/gateway < sim, streams;
-	internal/editdistance, internal/units < streams < jepsen/live;
+	internal/base/editdistance, internal/base/units < streams < jepsen/live;
 	sim, streams < streams/streamstest < examples, cmd;
-	diskio/providers, netio/certs, internal/gateway, internal/units
+	diskio/providers, netio/certs, internal/gateway, internal/base/units
 		< connect < examples, jepsen/live;
 	core/metadata/config < internal/clientconfig < connect;
 	core/metadata/config < internal/connectapi < connect;
-	core/batch, netio/certs, internal/admin, internal/clientconfig, internal/connectapi,
-		internal/loopback, internal/rawconn, internal/truncation < internal/console < cmd;
+	core/batch, netio/certs, internal/app/admin, internal/clientconfig, internal/connectapi,
+		internal/base/loopback, internal/base/rawconn, internal/base/truncation
+		< internal/app/console < cmd;
 	internal/testserver, netio/certs < deploy;
 	connect, sim < connect/internal/simulation;
-	internal/loopback < internal/testserver < jepsen/live;
+	internal/base/loopback < internal/testserver < jepsen/live;
 
 	core/env < internal/logging < sim;
-	core/metadata/config, internal/units < internal/admin < cmd;
-	diskio/providers, internal/admin, internal/logdir < internal/admin/migration < cmd;
-	internal/editdistance < core/metadata/config;
-	core/quota, core/sasl < internal/admin;
-	internal/loopback < jepsen/live;
-	internal/truncation < connect, jepsen/live;
+	core/metadata/config, internal/base/units < internal/app/admin < cmd;
+	diskio/providers, internal/app/admin, internal/app/logdir < internal/app/admin/migration < cmd;
+	internal/base/editdistance < core/metadata/config;
+	core/quota, core/sasl < internal/app/admin;
+	internal/base/loopback < jepsen/live;
+	internal/base/truncation < connect, jepsen/live;
 	core/env < core/env/envtest;
 	core/assert < core/assert/golden;
 `
@@ -84,11 +86,11 @@ const testOrder = `
 		core/sharepartition, core/metadata/record, replica, controller, jepsen, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	diskio, netio/certs < netio;
-	internal/loopback < node;
-	core/assert/golden < internal/admin/migration;
+	internal/base/loopback < node;
+	core/assert/golden < internal/app/admin/migration;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	jepsen/live < streams;
-	node < internal/truncation, internal/console;
+	node < internal/base/truncation, internal/app/console;
 	core/assert/golden, internal/testserver, node < connect, examples;
 `
 
@@ -97,18 +99,18 @@ const testOrder = `
 // file. It is not transitive.
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
-		streams/internal/assign, connect, internal/console, internal/rawconn,
-		internal/dirstate, tests;
+		streams/internal/assign, connect, internal/app/console, internal/base/rawconn,
+		internal/base/dirstate, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
-		< jepsen/live, internal/admin, internal/gateway, streams, connect, node, cmd,
-		internal/console, internal/truncation, examples/connector, tests;
+		< jepsen/live, internal/app/admin, internal/gateway, streams, connect, node, cmd,
+		internal/app/console, internal/base/truncation, examples/connector, tests;
 	github.com/twmb/franz-go/pkg/kerr
-		< jepsen/live, internal/admin, internal/gateway, sim/gateway, connect, node, cmd,
-		internal/console, internal/rawconn, tests;
+		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
+		internal/app/console, internal/base/rawconn, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< core/sasl, internal/clientconfig, internal/console, internal/nodeopts, internal/rawconn,
-		connect, node, cmd, tests;
+		< core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
+		internal/base/rawconn, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
@@ -126,7 +128,7 @@ const moduleOrder = `
 	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
-	golang.org/x/sys < netio, diskio, internal/console/simulator, internal/rawconn, cmd;
+	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn, cmd;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;

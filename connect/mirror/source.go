@@ -13,7 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/truncation"
+	"odradek/internal/base/truncation"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // The note says that the journals of a run are needed: they hold what nothing else

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/env"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // Kafka's checkpoint files have no room for a checksum, so the clean shutdown marker holds theirs.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // ErrForeign: the journal was put back, or left, in a directory that something else, such as

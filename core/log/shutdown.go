@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // Left is what a node that is stopped leaves of a log beside its files.

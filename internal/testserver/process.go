@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 const (

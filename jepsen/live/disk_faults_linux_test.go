@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 	"odradek/jepsen/check"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 const (

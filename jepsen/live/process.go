@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"odradek/core/env"
-	"odradek/internal/nodeopts"
+	"odradek/internal/app/nodeopts"
 	"odradek/netio"
 	"odradek/node"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/admission"
+	"odradek/internal/base/admission"
 )
 
 // arrivals is what the kernel holds for the program.

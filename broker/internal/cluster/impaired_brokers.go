@@ -8,7 +8,7 @@ import (
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/dirstate"
+	"odradek/internal/base/dirstate"
 )
 
 // The active controller moves roles away from full and stalled directories, and gives up its own

@@ -14,7 +14,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // The loss file exists from before a corrupt metadata log or quorum-state is set aside until the

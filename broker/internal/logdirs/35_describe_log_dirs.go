@@ -10,7 +10,7 @@ import (
 	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/dirstate"
+	"odradek/internal/base/dirstate"
 )
 
 // describedLog is a current or future replica. dir is the Index of its directory.

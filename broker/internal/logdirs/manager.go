@@ -14,7 +14,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/dirstate"
+	"odradek/internal/base/dirstate"
 )
 
 // Cluster reaches the active controller.

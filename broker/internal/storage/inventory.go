@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // The controller learns a replica's directory some time after its creation, so the metadata cannot

@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/task"
-	"odradek/internal/textsum"
+	"odradek/internal/base/textsum"
 )
 
 // Names that package journal gives to its files.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/loopback"
+	"odradek/internal/base/loopback"
 	"odradek/jepsen/live"
 )
 

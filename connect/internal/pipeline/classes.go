@@ -8,7 +8,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/transform"
-	"odradek/internal/editdistance"
+	"odradek/internal/base/editdistance"
 )
 
 // maxTypos is how far an unknown class may be from the one that is suggested for it.

@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"odradek/internal/editdistance"
+	"odradek/internal/base/editdistance"
 )
 
 // Names of the rates at which partitions are copied.

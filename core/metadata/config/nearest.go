@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"odradek/internal/editdistance"
+	"odradek/internal/base/editdistance"
 )
 
 // nameBytesMax bounds the names that are compared: a longer one is no slip of

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"odradek/internal/base/loopback"
 	"odradek/internal/connectapi"
-	"odradek/internal/loopback"
 	"odradek/internal/testserver"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/nodeopts"
+	"odradek/internal/app/nodeopts"
 	"odradek/netio/certs"
 )
 

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // Command returns `odradek acls`.

@@ -8,7 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/core/acl"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // aclUse is the argument synopsis shared by allow, deny, remove and check.

@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/acl"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // createCommand returns `acls allow` or `acls deny`.

@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 func checkCommand(k *connection.Connector) *cobra.Command {

@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // commitsTopic is the topic for which offsets are committed. It stays empty.

@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/batch"
-	"odradek/internal/rawconn"
-	"odradek/internal/units"
+	"odradek/internal/base/rawconn"
+	"odradek/internal/base/units"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // phase holds the measurements before or during compaction.

@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/queue"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/queue"
+	"odradek/internal/base/units"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/quotas"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // greedyClientID is the client ID for which `odradek bench quota` sets a quota.

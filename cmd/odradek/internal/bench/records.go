@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/rawconn"
-	"odradek/internal/units"
+	"odradek/internal/base/rawconn"
+	"odradek/internal/base/units"
 )
 
 // recordsTopic is the topic of `odradek bench records`.

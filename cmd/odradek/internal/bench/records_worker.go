@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 // recordsWorker writes and reads one partition, in which every batch is identical.

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/core/env"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // hints maps error codes to remedies.

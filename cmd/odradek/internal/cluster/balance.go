@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // reassignOptions holds the flags of `cluster balance` and `cluster drain`.

@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // Command returns `odradek cluster`.

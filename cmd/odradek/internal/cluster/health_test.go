@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 func TestHealth(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // clusterLayout is the input of a plan.

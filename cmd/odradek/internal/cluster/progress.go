@@ -7,7 +7,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console"
 	"odradek/controller/balance"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // sizesInterval is the pause between two requests for replica sizes, and their timeout.

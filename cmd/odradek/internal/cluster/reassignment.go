@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/controller/balance"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // reassignment executes a plan with a limited number of moves in flight.

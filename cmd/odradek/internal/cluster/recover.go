@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/kafka"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 func recoverCommand(k *connection.Connector) *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 const waitHelp = `Wait until the cluster has fully recovered. Run it between the steps of a rolling

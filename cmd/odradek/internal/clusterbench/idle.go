@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // rateMax bounds --rate, which one goroutine must sustain.

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/internal/measure"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/editdistance"
+	"odradek/internal/base/editdistance"
 )
 
 // FlagError converts a pflag error to a usage error, with a suggestion for a misspelled flag.

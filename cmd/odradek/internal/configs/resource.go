@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 const resourceHelp = `RESOURCE is one of:

@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console"
 	"odradek/connect/worker"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // reportInterval is the minimum time between reports of a connector's counts without a terminal.

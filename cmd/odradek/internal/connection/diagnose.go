@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 // ErrSASLRequired is the cause of a Diagnose error for a SASL listener and no credentials.

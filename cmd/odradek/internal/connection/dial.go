@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/rawconn"
+	"odradek/internal/base/rawconn"
 )
 
 // Dialer is the type of Connector.Dial.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 func TestTable(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/base/units"
 )
 
 // sink prints records in the selected output format.

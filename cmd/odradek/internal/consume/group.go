@@ -22,8 +22,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 const (

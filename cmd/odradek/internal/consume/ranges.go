@@ -17,8 +17,8 @@ import (
 	"odradek/cmd/odradek/internal/position"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // ranges returns the offset range to read from each of the wanted partitions, or from all. An

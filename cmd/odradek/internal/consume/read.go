@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/truncation"
-	"odradek/internal/units"
+	"odradek/internal/base/truncation"
+	"odradek/internal/base/units"
 )
 
 // idleWait is the poll timeout, after which skipGaps checks the unfinished partitions.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // textBytesMax limits the size of text files, which are read into memory.

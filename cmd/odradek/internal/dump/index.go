@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"odradek/core/batch"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // entries calls visit for each fixed-size entry of a file. It stops at an all-zero entry, because

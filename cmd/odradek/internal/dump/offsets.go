@@ -15,9 +15,9 @@ import (
 	"odradek/core/batch"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/base/units"
 )
 
 // object is an ordered list of fields, formatted as {"topic":"orders","partition":1} in JSON and as

@@ -10,8 +10,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/admin/recordjson"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/base/units"
 )
 
 // shownBytesMax is the length at which keys and values are truncated without --full.

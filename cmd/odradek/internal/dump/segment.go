@@ -13,8 +13,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/base/units"
 	"odradek/internal/logholes"
-	"odradek/internal/units"
 )
 
 // batchBytesMax limits the allocation for one batch. It is well above the default request size

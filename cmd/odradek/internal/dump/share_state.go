@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/coordinator/sharestate/record"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // decodeShareState decodes a __share_group_state record, with the field names of kafka-dump-log. It

@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 const (

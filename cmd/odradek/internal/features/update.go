@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 const updateOutputHelp = "\n\nPiped output is tab-separated: feature, previous level, new level."

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // Command returns `odradek groups`.

@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/controller"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // planBytesMax limits the size of an offsets file. It is enough for a million partitions.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // resets resolves the selected partitions and computes their new offsets.

@@ -6,8 +6,8 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/position"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // resetFlags select the reset rule. The --to-* flags of Kafka's tool are accepted but hidden,

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )
 

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/settings"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // Command returns `odradek log-dirs`.

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // pollInterval is the pause between two progress checks.

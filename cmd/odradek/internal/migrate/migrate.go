@@ -11,8 +11,8 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/serve"
-	"odradek/internal/admin/migration"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/migration"
+	"odradek/internal/base/units"
 )
 
 // Command returns `odradek migrate`.

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // DeleteRecordsCommand returns `odradek delete-records`.

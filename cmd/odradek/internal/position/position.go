@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // Position is a place in a partition, absolute or relative to its contents.

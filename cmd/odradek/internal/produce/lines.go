@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 const (

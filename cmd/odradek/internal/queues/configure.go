@@ -17,8 +17,8 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/settings"
-	"odradek/internal/admin/queue"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/queue"
+	"odradek/internal/base/units"
 )
 
 // off is the flag value that disables backoff or dead letters.

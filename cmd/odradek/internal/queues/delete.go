@@ -9,7 +9,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/queue"
+	"odradek/internal/app/admin/queue"
 )
 
 func deleteCommand(k *connection.Connector) *cobra.Command {

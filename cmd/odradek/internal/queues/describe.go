@@ -15,9 +15,9 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin"
-	"odradek/internal/admin/queue"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/queue"
+	"odradek/internal/base/units"
 )
 
 type describeOptions struct {

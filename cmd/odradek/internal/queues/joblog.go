@@ -12,9 +12,9 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/queue"
-	"odradek/internal/admin/worker"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/queue"
+	"odradek/internal/app/admin/worker"
+	"odradek/internal/base/units"
 )
 
 // jobLog reports the events of a worker. It is safe for concurrent use.

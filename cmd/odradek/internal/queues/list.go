@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/queue"
+	"odradek/internal/app/admin/queue"
 )
 
 func listCommand(k *connection.Connector) *cobra.Command {

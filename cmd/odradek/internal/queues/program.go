@@ -22,7 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/admin/worker"
+	"odradek/internal/app/admin/worker"
 )
 
 const (

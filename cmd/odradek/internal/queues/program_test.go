@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/admin/worker"
+	"odradek/internal/app/admin/worker"
 )
 
 func TestEnvironment(t *testing.T) {

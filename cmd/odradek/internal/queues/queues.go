@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
-	"odradek/internal/admin"
-	"odradek/internal/admin/queue"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/queue"
 )
 
 // Command returns `odradek queues`.

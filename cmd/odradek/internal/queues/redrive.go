@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/queue"
-	"odradek/internal/units"
+	"odradek/internal/app/admin/queue"
+	"odradek/internal/base/units"
 )
 
 // lockRetryInterval is the pause between attempts to start while another redrive is running.

@@ -20,7 +20,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin/worker"
+	"odradek/internal/app/admin/worker"
 )
 
 const (

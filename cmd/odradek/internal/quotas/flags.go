@@ -8,7 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/quota"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // defaultEntity is the command-line name of the default user, client ID or IP address.

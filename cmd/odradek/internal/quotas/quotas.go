@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/quota"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // Command returns `odradek quotas`.

@@ -17,8 +17,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/cmd/odradek/internal/textfile"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // planBytesMax is enough for a plan of several hundred thousand partitions.

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // TopicFlag adds the repeatable --topic flag, whose values ParseTopicFlags parses.

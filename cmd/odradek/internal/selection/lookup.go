@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // firstAttemptTimeout is the time after which a metadata request is sent to another broker.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 // partitionsMax limits the expansion of a --topic range. It exceeds any real partition count but

@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/settings"
 	"odradek/core/metadata/config"
-	"odradek/internal/nodeopts"
+	"odradek/internal/app/nodeopts"
 	"odradek/node"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/logdir"
+	"odradek/internal/app/logdir"
 )
 
 // InitCommand returns `odradek init`.

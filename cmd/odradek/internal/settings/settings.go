@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // Flags holds the configs to set, as NAME=VALUE, and the names of those to reset to their defaults.

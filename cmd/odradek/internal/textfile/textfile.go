@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // Read returns the contents of a text file of at most bytesMax bytes, with its encoding and line

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 // brokerDefault selects the broker's default for a token's lifetime or renewal period.

@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/cmd/odradek/internal/settings"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 type topicsAlter struct {

@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/settings"
-	"odradek/internal/units"
+	"odradek/internal/base/units"
 )
 
 type topicsCreate struct {

@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
-	"odradek/internal/units"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 func describeCommand(k *connection.Connector) *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 type abortOptions struct {

@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/coordinator/txn/record"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 func listCommand(k *connection.Connector) *cobra.Command {

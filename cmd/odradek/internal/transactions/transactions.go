@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 // Command returns `odradek transactions`.

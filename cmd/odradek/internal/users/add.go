@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 func addCommand(k *connection.Connector) *cobra.Command {

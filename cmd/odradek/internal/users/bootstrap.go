@@ -9,8 +9,8 @@ import (
 	"odradek/broker"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/sasl"
-	"odradek/internal/admin"
-	"odradek/internal/logdir"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/logdir"
 )
 
 // AddFirstUser adds a user to the bootstrap credentials in a log directory.

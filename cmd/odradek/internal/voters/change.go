@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/admin"
+	"odradek/internal/app/admin"
 )
 
 const changeOutputHelp = "\n\nPiped output is tab-separated: the resulting voters, the failures " +

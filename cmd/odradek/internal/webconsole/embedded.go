@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/metadata/config"
-	webserver "odradek/internal/console"
-	"odradek/internal/console/access"
+	webserver "odradek/internal/app/console"
+	"odradek/internal/app/console/access"
 )
 
 // Embedded is the console of a command that runs brokers. Without --console, its methods do

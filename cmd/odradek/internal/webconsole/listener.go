@@ -13,7 +13,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/console/access"
+	"odradek/internal/app/console/access"
 	"odradek/netio/certs"
 )
 

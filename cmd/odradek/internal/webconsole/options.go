@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
-	webserver "odradek/internal/console"
-	"odradek/internal/console/access"
+	webserver "odradek/internal/app/console"
+	"odradek/internal/app/console/access"
 )
 
 var hostNamePattern = regexp.MustCompile(`^[\w.-]+(:\d+)?$`)

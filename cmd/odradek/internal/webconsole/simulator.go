@@ -3,7 +3,7 @@ package webconsole
 import (
 	"os"
 
-	"odradek/internal/console/simulator"
+	"odradek/internal/app/console/simulator"
 	"odradek/sim/campaign"
 )
 

@@ -1,0 +1,132 @@
+package migration
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker"
+	"odradek/core/assert/golden"
+	"odradek/core/metadata/config"
+	"odradek/internal/app/admin"
+)
+
+const nodeSettings = `node.id=1
+process.roles=broker,controller
+listeners=PLAINTEXT://a:9092,CONTROLLER://a:9093
+controller.listener.names=CONTROLLER
+listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,APP:SASL_PLAINTEXT
+controller.quorum.voters=1@a:9093,2@b:9093,3@c:9093
+`
+
+// fixture is node 1 of a healthy three-node Kafka 3.9 cluster with one topic.
+type fixture struct {
+	*checker
+	t   *testing.T
+	dir string
+}
+
+func newFixture(t *testing.T) fixture {
+	all := []int32{1, 2, 3}
+	k := &cluster{features: map[string]admin.Feature{admin.MetadataVersion: {Level: 21, Max: 21}},
+		topics: kadm.ResourceConfigs{{Name: "a"}},
+		health: admin.HealthOf(&kadm.Metadata{Cluster: "prod",
+			Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}},
+			Topics: kadm.TopicDetails{"a": {Topic: "a",
+				Partitions: kadm.PartitionDetails{0: {Leader: 1, Replicas: all, ISR: all}}}}})}
+	q := &admin.QuorumState{}
+	for _, id := range all {
+		k.brokers = append(k.brokers, &runningBroker{id: id, features: k.features})
+		q.CurrentVoters = append(q.CurrentVoters,
+			kmsg.DescribeQuorumResponseTopicPartitionReplicaState{ReplicaID: id})
+	}
+	k.health.Quorum.State = q
+	f := fixture{&checker{cluster: k}, t, t.TempDir()}
+	f.Options = Options{Progress: func(string) {}, Explain: error.Error,
+		Sources: &config.Sources{FileName: "file", File: nodeSettings + "log.dirs=" + f.dir + "\n"}}
+	f.apply("meta version=1")
+	f.apply("magic __cluster_metadata-0=2")
+	return f
+}
+
+// apply makes one change, written as "PLACE NAME=VALUE".
+func (f fixture) apply(change string) {
+	place, pair, _ := strings.Cut(change, " ")
+	name, value, _ := strings.Cut(pair, "=")
+	number, _ := strconv.Atoi(value) // only for places that take one
+	set := func(configs *[]kadm.Config, source kmsg.ConfigSource) {
+		*configs = append(*configs, kadm.Config{Key: name, Value: &value, Source: source})
+	}
+	switch b := f.cluster.brokers[0]; place {
+	case "file":
+		f.Sources.File += pair + "\n"
+	case "static":
+		set(&b.configs, kmsg.ConfigSourceStaticBrokerConfig)
+	case "dynamic":
+		set(&b.configs, kmsg.ConfigSourceDynamicBrokerConfig)
+	case "topic":
+		set(&f.cluster.topics[0].Configs, kmsg.ConfigSourceDynamicTopicConfig)
+	case "denied":
+		f.cluster.topics[0].Err = kerr.TopicAuthorizationFailed
+	case "feature":
+		f.cluster.features[name] = admin.Feature{Level: int16(number), Max: int16(number)}
+	case "replica":
+		b.dirs = kadm.DescribedLogDirs{value: {
+			Topics: kadm.DescribedLogDirTopics{name: {0: {Topic: name, Dir: value}}}}}
+	case "meta":
+		f.write("meta.properties",
+			"version=1\nnode.id=1\ncluster.id=prod\ndirectory.id=bp0hZPy0S1WBGMK3fojYxw\n"+pair)
+	case "magic":
+		f.write(name+"/00000000000000000000.log", strings.Repeat("x", 16)+string(rune(number)))
+	}
+}
+
+func (f fixture) write(name, text string) {
+	path := filepath.Join(f.dir, name)
+	err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600))
+	if err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// TestFindings applies the changes on each "$" line, and prints the findings that are not ok.
+func TestFindings(t *testing.T) {
+	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, script string) string {
+		var out strings.Builder
+		for line := range strings.Lines(script) {
+			changes, ok := strings.CutPrefix(strings.TrimSpace(line), "$ ")
+			if !ok {
+				continue
+			}
+			f := newFixture(t)
+			for change := range strings.SplitSeq(changes, " & ") {
+				f.apply(change)
+			}
+			out.WriteString(line)
+			for _, found := range f.evaluate() {
+				if found.Status != OK {
+					fmt.Fprintf(&out, "  %s: %s\n", found.Status, strings.ReplaceAll(found.Summary, f.dir, "DIR"))
+				}
+			}
+		}
+		return out.String()
+	})
+}
+
+func TestEverySupportedMetadataVersionHasAName(t *testing.T) {
+	for _, f := range broker.Features() {
+		for level := f.Min; f.Name == admin.MetadataVersion && level <= f.Max; level++ {
+			if got, _ := admin.ParseLevel(f.Name, admin.LevelName(f.Name, level)); got != level {
+				t.Errorf("the name of level %d is parsed as %d", level, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,224 @@
+package migration
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/metadata/config"
+	"odradek/internal/base/units"
+)
+
+// verdict is how Odradek treats one config.
+type verdict struct {
+	// rejected is the reason why the config is invalid or unsupported.
+	rejected error
+	// ignored is the reason why an accepted config has no effect.
+	ignored string
+}
+
+// judgeSetting checks one broker setting in isolation.
+func judgeSetting(name, value string) verdict {
+	if d, ok := brokerDefinition(name); ok {
+		if name == config.AuthorizerClass && value != "" && value != config.StandardAuthorizer {
+			return verdict{rejected: fmt.Errorf("%s=%s: the only supported authorizer is %s", name, value,
+				config.StandardAuthorizer)}
+		}
+		return judgeValue(d, value)
+	}
+	if config.IsAlias(name) || strings.HasPrefix(name, config.Providers+".") {
+		return verdict{}
+	}
+	_, warnings, err := config.Load(config.Sources{Flags: []config.Entry{{Name: name, Value: value}}})
+	if err != nil {
+		return verdict{rejected: config.WhyNotServed(name)}
+	}
+	_, reason, _ := strings.Cut(strings.Join(warnings, "; "), ": ") // drops the location
+	return verdict{ignored: reason}
+}
+
+func brokerDefinition(name string) (*config.Definition, bool) {
+	if d, ok := config.Dynamic(name); ok {
+		return d, true
+	}
+	return config.Broker(name)
+}
+
+func judgeValue(d *config.Definition, value string) verdict {
+	if value == "" || strings.Contains(value, "${") { // hidden, or resolved by a config provider
+		return verdict{}
+	}
+	canonical, err := d.Canonical(value)
+	if err == nil && d.Inert && canonical != d.Default {
+		return verdict{ignored: d.Name + " has no effect"}
+	}
+	return verdict{rejected: err}
+}
+
+// checkBrokerConfigs checks the dynamic and static settings that the Kafka brokers report.
+func (c *checker) checkBrokerConfigs() {
+	found := grouped{}
+	for _, b := range c.cluster.brokers {
+		if b.isOdradek() {
+			continue
+		}
+		for _, setting := range b.configs {
+			switch setting.Source {
+			case kmsg.ConfigSourceStaticBrokerConfig:
+				found.add(c.judgeStatic(b, setting), fmt.Sprint(b.id))
+			case kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig:
+				if c.node == nil || b == c.running() ||
+					!c.isMember() && setting.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig {
+					found.add(c.judgeDynamic(setting), fmt.Sprint(b.id))
+				}
+			}
+		}
+	}
+	c.addGrouped("settings", "broker", found)
+}
+
+// judgeStatic finds unsupported settings in files that the check cannot read. They only block the
+// broker that has them, unless they concern ZooKeeper.
+func (c *checker) judgeStatic(b *runningBroker, setting kadm.Config) Finding {
+	name, value := setting.Key, setting.MaybeValue()
+	if name == "zookeeper.metadata.migration.enable" && value == "true" {
+		return Finding{Status: Blocker, Summary: "the migration from ZooKeeper is not finished",
+			Remedy: "complete Kafka's migration to KRaft"}
+	}
+	if strings.HasSuffix(name, config.SASLMechanisms) && b != c.running() && hasKerberos(value) {
+		return Finding{Status: Warning, Summary: name + " " + kerberosSummary, Remedy: kerberosRemedy}
+	}
+	if name == "group.coordinator.rebalance.protocols" && strings.Contains(value, "consumer") &&
+		c.cluster.features["group.version"].Level == 0 {
+		return Finding{Status: Warning, Remedy: "switch consumers to group.protocol=classic",
+			Summary: "the consumer protocol is enabled, but a mixed cluster needs group.version=1 for it"}
+	}
+	err := judgeSetting(name, value).rejected
+	if err == nil || slices.Contains(c.rejected, name) {
+		return Finding{}
+	}
+	f := Finding{Status: Warning, Summary: err.Error(),
+		Remedy: "make sure that nothing depends on it, and omit it from the file for Odradek"}
+	if c.Sources == nil {
+		f.Status = Blocker
+	}
+	return f
+}
+
+// judgeDynamic checks a setting that the node will find in the cluster metadata.
+func (c *checker) judgeDynamic(setting kadm.Config) Finding {
+	name, target := setting.Key, "brokers"
+	if setting.Source == kmsg.ConfigSourceDynamicBrokerConfig {
+		target = "broker ID"
+	}
+	d, known := brokerDefinition(name)
+	switch v := judgeSetting(name, setting.MaybeValue()); {
+	case errors.Is(v.rejected, config.ErrUnknownSetting):
+		return Finding{Status: Note, Summary: "dynamic config " + name + " is unknown and has no effect"}
+	case v.rejected != nil:
+		return Finding{Status: Blocker, Summary: "dynamic config: " + v.rejected.Error(),
+			Remedy: fmt.Sprintf("`odradek configs alter %s --unset %s`", target, name)}
+	case v.ignored != "":
+		return Finding{Status: Note, Summary: "dynamic config " + v.ignored}
+	case known && strings.HasSuffix(name, "store.location") && !c.fileHas(d, setting.MaybeValue()):
+		return Finding{Status: Warning, Summary: name + " is set dynamically; that store was not loaded",
+			Remedy: "put the same location and passwords in the file, and repeat the check"}
+	case !known || d.Update != config.ReadOnly || c.fileHas(d, setting.MaybeValue()):
+		return Finding{}
+	}
+	f := Finding{Status: Warning, Remedy: "make sure that the file has the same value",
+		Summary: name + " is set dynamically, but Odradek reads it only from its startup settings"}
+	if c.static != nil {
+		if _, set := c.static.Get(name); !set || setting.Value != nil {
+			f.Status, f.Remedy = Blocker, "copy the value into the file"
+		}
+	}
+	return f
+}
+
+// fileHas reports whether the node's settings result in the given value.
+func (c *checker) fileHas(d *config.Definition, value string) bool {
+	if _, static := config.Broker(d.Name); !static || c.static == nil {
+		return false
+	}
+	ours, _, _ := config.StaticLayers(c.static).BrokerValue(d.Name)
+	theirs, err := d.Canonical(value)
+	return err == nil && d.Type != config.Password && ours == theirs
+}
+
+// compareRunningSettings finds the settings that change when Odradek replaces the running broker.
+func (c *checker) compareRunningSettings() {
+	b := c.running()
+	if b == nil {
+		return
+	}
+	var changed, defaults []string
+	for _, setting := range b.configs {
+		name, value := setting.Key, setting.MaybeValue()
+		d, known := config.Broker(name)
+		if !known || d.Inert || value == "" || c.fileHas(d, value) || slices.Contains(c.rejected, name) {
+			continue
+		}
+		switch _, set := c.static.Get(name); {
+		case name == config.AuthorizerClass && c.node.Authorization == nil:
+			c.add(Blocker, "security", "the running broker has an authorizer, but these settings would "+
+				"give every client full access").fix("set " + name + "=" + config.StandardAuthorizer)
+		case value == d.Default: // also reported for a setting that a dynamic synonym overrides
+		case setting.Source == kmsg.ConfigSourceStaticBrokerConfig:
+			changed = append(changed, name)
+		case setting.Source == kmsg.ConfigSourceDefaultConfig && !set && d.Default != "" &&
+			name != config.LogDir:
+			defaults = append(defaults, name)
+		}
+	}
+	if len(changed) > 0 {
+		c.add(Warning, "settings", "the running broker was started with other values for %s",
+			strings.Join(changed, ", ")).fix("unless this is intended, copy Kafka's --override " +
+			"arguments and environment into the file")
+	}
+	if len(defaults) > 0 {
+		c.add(Note, "settings", "Odradek has other defaults for %s", strings.Join(defaults, ", ")).
+			fix("`odradek serve --settings` shows them")
+	}
+}
+
+func (c *checker) checkTopicConfigs() {
+	found := grouped{}
+	for _, t := range c.cluster.topics {
+		if t.Err != nil {
+			found.add(c.unreadable("the configs", t.Err), t.Name)
+		}
+		for _, setting := range t.Configs {
+			if setting.Source == kmsg.ConfigSourceDynamicTopicConfig {
+				found.add(judgeTopicConfig(setting.Key, setting.MaybeValue()), t.Name)
+			}
+		}
+	}
+	c.addGrouped("topics", "topic", found)
+	if n := len(c.cluster.topics); n > 0 && len(found) == 0 {
+		c.add(OK, "topics", "the configs of %s are supported", units.Plural(int64(n), "topic"))
+	}
+}
+
+func judgeTopicConfig(name, value string) Finding {
+	d, known := config.Topic(name)
+	if !known {
+		return Finding{Status: Warning, Summary: name + " is unknown and has no effect",
+			Remedy: "`odradek configs alter topic NAME --unset " + name + "`"}
+	}
+	switch v := judgeValue(d, value); {
+	case name == config.RemoteStorageEnable && strings.EqualFold(value, "true"):
+		return Finding{Status: Blocker, Summary: "records in tiered storage would be unreadable",
+			Remedy: "copy the records that you need to a local topic, then disable " + name}
+	case v.rejected != nil:
+		return Finding{Status: Blocker, Summary: "the default would apply instead: " + v.rejected.Error(),
+			Remedy: "set a supported value with `odradek configs alter topic NAME`"}
+	case v.ignored != "":
+		return Finding{Status: Note, Summary: v.ignored}
+	}
+	return Finding{}
+}

@@ -1,0 +1,225 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"math"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"odradek/internal/app/console/web"
+	"odradek/internal/clientconfig"
+)
+
+const (
+	signInPath  = "/sign-in"
+	signOutPath = "/sign-out"
+	bearer      = "OAUTHBEARER"
+	// formBytesMax fits the largest bearer token that a broker accepts, 64 KiB.
+	formBytesMax = 96 << 10
+	userBytesMax = 1024
+)
+
+// passwordMechanisms are the supported mechanisms other than bearer, in order of preference.
+var passwordMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}
+
+// requireSignIn responds to a request without a session. Scripts receive a status, not a form.
+func requireSignIn(w http.ResponseWriter, r *http.Request) {
+	if !strings.Contains(r.Header.Get("Accept"), "text/html") ||
+		r.Header.Get("Sec-Fetch-Dest") == "empty" {
+		http.Error(w, "You are not signed in. Reload the page to sign in.", http.StatusUnauthorized)
+		return
+	}
+	next := r.URL.RequestURI()
+	if r.Method != http.MethodGet { // return to the form, because its action may have no page
+		next = "/"
+		if referer, err := url.Parse(r.Referer()); err == nil {
+			next = returnURL(referer.RequestURI())
+		}
+	}
+	target := signInPath
+	if next != "/" {
+		target += "?next=" + url.QueryEscape(next)
+	}
+	http.Redirect(w, r, target, http.StatusSeeOther)
+}
+
+// returnURL returns next if it is a page of this console, and otherwise the start page.
+func returnURL(next string) string {
+	u, err := url.Parse(next)
+	// Browsers treat a backslash in a path as a slash.
+	location, _, _ := strings.Cut(next, "?")
+	if err != nil || !strings.HasPrefix(next, "/") || strings.HasPrefix(next, "//") ||
+		strings.ContainsAny(location, `\#`) ||
+		slices.Contains([]string{signInPath, signOutPath}, path.Clean(u.Path)) {
+		return "/"
+	}
+	return next
+}
+
+func (g *Gate) showSignIn(r *web.Request) error {
+	form := g.newForm(r.Form.Get("next"))
+	token := sessionToken(r.Request)
+	if s := g.sessions.acquire(token, g.options.Now()); s != nil {
+		g.sessions.release(s, g.options.Now())
+		http.Redirect(r.Writer, r.Request, form.Next, http.StatusSeeOther)
+		return nil
+	}
+	form.Ended = token != ""
+	return form.render(r, nil)
+}
+
+// signIn verifies the posted credentials and starts a session.
+func (g *Gate) signIn(r *web.Request) error {
+	form := g.newForm(r.PostForm.Get("next"))
+	s, problem := form.read(r.PostForm)
+	if s == nil {
+		return form.render(r, web.Errorf(http.StatusBadRequest, "%s", problem))
+	}
+	client := clientKey(r.RemoteAddr)
+	account := client + " " + s.user
+	if wait := g.charge(client, account); wait > 0 {
+		seconds := int(math.Ceil(wait.Seconds()))
+		r.Writer.Header().Set("Retry-After", strconv.Itoa(seconds))
+		return form.render(r, web.Errorf(http.StatusTooManyRequests,
+			"Too many failed attempts. Try again in %d s.", seconds))
+	}
+	err := g.open(r.Context(), s)
+	// Brokers delay a rejection, so a client that disconnects early has also tested a password.
+	if !isRejection(err) && r.Context().Err() == nil {
+		g.byClient.refund(client)
+		g.byAccount.refund(account)
+	}
+	if err != nil {
+		g.options.Logger.Warn("console sign-in failed", "user", s.user, "client", client, "error", err)
+		status, message := form.explain(err)
+		return form.render(r, web.Errorf(status, "%s", message))
+	}
+	g.options.Logger.Info("console sign-in", "user", s.user, "client", client)
+	g.replaceSession(r, g.sessions.add(s, g.options.Now()), form.Next)
+	return nil
+}
+
+// charge counts an attempt against both throttles, or returns the time to wait.
+func (g *Gate) charge(client, account string) time.Duration {
+	now := g.options.Now()
+	if wait := g.byClient.take(client, now); wait > 0 {
+		return wait
+	}
+	wait := g.byAccount.take(account, now)
+	if wait > 0 {
+		g.byClient.refund(client)
+	}
+	return wait
+}
+
+// open verifies the credentials of a new session and creates its client.
+func (g *Gate) open(ctx context.Context, s *session) (err error) {
+	select {
+	case g.signInSlots <- struct{}{}:
+		defer func() { <-g.signInSlots }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if err := g.options.Cluster.verify(ctx, s.credentials); err != nil {
+		return err
+	}
+	s.web, err = g.options.Cluster.newSession(s.user, s.credentials)
+	return err
+}
+
+func (g *Gate) signOut(r *web.Request) error {
+	g.replaceSession(r, "", signInPath)
+	return nil
+}
+
+// replaceSession ends the browser's session, if any, stores token in its place and redirects.
+func (g *Gate) replaceSession(r *web.Request, token, target string) {
+	if s := g.sessions.acquire(sessionToken(r.Request), g.options.Now()); s != nil {
+		g.sessions.remove(s)
+	}
+	http.SetCookie(r.Writer, sessionCookie(r.Request, token))
+	http.Redirect(r.Writer, r.Request, target, http.StatusSeeOther)
+}
+
+// signInForm is the state of the sign-in page. It never holds a secret.
+type signInForm struct {
+	Cluster, Next, User, Mechanism string
+	// Mechanisms are the password mechanisms that the listener enables.
+	Mechanisms []string
+	// Bearer reports that the listener accepts tokens, and Ended that a session has ended.
+	Bearer, Ended bool
+}
+
+func (g *Gate) newForm(next string) *signInForm {
+	_, enabled := g.state()
+	form := &signInForm{Next: returnURL(next), Bearer: slices.Contains(enabled, bearer),
+		Cluster: strings.Join(g.options.Cluster.Seeds, ", ")}
+	for _, mechanism := range passwordMechanisms {
+		if slices.Contains(enabled, mechanism) {
+			form.Mechanisms = append(form.Mechanisms, mechanism)
+			form.Mechanism = form.Mechanisms[0]
+		}
+	}
+	return form
+}
+
+// read returns an unverified session for the posted values, or nil and a message for the user.
+func (f *signInForm) read(values url.Values) (s *session, problem string) {
+	f.User = strings.TrimSpace(values.Get("user"))
+	f.Mechanism = cmp.Or(values.Get("mechanism"), f.Mechanism)
+	given := clientconfig.Credentials{Mechanism: f.Mechanism, User: f.User,
+		Password: values.Get("password")}
+	problem = "Enter your user name and password."
+	if f.Bearer && f.Mechanism == bearer {
+		given.Password = strings.TrimSpace(values.Get("token"))
+		given.User, problem = tokenSubject(given.Password), "Enter your access token."
+	} else if !slices.Contains(f.Mechanisms, f.Mechanism) {
+		return nil, "The cluster does not enable this mechanism."
+	}
+	credentials, err := given.SASL()
+	// PLAIN and OAUTHBEARER separate the fields of their messages with these bytes.
+	if err != nil || given.Password == "" || len(given.User) > userBytesMax ||
+		strings.ContainsAny(given.User+given.Password, "\x00\x01") {
+		return nil, problem
+	}
+	return &session{user: given.User, credentials: credentials}, ""
+}
+
+// explain describes an error of Gate.open without revealing whether the user exists.
+func (f *signInForm) explain(err error) (status int, message string) {
+	switch {
+	case !isRejection(err):
+		return http.StatusServiceUnavailable, "No broker responded, so your credentials could not " +
+			"be checked. Try again when the cluster is reachable."
+	case errors.Is(err, errNotVerifiable):
+		return http.StatusServiceUnavailable, "The cluster no longer accepts " + f.Mechanism +
+			". If SASL was turned off, restart the console."
+	case f.Mechanism == bearer:
+		return http.StatusUnauthorized, "The token is invalid or has expired."
+	case len(f.Mechanisms) > 1:
+		return http.StatusUnauthorized, "The user name, password or mechanism is incorrect."
+	}
+	return http.StatusUnauthorized, "The user name or password is incorrect."
+}
+
+// tokenSubject returns a display name for a bearer token. The broker determines the principal.
+func tokenSubject(token string) string {
+	var claims struct{ Sub string }
+	if parts := strings.Split(token, "."); len(parts) == 3 {
+		payload, err := base64.RawURLEncoding.DecodeString(parts[1])
+		if err == nil && json.Unmarshal(payload, &claims) == nil && claims.Sub != "" &&
+			len(claims.Sub) <= userBytesMax {
+			return claims.Sub
+		}
+	}
+	return "token user"
+}

@@ -1,0 +1,31 @@
+package console
+
+import (
+	"crypto/tls"
+
+	"odradek/internal/app/console/simulator"
+	"odradek/internal/connectapi"
+)
+
+// Config configures a Server. Only Address is required.
+type Config struct {
+	// Address is the host:port to listen on. Port 0 selects a free port.
+	Address string
+	// TLS enables HTTPS.
+	TLS *tls.Config
+	// AllowedHosts are the host names to serve, in addition to IP addresses, localhost and the host
+	// of Address.
+	AllowedHosts []string
+	// AllowUnauthenticated permits a non-loopback address although users do not sign in.
+	AllowUnauthenticated bool
+	// AllowPlainHTTP permits sign-in without TLS on a non-loopback address.
+	AllowPlainHTTP bool
+	// ReadOnly rejects all changes, whatever the ACLs allow.
+	ReadOnly bool
+	// Connect is a Kafka Connect worker, or nil.
+	Connect *connectapi.Client
+	// Simulator says how to run simulations. Its Enabled field is ignored; see EnableSimulator.
+	Simulator simulator.Options
+	// EnableSimulator overrides the default, which is to enable it only for an unsecured cluster.
+	EnableSimulator *bool
+}

@@ -1,0 +1,131 @@
+package connectors
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"odradek/internal/app/console/web"
+	"odradek/internal/connectapi"
+	"odradek/internal/connectapi/redact"
+)
+
+const (
+	nameSetting  = "name"
+	classSetting = "connector.class"
+	// pluginsMax limits the requests for the definitions of one connector's plugins.
+	pluginsMax = 32
+	// messageCharactersMax fits a Java stack trace with several causes.
+	messageCharactersMax = 20_000
+)
+
+var (
+	// pluginSetting matches a setting that names a plugin, and captures the prefix of its settings.
+	pluginSetting = regexp.MustCompile(
+		`^(?:((?:transforms|predicates)\.[^.]+)\.type|((?:key|value|header)\.converter))$`)
+	// secretName adds the names under which third-party plugins keep secrets as plain strings.
+	secretName = regexp.MustCompile(`(?i)passwd|passphrase|pwd|\bpass\b|user\.info|keyfile|webhook|` +
+		`(private|access|account|api|sas|license|encryption)[._-]?key$|connection[._]?string`)
+	// secretValue matches credentials whose extent within a value is hard to determine.
+	secretValue = regexp.MustCompile(`(?i)PRIVATE KEY-----|jdbc:oracle:\w+:[^@/]+/|\bbearer \S|` +
+		`(authorization|api[_-]?key)"?\s*:|"\w*(password|secret|token)"\s*:|` +
+		`;\s*\w*(pwd|key|secret|token)\s*=|;\s*password\s*=\s*\{`)
+)
+
+// settings is the configuration of a connector. Only masked may reach a browser.
+type settings struct {
+	stored, masked connectapi.Config
+	scrubber       redact.Scrubber
+}
+
+// declarations is what the worker reports about the settings of a connector's plugins.
+type declarations struct {
+	// types has the type of each declared setting, such as PASSWORD.
+	types map[string]string
+	// unknown has the prefixes of the plugins that the worker cannot describe.
+	unknown []string
+}
+
+// readSettings fetches a connector's configuration and determines its secrets.
+func readSettings(ctx context.Context, worker *connectapi.Client, name string) (settings, error) {
+	stored, err := worker.Config(ctx, name)
+	if err != nil {
+		return settings{}, err
+	}
+	classes := map[string]string{"": stored[classSetting]}
+	for name, class := range stored {
+		if m := pluginSetting.FindStringSubmatch(name); m != nil {
+			classes[m[1]+m[2]+"."] = class
+		}
+	}
+	d := declarations{types: map[string]string{}}
+	for i, prefix := range slices.Sorted(maps.Keys(classes)) {
+		if i >= pluginsMax {
+			d.unknown = append(d.unknown, prefix)
+			continue
+		}
+		declared, err := worker.Settings(ctx, strings.TrimSpace(classes[prefix]))
+		if statusOf(err) != 0 {
+			d.unknown = append(d.unknown, prefix)
+		} else if err != nil {
+			return settings{}, err
+		}
+		for _, s := range declared {
+			d.types[prefix+s.Name] = s.Type
+		}
+	}
+	return d.mask(stored), nil
+}
+
+func (d declarations) mask(stored connectapi.Config) settings {
+	masked, secrets := connectapi.Config{}, []string{}
+	for name, value := range stored {
+		masked[name] = value
+		if name == nameSetting || name == classSetting || pluginSetting.MatchString(name) {
+			continue
+		}
+		isSecret := d.isSecret(name, value)
+		masked[name] = redact.Mask(name, value, isSecret)
+		secrets = append(secrets, redact.Secrets(name, value, isSecret)...)
+		secrets = append(secrets, redact.EmbeddedPasswords(value)...)
+	}
+	return settings{stored, masked, *redact.NewScrubber(secrets)}
+}
+
+func (d declarations) isSecret(name, value string) bool {
+	switch d.types[name] {
+	case "PASSWORD":
+		return true
+	case "BOOLEAN", "SHORT", "INT", "LONG", "DOUBLE", "CLASS":
+		return false
+	}
+	// The URL of a token endpoint is no secret.
+	return redact.SuggestsSecret(name) && !strings.HasSuffix(name, ".url") ||
+		secretName.MatchString(name) || secretValue.MatchString(value) ||
+		slices.ContainsFunc(d.unknown, func(p string) bool { return strings.HasPrefix(name, p) })
+}
+
+// scrub hides the stored secrets in a worker's message, and any other recognizable password: the
+// console does not know the values of references, or the secrets of earlier configurations.
+func (s settings) scrub(text string) string {
+	text = web.Shorten(messageCharactersMax, s.scrubber.Text(text))
+	return redact.NewScrubber(redact.EmbeddedPasswords(text)).Text(text)
+}
+
+// text returns the masked settings for editing.
+func (s settings) text() string {
+	var out strings.Builder
+	encoder := json.NewEncoder(&out)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	_ = encoder.Encode(s.masked) // a map of strings always encodes
+	return out.String()
+}
+
+// revision identifies the visible settings. A hash of the secrets would allow guessing them.
+func (s settings) revision() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s.text()))) }

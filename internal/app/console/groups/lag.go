@@ -1,0 +1,71 @@
+package groups
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"odradek/internal/app/admin/lag"
+	"odradek/internal/app/console/web"
+)
+
+// lagPage is the first page of a group. It has figures only in a live update.
+type lagPage struct {
+	subject
+	Total   figures
+	Caveats caveats
+	List    web.List[*lag.Partition]
+	Rows    []partitionRow
+	// LagMax is the highest lag of any partition, and at least 1. It scales the bars.
+	LagMax int64
+	// Expired counts the offsets that were deleted before the group consumed them.
+	Expired int64
+	Jobs    jobCounts
+}
+
+type partitionRow struct {
+	*lag.Partition
+	Figures figures
+}
+
+var partitionOrders = map[string]func(a, b *lag.Partition) int{
+	"topic": func(a, b *lag.Partition) int { return cmp.Compare(a.Topic, b.Topic) },
+	"lag":   func(a, b *lag.Partition) int { return cmp.Compare(a.Lag, b.Lag) },
+}
+
+func showLag(r *web.Request, s subject) error {
+	if !s.Consumes() {
+		return showMembers(r, s)
+	}
+	page := &lagPage{subject: s, Total: figures{Records: -1, Millis: -1}, LagMax: 1}
+	if r.Live() {
+		page.measure(r)
+	}
+	return render(r, web.Page{Template: "lag.html", Title: s.Group.Name, Data: page})
+}
+
+func (p *lagPage) measure(r *web.Request) {
+	m := lag.Measure(r.Context(), r.Client(), p.Group)
+	group := m.Groups[0]
+	matching := web.Search(r, group.Partitions, func(partition *lag.Partition) string {
+		text := fmt.Sprintf("%s-%d", partition.Topic, partition.Partition)
+		if member := partition.Member; member != nil {
+			text += " " + member.ClientID
+		}
+		return text
+	})
+	web.Sort(r, matching, partitionOrders)
+	p.List = web.Paginate(r, matching)
+	m.AddAges(r.Context(), p.List.Items...)
+	now := time.Now()
+	p.Total, p.Caveats = newFigures(group.Total(), now), caveatsOf(m)
+	for _, partition := range group.Partitions {
+		p.LagMax, p.Expired = max(p.LagMax, partition.Lag), p.Expired+partition.Expired()
+	}
+	for _, partition := range p.List.Items {
+		p.Rows = append(p.Rows, partitionRow{partition, newFigures(lag.Sum(partition), now)})
+	}
+	if p.Kind.Queue {
+		p.Jobs = countJobs(r, group)
+	}
+}

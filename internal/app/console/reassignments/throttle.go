@@ -1,0 +1,60 @@
+package reassignments
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"odradek/internal/app/admin"
+	"odradek/internal/app/console/web"
+	"odradek/internal/base/units"
+)
+
+// parseLimit parses a positive size per second. It returns 0 for empty text.
+func parseLimit(text string) (limit units.ByteSize, err error) {
+	if text != "" && (limit.Set(strings.TrimSuffix(text, "/s")) != nil || limit <= 0) {
+		return 0, web.Invalid("Invalid limit %.40q: expected a size per second, such as 50MiB.", text)
+	}
+	return limit, nil
+}
+
+func setThrottle(r *web.Request) error {
+	limit, err := parseLimit(r.Field("limit"))
+	if limit == 0 {
+		return cmp.Or(err, web.Invalid("Enter a limit, such as 50MiB."))
+	}
+	ongoing, err := admin.ListReassignments(r.Context(), r.Client())
+	if err != nil {
+		return err
+	}
+	if len(ongoing) == 0 {
+		return web.Errorf(http.StatusConflict,
+			"No reassignment is in progress. Set the limit when you start one.")
+	}
+	topics := admin.PlanOf(ongoing).Topics()
+	if err := admin.SetThrottle(r.Context(), r.Client(), limit, topics); err != nil {
+		return err
+	}
+	return r.Done(listPath, "Throttled %s to %s/s.", admin.Abbreviate(topics), limit)
+}
+
+func removeThrottle(r *web.Request) error {
+	if err := r.Confirm(web.Confirmation{Title: "Remove the replication throttle?",
+		Text: "It is removed from all topics and running brokers. Reassignments and recovering " +
+			"replicas then replicate at full speed, which can slow down clients.",
+		Button: "Remove throttle", Cancel: listPath}); err != nil {
+		return err
+	}
+	if err := clearThrottle(r); err != nil {
+		return err
+	}
+	return r.Done(listPath, "Removed the replication throttle.")
+}
+
+func clearThrottle(r *web.Request) error {
+	throttle, err := admin.ReadThrottle(r.Context(), r.Client())
+	if err != nil {
+		return err
+	}
+	return throttle.Remove(r.Context(), r.Client())
+}

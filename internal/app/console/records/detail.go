@@ -1,0 +1,153 @@
+package records
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/core/batch"
+	"odradek/internal/app/console/records/display"
+	"odradek/internal/app/console/records/scan"
+	"odradek/internal/app/console/web"
+)
+
+// The amounts that a record's page shows. Downloads are complete.
+const (
+	fieldBytesMax  = 256 << 10
+	headerBytesMax = 1 << 10
+	headersMax     = 200
+)
+
+// detail is the data of detail.html.
+type detail struct {
+	Record     *kgo.Record
+	Path       string
+	Key, Value display.Field
+	Headers    [][2]display.Field
+	Codec      batch.Codec
+	// Transaction is the state of the record's transaction, or "" if it has none.
+	Transaction string
+}
+
+func recordPath(record *kgo.Record) string {
+	return web.Path("topics", record.Topic, "records", record.Partition, record.Offset)
+}
+
+func (b *browser) detail(r *web.Request) error {
+	s, err := parseSelection(r)
+	if err != nil {
+		return err
+	}
+	record, err := b.find(r, r.PathValue("partition"), r.PathValue("offset"))
+	if err != nil {
+		return err
+	}
+	d := detail{Record: record, Path: recordPath(record),
+		Codec: batch.Codec(record.Attrs.CompressionType()),
+		Key:   display.Full(record.Key, s.key, fieldBytesMax),
+		Value: display.Full(record.Value, s.value, fieldBytesMax)}
+	for _, h := range record.Headers[:min(len(record.Headers), headersMax)] {
+		d.Headers = append(d.Headers, [2]display.Field{
+			display.Preview([]byte(h.Key), display.Text, headerBytesMax, nil),
+			display.Preview(h.Value, display.Auto, headerBytesMax, nil)})
+	}
+	record.Key, record.Value = nil, nil // a slow browser must not pin the batch
+	clear(record.Headers)
+	if record.Attrs.IsTransactional() {
+		d.Transaction = b.transactionState(r, record)
+	}
+	return r.Render(web.Page{Template: "detail.html", Data: d,
+		Title:  fmt.Sprintf("%s partition %d offset %d", record.Topic, record.Partition, record.Offset),
+		Assets: []string{"records/records.css", "records/controls.js"}})
+}
+
+// download sends the stored bytes of "key", "value" or "header-N", or the whole record as "json".
+func (b *browser) download(r *web.Request) error {
+	if err := b.downloads.acquire(r); err != nil {
+		return err
+	}
+	defer b.downloads.release()
+	record, err := b.find(r, r.PathValue("partition"), r.PathValue("offset"))
+	if err != nil {
+		return err
+	}
+	name := fmt.Sprintf("%s-%d-%d", record.Topic, record.Partition, record.Offset)
+	part := r.PathValue("part")
+	if part == "json" {
+		_ = jsonLines(&attachment{request: r, name: name + ".json"})(record) // the browser has left
+		return nil
+	}
+	data := map[string][]byte{"key": record.Key, "value": record.Value}[part]
+	if index, ok := strings.CutPrefix(part, "header-"); ok {
+		if i, err := strconv.Atoi(index); err == nil && i >= 0 && i < len(record.Headers) {
+			data = record.Headers[i].Value
+		}
+	}
+	if data == nil {
+		return web.NotFound("The record has no %.40s, or it is null.", part)
+	}
+	r.Writer.Header().Set("Content-Length", strconv.Itoa(len(data)))
+	_, _ = (&attachment{request: r, name: name + "-" + part + ".bin"}).Write(data) // likewise
+	return nil
+}
+
+// find returns a record whether or not it is committed.
+func (b *browser) find(r *web.Request, partitionText, offsetText string) (*kgo.Record, error) {
+	partition, partitionErr := strconv.ParseUint(partitionText, 10, 31)
+	offset, offsetErr := strconv.ParseInt(offsetText, 10, 64)
+	if partitionErr != nil || offsetErr != nil || offset < 0 {
+		return nil, web.Invalid("The partition and the offset must be non-negative integers.")
+	}
+	topic, err := openTopic(r, int32(partition), false)
+	if err != nil {
+		return nil, err
+	}
+	switch p := topic.Partitions[0]; {
+	case p.Err != nil, p.Unconfirmed && offset >= p.End:
+		return nil, partitionFailures(topic)[0]
+	case offset < p.Start:
+		return nil, web.NotFound(deletedFormat, offset, p.Start)
+	case offset >= p.End:
+		return nil, web.NotFound(unwrittenFormat, offset, p.End)
+	}
+	record, err := b.readOne(r, topic, offset)
+	if err == nil && record == nil {
+		err = web.NotFound("Offset %d is a transaction marker, or its record was compacted.", offset)
+	}
+	return record, err
+}
+
+// readOne returns nil if the topic's one selected partition has no record at the offset.
+func (b *browser) readOne(r *web.Request, topic *scan.Topic, offset int64) (*kgo.Record, error) {
+	if err := b.readers.acquire(r); err != nil {
+		return nil, err
+	}
+	defer b.readers.release()
+	var found *kgo.Record
+	err := topic.Each(r.Context(), scan.Cursor{offset}, scan.Cursor{offset + 1},
+		func(record *kgo.Record) error {
+			found = new(*record)
+			found.Context = nil // it refers to the decoder's buffers
+			return nil
+		})
+	return found, web.Wrap("read the record", err)
+}
+
+// transactionState reports how a read_committed consumer treats a transactional record.
+func (b *browser) transactionState(r *web.Request, record *kgo.Record) string {
+	topic, err := openTopic(r, record.Partition, true)
+	if err != nil {
+		return "Unknown"
+	}
+	switch committed, err := b.readOne(r, topic, record.Offset); {
+	case err != nil:
+		return "Unknown"
+	case record.Offset >= topic.Partitions[0].End:
+		return "Not yet stable"
+	case committed == nil:
+		return "Aborted"
+	}
+	return "Committed"
+}

@@ -1,0 +1,87 @@
+package records
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/base/units"
+)
+
+// encoder writes one record of an export.
+type encoder func(*kgo.Record) error
+
+// encoders maps a file extension to the function that starts such a file.
+var encoders = map[string]func(io.Writer) encoder{"jsonl": jsonLines, "csv": csvRows}
+
+// jsonLines writes the format of `odradek consume --json`.
+func jsonLines(out io.Writer) encoder {
+	lines := json.NewEncoder(out)
+	lines.SetEscapeHTML(false)
+	return func(record *kgo.Record) error { return lines.Encode(losslessJSON(record)) }
+}
+
+func losslessJSON(record *kgo.Record) recordjson.Record {
+	out := recordjson.From(record)
+	for i, h := range record.Headers {
+		_, out.Headers[i].NameBase64 = recordjson.TextOrBase64([]byte(h.Key))
+	}
+	return out
+}
+
+// csvRows writes RFC 4180 with a byte order mark, which spreadsheets need to detect UTF-8. Write
+// errors of out must be sticky.
+func csvRows(out io.Writer) encoder {
+	fmt.Fprint(out, "\ufeffpartition,offset,timestamp,key,keyEncoding,value,valueEncoding,headers\r\n")
+	return func(record *kgo.Record) error {
+		var headers []byte
+		if len(record.Headers) > 0 {
+			// Strings always encode.
+			headers, _ = json.Marshal(losslessJSON(&kgo.Record{Headers: record.Headers}).Headers)
+		}
+		_, err := fmt.Fprintf(out, "%d,%d,%s,%s,%s,%s\r\n", record.Partition, record.Offset,
+			csvCell(units.Timestamp(record.Timestamp.UnixMilli()).String()),
+			csvField(record.Key), csvField(record.Value), csvCell(string(headers)))
+		return err
+	}
+}
+
+// csvField returns the cells for a key or value and for its encoding.
+func csvField(data []byte) string {
+	unusual := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }
+	switch text := string(data); {
+	case data == nil:
+		return ",null"
+	case utf8.Valid(data) && !strings.ContainsFunc(text, unusual):
+		return csvCell(text) + ",text"
+	}
+	return csvCell(base64.StdEncoding.EncodeToString(data)) + ",base64"
+}
+
+// csvCell quotes text, and inserts an apostrophe wherever a spreadsheet could see the start of a
+// formula. One that splits at semicolons or tabs ignores the quotes, so that includes the positions
+// after those characters and after line breaks.
+func csvCell(text string) string {
+	var out strings.Builder
+	out.Grow(len(text) + 2)
+	out.WriteByte('"')
+	atStart := true
+	for _, r := range text {
+		if r == '"' {
+			out.WriteByte('"')
+		} else if atStart && strings.ContainsRune("=+-@＝＋－＠", r) {
+			out.WriteByte('\'')
+		}
+		out.WriteRune(r)
+		atStart = r == ';' || r < ' ' || atStart && (r == '"' || r == ' ' || !unicode.IsPrint(r))
+	}
+	out.WriteByte('"')
+	return out.String()
+}

@@ -1,0 +1,119 @@
+package records
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"mime"
+	"net/http"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/app/console/records/scan"
+	"odradek/internal/app/console/web"
+)
+
+const (
+	exportTimeout = 30 * time.Minute
+	// exportBufferBytes is the output up to which a failure still becomes an error page.
+	exportBufferBytes = 256 << 10
+)
+
+// export streams the selected records up to the current end offsets. If it fails midway, it writes
+// a line that is invalid in both formats and aborts the response, which fails the download.
+func (b *browser) export(r *web.Request) error {
+	s, err := parseSelection(r)
+	if err != nil {
+		return err
+	}
+	format := cmp.Or(r.Field("format"), "jsonl")
+	newEncoder := encoders[format]
+	if newEncoder == nil {
+		return web.Invalid("Invalid format %.40q: expected jsonl or csv.", format)
+	}
+	if err := b.exports.acquire(r); err != nil {
+		return exportError(err)
+	}
+	defer b.exports.release()
+	ctx, cancel := context.WithTimeout(r.Context(), exportTimeout)
+	defer cancel()
+	topic, err := openTopic(r, s.Partition, s.Committed)
+	if err != nil {
+		return exportError(err)
+	}
+	from, to, err := s.exportRange(r, topic)
+	if err != nil {
+		return err
+	}
+	if failures := partitionFailures(topic); len(failures) > 0 {
+		return exportError(failures[0])
+	}
+	file := &attachment{request: r, name: topic.Name + "." + format}
+	out := bufio.NewWriterSize(file, exportBufferBytes)
+	encode := newEncoder(out)
+	err = topic.Each(ctx, from, to, func(record *kgo.Record) error {
+		if !s.match(record) {
+			return nil
+		}
+		return encode(record)
+	})
+	if err != nil && !file.started {
+		return exportError(append(partitionFailures(topic), err)[0])
+	}
+	if file.start(); err != nil {
+		fmt.Fprintf(out, "EXPORT INCOMPLETE: %q\n", err)
+	}
+	if cmp.Or(out.Flush(), err) != nil {
+		_ = http.NewResponseController(r.Writer).Flush() // the response is aborted either way
+		panic(http.ErrAbortHandler)
+	}
+	return nil
+}
+
+// exportError avoids the statuses at which the error page would repeat the export by itself.
+func exportError(err error) error {
+	e := *web.Explain(err)
+	if e.Message = "Nothing was exported. " + e.Message; e.Status >= http.StatusBadGateway {
+		e.Status = http.StatusInternalServerError
+	}
+	return &e
+}
+
+func (s *selection) exportRange(r *web.Request, t *scan.Topic) (from, to scan.Cursor, err error) {
+	switch {
+	case r.Field("scope") == "page":
+		if from, err = s.cursor(r, t, "after"); err == nil {
+			to, err = s.cursor(r, t, "before")
+		}
+		return from, to, err
+	case s.From == "":
+		return t.Start(), t.End(), nil
+	}
+	return s.origin(r, t), t.End(), nil
+}
+
+// attachment writes a response that the browser saves and never renders.
+type attachment struct {
+	request *web.Request
+	name    string
+	started bool
+}
+
+func (a *attachment) start() {
+	if a.started {
+		return
+	}
+	a.started = true
+	header := a.request.Writer.Header()
+	header.Set("Content-Type", "application/octet-stream")
+	header.Set("Content-Disposition",
+		mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
+}
+
+// Write implements io.Writer.
+func (a *attachment) Write(data []byte) (int, error) {
+	a.start()
+	return a.request.Writer.Write(data)
+}

@@ -1,0 +1,183 @@
+package records
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/app/console/records/display"
+	"odradek/internal/app/console/records/scan"
+	"odradek/internal/app/console/web"
+)
+
+const (
+	pageRecords = 50
+	// tailRecords is the most that one poll returns. A faster topic is sampled.
+	tailRecords = 100
+	// A step is one request of a search or a live tail.
+	pageBytesMax = 256 << 20
+	stepBytesMax = 64 << 20
+	// The time budgets are fractions of the page timeout: by default 2.5 s and 0.5 s.
+	pageTimeDivisor = 4
+	stepTimeDivisor = 20
+
+	keyPreviewBytes   = 100
+	valuePreviewBytes = 240
+)
+
+// listing is the data of list.html.
+type listing struct {
+	*selection
+	PartitionCount int
+	Rows           []row
+	Failures       []error
+	Notes          []string
+	// Previous and Next are the URLs of the adjacent pages in display order, if there are any.
+	First, Previous, Next string
+	// Tail is the URL of the next poll if the page has the newest records. Live starts a tail.
+	Tail, Live            string
+	ExportAll, ExportPage string
+	// These count offsets: in the selected partitions, on this page, after it, and skipped by a tail.
+	Total, Scanned, Remaining, Skipped int64
+	Bytes                              int64
+}
+
+// row summarizes a record in bounded memory.
+type row struct {
+	Partition      int32
+	Offset, Millis int64
+	URL            string
+	Key, Value     display.Field
+	// Header is the header that matches the search.
+	Header *display.Field
+	Sought bool
+	Err    error
+}
+
+func (b *browser) list(r *web.Request) error {
+	s, err := parseSelection(r)
+	l := &listing{selection: s, First: s.link(r, ""),
+		Live: s.link(r, "", "from", "", "offset", "", "time", "", "live", "1")}
+	if err == nil {
+		err = b.load(r, l)
+	}
+	// These failures keep the form, and the tabs that the user may still have access to.
+	if err != nil && web.Explain(err).Status != http.StatusBadRequest &&
+		!errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return err
+	}
+	return r.Render(web.Page{Template: "list.html", Title: r.Name("topic"), Data: l, Err: err,
+		Assets: []string{"records/records.css", "records/list.js"}})
+}
+
+func (b *browser) load(r *web.Request, l *listing) error {
+	topic, err := openTopic(r, l.Partition, l.Committed)
+	if err != nil {
+		return err
+	}
+	l.PartitionCount = topic.PartitionCount
+	query, err := l.query(r, topic)
+	if err != nil {
+		return err
+	}
+	if err := b.readers.acquire(r); err != nil {
+		return err
+	}
+	defer b.readers.release()
+	page, err := scan.Read(r.Context(), topic, query)
+	if err != nil {
+		return web.Wrap("read topic "+topic.Name, err)
+	}
+	if err := topic.Err(); errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return web.Wrap("read topic "+topic.Name, err)
+	}
+	if l.Rows = page.Items; query.Backward != (l.From == "") {
+		slices.Reverse(l.Rows)
+	}
+	l.Total, l.Bytes = scan.Distance(topic.Start(), topic.End()), page.Bytes
+	l.Failures = partitionFailures(topic)
+	if r.Field("since") != "" {
+		l.advanceTail(r, topic, query.To, page)
+	} else {
+		l.addLinks(r, topic, page)
+		l.addNotes(r, topic, page.OverBudget)
+	}
+	return nil
+}
+
+// query reads the parameters "before" and "after" of a page link, or "since" of a live tail.
+func (s *selection) query(r *web.Request, topic *scan.Topic) (q scan.Query[row], err error) {
+	q = scan.Query[row]{Limit: pageRecords, Match: s.match, Summarize: s.summarize,
+		BytesMax: pageBytesMax, Duration: r.Timeout() / pageTimeDivisor}
+	if s.search != nil || r.Field("since") != "" {
+		q.BytesMax, q.Duration = stepBytesMax, r.Timeout()/stepTimeDivisor
+	}
+	switch {
+	case r.Field("since") != "":
+		q.Backward, q.From, q.Limit = true, topic.End(), tailRecords
+		q.To, err = s.cursor(r, topic, "since")
+	case r.Field("before") != "" || s.From == "" && r.Field("after") == "":
+		q.Backward, q.To = true, topic.Start()
+		q.From, err = s.cursor(r, topic, "before")
+	default:
+		q.To = topic.End()
+		q.From, err = s.cursor(r, topic, "after")
+	}
+	return q, err
+}
+
+func (s *selection) summarize(record *kgo.Record, err error) row {
+	out := row{Partition: record.Partition, Offset: record.Offset, Err: err,
+		Millis: record.Timestamp.UnixMilli(),
+		Sought: s.From == "offset" && record.Offset == s.offset,
+		URL:    withQuery(recordPath(record), "key", string(s.key), "value", string(s.value)),
+		Key:    display.Preview(record.Key, s.key, keyPreviewBytes, s.searchIn("key")),
+		Value:  display.Preview(record.Value, s.value, valuePreviewBytes, s.searchIn("value"))}
+	if header := s.matchingHeader(record); header != nil {
+		out.Header = new(display.Preview(header, display.Text, valuePreviewBytes, s.search))
+	}
+	return out
+}
+
+func (l *listing) addLinks(r *web.Request, topic *scan.Topic, page scan.Page[row]) {
+	older, newer := topic.FormatCursor(page.Older), topic.FormatCursor(page.Newer)
+	before, after := scan.Distance(topic.Start(), page.Older), scan.Distance(page.Newer, topic.End())
+	if before > 0 {
+		l.Previous = l.link(r, "", "before", older)
+	}
+	if after > 0 {
+		l.Next = l.link(r, "", "after", newer)
+	}
+	l.Scanned, l.Remaining = scan.Distance(page.Older, page.Newer), after
+	if l.From == "" {
+		l.Previous, l.Next, l.Remaining = l.Next, l.Previous, before
+		if after == 0 {
+			l.Tail = l.link(r, "", "since", newer)
+		}
+	}
+	l.ExportAll = l.link(r, "/export", "scope", "all")
+	l.ExportPage = l.link(r, "/export", "scope", "page", "after", older, "before", newer)
+}
+
+// advanceTail moves a tail to the end of each partition, except those that it could not read.
+func (l *listing) advanceTail(
+	r *web.Request, topic *scan.Topic, since scan.Cursor, page scan.Page[row],
+) {
+	for i, p := range topic.Partitions {
+		if p.Err != nil && page.Older[i] == page.Newer[i] {
+			page.Older[i], page.Newer[i] = since[i], since[i]
+		}
+	}
+	l.Skipped = scan.Distance(since, page.Older)
+	l.Tail = l.link(r, "", "since", topic.FormatCursor(page.Newer))
+}
+
+// Date returns the UTC date of the timestamp.
+func (r row) Date() string { return time.UnixMilli(r.Millis).UTC().Format(time.DateOnly) }
+
+// Clock returns the UTC time of day of the timestamp.
+func (r row) Clock() string { return time.UnixMilli(r.Millis).UTC().Format("15:04:05.000") }

@@ -1,0 +1,163 @@
+package records
+
+import (
+	"cmp"
+	"math"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/app/console/records/display"
+	"odradek/internal/app/console/records/scan"
+	"odradek/internal/app/console/web"
+)
+
+const termCharactersMax = 500
+
+// choice is an option of a <select>.
+type choice struct{ Value, Text string }
+
+var formats = []choice{{"", "Auto"}, {"json", "JSON"}, {"text", "Text"}, {"hex", "Hex"},
+	{"int", "Integer"}, {"uint", "Unsigned"}}
+
+// choices lists the valid values of query parameters. The first is the default.
+var choices = map[string][]choice{
+	"from":      {{"", "Newest"}, {"oldest", "Oldest"}, {"offset", "Offset"}, {"time", "Time"}},
+	"in":        {{"", "Anywhere"}, {"key", "Keys"}, {"value", "Values"}, {"headers", "Headers"}},
+	"isolation": {{"", "Committed"}, {"uncommitted", "Uncommitted"}},
+	"key":       formats,
+	"value":     formats,
+}
+
+// selection is the part of a URL's query that selects and decodes records.
+type selection struct {
+	Partition int32
+	// From is one of choices["from"]. Records are listed newest first only if it is empty.
+	From      string
+	Term      string
+	Committed bool
+
+	offset, millis int64
+	in             string
+	key, value     display.Format
+	search         *display.Search
+}
+
+// parseSelection returns a selection that can fill in the form even if it also returns an error.
+func parseSelection(r *web.Request) (*selection, error) {
+	s := &selection{From: r.Field("from"), Term: r.Form.Get("q"), in: r.Field("in"),
+		Committed: r.Field("isolation") == "",
+		key:       display.Format(r.Field("key")), value: display.Format(r.Field("value"))}
+	for _, name := range []string{"time", "offset"} {
+		if !r.Form.Has("from") && r.Field(name) != "" {
+			s.From = name
+		}
+	}
+	partition, err := r.Int("partition", scan.AllPartitions, 0, math.MaxInt32)
+	if s.Partition = int32(partition); err != nil {
+		return s, err
+	}
+	for name, valid := range choices {
+		if !slices.ContainsFunc(valid, func(c choice) bool { return c.Value == r.Field(name) }) {
+			return s, web.Invalid("Invalid value %.40q for the parameter %q.", r.Field(name), name)
+		}
+	}
+	if utf8.RuneCountInString(s.Term) > termCharactersMax {
+		return s, web.Invalid("The search term is longer than %d characters.", termCharactersMax)
+	}
+	s.search = display.NewSearch(s.Term)
+	switch s.From {
+	case "offset":
+		s.offset, err = r.Int("offset", 0, 0, math.MaxInt64)
+	case "time":
+		s.millis, err = web.ParseTime(r.Field("time"), time.Now())
+	}
+	return s, err
+}
+
+// origin returns the position at which the first page starts.
+func (s *selection) origin(r *web.Request, topic *scan.Topic) scan.Cursor {
+	switch s.From {
+	case "":
+		return topic.End()
+	case "time":
+		return topic.AtTime(r.Context(), s.millis)
+	}
+	return topic.AtOffset(s.offset)
+}
+
+// cursor returns the position in a query parameter. The origin stands in for a missing parameter,
+// and for partitions that were unavailable when the link was made.
+func (s *selection) cursor(r *web.Request, topic *scan.Topic, name string) (scan.Cursor, error) {
+	if r.Field(name) == "" {
+		return s.origin(r, topic), nil
+	}
+	c, err := topic.ParseCursor(r.Field(name))
+	if err != nil {
+		return nil, web.Invalid("Cannot continue: %v.", err)
+	}
+	if slices.Contains(c, scan.Unknown) {
+		for i, offset := range s.origin(r, topic) {
+			if c[i] == scan.Unknown {
+				c[i] = offset
+			}
+		}
+	}
+	return c, nil
+}
+
+// searchIn returns the search if it covers a part of the record, and nil otherwise.
+func (s *selection) searchIn(part string) *display.Search {
+	if cmp.Or(s.in, part) != part {
+		return nil
+	}
+	return s.search
+}
+
+func (s *selection) match(record *kgo.Record) bool {
+	return s.search == nil || s.searchIn("key").In(record.Key, s.key) ||
+		s.searchIn("value").In(record.Value, s.value) || s.matchingHeader(record) != nil
+}
+
+// matchingHeader returns the first header that matches in the form NAME=VALUE, or nil.
+func (s *selection) matchingHeader(record *kgo.Record) []byte {
+	if s.searchIn("headers") == nil {
+		return nil
+	}
+	var pair []byte
+	for _, h := range record.Headers {
+		pair = append(append(append(pair[:0], h.Key...), '='), h.Value...)
+		if s.search.In(pair, display.Text) {
+			return pair
+		}
+	}
+	return nil
+}
+
+// link returns a URL below the topic's path. Its query has the request's selection, without a
+// cursor, and the given pairs of name and value.
+func (s *selection) link(r *web.Request, suffix string, pairs ...string) string {
+	names := []string{"partition", "q", "in", "isolation", "key", "value", "from"}
+	if s.From == "offset" || s.From == "time" {
+		names = append(names, s.From)
+	}
+	for _, name := range names {
+		pairs = append([]string{name, r.Form.Get(name)}, pairs...)
+	}
+	return withQuery(web.Path("topics", r.Name("topic"))+suffix, pairs...)
+}
+
+// withQuery appends pairs of name and value to a path. The last value wins; "" omits the name.
+func withQuery(path string, pairs ...string) string {
+	query := url.Values{}
+	for pair := range slices.Chunk(pairs, 2) {
+		if query.Del(pair[0]); pair[1] != "" {
+			query.Set(pair[0], pair[1])
+		}
+	}
+	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
+}

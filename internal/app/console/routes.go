@@ -1,0 +1,25 @@
+package console
+
+import (
+	"odradek/internal/app/console/groups"
+	"odradek/internal/app/console/overview"
+	"odradek/internal/app/console/reassignments"
+	"odradek/internal/app/console/records"
+	"odradek/internal/app/console/security"
+	"odradek/internal/app/console/topics"
+	"odradek/internal/app/console/transactions"
+	"odradek/internal/app/console/web"
+)
+
+// routes returns a router with all sections.
+func routes(options web.Options) *web.Router {
+	router := web.NewRouter(options)
+	overview.Register(router)
+	topics.Register(router)
+	groups.Register(router)
+	security.Register(router)
+	records.Register(router)
+	transactions.Register(router)
+	reassignments.Register(router)
+	return router
+}

@@ -1,0 +1,184 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/acl"
+	"odradek/core/kafka"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/console/web"
+	"odradek/internal/base/units"
+)
+
+// review is the page that confirms an ACL change.
+type review struct {
+	impact
+	Entries []acl.Entry
+	// Existing counts the requested ACLs that need not be created.
+	Existing int
+	Deleting bool
+	Cancel   string
+}
+
+// accepted reports whether the user has confirmed the change and any risk of a lockout.
+func (v review) accepted(r *web.Request) bool {
+	return r.PostForm.Has("confirm") && (v.Lockout == "" || r.PostForm.Has("lockout"))
+}
+
+func (v review) render(r *web.Request, title string) error {
+	r.PostForm.Del("confirm")
+	r.PostForm.Del("lockout")
+	return web.ConfirmWith(web.Page{Template: "acl_review.html", Title: title, Nav: "/acls", Data: v,
+		Assets: styles})
+}
+
+func newACLForm(r *web.Request, err error) error {
+	if err == nil {
+		_, err = admin.ListACLs(r.Context(), anyBroker{r}, new(acl.EveryUser))
+	}
+	if errors.Is(err, kerr.SecurityDisabled) {
+		return noAuthorizer(r)
+	}
+	return r.Render(web.Page{Template: "acl_new.html", Title: "Add ACLs", Nav: "/acls",
+		Data: readACLForm(r.Form), Err: err,
+		Assets: []string{"security/acl_new.js", "security/security.css"}})
+}
+
+func createACLs(r *web.Request) error {
+	requested, err := readACLForm(r.Form).entries()
+	if err != nil {
+		return newACLForm(r, invalid(err))
+	}
+	p, err := readPolicy(r)
+	if err != nil {
+		return newACLForm(r, err)
+	}
+	next := "/acls?q=" + url.QueryEscape(requested[0].Principal)
+	if p.mentions(requested[0].Principal)+len(requested) > web.PageSize {
+		next += url.QueryEscape(" " + requested[0].Name) // keeps the new ACLs on the first page
+	}
+	entries := slices.DeleteFunc(slices.Clone(requested), func(e acl.Entry) bool {
+		return slices.Contains(p.entries, e)
+	})
+	if len(entries) == 0 {
+		return r.Done(next, "These ACLs already exist. Nothing was changed.")
+	}
+	count := units.Plural(int64(len(entries)), "ACL")
+	v := review{impact: p.adding(entries), Entries: entries, Existing: len(requested) - len(entries),
+		Cancel: "/new/acl?" + r.PostForm.Encode()}
+	if !v.accepted(r) {
+		return v.render(r, "Add "+count+"?")
+	}
+	results, err := admin.CreateACLs(r.Context(), anyBroker{r}, entries)
+	if err != nil {
+		return err
+	}
+	if failed := slices.DeleteFunc(results, func(e error) bool { return e == nil }); len(failed) > 0 {
+		explained := web.Explain(failed[0])
+		explained.Message += fmt.Sprintf(" %d of %s failed.", len(failed), count)
+		return newACLForm(r, explained)
+	}
+	return r.Done(next, "Added %s.%s", count, awaitACLs(r, entries, true))
+}
+
+func deleteACL(r *web.Request) error {
+	e, ok := readBinding(r.Form)
+	if !ok {
+		return web.Invalid("The request does not identify exactly one ACL.")
+	}
+	p, err := readPolicy(r)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(p.entries, e) {
+		return web.NotFound("This ACL does not exist. It may already have been deleted.")
+	}
+	v := review{impact: p.deleting(e), Entries: []acl.Entry{e}, Deleting: true,
+		Cancel: origin(r, "/acls")}
+	if !v.accepted(r) {
+		return v.render(r, "Delete this ACL?")
+	}
+	results, err := admin.DeleteACLs(r.Context(), anyBroker{r}, v.Entries)
+	if err = cmp.Or(err, cmp.Or(results...)); err != nil && !errors.Is(err, admin.ErrUnknownACL) {
+		return err
+	}
+	return r.Done(v.Cancel, "Deleted the ACL.%s", awaitACLs(r, v.Entries, false))
+}
+
+// origin returns the page that a row's form came from: a user's page, or list with its filters.
+func origin(r *web.Request, list string) string {
+	if user := r.PostForm.Get("from-user"); user != "" {
+		list = web.Path("users", user)
+	}
+	if query, err := url.ParseQuery(r.PostForm.Get("from-query")); err == nil && len(query) > 0 {
+		return list + "?" + query.Encode()
+	}
+	return list
+}
+
+func readPolicy(r *web.Request) (p policy, err error) {
+	if p.entries, err = admin.ListACLs(r.Context(), anyBroker{r}, nil); err != nil {
+		return p, err
+	}
+	if r.Session.User != "" {
+		p.self = kafka.User(r.Session.User).String()
+	}
+	p.settings, p.reported = authorizerSettings(r)
+	return p, nil
+}
+
+// mentions returns the number of ACLs that a search for a principal finds.
+func (p policy) mentions(principal string) (count int) {
+	for _, e := range p.entries {
+		if strings.HasPrefix(e.Principal, principal) {
+			count++
+		}
+	}
+	return count
+}
+
+// authorizerSettings returns the settings of the first broker that responds. They only refine
+// warnings, so a failure counts as not reported.
+func authorizerSettings(r *web.Request) (settings acl.Settings, reported bool) {
+	brokers := admin.RegisteredBrokers(r.Context(), anyBroker{r}).NodeIDs()
+	brokers = brokers[:min(len(brokers), 3)] // enough to tolerate two failures
+	results := make(chan *policy, len(brokers))
+	for _, id := range brokers {
+		go func() {
+			// The request outlives the page, because cancelling it would close a shared connection.
+			ctx, cancel := context.WithTimeout(r.Client().Context(), r.Timeout()/2)
+			defer cancel()
+			found, complete, err := admin.AuthorizerSettings(ctx, r.Client().Broker(int(id)), id)
+			if err != nil && !errors.Is(err, kerr.ClusterAuthorizationFailed) {
+				results <- nil
+			} else {
+				results <- &policy{settings: found, reported: complete}
+			}
+		}()
+	}
+	for range brokers {
+		if p := <-results; p != nil {
+			return p.settings, p.reported
+		}
+	}
+	return settings, false
+}
+
+// awaitACLs waits until ACLs of one principal are all present or all absent.
+func awaitACLs(r *web.Request, entries []acl.Entry, present bool) (note string) {
+	return awaitBrokers(r, func(ctx context.Context, broker kmsg.Requestor) (bool, error) {
+		found, err := admin.ListACLs(ctx, broker, &entries[0].Principal)
+		return !slices.ContainsFunc(entries, func(e acl.Entry) bool {
+			return slices.Contains(found, e) != present
+		}), err
+	})
+}

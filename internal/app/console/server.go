@@ -1,0 +1,189 @@
+package console
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"odradek/internal/app/console/access"
+	"odradek/internal/app/console/connectors"
+	"odradek/internal/app/console/simulator"
+	"odradek/internal/app/console/web"
+)
+
+const (
+	readHeaderTimeout = 10 * time.Second
+	// readTimeout covers a request and its body. It does not limit a streamed response.
+	readTimeout    = time.Minute
+	idleTimeout    = 2 * time.Minute
+	headerBytesMax = 128 << 10
+	// shutdownTimeout is how long Close waits for cancelled handlers.
+	shutdownTimeout = 2 * time.Second
+	// detectTimeout is how long an unresponsive cluster delays Start.
+	detectTimeout = 3 * time.Second
+)
+
+// Server is the console's HTTP server. Call Listen, Start and Close in that order. Binding is a
+// separate step so that a broker can report a wrong address before it opens its data.
+type Server struct {
+	config   Config
+	listener net.Listener
+	// host is the host of URL.
+	host string
+
+	// The remaining fields are set by Start.
+	http       *http.Server
+	gate       *access.Gate
+	stop       context.CancelFunc
+	background sync.WaitGroup
+}
+
+// Listen binds the address. The caller must call Close.
+func Listen(c Config) (*Server, error) {
+	host, _, err := net.SplitHostPort(c.Address)
+	if err != nil {
+		return nil, err
+	}
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "localhost"
+	}
+	listener, err := net.Listen("tcp", c.Address)
+	if err != nil {
+		return nil, err
+	}
+	return &Server{config: c, listener: listener, host: host}, nil
+}
+
+// URL returns the address to open in a browser, with the actual port.
+func (s *Server) URL() string {
+	address := net.JoinHostPort(s.host, strconv.Itoa(s.listener.Addr().(*net.TCPAddr).Port))
+	if s.config.TLS != nil {
+		return "https://" + address
+	}
+	return "http://" + address
+}
+
+// Exposure describes who can reach the bound address.
+func (s *Server) Exposure() access.Exposure {
+	return access.Exposure{
+		Loopback: s.listener.Addr().(*net.TCPAddr).IP.IsLoopback(), HTTPS: s.config.TLS != nil,
+		AllowUnauthenticated: s.config.AllowUnauthenticated, AllowPlainHTTP: s.config.AllowPlainHTTP,
+	}
+}
+
+// Start serves the console in the background. It returns the error of access.Exposure.Check, if
+// any. An unreachable cluster is not an error, because that check also applies to every request.
+// ctx bounds startup only.
+func (s *Server) Start(ctx context.Context, cluster *access.Cluster, logger *slog.Logger) error {
+	gate, err := access.NewGate(access.Options{Cluster: cluster, Exposure: s.Exposure(),
+		Logger: logger, Now: time.Now})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, detectTimeout)
+	defer cancel()
+	// While the cluster is down, fail only if the console could be served in neither case.
+	if unreachable := gate.Detect(ctx); unreachable == nil {
+		err = s.Exposure().Check(gate.RequiresSignIn())
+	} else {
+		logger.Warn("the console cannot reach the cluster yet", "error", unreachable)
+		if s.Exposure().Check(true) != nil {
+			err = s.Exposure().Check(false)
+		}
+	}
+	if err != nil {
+		gate.Close()
+		return err
+	}
+	s.gate = gate
+	hosts := append([]string{s.host}, s.config.AllowedHosts...)
+	s.serve(access.Protect(gate.Handler(s.pages(cluster, logger)), hosts), logger)
+	return nil
+}
+
+// pages returns the handler of all sections.
+func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handler {
+	options := web.Options{ReadOnly: s.config.ReadOnly, Cluster: strings.Join(cluster.Seeds, ", "),
+		Timeout: cluster.Timeout, Logger: logger}
+	if enable := s.config.EnableSimulator; enable != nil {
+		return s.router(options, *enable)
+	}
+	secured := s.router(options, false)
+	if cluster.Secured || cluster.SASL != nil {
+		return secured
+	}
+	// A cluster that is down may turn out to require sign-in, so each request chooses.
+	unsecured := s.router(options, true)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.gate.RequiresSignIn() {
+			secured.ServeHTTP(w, r)
+		} else {
+			unsecured.ServeHTTP(w, r)
+		}
+	})
+}
+
+// router adds the sections that depend on the configuration to the others.
+func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
+	router := routes(options)
+	connectors.Register(router, connectors.Options{Worker: s.config.Connect})
+	simulations := s.config.Simulator
+	simulations.Enabled = enableSimulator
+	simulator.Register(router, simulations)
+	return router
+}
+
+func (s *Server) serve(handler http.Handler, logger *slog.Logger) {
+	lifetime, stop := context.WithCancel(context.Background())
+	s.stop = stop
+	s.http = &http.Server{
+		Handler:           limitWrites(handler, writeTimeout),
+		BaseContext:       func(net.Listener) context.Context { return lifetime },
+		ConnState:         limitConnections(connectionsMax),
+		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
+		ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, IdleTimeout: idleTimeout,
+		MaxHeaderBytes: headerBytesMax,
+	}
+	if s.config.TLS != nil {
+		config := s.config.TLS.Clone()
+		config.NextProtos = []string{"h2", "http/1.1"}
+		s.listener = tls.NewListener(s.listener, config)
+	}
+	s.background.Go(func() {
+		if err := s.http.Serve(s.listener); lifetime.Err() == nil {
+			logger.Error("the console stopped accepting connections", "error", err)
+		}
+	})
+	s.background.Go(func() {
+		for {
+			select {
+			case <-lifetime.Done():
+				return
+			case <-time.After(access.MaintenanceInterval):
+				s.gate.Maintain(lifetime)
+			}
+		}
+	})
+}
+
+// Close cancels all requests, ends all sessions and releases the address.
+func (s *Server) Close() {
+	if s.http == nil {
+		s.listener.Close()
+		return
+	}
+	s.stop()
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+	defer cancel()
+	if s.http.Shutdown(ctx) != nil {
+		s.http.Close()
+	}
+	s.background.Wait()
+	s.gate.Close()
+}

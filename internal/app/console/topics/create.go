@@ -1,0 +1,68 @@
+package topics
+
+import (
+	"cmp"
+	"math"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/internal/app/console/configs"
+	"odradek/internal/app/console/web"
+)
+
+func createForm(r *web.Request, rejected error) error {
+	if err := checkWritable(r); err != nil {
+		return err
+	}
+	return r.Render(web.Page{Template: "create.html", Title: "Create a topic", Nav: "/topics",
+		Err: rejected})
+}
+
+func create(r *web.Request) error {
+	name := r.Field("name")
+	if name == "" || len(name) > nameLengthMax {
+		return createForm(r, web.Invalid("A topic name has 1 to %d characters.", nameLengthMax))
+	}
+	partitions, partitionsErr := r.Int("partitions", -1, 1, partitionsMax)
+	replicas, replicasErr := r.Int("replicas", -1, 1, math.MaxInt16)
+	lines := r.Field("settings")
+	for _, field := range []string{"cleanup.policy", "retention.ms"} {
+		if value := r.Field(field); value != "" {
+			lines += "\n" + field + "=" + value
+		}
+	}
+	settings, err := parseSettings(lines)
+	if err = cmp.Or(partitionsErr, replicasErr, err); err != nil {
+		return createForm(r, err)
+	}
+	created, err := r.Admin().CreateTopic(r.Context(), int32(partitions), int16(replicas), settings,
+		name)
+	if err != nil {
+		return createForm(r, failedChange("create topic "+name, err, created.ErrMessage))
+	}
+	awaitTopic(r, name, func(t kadm.TopicDetail) bool { return len(t.Partitions) > 0 })
+	return r.Done(web.Path("topics", name), "Created topic %s.", name)
+}
+
+// parseSettings parses lines of the form NAME=VALUE.
+func parseSettings(text string) (map[string]*string, error) {
+	if len(text) > valueBytesMax {
+		return nil, web.Invalid("The settings are longer than %d bytes.", valueBytesMax)
+	}
+	settings := map[string]*string{}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		name, value, found := strings.Cut(line, "=")
+		if name = strings.TrimSpace(name); !found || name == "" {
+			return nil, web.Invalid("Invalid setting %.80q: expected NAME=VALUE.", line)
+		}
+		if settings[name] != nil {
+			return nil, web.Invalid("The setting %.80s is given twice.", name)
+		}
+		settings[name] = new(configs.PlainValue(name, strings.TrimSpace(value)))
+	}
+	return settings, nil
+}

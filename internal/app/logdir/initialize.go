@@ -1,0 +1,92 @@
+package logdir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"odradek/core/log"
+	"odradek/core/metadata/config"
+	"odradek/diskio"
+	"odradek/internal/app/nodeopts"
+)
+
+// markerName is the empty file by which Initialize declares a directory new. The node writes
+// meta.properties itself, because it may have to request its cluster ID and node ID first.
+const markerName = "odradek.initialized"
+
+// IsInitialized reports whether a node or Initialize has used the directory.
+func IsInitialized(path string) (bool, error) {
+	entries, err := os.ReadDir(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return e.Name() == markerName || e.Name() == metaPropertiesName ||
+			e.IsDir() && log.IsDirName(e.Name())
+	}), err
+}
+
+// Initialize creates the directory if necessary, and lets a node start on it although
+// auto.init.log.dirs.enable is false.
+func Initialize(ctx context.Context, path string) error {
+	directory, err := Open(ctx, path, diskio.Options{NoReserve: true})
+	if err != nil {
+		return err
+	}
+	err = os.WriteFile(filepath.Join(path, markerName), nil, 0o644)
+	if err == nil {
+		err = syncDir(path)
+	}
+	// Abandon removes the lock file, which the node may be unable to open if it has another owner.
+	return errors.Join(err, directory.Abandon())
+}
+
+func syncDir(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// MountPoint returns the root of the file system that has path, which must exist.
+func MountPoint(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path)
+	}
+	for ; err == nil; path = filepath.Dir(path) {
+		var own, parent syscall.Stat_t
+		err = errors.Join(syscall.Stat(path, &own), syscall.Stat(filepath.Dir(path), &parent))
+		if err == nil && (own.Dev != parent.Dev || own.Ino == parent.Ino) {
+			return path, nil
+		}
+	}
+	return "", err
+}
+
+// openInitialized is Open, but writes nothing to a directory that the node must not initialize.
+func openInitialized(ctx context.Context, node *config.Node, path string,
+	o diskio.Options) (*diskio.Directory, error) {
+	if node.RequireInitializedDirs {
+		initialized, err := IsInitialized(path)
+		if err != nil {
+			return nil, withHint(path, err)
+		}
+		if !initialized {
+			return nil, &nodeopts.Error{
+				Err: fmt.Errorf("log directory %s is not initialized, and %s is false", path,
+					config.AutoInitLogDirs),
+				Hint: "mount its disk; only if the disk is new or its data is permanently lost, run " +
+					"`odradek init " + path + "` as the node's user",
+			}
+		}
+	}
+	return Open(ctx, path, o)
+}
