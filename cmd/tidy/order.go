@@ -67,7 +67,9 @@ const importOrder = `
 		< internal/app/console < cmd;
 	internal/testserver, netio/certs < deploy;
 	connect, sim < connect/internal/simulation;
-	internal/base/loopback < internal/testserver < jepsen/live;
+	internal/base/loopback, internal/base/process, internal/base/procfs, internal/base/wait
+		< internal/testserver < jepsen/live;
+	internal/base/wait < internal/gateway, internal/app/admin, internal/app/logdir;
 
 	core/env < internal/logging < sim;
 	core/metadata/config, internal/base/units < internal/app/admin < cmd;
@@ -128,7 +130,8 @@ const moduleOrder = `
 	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
-	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn, cmd;
+	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn,
+		internal/base/procfs, cmd;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;
