@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/opaque"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -35,7 +36,7 @@ type Coordinator struct {
 	// are no more of them than connections: each has one such request at a time.
 	arrived, current requests
 	// waiting are the callers whose answers are not in the step that took their requests.
-	waiting *order.Map[coordinator.Ticket, Caller]
+	waiting opaque.Map[coordinator.Ticket, Caller]
 	jobs    []*job
 	held    heldAnswers
 	// overdue looks after held answers that wait for too long; watching is set while it is set.

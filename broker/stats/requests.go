@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/wire"
+	"odradek/internal/base/opaque"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -22,7 +23,7 @@ type Requests struct {
 type API struct {
 	// Latency is from the arrival of a request until its response is given to the connection.
 	Latency Latency
-	errors  *order.Map[kafka.ErrorCode, int64]
+	errors  opaque.Map[kafka.ErrorCode, int64]
 	// codes is where the API's response has error codes; nil before the first.
 	codes []codeField
 }

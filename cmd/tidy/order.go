@@ -28,6 +28,7 @@ const importOrder = `
 		< controller;
 
 	replica, controller < broker;
+	internal/base/opaque < core/coordinator;
 	internal/base/textsum < core/journal;
 	core/batch < internal/logholes < core/log;
 

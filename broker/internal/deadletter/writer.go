@@ -67,7 +67,7 @@ type Writer struct {
 	produce     Appender
 	replication coordination.Reader
 	cluster     coordination.Controller
-	remote      *dial.Channel[outgoing, kafka.TopicPartition, produceResult]
+	remote      dial.Channel[outgoing, produceResult]
 
 	// writing counts the writes in progress, and finished signals the end of one.
 	writing  int

@@ -45,7 +45,15 @@ type Protocol[Q any, K comparable, A any] struct {
 // Channel batches requests to other brokers. A broker handles a connection's requests sequentially
 // and each waits for the disk, so items that arrive while all connections are busy share the next
 // request. It queues at most one item per calling task.
-type Channel[Q any, K comparable, A any] struct {
+//
+// It is an interface so that importers do not compile its methods again; see internal/base/opaque.
+type Channel[Q, A any] interface {
+	// Call sends an item and waits for its result. Nil means that the outcome is unknown. An item
+	// that is still queued at the deadline is not sent. If it was sent, Call waits for the response.
+	Call(t *task.Task, to kafka.BrokerID, item Q, deadline kafka.Instant) *A
+}
+
+type channel[Q any, K comparable, A any] struct {
 	ctx          *shard.Context
 	dialer       Brokers
 	protocol     Protocol[Q, K, A]
@@ -67,13 +75,12 @@ type queuedItem[Q, A any] struct {
 
 // NewChannel returns a channel that connects on demand.
 func NewChannel[Q any, K comparable, A any](ctx *shard.Context, dialer Brokers,
-	p Protocol[Q, K, A]) *Channel[Q, K, A] {
-	return &Channel[Q, K, A]{ctx, dialer, p, map[kafka.BrokerID]*destination[Q, A]{}}
+	p Protocol[Q, K, A]) Channel[Q, A] {
+	return &channel[Q, K, A]{ctx, dialer, p, map[kafka.BrokerID]*destination[Q, A]{}}
 }
 
-// Call sends an item and waits for its result. Nil means that the outcome is unknown. An item that
-// is still queued at the deadline is not sent. One that was sent waits for the request to end.
-func (c *Channel[Q, K, A]) Call(t *task.Task, to kafka.BrokerID, item Q,
+// Call implements Channel.
+func (c *channel[Q, K, A]) Call(t *task.Task, to kafka.BrokerID, item Q,
 	deadline kafka.Instant) *A {
 	d := c.destinations[to]
 	if d == nil {
@@ -99,7 +106,7 @@ func (c *Channel[Q, K, A]) Call(t *task.Task, to kafka.BrokerID, item Q,
 	return result
 }
 
-func (c *Channel[Q, K, A]) run(t *task.Task, d *destination[Q, A]) {
+func (c *channel[Q, K, A]) run(t *task.Task, d *destination[Q, A]) {
 	for len(d.waiting) > 0 {
 		batch := c.nextBatch(d)
 		items := make([]Q, len(batch))
@@ -118,7 +125,7 @@ func (c *Channel[Q, K, A]) run(t *task.Task, d *destination[Q, A]) {
 }
 
 // nextBatch dequeues the oldest item and those that can share its request.
-func (c *Channel[Q, K, A]) nextBatch(d *destination[Q, A]) (batch []*queuedItem[Q, A]) {
+func (c *channel[Q, K, A]) nextBatch(d *destination[Q, A]) (batch []*queuedItem[Q, A]) {
 	p, taken, total := &c.protocol, map[K]bool{}, 0
 	var later []*queuedItem[Q, A]
 	for _, queued := range d.waiting {
@@ -137,7 +144,7 @@ func (c *Channel[Q, K, A]) nextBatch(d *destination[Q, A]) (batch []*queuedItem[
 	return batch
 }
 
-func (c *Channel[Q, K, A]) send(t *task.Task, d *destination[Q, A], q kmsg.Request) kmsg.Response {
+func (c *channel[Q, K, A]) send(t *task.Task, d *destination[Q, A], q kmsg.Request) kmsg.Response {
 	if d.id == c.ctx.Node.NodeID {
 		return c.protocol.Local(t, q)
 	}
@@ -155,7 +162,7 @@ func (c *Channel[Q, K, A]) send(t *task.Task, d *destination[Q, A], q kmsg.Reque
 }
 
 // connection takes the most recently used idle connection to an address, or creates one.
-func (c *Channel[Q, K, A]) connection(d *destination[Q, A], address env.Address) *peer.Peer {
+func (c *channel[Q, K, A]) connection(d *destination[Q, A], address env.Address) *peer.Peer {
 	for len(d.idle) > 0 {
 		p := d.idle[len(d.idle)-1]
 		d.idle = d.idle[:len(d.idle)-1]

@@ -73,7 +73,7 @@ func checkTopologyNames(topology *kmsg.StreamsGroupHeartbeatRequestTopology) (pr
 
 // streamsSettings returns the effective settings of a streams group.
 func (s *Handler) streamsSettings(name string) streams.Settings {
-	return s.streamsConfigs.get(s.Image, name, func(name string) *streams.Settings {
+	return cachedConfig(&s.streamsConfigs, s.Image, name, func(name string) *streams.Settings {
 		own := s.View(s.Image).StreamsGroupConfig(name)
 		return &streams.Settings{
 			SessionTimeout:        kafka.Milliseconds(own.SessionTimeoutMs),

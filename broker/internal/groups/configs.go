@@ -20,8 +20,9 @@ type configCache[T any] struct {
 	overridden map[string]*T
 }
 
-// get returns a group's config, and calls compute on a cache miss.
-func (c *configCache[T]) get(now *image.Image, name string, compute func(string) *T) T {
+// cachedConfig returns a group's config, and calls compute on a cache miss.
+func cachedConfig[T any](c *configCache[T], now *image.Image, name string,
+	compute func(string) *T) T {
 	if c.image != now {
 		*c = configCache[T]{image: now, overridden: map[string]*T{}}
 	}
@@ -39,7 +40,7 @@ func (c *configCache[T]) get(now *image.Image, name string, compute func(string)
 
 // shareSettings returns the effective settings of a share group.
 func (s *Handler) shareSettings(name string) share.Settings {
-	return s.shareConfigs.get(s.Image, name, func(name string) *share.Settings {
+	return cachedConfig(&s.shareConfigs, s.Image, name, func(name string) *share.Settings {
 		own := s.View(s.Image).ShareGroupConfig(name)
 		return &share.Settings{
 			SessionTimeout:     kafka.Milliseconds(own.SessionTimeoutMs),
@@ -52,7 +53,7 @@ func (s *Handler) shareSettings(name string) share.Settings {
 
 // groupConfig returns the effective config of a consumer protocol group.
 func (s *Handler) groupConfig(name string) consumer.GroupConfig {
-	return s.groupConfigs.get(s.Image, name, s.effectiveGroupConfig)
+	return cachedConfig(&s.groupConfigs, s.Image, name, s.effectiveGroupConfig)
 }
 
 // effectiveGroupConfig merges the group's overrides, the node's settings and the defaults.

@@ -29,7 +29,7 @@ type endOffset struct {
 	code   kafka.ErrorCode
 }
 
-type endOffsetChannel = dial.Channel[partitionKey, partitionKey, endOffset]
+type endOffsetChannel = dial.Channel[partitionKey, endOffset]
 
 // endOffsets reads the high watermarks of partitions from their leaders.
 func (s *Handler) endOffsets(t *task.Task, ids []kafka.TopicPartition) []endOffset {
@@ -66,7 +66,7 @@ func (s *Handler) endOffsets(t *task.Task, ids []kafka.TopicPartition) []endOffs
 	return ends
 }
 
-func newEndOffsetChannel(ctx *shard.Context, dialer dial.Brokers) *endOffsetChannel {
+func newEndOffsetChannel(ctx *shard.Context, dialer dial.Brokers) endOffsetChannel {
 	return dial.NewChannel(ctx, dialer, dial.Protocol[partitionKey, partitionKey, endOffset]{
 		Name: "share-lag", Timeout: endOffsetsTimeout, ConnectionsMax: 1,
 		Key:  func(key *partitionKey) partitionKey { return *key },

@@ -54,7 +54,7 @@ type Handler struct {
 	// shareOperations has the running operation of each share group that this shard coordinates.
 	shareOperations map[string]*shareOperation
 	// leaders reads end offsets from other brokers.
-	leaders *endOffsetChannel
+	leaders endOffsetChannel
 }
 
 // New returns the Handler of a shard.

@@ -15,6 +15,7 @@ import (
 	"odradek/core/order"
 	"odradek/core/task"
 	"odradek/internal/base/dirstate"
+	"odradek/internal/base/opaque"
 )
 
 // Cluster reaches the active controller.
@@ -33,14 +34,14 @@ type Manager struct {
 	conditions func(*task.Task) dirstate.Conditions
 
 	// moves has at most one entry for each partition. A task runs them while moving is set.
-	moves    *order.Map[kafka.TopicPartition, *move]
+	moves    opaque.Map[kafka.TopicPartition, *move]
 	moving   bool
 	throttle throttle
 	// preferred has the requested directories of replicas that do not exist yet.
 	preferred map[namedPartition]*storage.Dir
 	// unreported are the replicas whose directory in the metadata may be outdated. A task reports
 	// them while reporting is set.
-	unreported *order.Map[kafka.TopicPartition, struct{}]
+	unreported opaque.Map[kafka.TopicPartition, struct{}]
 	reporting  bool
 }
 

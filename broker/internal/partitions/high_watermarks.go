@@ -15,6 +15,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/opaque"
 	"odradek/replica"
 )
 
@@ -45,7 +46,7 @@ type watermarks struct {
 	// checkpoint must replace it.
 	stored int
 	// recent has the changes since then, and dirty is set until they are written.
-	recent *order.Map[kafka.TopicPartition, replica.Checkpoint]
+	recent opaque.Map[kafka.TopicPartition, replica.Checkpoint]
 	dirty  bool
 	// writing locks the files.
 	writing bool

@@ -10,6 +10,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/opaque"
 	"odradek/replica"
 )
 
@@ -31,7 +32,7 @@ type visit struct {
 	hosted *Hosted
 }
 
-func newSchedule() *order.Map[visit, struct{}] {
+func newSchedule() opaque.Map[visit, struct{}] {
 	return order.NewMap[visit, struct{}](func(a, b visit) int {
 		if a.at != b.at {
 			return cmp.Compare(a.at, b.at)

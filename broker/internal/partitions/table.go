@@ -8,6 +8,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/opaque"
 )
 
 // Observer is notified of events of the hosted partitions.
@@ -38,7 +39,7 @@ type Table struct {
 	byID      map[kafka.TopicPartition]*Hosted
 	sorted    sortedList
 	// schedules order the partitions by the time of each sweep's next visit.
-	schedules [sweepCount]*order.Map[visit, struct{}]
+	schedules [sweepCount]opaque.Map[visit, struct{}]
 	// cleaner is nil before the node serves, or if log.cleaner.enable is false.
 	cleaner    *log.Cleaner
 	watermarks watermarks

@@ -28,7 +28,7 @@ type Client struct {
 	cluster    coordination.Controller
 
 	// remote is nil until an operation goes to another broker.
-	remote *dial.Channel[operation, kafka.TopicPartition, outcome]
+	remote dial.Channel[operation, outcome]
 	dialer dial.Brokers
 	// createAfter is the earliest time for the next attempt to create the state topic.
 	createAfter kafka.Instant

@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/opaque"
 )
 
 // fetchSession is the follower's side of an incremental fetch session (KIP-227). Requests and
@@ -18,7 +19,7 @@ type fetchSession struct {
 	// abandoned is the ID of the previous session, until a response shows that it is closed.
 	abandoned int32
 	// entries has the partitions that are listed or marked.
-	entries *order.Map[kafka.TopicPartition, *sessionEntry]
+	entries opaque.Map[kafka.TopicPartition, *sessionEntry]
 	// changed has the marked entries, each once.
 	changed []*sessionEntry
 }

@@ -9,7 +9,18 @@ import (
 // Siblings runs functions on the instances of one component, one per shard. A function may use the
 // variables of its caller, which waits, and the instance it is given; it must not use the calling
 // shard's instance.
-type Siblings[T any] struct {
+//
+// It is an interface so that importers do not compile its methods again; see internal/base/opaque.
+type Siblings[T any] interface {
+	// On runs fn on one shard and waits for it. On the calling shard, fn runs in t.
+	On(t *task.Task, shard int, name string, fn func(*task.Task, T))
+	// OnEach runs fn on the given shards concurrently and waits for all of them.
+	OnEach(t *task.Task, shards []int, name string, fn func(*task.Task, T))
+	// OnAll is OnEach for every shard of the node.
+	OnAll(t *task.Task, name string, fn func(*task.Task, T))
+}
+
+type siblings[T any] struct {
 	ctx  *Context
 	self T
 }
@@ -17,7 +28,7 @@ type Siblings[T any] struct {
 // Register makes a component reachable from its instances on the other shards.
 func Register[T any](ctx *Context, self T) Siblings[T] {
 	ctx.components = append(ctx.components, self)
-	return Siblings[T]{ctx, self}
+	return &siblings[T]{ctx, self}
 }
 
 // call is a function that runs in a task on another shard.
@@ -31,8 +42,8 @@ type call struct {
 // callDone returns a finished call to its origin.
 type callDone struct{ call *call }
 
-// On runs fn on one shard and waits for it. On the calling shard, fn runs in t.
-func (s Siblings[T]) On(t *task.Task, shard int, name string, fn func(*task.Task, T)) {
+// On implements Siblings.
+func (s *siblings[T]) On(t *task.Task, shard int, name string, fn func(*task.Task, T)) {
 	if shard == s.ctx.Index() {
 		fn(t, s.self)
 		return
@@ -40,8 +51,8 @@ func (s Siblings[T]) On(t *task.Task, shard int, name string, fn func(*task.Task
 	s.send(shard, name, fn).await(t)
 }
 
-// OnEach runs fn on the given shards concurrently and waits for all of them.
-func (s Siblings[T]) OnEach(t *task.Task, shards []int, name string, fn func(*task.Task, T)) {
+// OnEach implements Siblings.
+func (s *siblings[T]) OnEach(t *task.Task, shards []int, name string, fn func(*task.Task, T)) {
 	var remote []*call
 	for _, shard := range shards {
 		if shard != s.ctx.Index() {
@@ -56,8 +67,8 @@ func (s Siblings[T]) OnEach(t *task.Task, shards []int, name string, fn func(*ta
 	}
 }
 
-// OnAll is OnEach for every shard of the node.
-func (s Siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
+// OnAll implements Siblings.
+func (s *siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
 	shards := make([]int, s.ctx.World.Shards.Count())
 	for i := range shards {
 		shards[i] = i
@@ -65,7 +76,7 @@ func (s Siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
 	s.OnEach(t, shards, name, fn)
 }
 
-func (s Siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call {
+func (s *siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call {
 	c := &call{name: name, origin: s.ctx.Index(), run: func(t *task.Task, components []any) {
 		for _, component := range components {
 			if sibling, ok := component.(T); ok {

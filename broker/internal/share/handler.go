@@ -14,6 +14,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/opaque"
 )
 
 // Persister is the part of persister.Client that this package uses.
@@ -52,7 +53,7 @@ type Handler struct {
 	shards shard.Siblings[*Handler]
 
 	registry registry
-	loaded   *order.Map[persister.Key, *partition]
+	loaded   opaque.Map[persister.Key, *partition]
 	configs  configCache
 	counters counters
 

@@ -34,8 +34,8 @@ type Handler struct {
 	// transactionsEnded counts the transactions completed here; transactionEnded signals each.
 	transactionsEnded int
 	transactionEnded  task.Signal
-	markers           *dial.Channel[markerItem, int64, markerResult]
-	verifications     *dial.Channel[verificationItem, string, verificationResult]
+	markers           dial.Channel[markerItem, markerResult]
+	verifications     dial.Channel[verificationItem, verificationResult]
 }
 
 // Dependencies are the components that a Handler uses.

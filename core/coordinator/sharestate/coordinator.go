@@ -8,6 +8,7 @@ import (
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/opaque"
 )
 
 // Options connect a Coordinator to the broker's current settings and metadata.
@@ -24,7 +25,7 @@ type Options struct {
 // Coordinator is the state machine of one partition of __share_group_state.
 type Coordinator struct {
 	options    Options
-	partitions *order.Map[record.Key, *partition]
+	partitions opaque.Map[record.Key, *partition]
 	// records counts the applied records that have not been pruned.
 	records int
 	// written is Handle's scratch set of the keys in the current batch.

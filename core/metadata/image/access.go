@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
@@ -24,7 +25,7 @@ func (k accessKey) compare(other accessKey) int {
 // Access yields the records that say who may do what, and how much of it: access control
 // entries, SCRAM credentials, delegation tokens, client quotas. They are kept for who reads the
 // metadata; the image knows nothing of what they mean.
-func (i *Image) Access() iter.Seq[record.Record] { return values(i.access.all()) }
+func (i *Image) Access() iter.Seq[record.Record] { return values(tree.All(i.access)) }
 
 // setAccess takes in a record about access; ok is false when it is of another kind.
 func (d *Delta) setAccess(entry record.Record) (ok bool) {
@@ -54,11 +55,11 @@ func (d *Delta) setAccess(entry record.Record) (ok bool) {
 }
 
 func (d *Delta) keepAccess(entry record.Record, name string) {
-	d.next.access = d.next.access.set(accessKey{entry.Key(), name}, entry)
+	d.next.access = tree.Set(d.next.access, accessKey{entry.Key(), name}, entry)
 }
 
 func (d *Delta) dropAccess(kind record.Key, name string) {
-	d.next.access = d.next.access.delete(accessKey{kind, name})
+	d.next.access = tree.Delete(d.next.access, accessKey{kind, name})
 }
 
 func credentialName(user string, mechanism int8) string {
@@ -81,7 +82,7 @@ func quotaName(r *record.ClientQuotaRecord) string {
 }
 
 func (i *Image) putAccess(put func(record.Record), kind record.Key) {
-	for key, entry := range i.access.all() {
+	for key, entry := range tree.All(i.access) {
 		if key.kind == kind {
 			put(entry)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/acl"
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
@@ -18,23 +19,23 @@ type ACL struct {
 // ACLs are an image's access control entries, as an acl.Index. Images share all of it that is
 // the same: an entry that is added or removed costs a logarithm, other records nothing.
 type ACLs struct {
-	byPattern, byPrincipal tree[*ACL, struct{}]
+	byPattern, byPrincipal tree.Tree[*ACL, struct{}]
 }
 
 func newACLs() ACLs {
-	return ACLs{newTree[*ACL, struct{}](compareACLs), newTree[*ACL, struct{}](comparePrincipals)}
+	return ACLs{tree.New[*ACL, struct{}](compareACLs), tree.New[*ACL, struct{}](comparePrincipals)}
 }
 
 // ACLs returns the access control entries.
 func (i *Image) ACLs() *ACLs { return &i.acls }
 
 // Len is how many entries there are.
-func (a *ACLs) Len() int { return a.byPattern.len() }
+func (a *ACLs) Len() int { return tree.Len(a.byPattern) }
 
 // From yields the entries that are not less than first, in order.
 func (a *ACLs) From(first acl.Entry) iter.Seq[*ACL] {
 	return func(yield func(*ACL) bool) {
-		for one := range a.byPattern.from(&ACL{Entry: first}) {
+		for one := range tree.From(a.byPattern, &ACL{Entry: first}) {
 			if !yield(one) {
 				return
 			}
@@ -43,21 +44,18 @@ func (a *ACLs) From(first acl.Entry) iter.Seq[*ACL] {
 }
 
 // After implements acl.Index.
-func (a *ACLs) After(key acl.Entry) (least *acl.Entry) {
-	for n := a.byPattern.root; n != nil; {
-		if n.key.Compare(&key) > 0 {
-			least, n = &n.key.Entry, n.left
-		} else {
-			n = n.right
-		}
+func (a *ACLs) After(key acl.Entry) *acl.Entry {
+	next := tree.Search(a.byPattern, func(one *ACL) bool { return one.Compare(&key) > 0 })
+	if next == nil {
+		return nil
 	}
-	return least
+	return &next.Entry
 }
 
 // OfPrincipal implements acl.Index.
 func (a *ACLs) OfPrincipal(principal string) iter.Seq[*acl.Entry] {
 	return func(yield func(*acl.Entry) bool) {
-		for one := range a.byPrincipal.from(&ACL{Entry: acl.Entry{Principal: principal}}) {
+		for one := range tree.From(a.byPrincipal, &ACL{Entry: acl.Entry{Principal: principal}}) {
 			if one.Principal != principal || !yield(&one.Entry) {
 				return
 			}
@@ -70,17 +68,18 @@ func (d *Delta) addACL(r *record.AccessControlEntryRecord) {
 	d.removeACL(r.ID)
 	d.keepAccess(r, string(r.ID[:]))
 	a, one := d.next.acls, aclOf(r)
-	d.next.acls = ACLs{a.byPattern.set(one, struct{}{}), a.byPrincipal.set(one, struct{}{})}
+	d.next.acls = ACLs{tree.Set(a.byPattern, one, struct{}{}),
+		tree.Set(a.byPrincipal, one, struct{}{})}
 }
 
 func (d *Delta) removeACL(id record.UUID) {
-	old, ok := d.next.access.get(accessKey{record.KeyAccessControlEntry, string(id[:])})
+	old, ok := tree.Get(d.next.access, accessKey{record.KeyAccessControlEntry, string(id[:])})
 	if !ok {
 		return
 	}
 	d.dropAccess(record.KeyAccessControlEntry, string(id[:]))
 	a, one := d.next.acls, aclOf(old.(*record.AccessControlEntryRecord))
-	d.next.acls = ACLs{a.byPattern.delete(one), a.byPrincipal.delete(one)}
+	d.next.acls = ACLs{tree.Delete(a.byPattern, one), tree.Delete(a.byPrincipal, one)}
 }
 
 func aclOf(r *record.AccessControlEntryRecord) *ACL {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
@@ -13,13 +14,13 @@ func (d *Delta) topic(id kafka.TopicID) *Topic {
 	if topic, inHand := d.topics[id]; inHand {
 		return topic
 	}
-	old, ok := d.next.topicsByID.get(id)
+	old, ok := tree.Get(d.next.topicsByID, id)
 	if !ok {
 		return nil
 	}
 	private := &Topic{old.Name, old.ID, slices.Clone(old.partitions)}
 	d.topics[id] = private
-	d.touched.add(id)
+	addKey(&d.touched, id)
 	return private
 }
 
@@ -28,7 +29,7 @@ func (d *Delta) idOf(name string) (id kafka.TopicID, ok bool) {
 	if id, ok := d.named[name]; ok {
 		return id, true
 	}
-	old, ok := d.next.topics.get(name)
+	old, ok := tree.Get(d.next.topics, name)
 	if !ok {
 		return id, false
 	}
@@ -50,7 +51,7 @@ func (d *Delta) addTopic(r *record.TopicRecord) error {
 	}
 	d.topics[r.TopicID] = &Topic{Name: r.Name, ID: r.TopicID}
 	d.named[r.Name] = r.TopicID
-	d.touched.add(r.TopicID)
+	addKey(&d.touched, r.TopicID)
 	return nil
 }
 
@@ -62,8 +63,8 @@ func (d *Delta) removeTopic(r *record.RemoveTopicRecord) error {
 	d.topics[r.TopicID] = nil
 	delete(d.named, topic.Name)
 	if resource := TopicResource(topic.Name); len(d.next.Config(resource).entries) > 0 {
-		d.next.configs = d.next.configs.delete(resource)
-		d.resources.add(resource)
+		d.next.configs = tree.Delete(d.next.configs, resource)
+		addKey(&d.resources, resource)
 	}
 	return nil
 }
@@ -111,7 +112,7 @@ func (d *Delta) clearELR(r *record.ClearELRRecord) error {
 	if err := d.settle(); err != nil {
 		return err
 	}
-	for id := range d.next.topicsByID.all() {
+	for id := range tree.All(d.next.topicsByID) {
 		d.clearTopicELR(id)
 	}
 	return nil
@@ -132,21 +133,21 @@ func (d *Delta) setConfig(r *record.ConfigRecord) {
 	resource := Resource{r.ResourceType, r.ResourceName}
 	config := d.next.Config(resource).With(r.Name, r.Value)
 	if len(config.entries) == 0 {
-		d.next.configs = d.next.configs.delete(resource)
+		d.next.configs = tree.Delete(d.next.configs, resource)
 	} else {
-		d.next.configs = d.next.configs.set(resource, config)
+		d.next.configs = tree.Set(d.next.configs, resource, config)
 	}
-	d.resources.add(resource)
+	addKey(&d.resources, resource)
 }
 
 func (d *Delta) setBroker(broker *Broker) {
-	d.next.brokers = d.next.brokers.set(broker.ID, broker)
-	d.brokers.add(broker.ID)
+	d.next.brokers = tree.Set(d.next.brokers, broker.ID, broker)
+	addKey(&d.brokers, broker.ID)
 }
 
 // registered returns the broker of an id and epoch.
 func (d *Delta) registered(id kafka.BrokerID, epoch kafka.BrokerEpoch) (*Broker, error) {
-	broker, ok := d.next.brokers.get(id)
+	broker, ok := tree.Get(d.next.brokers, id)
 	if !ok {
 		return nil, contradiction("broker %d is not registered", id)
 	}
@@ -160,8 +161,8 @@ func (d *Delta) unregister(r *record.UnregisterBrokerRecord) error {
 	if _, err := d.registered(r.BrokerID, r.BrokerEpoch); err != nil {
 		return err
 	}
-	d.next.brokers = d.next.brokers.delete(r.BrokerID)
-	d.brokers.add(r.BrokerID)
+	d.next.brokers = tree.Delete(d.next.brokers, r.BrokerID)
+	addKey(&d.brokers, r.BrokerID)
 	return nil
 }
 
@@ -182,9 +183,9 @@ func fence(id kafka.BrokerID, epoch kafka.BrokerEpoch,
 
 func (d *Delta) setFeature(r *record.FeatureLevelRecord) {
 	if r.Level == 0 {
-		d.next.features = d.next.features.delete(r.Name)
+		d.next.features = tree.Delete(d.next.features, r.Name)
 	} else {
-		d.next.features = d.next.features.set(r.Name, r.Level)
+		d.next.features = tree.Set(d.next.features, r.Name, r.Level)
 	}
 }
 
@@ -199,27 +200,27 @@ func (d *Delta) setNextProducerID(r *record.ProducerIDsRecord) error {
 
 // addName and dropName keep the trees by name.
 func (i *Image) addName(topic *Topic) {
-	i.topics = i.topics.set(topic.Name, topic)
+	i.topics = tree.Set(i.topics, topic.Name, topic)
 	if !hasCollisionChars(topic.Name) {
 		return
 	}
 	unified := unifyCollisionChars(topic.Name)
-	names, _ := i.collisions.get(unified)
+	names, _ := tree.Get(i.collisions, unified)
 	at, _ := slices.BinarySearch(names, topic.Name)
-	i.collisions = i.collisions.set(unified, slices.Insert(slices.Clone(names), at, topic.Name))
+	i.collisions = tree.Set(i.collisions, unified, slices.Insert(slices.Clone(names), at, topic.Name))
 }
 
 func (i *Image) dropName(name string) {
-	i.topics = i.topics.delete(name)
+	i.topics = tree.Delete(i.topics, name)
 	if !hasCollisionChars(name) {
 		return
 	}
 	unified := unifyCollisionChars(name)
-	names, _ := i.collisions.get(unified)
+	names, _ := tree.Get(i.collisions, unified)
 	rest := slices.DeleteFunc(slices.Clone(names), func(other string) bool { return other == name })
 	if len(rest) == 0 {
-		i.collisions = i.collisions.delete(unified)
+		i.collisions = tree.Delete(i.collisions, unified)
 	} else {
-		i.collisions = i.collisions.set(unified, rest)
+		i.collisions = tree.Set(i.collisions, unified, rest)
 	}
 }

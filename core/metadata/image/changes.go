@@ -33,24 +33,24 @@ func Merge(steps []Changes) Changes {
 	if len(steps) == 1 {
 		return steps[0]
 	}
-	var topics noted[kafka.TopicID]
+	var topics keySet[kafka.TopicID]
 	first, last := map[kafka.TopicID]*Topic{}, map[kafka.TopicID]*Topic{}
-	var configs noted[Resource]
-	var brokers noted[kafka.BrokerID]
+	var configs keySet[Resource]
+	var brokers keySet[kafka.BrokerID]
 	for _, step := range steps {
 		for _, change := range step.Topics {
 			id := change.id()
 			if _, again := last[id]; !again {
-				topics.add(id)
+				addKey(&topics, id)
 				first[id] = change.Old
 			}
 			last[id] = change.New
 		}
 		for _, resource := range step.Configs {
-			configs.add(resource)
+			addKey(&configs, resource)
 		}
 		for _, broker := range step.Brokers {
-			brokers.add(broker)
+			addKey(&brokers, broker)
 		}
 	}
 	merged := Changes{Configs: configs.keys, Brokers: brokers.keys}
@@ -81,14 +81,14 @@ func (d *Delta) changes(next *Image) Changes {
 	return changes
 }
 
-// noted is a set of keys in the order in which they were first added.
-type noted[K comparable] struct {
+// keySet is a set that keeps insertion order. It has no methods, for the same reason as tree.Tree.
+type keySet[K comparable] struct {
 	keys []K
 	// known is looked up, never ranged over.
 	known map[K]struct{}
 }
 
-func (n *noted[K]) add(key K) {
+func addKey[K comparable](n *keySet[K], key K) {
 	if _, ok := n.known[key]; ok {
 		return
 	}
@@ -99,6 +99,6 @@ func (n *noted[K]) add(key K) {
 	n.keys = append(n.keys, key)
 }
 
-func (n *noted[K]) clone() noted[K] {
-	return noted[K]{slices.Clone(n.keys), maps.Clone(n.known)}
+func cloneKeys[K comparable](n keySet[K]) keySet[K] {
+	return keySet[K]{slices.Clone(n.keys), maps.Clone(n.known)}
 }

@@ -3,12 +3,14 @@ package image
 import (
 	"iter"
 
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
 // Credential returns a user's SCRAM credential for a mechanism, or nil.
 func (i *Image) Credential(user string, mechanism int8) *record.UserScramCredentialRecord {
-	found, _ := i.access.get(accessKey{record.KeyUserScramCredential, credentialName(user, mechanism)})
+	key := accessKey{record.KeyUserScramCredential, credentialName(user, mechanism)}
+	found, _ := tree.Get(i.access, key)
 	credential, _ := found.(*record.UserScramCredentialRecord)
 	return credential
 }
@@ -20,7 +22,7 @@ func (i *Image) Credentials() iter.Seq[*record.UserScramCredentialRecord] {
 
 // Token returns the delegation token of an id, expired or not, or nil.
 func (i *Image) Token(id string) *record.DelegationTokenRecord {
-	found, _ := i.access.get(accessKey{record.KeyDelegationToken, id})
+	found, _ := tree.Get(i.access, accessKey{record.KeyDelegationToken, id})
 	token, _ := found.(*record.DelegationTokenRecord)
 	return token
 }
@@ -32,11 +34,11 @@ func (i *Image) Tokens() iter.Seq[*record.DelegationTokenRecord] {
 
 // SharesCredentials reports, in constant time, whether two images are known to have the same
 // credentials and tokens. False means that they may differ.
-func (i *Image) SharesCredentials(other *Image) bool { return i.access.root == other.access.root }
+func (i *Image) SharesCredentials(other *Image) bool { return tree.Same(i.access, other.access) }
 
 func accessOfKind[R record.Record](i *Image, kind record.Key) iter.Seq[R] {
 	return func(yield func(R) bool) {
-		for key, entry := range i.access.from(accessKey{kind: kind}) {
+		for key, entry := range tree.From(i.access, accessKey{kind: kind}) {
 			if key.kind != kind || !yield(entry.(R)) {
 				return
 			}

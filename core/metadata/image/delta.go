@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/kafka"
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
@@ -32,9 +33,9 @@ type Delta struct {
 	// named are the ids of the topics in hand that were made here.
 	named map[string]kafka.TopicID
 	// touched are the topics, resources and brokers that changed.
-	touched   noted[kafka.TopicID]
-	resources noted[Resource]
-	brokers   noted[kafka.BrokerID]
+	touched   keySet[kafka.TopicID]
+	resources keySet[Resource]
+	brokers   keySet[kafka.BrokerID]
 	// saved is the delta as the open transaction found it, nil when none is.
 	saved *Delta
 }
@@ -77,7 +78,7 @@ func (d *Delta) Apply(entry record.Record) error {
 	case *record.UnfenceBrokerRecord:
 		err = d.changeBroker(fence(r.BrokerID, r.BrokerEpoch, record.Clear))
 	case *record.RegisterControllerRecord:
-		d.next.controllers = d.next.controllers.set(r.ControllerID, r)
+		d.next.controllers = tree.Set(d.next.controllers, r.ControllerID, r)
 	case *record.FeatureLevelRecord:
 		d.setFeature(r)
 	case *record.ProducerIDsRecord:
@@ -107,7 +108,8 @@ func (d *Delta) Finish(provenance Provenance) (*Image, Changes, error) {
 	}
 	next := d.next
 	next.provenance = provenance
-	assert.That(next.topics.len() == next.topicsByID.len(), "each topic has one name and one ID")
+	assert.That(tree.Len(next.topics) == tree.Len(next.topicsByID),
+		"each topic has one name and one ID")
 	return &next, d.changes(&next), nil
 }
 
@@ -115,11 +117,11 @@ func (d *Delta) Finish(provenance Provenance) (*Image, Changes, error) {
 // new one comes, since it may have the name of one that was removed.
 func (d *Delta) settle() error {
 	for _, id := range d.touched.keys {
-		old, existed := d.next.topicsByID.get(id)
+		old, existed := tree.Get(d.next.topicsByID, id)
 		if _, inHand := d.topics[id]; inHand && existed {
 			d.next.partitionCount -= old.PartitionCount()
 			d.next.dropName(old.Name)
-			d.next.topicsByID = d.next.topicsByID.delete(id)
+			d.next.topicsByID = tree.Delete(d.next.topicsByID, id)
 		}
 	}
 	for _, id := range d.touched.keys {
@@ -131,7 +133,7 @@ func (d *Delta) settle() error {
 			return contradiction("topic %s (%s) is missing a partition", topic.Name, id)
 		}
 		d.next.addName(topic)
-		d.next.topicsByID = d.next.topicsByID.set(id, topic)
+		d.next.topicsByID = tree.Set(d.next.topicsByID, id, topic)
 		d.next.partitionCount += topic.PartitionCount()
 	}
 	clear(d.topics)
@@ -149,9 +151,9 @@ func (d *Delta) begin() error {
 	saved := *d
 	saved.topics = maps.Clone(d.topics)
 	saved.named = maps.Clone(d.named)
-	saved.touched = d.touched.clone()
-	saved.resources = d.resources.clone()
-	saved.brokers = d.brokers.clone()
+	saved.touched = cloneKeys(d.touched)
+	saved.resources = cloneKeys(d.resources)
+	saved.brokers = cloneKeys(d.brokers)
 	d.saved = &saved
 	return nil
 }

@@ -3,6 +3,7 @@ package image
 import (
 	"iter"
 
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
@@ -10,7 +11,7 @@ import (
 // changed is the same pointer in later images.
 func (i *Image) Quotas() iter.Seq[*record.ClientQuotaRecord] {
 	return func(yield func(*record.ClientQuotaRecord) bool) {
-		for _, entry := range i.access.from(accessKey{kind: record.KeyClientQuota}) {
+		for _, entry := range tree.From(i.access, accessKey{kind: record.KeyClientQuota}) {
 			if quota, is := entry.(*record.ClientQuotaRecord); !is || !yield(quota) {
 				return
 			}
@@ -20,10 +21,10 @@ func (i *Image) Quotas() iter.Seq[*record.ClientQuotaRecord] {
 
 // Quota returns the quota that a record would replace or remove, or nil.
 func (i *Image) Quota(r *record.ClientQuotaRecord) *record.ClientQuotaRecord {
-	entry, _ := i.access.get(accessKey{record.KeyClientQuota, quotaName(r)})
+	entry, _ := tree.Get(i.access, accessKey{record.KeyClientQuota, quotaName(r)})
 	quota, _ := entry.(*record.ClientQuotaRecord)
 	return quota
 }
 
 // SharesAccess reports, in constant time, that no record of Access was applied between two images.
-func (i *Image) SharesAccess(other *Image) bool { return i.access.root == other.access.root }
+func (i *Image) SharesAccess(other *Image) bool { return tree.Same(i.access, other.access) }

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/image/internal/tree"
 	"odradek/core/metadata/record"
 )
 
@@ -34,10 +35,10 @@ func (i *Image) Records() iter.Seq[record.Record] {
 }
 
 func (i *Image) putFeatures(put func(record.Record)) {
-	if level, ok := i.features.get(metadataVersion); ok {
+	if level, ok := tree.Get(i.features, metadataVersion); ok {
 		put(&record.FeatureLevelRecord{Name: metadataVersion, Level: level})
 	}
-	for name, level := range i.features.all() {
+	for name, level := range tree.All(i.features) {
 		if name != metadataVersion {
 			put(&record.FeatureLevelRecord{Name: name, Level: level})
 		}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/opaque"
 )
 
 // initialEpoch is the group epoch and the assignment epoch of a new group.
@@ -30,9 +31,9 @@ type Group struct {
 	metadata   *record.ShareGroupMetadataValue
 	assignment *record.ShareGroupTargetAssignmentMetadataValue
 	listed     *record.ShareGroupStatePartitionMetadataValue
-	members    *order.Map[string, *member]
-	targets    *order.Map[string, assign.Set]
-	current    *order.Map[string, *currentAssignment]
+	members    opaque.Map[string, *member]
+	targets    opaque.Map[string, assign.Set]
+	current    opaque.Map[string, *currentAssignment]
 
 	// sessions fires no later than the first session deadline.
 	sessions timer.Timer

@@ -1,4 +1,4 @@
-package image
+package tree
 
 import (
 	"cmp"
@@ -9,24 +9,23 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestTreeIsAMap compares the tree with a map, checks its balance, and that
-// older trees stay.
-func TestTreeIsAMap(t *testing.T) {
+// Every version of a tree stays balanced and equal to a Go map with the same updates.
+func TestTreeMatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		current := newTree[int, int](cmp.Compare[int])
+		current := New[int, int](cmp.Compare[int])
 		model := map[int]int{}
 		type version struct {
-			tree  tree[int, int]
+			tree  Tree[int, int]
 			model map[int]int
 		}
 		var versions []version
 		for i := range rapid.IntRange(0, 300).Draw(t, "operations") {
 			key := rapid.IntRange(0, 60).Draw(t, "key")
 			if rapid.IntRange(0, 2).Draw(t, "delete") == 0 {
-				current = current.delete(key)
+				current = Delete(current, key)
 				delete(model, key)
 			} else {
-				current = current.set(key, i)
+				current = Set(current, key, i)
 				model[key] = i
 			}
 			if i%20 == 0 {
@@ -36,13 +35,13 @@ func TestTreeIsAMap(t *testing.T) {
 		versions = append(versions, version{current, model})
 		for _, v := range versions {
 			checkBalance(t, v.tree.root)
-			if v.tree.len() != len(v.model) {
-				t.Fatalf("%d keys, want %d", v.tree.len(), len(v.model))
+			if Len(v.tree) != len(v.model) {
+				t.Fatalf("%d keys, want %d", Len(v.tree), len(v.model))
 			}
 			var keys []int
-			for key, value := range v.tree.all() {
+			for key, value := range All(v.tree) {
 				keys = append(keys, key)
-				if got, ok := v.tree.get(key); !ok || got != value || value != v.model[key] {
+				if got, ok := Get(v.tree, key); !ok || got != value || value != v.model[key] {
 					t.Fatalf("%d is %d", key, value)
 				}
 			}
@@ -51,7 +50,7 @@ func TestTreeIsAMap(t *testing.T) {
 			}
 			first := rapid.IntRange(-1, 61).Draw(t, "first")
 			var rest []int
-			for key := range v.tree.from(first) {
+			for key := range From(v.tree, first) {
 				rest = append(rest, key)
 			}
 			at, _ := slices.BinarySearch(keys, first)
@@ -66,24 +65,24 @@ func checkBalance(t *rapid.T, n *node[int, int]) {
 	if n == nil {
 		return
 	}
-	if n.size != n.left.count()+n.right.count()+1 {
+	if n.size != size(n.left)+size(n.right)+1 {
 		t.Fatal("a size is wrong")
 	}
-	left, right := n.left.weight(), n.right.weight()
+	left, right := weight(n.left), weight(n.right)
 	if left > weightRatio*right || right > weightRatio*left {
-		t.Fatalf("siblings of %d and %d", n.left.count(), n.right.count())
+		t.Fatalf("siblings of %d and %d", size(n.left), size(n.right))
 	}
 	checkBalance(t, n.left)
 	checkBalance(t, n.right)
 }
 
-func TestATreeCanBeLeftEarly(t *testing.T) {
-	current := newTree[int, int](cmp.Compare[int])
+func TestIterationStopsEarly(t *testing.T) {
+	current := New[int, int](cmp.Compare[int])
 	for i := range 100 {
-		current = current.set(i, i)
+		current = Set(current, i, i)
 	}
 	seen := 0
-	for key := range current.all() {
+	for key := range All(current) {
 		if seen++; key == 10 {
 			break
 		}
