@@ -2,8 +2,8 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -25,15 +25,15 @@ type bug struct {
 	test string
 	// files are the patched sources, by their names from the root of the repository.
 	files map[string][]byte
-	// binary is the program that has the bug when it is told number.
-	binary string
+	// build contains the bug, and number enables it. number is 0 if the build is for this bug alone.
+	build
 	number int
 	// problem is why there is no such program.
 	problem error
 }
 
-// readBugs reads the bugs whose names begin with one of some prefixes. Dir is for its own use.
-func readBugs(dir string, prefixes []string) (bugs []*bug, err error) {
+// readBugs reads the bugs whose names start with one of the prefixes.
+func readBugs(prefixes []string) (bugs []*bug, err error) {
 	var patches []string
 	for _, prefix := range prefixes {
 		found, err := filepath.Glob(breaksDir + "/" + prefix + "*.patch")
@@ -56,7 +56,9 @@ func readBugs(dir string, prefixes []string) (bugs []*bug, err error) {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		b.test = header(string(text), "test", "")
-		b.files, b.problem = patched(filepath.Join(dir, b.name), string(text))
+		if b.files, err = applyPatch(string(text), os.ReadFile); err != nil {
+			b.problem = fmt.Errorf("the patch does not apply: %w", err)
+		}
 		bugs = append(bugs, b)
 	}
 	return bugs, nil
@@ -80,51 +82,9 @@ func header(patch, key, otherwise string) string {
 	return otherwise
 }
 
-// patched applies a patch to copies of its files in a new directory, and returns them.
-func patched(dir, patch string) (files map[string][]byte, err error) {
-	files = map[string][]byte{}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	for line := range strings.SplitSeq(patch, "\n") {
-		line, _, _ = strings.Cut(line, "\t") // a time may follow the name
-		if name, is := strings.CutPrefix(line, "+++ b/"); is {
-			files[name] = nil
-		} else if name, is := strings.CutPrefix(line, "--- a/"); is {
-			if err := copyFile(name, filepath.Join(dir, name)); err != nil {
-				return nil, fmt.Errorf("the patch does not apply: %w", err)
-			}
-		}
-	}
-	command := exec.Command("git", "apply")
-	command.Dir, command.Stdin = dir, strings.NewReader(patch)
-	// Without a repository around it, git apply takes paths as they are.
-	command.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir))
-	if out, err := command.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("the patch does not apply: %s (%w)", firstLine(out), err)
-	}
-	for name := range files {
-		if files[name], err = os.ReadFile(filepath.Join(dir, name)); err != nil {
-			return nil, err
-		}
-	}
-	return files, nil
-}
-
-func copyFile(from, to string) error {
-	text, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(to, text, 0o644)
-}
-
-// buildBugs builds one program for all bugs that change only the bodies of functions, and one for
-// each other bug. It returns the first, which has no bug when it is told the number 0.
-func buildBugs(dir string, bugs []*bug) (shared string, err error) {
+// buildBugs makes one build for all bugs that change only function bodies, and returns it. Every
+// other bug gets a build of its own.
+func buildBugs(dir string, bugs []*bug) (shared build, err error) {
 	var patterns []string
 	for _, b := range bugs {
 		for name := range b.files {
@@ -134,7 +94,7 @@ func buildBugs(dir string, bugs []*bug) (shared string, err error) {
 	var packages []*mutate.Package
 	if len(patterns) > 0 {
 		if packages, err = mutate.Load(".", patterns...); err != nil {
-			return "", err
+			return build{}, err
 		}
 	}
 	all := changes{}
@@ -147,15 +107,36 @@ func buildBugs(dir string, bugs []*bug) (shared string, err error) {
 		}
 	}
 	if shared, err = buildSeeds(dir, all.sources(packages)); err != nil {
-		return "", err
+		return build{}, err
 	}
 	for _, b := range bugs {
-		if b.binary = shared; b.number == 0 && b.problem == nil {
+		if b.build = shared; b.number == 0 && b.problem == nil {
 			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
-			b.binary, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
+			b.build, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
 		}
 	}
 	return shared, nil
+}
+
+// printDiffs prints the bugs as patches for git apply.
+func printDiffs(prefixes []string) error {
+	bugs, err := readBugs(prefixes)
+	if err != nil {
+		return err
+	}
+	for _, b := range bugs {
+		if b.problem != nil {
+			return fmt.Errorf("%s: %w", b.name, b.problem)
+		}
+		for _, name := range slices.Sorted(maps.Keys(b.files)) {
+			source, err := os.ReadFile(name)
+			if err != nil {
+				return err
+			}
+			fmt.Print(patch(name, source, b.files[name]))
+		}
+	}
+	return nil
 }
 
 // compare finds what the bug changes in each file; false if it can't share a program.

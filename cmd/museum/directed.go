@@ -1,28 +1,37 @@
 package main
 
 import (
-	"context"
+	"errors"
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 )
 
-// tryTest runs the test that a bug's patch names. It must fail with the bug and pass without it.
-//
-// This is for bugs that fewer than one run in a thousand finds. Any change of the simulator takes
-// their seed away, and a search for the next one may take hours.
-func (m *museum) tryTest(dir string, b *bug) error {
+// bugVariable is the environment variable that enables a bug, by its number, in a test binary.
+const bugVariable = "ODRADEK_PLANTED_BUG"
+
+// directedTests runs the tests that patches name. Such a test replaces the seed of a bug that fewer
+// than 1 in 1,000 seeds detect: any change to the simulator would invalidate the seed, and finding
+// another could take hours.
+type directedTests struct {
+	// dir holds the test binaries.
+	dir string
+	// results caches builds and runs. Its values are functions made by sync.OnceValues.
+	results sync.Map
+}
+
+// tryTest checks that a bug's directed test fails with the bug and passes without it.
+func (m *museum) tryTest(b *bug) error {
 	path, name, _ := strings.Cut(b.test, " ")
-	overlay, err := writeOverlay(filepath.Join(dir, b.name), b.files)
+	with, err := m.tests.run(b.build, b.number, path, name)
 	if err != nil {
 		return err
 	}
-	flags := []string{"-vet=off", "-run", "^" + name + "$"}
-	with, err := runTests(context.Background(), path, append(flags, "-overlay", overlay)...)
-	if err != nil {
-		return err
-	}
-	without, err := runTests(context.Background(), path, flags...)
+	without, err := m.tests.run(m.shared, 0, path, name)
 	switch {
 	case err != nil:
 	case without != "":
@@ -33,4 +42,47 @@ func (m *museum) tryTest(dir string, b *bug) error {
 		fmt.Printf(rowFormat, b.name, "test", b.test+" fails")
 	}
 	return err
+}
+
+// run runs one test of the package at path with a bug enabled, or with none if number is 0. It
+// returns "" if the test passes, and otherwise its name or the first line of output.
+func (d *directedTests) run(b build, number int, path, name string) (string, error) {
+	binary, err := d.once(fmt.Sprintln(b.overlay, path), func() (string, error) {
+		return d.compile(b.overlay, path)
+	})
+	if err != nil {
+		return "", err
+	}
+	return d.once(fmt.Sprintln(binary, number, name), func() (string, error) {
+		command := exec.Command(binary, "-test.failfast", "-test.timeout", testsLast,
+			"-test.run", "^"+name+"$")
+		command.Dir = path
+		command.Env = append(command.Environ(), bugVariable+"="+strconv.Itoa(number))
+		out, err := command.CombinedOutput()
+		if _, failed := errors.AsType[*exec.ExitError](err); failed {
+			return firstFailure(out), nil
+		}
+		return "", err
+	})
+}
+
+// compile builds the test binary of the package at path.
+func (d *directedTests) compile(overlay, path string) (binary string, err error) {
+	dir, err := os.MkdirTemp(d.dir, "test-")
+	if err != nil {
+		return "", err
+	}
+	binary = filepath.Join(dir, "test")
+	out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay,
+		"-o", binary, path).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("building the tests of %s: %s", path, out)
+	}
+	return binary, nil
+}
+
+// once calls f the first time that it sees key, and returns the same results afterwards.
+func (d *directedTests) once(key string, f func() (string, error)) (string, error) {
+	cached, _ := d.results.LoadOrStore(key, sync.OnceValues(f))
+	return cached.(func() (string, error))()
 }

@@ -17,20 +17,30 @@ import (
 // seedsProgram makes the runs.
 const seedsProgram = "./cmd/museum/seeds"
 
-// buildSeeds builds the program that makes the runs, with other contents for some files,
-// which are named from the root of the repository. Dir is for its own use.
-func buildSeeds(dir string, replaced map[string][]byte) (binary string, err error) {
-	overlay, err := writeOverlay(dir, replaced)
-	if err != nil {
-		return "", err
+// build is a version of the repository in which some files are replaced.
+type build struct {
+	// overlay is the argument of the go command's -overlay flag.
+	overlay string
+	// binary is seedsProgram, built with the overlay.
+	binary string
+}
+
+// buildSeeds builds seedsProgram in dir, with the given files replaced. Their names are relative to
+// the root of the repository.
+func buildSeeds(dir string, replaced map[string][]byte) (b build, err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return build{}, err
 	}
-	binary = filepath.Join(dir, "seeds")
-	command := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w",
-		"-overlay", overlay, "-o", binary, seedsProgram)
+	if b.overlay, err = writeOverlay(dir, replaced); err != nil {
+		return build{}, err
+	}
+	b.binary = filepath.Join(dir, "seeds")
+	command := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w",
+		"-overlay", b.overlay, "-o", b.binary, seedsProgram)
 	if out, err := command.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build failed: %s", out)
+		return build{}, fmt.Errorf("build failed: %s", out)
 	}
-	return binary, nil
+	return b, nil
 }
 
 // writeOverlay writes files, and the list that tells the go command to read them in the
@@ -139,14 +149,30 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 		if of == "" {
 			continue
 		}
-		replaced[filepath.Join(of, "museum_mutation.go")] = fmt.Appendf(nil,
-			"package %s\n\nvar %s [%d]bool\n", p.Name(), mutate.Chosen, greatest+1)
+		replaced[filepath.Join(of, "museum_mutation.go")] = fmt.Appendf(nil, switchesSource,
+			p.Name(), mutate.Chosen, greatest+1, bugVariable)
 		choices = append(choices, fmt.Sprintf("p%d.%s[mutation] = on", len(paths), mutate.Chosen))
 		paths = append(paths, importable(replaced, p.Path, mutate.Chosen))
 	}
 	replaced[builtFile] = built(paths, nil, choices)
 	return replaced
 }
+
+// switchesSource declares a package's array of switches, one for each mutation. seedsProgram sets
+// them for each run; a test binary reads bugVariable at startup.
+const switchesSource = `package %s
+
+import (
+	museumos "os"
+	museumstrconv "strconv"
+)
+
+var %s = func() (on [%d]bool) {
+	number, _ := museumstrconv.Atoi(museumos.Getenv(%q))
+	on[number] = true
+	return on
+}()
+`
 
 // importable returns a path from which builtFile can import a package's variables. For an internal
 // package it adds a bridge package to replaced, which exports pointers to them.

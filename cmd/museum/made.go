@@ -108,7 +108,8 @@ func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
 	if err != nil {
 		return "", err
 	}
-	return buildSeeds(dir, plant(packages, wanted))
+	built, err := buildSeeds(dir, plant(packages, wanted))
+	return built.binary, err
 }
 
 // judged reports whether the simulator has nothing left to do for a mutation.

@@ -12,6 +12,7 @@ import (
 func main() {
 	known := flag.Bool("known", false, "try the seeds in "+knownFile+" first")
 	write := flag.Bool("write", false, "record newly found seeds in "+knownFile)
+	diff := flag.Bool("diff", false, "print the selected bugs as a patch for git apply, and exit")
 	only := flag.String("only", "",
 		"select bugs by name prefix, such as 03,17; with --made, select packages by prefix")
 	budget := flag.Uint64("budget", 0,
@@ -35,7 +36,11 @@ func main() {
 	}
 	m := &museum{known: *known, write: *write, budget: cmp.Or(*budget, 1000),
 		jobs: cmp.Or(max(s.jobs, 0), runtime.GOMAXPROCS(0))}
-	err := m.visit(strings.Split(*only, ","))
+	run := m.visit
+	if *diff {
+		run = printDiffs
+	}
+	err := run(strings.Split(*only, ","))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "museum:", err)
 	}

@@ -78,10 +78,16 @@ func runTests(ctx context.Context, path string, flags ...string) (string, error)
 	case !errors.As(err, &exited):
 		return "", err
 	}
+	return firstFailure(out), nil
+}
+
+// firstFailure returns the name of the first failed test in the output of go test, or else the
+// output's first line.
+func firstFailure(out []byte) string {
 	if found := failedTest.FindSubmatch(out); found != nil {
-		return string(found[1]) + string(found[2]), nil
+		return string(found[1]) + string(found[2])
 	}
-	return firstLine(out), nil
+	return firstLine(out)
 }
 
 // usersOf are the packages whose tests may notice a mutation of another.

@@ -16,8 +16,9 @@ type museum struct {
 	known, write bool
 	budget       uint64
 	jobs         int
-	// clean is a program that has no bug when it is told the number 0.
-	clean string
+	// shared contains most bugs. It behaves correctly if the number 0 is enabled.
+	shared build
+	tests  directedTests
 	// failed is set when a bug was not found, or a known seed fails without its bug.
 	failed atomic.Bool
 }
@@ -29,7 +30,8 @@ func (m *museum) visit(prefixes []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	bugs, err := readBugs(dir, prefixes)
+	m.tests.dir = dir
+	bugs, err := readBugs(prefixes)
 	if err != nil {
 		return err
 	}
@@ -37,7 +39,7 @@ func (m *museum) visit(prefixes []string) error {
 	if err != nil {
 		return err
 	}
-	if m.clean, err = buildBugs(dir, bugs); err != nil {
+	if m.shared, err = buildBugs(dir, bugs); err != nil {
 		return err
 	}
 	fmt.Printf(rowFormat, "bug", "seed", "result")
@@ -49,7 +51,7 @@ func (m *museum) visit(prefixes []string) error {
 				told[i] = true
 				m.fail(b, summary(b.problem.Error()))
 			} else if b.test != "" {
-				told[i], err = true, m.tryTest(dir, b)
+				told[i], err = true, m.tryTest(b)
 			} else if known, has := seeds[b.name]; has && m.known {
 				told[i], err = m.tryKnown(b, known)
 			}
@@ -83,7 +85,7 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 		if !b.runs.finds(with) {
 			continue
 		}
-		without, err := runOnce(m.clean, seed, 0, b.runs.withAllRules())
+		without, err := runOnce(m.shared.binary, seed, 0, b.runs.withAllRules())
 		if err != nil {
 			return false, err
 		}
@@ -111,7 +113,7 @@ func (m *museum) search(b *bug) error {
 			if with.Verdict == "endless" || !b.runs.finds(*with) {
 				continue // the largest healthy runs come near the limits, too
 			}
-			without, err := runOnce(m.clean, with.Seed, 0, b.runs.withAllRules())
+			without, err := runOnce(m.shared.binary, with.Seed, 0, b.runs.withAllRules())
 			if err != nil {
 				return err
 			}

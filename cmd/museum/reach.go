@@ -44,7 +44,7 @@ func openReach(packages []*mutate.Package, dir string, jobs int) (*reach, error)
 	if err != nil {
 		return nil, err
 	}
-	program, err := os.ReadFile(clean)
+	program, err := os.ReadFile(clean.binary)
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,8 @@ func (r *reach) build() error {
 		return err
 	}
 	r.blocks = blocks
-	r.binary, err = buildSeeds(dir, replaced)
+	built, err := buildSeeds(dir, replaced)
+	r.binary = built.binary
 	return err
 }
 
