@@ -2,9 +2,8 @@ package order
 
 import "odradek/core/assert"
 
-// Heap gives out its least element first. Equal elements come out in the order
-// they went in, so that a heap never decides anything by itself. The zero value
-// is not usable: see NewHeap.
+// Heap is a stable min-heap: equal elements are popped in the order in which they were pushed.
+// Create one with NewHeap.
 type Heap[T any] struct {
 	compare func(a, b T) int
 	items   []heapItem[T]
@@ -12,11 +11,11 @@ type Heap[T any] struct {
 }
 
 type heapItem[T any] struct {
-	value  T
-	number uint64
+	value    T
+	sequence uint64
 }
 
-// NewHeap makes a heap ordered by compare, as cmp.Compare.
+// NewHeap returns an empty heap ordered by compare, which behaves like cmp.Compare.
 func NewHeap[T any](compare func(a, b T) int) *Heap[T] {
 	return &Heap[T]{compare: compare}
 }
@@ -43,7 +42,7 @@ func (h *Heap[T]) Peek() (value T, ok bool) {
 	return h.items[0].value, true
 }
 
-// Pop takes the least element out. There must be one.
+// Pop removes and returns the least element. The heap must not be empty.
 func (h *Heap[T]) Pop() T {
 	assert.That(len(h.items) > 0, "the heap is not empty")
 	value := h.items[0].value
@@ -73,5 +72,5 @@ func (h *Heap[T]) down(i int) {
 
 func (h *Heap[T]) less(i, j int) bool {
 	c := h.compare(h.items[i].value, h.items[j].value)
-	return c < 0 || c == 0 && h.items[i].number < h.items[j].number
+	return c < 0 || c == 0 && h.items[i].sequence < h.items[j].sequence
 }

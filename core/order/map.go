@@ -7,21 +7,18 @@ import (
 	"odradek/core/assert"
 )
 
-// chunkMax is the most entries a chunk holds. A chunk is moved in memory to let
-// an entry in, so it stays within a few cache lines; 64 of them make a search
-// through the chunks and within one about equally long up to some ten thousand
-// entries.
+// chunkMax is the maximum number of entries in a chunk. An insertion shifts entries within one
+// chunk, so chunks must be small. At 64, finding the chunk and searching it cost about the same for
+// up to some 10,000 entries.
 const chunkMax = 64
 
-// Map is a map whose keys are iterated in order. The zero value is not usable:
-// see NewMap.
+// Map is a map that iterates in key order. Create one with NewMap.
 //
-// It is a list of sorted chunks. Finding costs two binary searches; putting and
-// deleting move at most one chunk, and the list of chunks when one splits or
-// becomes empty.
+// It is a list of sorted chunks. A lookup takes two binary searches. Put and Delete shift at most
+// one chunk, plus the list of chunks if one splits or becomes empty.
 type Map[K, V any] struct {
 	compare func(a, b K) int
-	// chunks are sorted, and none is empty.
+	// Invariant: chunks are in key order, and each has between 1 and chunkMax entries.
 	chunks []chunk[K, V]
 	count  int
 }
@@ -31,16 +28,16 @@ type chunk[K, V any] struct {
 	values []V
 }
 
-// NewMap makes a map ordered by compare, which is negative, zero or positive as
-// cmp.Compare is, and must be a total order.
+// NewMap returns an empty map ordered by compare, which behaves like cmp.Compare and must define a
+// total order.
 func NewMap[K, V any](compare func(a, b K) int) *Map[K, V] {
 	return &Map[K, V]{compare: compare}
 }
 
-// Len is the number of entries.
+// Len returns the number of entries.
 func (m *Map[K, V]) Len() int { return m.count }
 
-// Get returns the value of key, and whether there is one.
+// Get returns the value of key, and reports whether the key is present.
 func (m *Map[K, V]) Get(key K) (V, bool) {
 	if c, i, found := m.find(key); found {
 		return m.chunks[c].values[i], true
@@ -49,7 +46,7 @@ func (m *Map[K, V]) Get(key K) (V, bool) {
 	return none, false
 }
 
-// Has reports whether key has a value.
+// Has reports whether key is present.
 func (m *Map[K, V]) Has(key K) bool {
 	_, _, found := m.find(key)
 	return found
@@ -74,7 +71,7 @@ func (m *Map[K, V]) Put(key K, value V) {
 	}
 }
 
-// Delete removes key and reports whether it was there.
+// Delete removes key and reports whether it was present.
 func (m *Map[K, V]) Delete(key K) bool {
 	c, i, found := m.find(key)
 	if !found {
@@ -90,7 +87,7 @@ func (m *Map[K, V]) Delete(key K) bool {
 	return true
 }
 
-// Entries yields every entry in the order of the keys.
+// Entries yields all entries in key order.
 func (m *Map[K, V]) Entries() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		for _, c := range m.chunks {
@@ -103,7 +100,7 @@ func (m *Map[K, V]) Entries() iter.Seq2[K, V] {
 	}
 }
 
-// From yields the entries whose keys are not before first, in order.
+// From yields the entries whose keys are at least first, in key order.
 func (m *Map[K, V]) From(first K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if len(m.chunks) == 0 {
@@ -128,8 +125,8 @@ func (m *Map[K, V]) First() (k K, v V, ok bool) {
 	return m.chunks[0].keys[0], m.chunks[0].values[0], true
 }
 
-// find returns where key is, or where it belongs. With no chunks it returns
-// the place in the one to be made.
+// find returns the chunk and index at which key is stored or would be inserted. For an empty map
+// both are 0.
 func (m *Map[K, V]) find(key K) (c, i int, found bool) {
 	// The chunk is the last one whose first key is not after key.
 	c, exact := slices.BinarySearchFunc(m.chunks, key, func(c chunk[K, V], key K) int {
@@ -148,7 +145,7 @@ func (m *Map[K, V]) find(key K) (c, i int, found bool) {
 	return c, i, found
 }
 
-// split makes two chunks of one that has become too long.
+// split divides an oversized chunk in half.
 func (m *Map[K, V]) split(c int) {
 	full := &m.chunks[c]
 	half := len(full.keys) / 2

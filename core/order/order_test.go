@@ -13,8 +13,8 @@ import (
 
 type entry struct{ Key, Value int }
 
-// Sort and SortStable do what those of package slices do, equal items included.
-func TestSortIsThatOfSlices(t *testing.T) {
+// Sort and SortStable give the same order as package slices, even for equal elements.
+func TestSortMatchesSlices(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := rapid.SliceOfN(rapid.IntRange(0, 20), 0, 300).Draw(t, "keys")
 		list := make([]entry, len(keys))
@@ -36,7 +36,7 @@ func TestSortIsThatOfSlices(t *testing.T) {
 	})
 }
 
-// A Map is a Go map that sorts: whatever is put and deleted, it agrees with one.
+// After any sequence of Put and Delete, a Map has the entries of a Go map, in key order.
 func TestMapIsASortedMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := order.NewMap[int, int](cmpInt)
@@ -90,7 +90,7 @@ func checkProbe(t *rapid.T, m *order.Map[int, int], model map[int]int, want []en
 	}
 }
 
-func TestHeapSortsAndKeepsTheOrderOfEquals(t *testing.T) {
+func TestHeapIsStable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := rapid.SliceOf(rapid.IntRange(0, 9)).Draw(t, "keys")
 		h := order.NewHeap(func(a, b entry) int { return cmp.Compare(a.Key, b.Key) })

@@ -11,10 +11,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// accessKey identifies a record about who may do what, or how much of it.
+// accessKey identifies an ACL, SCRAM credential, delegation token or client quota.
 type accessKey struct {
 	kind record.Key
-	// name is unique among those of the kind.
+	// name is unique among the records of one kind.
 	name string
 }
 
@@ -22,12 +22,11 @@ func (k accessKey) compare(other accessKey) int {
 	return cmp.Or(cmp.Compare(k.kind, other.kind), strings.Compare(k.name, other.name))
 }
 
-// Access yields the records that say who may do what, and how much of it: access control
-// entries, SCRAM credentials, delegation tokens, client quotas. They are kept for who reads the
-// metadata; the image knows nothing of what they mean.
+// Access yields the records of all ACLs, SCRAM credentials, delegation tokens and client quotas.
 func (i *Image) Access() iter.Seq[record.Record] { return values(tree.All(i.access)) }
 
-// setAccess takes in a record about access; ok is false when it is of another kind.
+// setAccess applies a record that adds or removes one of the records of Access. It returns false
+// for any other record.
 func (d *Delta) setAccess(entry record.Record) (ok bool) {
 	switch r := entry.(type) {
 	case *record.AccessControlEntryRecord:
@@ -35,18 +34,18 @@ func (d *Delta) setAccess(entry record.Record) (ok bool) {
 	case *record.RemoveAccessControlEntryRecord:
 		d.removeACL(r.ID)
 	case *record.UserScramCredentialRecord:
-		d.keepAccess(r, credentialName(r.Name, r.Mechanism))
+		d.storeAccess(r, credentialName(r.Name, r.Mechanism))
 	case *record.RemoveUserScramCredentialRecord:
-		d.dropAccess(record.KeyUserScramCredential, credentialName(r.Name, r.Mechanism))
+		d.deleteAccess(record.KeyUserScramCredential, credentialName(r.Name, r.Mechanism))
 	case *record.DelegationTokenRecord:
-		d.keepAccess(r, r.TokenID)
+		d.storeAccess(r, r.TokenID)
 	case *record.RemoveDelegationTokenRecord:
-		d.dropAccess(record.KeyDelegationToken, r.TokenID)
+		d.deleteAccess(record.KeyDelegationToken, r.TokenID)
 	case *record.ClientQuotaRecord:
 		if r.Remove {
-			d.dropAccess(record.KeyClientQuota, quotaName(r))
+			d.deleteAccess(record.KeyClientQuota, quotaName(r))
 		} else {
-			d.keepAccess(r, quotaName(r))
+			d.storeAccess(r, quotaName(r))
 		}
 	default:
 		return false
@@ -54,11 +53,11 @@ func (d *Delta) setAccess(entry record.Record) (ok bool) {
 	return true
 }
 
-func (d *Delta) keepAccess(entry record.Record, name string) {
+func (d *Delta) storeAccess(entry record.Record, name string) {
 	d.next.access = tree.Set(d.next.access, accessKey{entry.Key(), name}, entry)
 }
 
-func (d *Delta) dropAccess(kind record.Key, name string) {
+func (d *Delta) deleteAccess(kind record.Key, name string) {
 	d.next.access = tree.Delete(d.next.access, accessKey{kind, name})
 }
 
@@ -66,8 +65,8 @@ func credentialName(user string, mechanism int8) string {
 	return fmt.Sprintf("%s/%d", user, mechanism)
 }
 
-// quotaName is the same for two records about one bound of the same clients, however their
-// entities are ordered.
+// quotaName identifies a quota by its entity and key, regardless of the order of the entity's
+// components.
 func quotaName(r *record.ClientQuotaRecord) string {
 	var parts []string
 	for _, e := range r.Entity {

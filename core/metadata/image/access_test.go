@@ -10,7 +10,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// What says who may do what is kept, also through a snapshot, until it is removed.
+// ACLs, credentials, tokens and quotas survive a snapshot unless a record has removed them.
 func TestAccessIsKept(t *testing.T) {
 	ann := "ann"
 	quota := func(value int64, remove bool, entity ...record.QuotaEntity) record.Record {
@@ -23,7 +23,7 @@ func TestAccessIsKept(t *testing.T) {
 	}
 	credential := &record.UserScramCredentialRecord{Name: ann, Mechanism: 2}
 	all := []record.Record{
-		quota(1, false, user, client), quota(2, false, client, user), // about the same clients
+		quota(1, false, user, client), quota(2, false, client, user), // the same entity
 		quota(3, false, user), quota(4, false, record.QuotaEntity{Type: "user"}),
 		quota(0, true, user),
 		entry(1), entry(2), &record.RemoveAccessControlEntryRecord{ID: record.UUID{1}},

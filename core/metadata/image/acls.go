@@ -10,14 +10,14 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// ACL is an access control entry, with the id by which it is removed.
+// ACL is an access control entry and the ID by which a record removes it.
 type ACL struct {
 	acl.Entry
 	ID record.UUID
 }
 
-// ACLs are an image's access control entries, as an acl.Index. Images share all of it that is
-// the same: an entry that is added or removed costs a logarithm, other records nothing.
+// ACLs holds an image's access control entries and implements acl.Index. Successive images share
+// unchanged entries: adding or removing one takes logarithmic time.
 type ACLs struct {
 	byPattern, byPrincipal tree.Tree[*ACL, struct{}]
 }
@@ -29,7 +29,7 @@ func newACLs() ACLs {
 // ACLs returns the access control entries.
 func (i *Image) ACLs() *ACLs { return &i.acls }
 
-// Len is how many entries there are.
+// Len returns the number of entries.
 func (a *ACLs) Len() int { return tree.Len(a.byPattern) }
 
 // From yields the entries that are not less than first, in order.
@@ -63,10 +63,10 @@ func (a *ACLs) OfPrincipal(principal string) iter.Seq[*acl.Entry] {
 	}
 }
 
-// addACL applies a record that adds an entry. It replaces one of the same id.
+// addACL adds an entry, replacing any entry with the same ID.
 func (d *Delta) addACL(r *record.AccessControlEntryRecord) {
 	d.removeACL(r.ID)
-	d.keepAccess(r, string(r.ID[:]))
+	d.storeAccess(r, string(r.ID[:]))
 	a, one := d.next.acls, aclOf(r)
 	d.next.acls = ACLs{tree.Set(a.byPattern, one, struct{}{}),
 		tree.Set(a.byPrincipal, one, struct{}{})}
@@ -77,7 +77,7 @@ func (d *Delta) removeACL(id record.UUID) {
 	if !ok {
 		return
 	}
-	d.dropAccess(record.KeyAccessControlEntry, string(id[:]))
+	d.deleteAccess(record.KeyAccessControlEntry, string(id[:]))
 	a, one := d.next.acls, aclOf(old.(*record.AccessControlEntryRecord))
 	d.next.acls = ACLs{tree.Delete(a.byPattern, one), tree.Delete(a.byPrincipal, one)}
 }

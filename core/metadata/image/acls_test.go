@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// BenchmarkACLs is what 100,000 ACLs cost a decision, and an image that has one more.
+// BenchmarkACLs measures an authorization, and the addition of one entry, with 100,000 ACLs.
 func BenchmarkACLs(b *testing.B) {
 	with := func(before *Image, i int) *Image {
 		delta := before.Begin()
@@ -28,10 +28,10 @@ func BenchmarkACLs(b *testing.B) {
 		img = with(img, i)
 	}
 	b.Run("decision", func(b *testing.B) {
-		a, who := acl.Authorizer{Entries: img.ACLs()}, acl.NewSubject(kafka.User("321"), "10.0.0.1")
+		a, subject := acl.Authorizer{Entries: img.ACLs()}, acl.NewSubject(kafka.User("321"), "10.0.0.1")
 		action := acl.Action{Operation: acl.Read, Resource: acl.Topic, Name: "team-5432.orders"}
 		for b.Loop() {
-			if !a.Authorize(&who, action).Allowed {
+			if !a.Authorize(&subject, action).Allowed {
 				b.Fatal("denied")
 			}
 		}

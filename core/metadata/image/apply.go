@@ -8,10 +8,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// topic returns the private copy of a topic, making it if there is none; nil
-// when there is no such topic.
+// topic returns the delta's mutable copy of a topic, which it creates on first use. It returns nil
+// if the topic does not exist.
 func (d *Delta) topic(id kafka.TopicID) *Topic {
-	if topic, inHand := d.topics[id]; inHand {
+	if topic, copied := d.topics[id]; copied {
 		return topic
 	}
 	old, ok := tree.Get(d.next.topicsByID, id)
@@ -24,7 +24,7 @@ func (d *Delta) topic(id kafka.TopicID) *Topic {
 	return private
 }
 
-// idOf returns the id of the topic that has a name at this point of the log.
+// idOf returns the ID of the topic with the given name, as of the last applied record.
 func (d *Delta) idOf(name string) (id kafka.TopicID, ok bool) {
 	if id, ok := d.named[name]; ok {
 		return id, true
@@ -33,7 +33,7 @@ func (d *Delta) idOf(name string) (id kafka.TopicID, ok bool) {
 	if !ok {
 		return id, false
 	}
-	if topic, inHand := d.topics[old.ID]; inHand && topic == nil {
+	if topic, copied := d.topics[old.ID]; copied && topic == nil {
 		return id, false
 	}
 	return old.ID, true
@@ -69,8 +69,8 @@ func (d *Delta) removeTopic(r *record.RemoveTopicRecord) error {
 	return nil
 }
 
-// partitionIndexMax bounds the index of a partition record, so that a damaged
-// one cannot ask for gigabytes. No topic of Kafka's has that many partitions.
+// partitionIndexMax limits the partition index in a record, so that a corrupt record cannot cause a
+// huge allocation. No Kafka topic has this many partitions.
 const partitionIndexMax = 1 << 20
 
 func (d *Delta) addPartition(r *record.PartitionRecord) error {
@@ -99,7 +99,8 @@ func (d *Delta) changePartition(r *record.PartitionChangeRecord) error {
 	return nil
 }
 
-// clearELR is rare and touches every topic it concerns.
+// clearELR empties the ELR and last known ELR of one topic's partitions, or of all partitions. The
+// record is rare, so copying every affected topic is acceptable.
 func (d *Delta) clearELR(r *record.ClearELRRecord) error {
 	if r.TopicName != "" {
 		id, ok := d.idOf(r.TopicName)
@@ -109,7 +110,7 @@ func (d *Delta) clearELR(r *record.ClearELRRecord) error {
 		d.clearTopicELR(id)
 		return nil
 	}
-	if err := d.settle(); err != nil {
+	if err := d.flushTopics(); err != nil {
 		return err
 	}
 	for id := range tree.All(d.next.topicsByID) {
@@ -145,7 +146,7 @@ func (d *Delta) setBroker(broker *Broker) {
 	addKey(&d.brokers, broker.ID)
 }
 
-// registered returns the broker of an id and epoch.
+// registered returns a broker, or an error unless it is registered with the given epoch.
 func (d *Delta) registered(id kafka.BrokerID, epoch kafka.BrokerEpoch) (*Broker, error) {
 	broker, ok := tree.Get(d.next.brokers, id)
 	if !ok {
@@ -175,7 +176,7 @@ func (d *Delta) changeBroker(r *record.BrokerRegistrationChangeRecord) error {
 	return nil
 }
 
-// fence is the new form of the two old records.
+// fence converts a legacy FenceBrokerRecord or UnfenceBrokerRecord to a registration change.
 func fence(id kafka.BrokerID, epoch kafka.BrokerEpoch,
 	change record.Change) *record.BrokerRegistrationChangeRecord {
 	return &record.BrokerRegistrationChangeRecord{BrokerID: id, BrokerEpoch: epoch, Fenced: change}
@@ -198,7 +199,7 @@ func (d *Delta) setNextProducerID(r *record.ProducerIDsRecord) error {
 	return nil
 }
 
-// addName and dropName keep the trees by name.
+// addName indexes a topic by its name, and by its unified name if that could collide with another.
 func (i *Image) addName(topic *Topic) {
 	i.topics = tree.Set(i.topics, topic.Name, topic)
 	if !hasCollisionChars(topic.Name) {
@@ -210,7 +211,7 @@ func (i *Image) addName(topic *Topic) {
 	i.collisions = tree.Set(i.collisions, unified, slices.Insert(slices.Clone(names), at, topic.Name))
 }
 
-func (i *Image) dropName(name string) {
+func (i *Image) removeName(name string) {
 	i.topics = tree.Delete(i.topics, name)
 	if !hasCollisionChars(name) {
 		return

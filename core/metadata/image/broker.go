@@ -13,22 +13,22 @@ import (
 type Broker struct {
 	ID            kafka.BrokerID
 	IncarnationID record.UUID
-	// Epoch is the offset of the registration.
+	// Epoch is the offset of the registration record.
 	Epoch kafka.BrokerEpoch
-	// Endpoints and Features are in the order of their names.
+	// Endpoints and Features are sorted by name.
 	Endpoints []record.Endpoint
 	Features  []record.Feature
 	// Rack is nil when the broker has none.
 	Rack *string
-	// Fenced: the broker may neither lead nor be in sync.
+	// Fenced is true if the broker may neither lead a partition nor join an ISR.
 	Fenced               bool
 	InControlledShutdown bool
 	LogDirs              []record.UUID
-	// CordonedLogDirs take no new partitions; nil when nothing was said.
+	// CordonedLogDirs receive no new partitions. It is nil if no record has set it.
 	CordonedLogDirs []record.UUID
 }
 
-// Active reports whether the broker may be given partitions to lead.
+// Active reports whether the broker can become a partition leader.
 func (b *Broker) Active() bool { return !b.Fenced && !b.InControlledShutdown }
 
 // HasOnlineDir reports whether a replica in a log directory is available. A broker that registered
@@ -40,7 +40,7 @@ func (b *Broker) HasOnlineDir(dir record.UUID) bool {
 	return len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, dir)
 }
 
-// Endpoint returns where the broker's listener of a name can be reached.
+// Endpoint returns the address of the named listener.
 func (b *Broker) Endpoint(listener string) (record.Endpoint, bool) {
 	for _, endpoint := range b.Endpoints {
 		if endpoint.Name == listener {

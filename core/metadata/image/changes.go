@@ -7,28 +7,27 @@ import (
 	"odradek/core/kafka"
 )
 
-// Changes says what differs between an image and the one before it, so that
-// who applies it to logs and connections need not compare everything.
+// Changes lists the differences between an image and its predecessor, so that the broker can update
+// its logs and connections without comparing the images.
 type Changes struct {
-	// Topics that were made, removed or altered, in the order of their records.
+	// Topics lists the topics that were created, deleted or changed, in record order.
 	Topics []TopicChange
-	// Configs are the resources of which a key was set or removed. A topic
-	// that was removed with its configuration is among them.
+	// Configs lists the resources for which a key was set or removed, including deleted topics that
+	// had configs.
 	Configs []Resource
-	// Brokers that were registered, removed or altered.
+	// Brokers lists the brokers that were registered, unregistered or changed.
 	Brokers []kafka.BrokerID
 }
 
-// TopicChange is one topic before and after.
+// TopicChange holds the old and new state of one topic.
 type TopicChange struct {
-	// Old is nil for a topic that was made.
+	// Old is nil if the topic was created.
 	Old *Topic
-	// New is nil for a topic that was removed.
+	// New is nil if the topic was deleted.
 	New *Topic
 }
 
-// Merge returns the changes between the image before the first step and the one after the
-// last. Each step follows the one before it.
+// Merge combines the changes of consecutive deltas into one.
 func Merge(steps []Changes) Changes {
 	if len(steps) == 1 {
 		return steps[0]
@@ -40,7 +39,7 @@ func Merge(steps []Changes) Changes {
 	for _, step := range steps {
 		for _, change := range step.Topics {
 			id := change.id()
-			if _, again := last[id]; !again {
+			if _, seen := last[id]; !seen {
 				addKey(&topics, id)
 				first[id] = change.Old
 			}
@@ -62,7 +61,7 @@ func Merge(steps []Changes) Changes {
 	return merged
 }
 
-// id is the topic's, which is the same before and after.
+// id returns the topic ID, which Old and New share.
 func (c *TopicChange) id() kafka.TopicID {
 	if c.Old != nil {
 		return c.Old.ID
@@ -83,8 +82,7 @@ func (d *Delta) changes(next *Image) Changes {
 
 // keySet is a set that keeps insertion order. It has no methods, for the same reason as tree.Tree.
 type keySet[K comparable] struct {
-	keys []K
-	// known is looked up, never ranged over.
+	keys  []K
 	known map[K]struct{}
 }
 

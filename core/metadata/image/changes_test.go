@@ -12,9 +12,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Who applies several steps at a time does as much as one who applies one that has all of
-// their records.
-func TestMergedChangesAreThoseOfOneStep(t *testing.T) {
+// Merging the changes of several deltas gives the changes of one delta with all their records.
+func TestMergeMatchesSingleDelta(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base := Empty()
 		for id := range 3 {
@@ -26,10 +25,10 @@ func TestMergedChangesAreThoseOfOneStep(t *testing.T) {
 		for range rapid.IntRange(1, 6).Draw(t, "steps") {
 			var records []record.Record
 			for id := range 6 {
-				there := last.TopicByID(topicNumbered(id).TopicID) != nil
+				exists := last.TopicByID(topicNumbered(id).TopicID) != nil
 				switch rapid.IntRange(0, 3).Draw(t, "change") {
 				case 0:
-					if there {
+					if exists {
 						records = append(records, &record.RemoveTopicRecord{
 							TopicID: topicNumbered(id).TopicID})
 					} else {
@@ -71,7 +70,7 @@ func step(t *rapid.T, from *Image, records []record.Record) (*Image, Changes) {
 	return next, changes
 }
 
-// summary says in words what changed, in any order.
+// summary formats changes as sorted strings, so that comparisons ignore their order.
 func summary(changes Changes) []string {
 	var all []string
 	for _, c := range changes.Topics {

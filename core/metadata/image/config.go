@@ -10,27 +10,26 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Resource is what a configuration belongs to.
+// Resource identifies the owner of a configuration.
 type Resource struct {
 	Type record.ResourceType
-	// Name is the topic's or group's name or the broker's id; an empty name of
-	// a broker resource is the default of all brokers.
+	// Name is a topic name, group ID or broker ID. A broker resource with an empty name holds the
+	// cluster-wide defaults.
 	Name string
 }
 
-// TopicResource is a topic's configuration.
+// TopicResource returns the resource for a topic's configuration.
 func TopicResource(name string) Resource { return Resource{record.TopicResource, name} }
 
-// BrokerResource is one broker's own configuration.
+// BrokerResource returns the resource for one broker's configuration.
 func BrokerResource(id kafka.BrokerID) Resource {
 	return Resource{record.BrokerResource, strconv.Itoa(int(id))}
 }
 
-// GroupResource is a group's configuration.
+// GroupResource returns the resource for a group's configuration.
 func GroupResource(name string) Resource { return Resource{record.GroupResource, name} }
 
-// ClusterResource is the configuration of all brokers that have none of their
-// own.
+// ClusterResource returns the resource for the cluster-wide broker defaults.
 func ClusterResource() Resource { return Resource{Type: record.BrokerResource} }
 
 // Compare orders by type, then name.
@@ -41,22 +40,23 @@ func (r Resource) Compare(other Resource) int {
 	return strings.Compare(r.Name, other.Name)
 }
 
-// Entry is one key that was set.
+// Entry is a configuration key and its value.
 type Entry struct {
 	Name  string
 	Value string
 }
 
-// Config is what was set for a resource: no defaults. The zero value is empty.
+// Config holds the keys that are explicitly set for a resource, without defaults. The zero value is
+// empty.
 type Config struct {
-	// entries are in the order of their names, each name once.
+	// Invariant: entries are sorted by name, without duplicates.
 	entries []Entry
 }
 
-// Entries returns what was set, by name.
+// Entries returns all entries, sorted by name.
 func (c *Config) Entries() []Entry { return c.entries }
 
-// Get returns what a key was set to; ok is false when it was not.
+// Get returns the value of a key, and reports whether it is set.
 func (c *Config) Get(name string) (value string, ok bool) {
 	at, found := c.find(name)
 	if !found {
@@ -70,7 +70,7 @@ func (c *Config) find(name string) (at int, found bool) {
 		func(e Entry, name string) int { return strings.Compare(e.Name, name) })
 }
 
-// With returns the configuration with one key set, or removed if value is nil.
+// With returns a copy of the configuration with one key set, or removed if value is nil.
 func (c *Config) With(name string, value *string) *Config {
 	at, found := c.find(name)
 	next := slices.Clone(c.entries)

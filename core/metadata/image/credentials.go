@@ -20,14 +20,14 @@ func (i *Image) Credentials() iter.Seq[*record.UserScramCredentialRecord] {
 	return accessOfKind[*record.UserScramCredentialRecord](i, record.KeyUserScramCredential)
 }
 
-// Token returns the delegation token of an id, expired or not, or nil.
+// Token returns the delegation token with the given ID, even if it has expired, or nil.
 func (i *Image) Token(id string) *record.DelegationTokenRecord {
 	found, _ := tree.Get(i.access, accessKey{record.KeyDelegationToken, id})
 	token, _ := found.(*record.DelegationTokenRecord)
 	return token
 }
 
-// Tokens yields all delegation tokens, by id.
+// Tokens yields all delegation tokens in ID order.
 func (i *Image) Tokens() iter.Seq[*record.DelegationTokenRecord] {
 	return accessOfKind[*record.DelegationTokenRecord](i, record.KeyDelegationToken)
 }

@@ -12,45 +12,45 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Errors of Apply and Finish: the log contradicts itself, so that it must have
-// been damaged or written by something else. The node must not go on with it.
+// Apply and Finish return these errors if the metadata log is corrupt or was written by
+// incompatible software. The node must not continue to use the log.
 var (
-	// ErrContradiction: a record cannot follow those before it.
+	// ErrContradiction means that a record is inconsistent with earlier records.
 	ErrContradiction = errors.New("metadata record conflicts with earlier records")
-	// ErrUnknown: a record of a kind that this image has no place for.
+	// ErrUnknown means that the image does not support the record's type.
 	ErrUnknown = errors.New("unsupported metadata record type")
 )
 
-// Delta takes in records that follow an image. It belongs to one owner, and
-// after Finish nobody may use it.
+// Delta applies records on top of an image. It has a single owner and must not be used after
+// Finish.
 type Delta struct {
 	base *Image
-	// next is the base with all changes except those of topics in hand.
+	// next is base with all changes applied, except those still in topics.
 	next Image
-	// topics in hand are private copies that may still be changed; nil is a
-	// topic that was removed. They are looked up, never ranged over.
+	// topics holds mutable copies of the changed topics until flushTopics stores them in next. A nil
+	// value marks a deleted topic.
 	topics map[kafka.TopicID]*Topic
-	// named are the ids of the topics in hand that were made here.
+	// named maps the names of newly created entries in topics to their IDs.
 	named map[string]kafka.TopicID
-	// touched are the topics, resources and brokers that changed.
+	// touched, resources and brokers collect the keys for Changes.
 	touched   keySet[kafka.TopicID]
 	resources keySet[Resource]
 	brokers   keySet[kafka.BrokerID]
-	// saved is the delta as the open transaction found it, nil when none is.
+	// saved is the state to restore if the open metadata transaction aborts, or nil if none is open.
 	saved *Delta
 }
 
-// Begin makes a delta that follows the image.
+// Begin returns an empty delta on top of the image.
 func (i *Image) Begin() *Delta {
 	return &Delta{base: i, next: *i,
 		topics: map[kafka.TopicID]*Topic{}, named: map[string]kafka.TopicID{}}
 }
 
-// InTransaction reports whether a transaction is open, within which Finish
-// must not be called: its records are to take effect together.
+// InTransaction reports whether a metadata transaction is open. Finish must not be called then,
+// because a transaction's records take effect atomically.
 func (d *Delta) InTransaction() bool { return d.saved != nil }
 
-// Apply takes in one record. After an error the delta is of no use.
+// Apply applies one record. After an error the delta must be discarded.
 func (d *Delta) Apply(entry record.Record) error {
 	var err error
 	switch r := entry.(type) {
@@ -97,13 +97,13 @@ func (d *Delta) Apply(entry record.Record) error {
 	return err
 }
 
-// Finish ends the delta in the next image. It fails with ErrContradiction when
-// a topic has a hole among its partitions or a transaction is open.
+// Finish returns the new image and its changes. It fails with ErrContradiction if a topic is
+// missing a partition or a transaction is open.
 func (d *Delta) Finish(provenance Provenance) (*Image, Changes, error) {
 	if d.InTransaction() {
 		return nil, Changes{}, contradiction("unfinished metadata transaction")
 	}
-	if err := d.settle(); err != nil {
+	if err := d.flushTopics(); err != nil {
 		return nil, Changes{}, err
 	}
 	next := d.next
@@ -113,14 +113,14 @@ func (d *Delta) Finish(provenance Provenance) (*Image, Changes, error) {
 	return &next, d.changes(&next), nil
 }
 
-// settle moves the topics in hand into the trees. All old ones leave before a
-// new one comes, since it may have the name of one that was removed.
-func (d *Delta) settle() error {
+// flushTopics stores the changed topics in d.next. It removes all old versions first, because a new
+// topic may reuse the name of a deleted one.
+func (d *Delta) flushTopics() error {
 	for _, id := range d.touched.keys {
 		old, existed := tree.Get(d.next.topicsByID, id)
-		if _, inHand := d.topics[id]; inHand && existed {
+		if _, copied := d.topics[id]; copied && existed {
 			d.next.partitionCount -= old.PartitionCount()
-			d.next.dropName(old.Name)
+			d.next.removeName(old.Name)
 			d.next.topicsByID = tree.Delete(d.next.topicsByID, id)
 		}
 	}
@@ -145,7 +145,7 @@ func (d *Delta) begin() error {
 	if d.InTransaction() {
 		return contradiction("nested metadata transaction")
 	}
-	if err := d.settle(); err != nil {
+	if err := d.flushTopics(); err != nil {
 		return err
 	}
 	saved := *d

@@ -2,8 +2,8 @@ package image
 
 import "odradek/core/kafka"
 
-// Difference is what differs between two images of which one is not the other's successor by
-// records: somebody goes on from a snapshot.
+// Difference computes the changes between two images that no delta connects, as when a node
+// installs a snapshot. Configs and Brokers may include unchanged entries.
 func Difference(from, to *Image) Changes {
 	var changes Changes
 	for old := range from.Topics() {
@@ -28,7 +28,7 @@ func Difference(from, to *Image) Changes {
 	return changes
 }
 
-// brokersOf lists the brokers of both images, each once.
+// brokersOf returns the union of the broker IDs in both images.
 func brokersOf(from, to *Image) (ids []kafka.BrokerID) {
 	for b := range from.Brokers() {
 		ids = append(ids, b.ID)

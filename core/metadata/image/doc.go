@@ -24,6 +24,6 @@
 // The package performs no I/O and enforces no policy: package controller validates a request
 // before it creates records.
 //
-// Read image.go first, then delta.go; tree.go is the underlying container. See
+// Read image.go first, then delta.go; internal/tree is the underlying container. See
 // docs/architecture.md. Sources: KIP-500, KIP-631.
 package image

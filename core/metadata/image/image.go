@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Image is all of a cluster's metadata as of one offset. It never changes, and
-// neither may anything be changed that it gives out.
+// Image is a cluster's metadata as of one offset. It is immutable, and callers must not modify the
+// values that its methods return.
 type Image struct {
 	provenance  Provenance
 	features    tree.Tree[string, int16]
@@ -19,30 +19,30 @@ type Image struct {
 	// topics and topicsByID hold the same pointers.
 	topics     tree.Tree[string, *Topic]
 	topicsByID tree.Tree[kafka.TopicID, *Topic]
-	// collisions holds the names that have a dot or an underscore, by what
-	// they become when both are written alike.
+	// collisions maps a unified name, in which dots are replaced by underscores, to the sorted names
+	// of the topics that have it. Names without either character are omitted.
 	collisions tree.Tree[string, []string]
 	configs    tree.Tree[Resource, *Config]
 	access     tree.Tree[accessKey, record.Record]
-	// nextProducerID is the first that was given to nobody, or NoProducerID
-	// while none was given.
+	// nextProducerID is the first unallocated producer ID, or NoProducerID before the first
+	// allocation.
 	nextProducerID kafka.ProducerID
 	partitionCount int
 	quorum         Quorum
 	acls           ACLs
 }
 
-// Provenance says up to where an image has read the log.
+// Provenance identifies the last record that an image includes.
 type Provenance struct {
-	// LastOffset is that of the last record taken in, NoOffset for none.
+	// LastOffset is the record's offset, or NoOffset for the empty image.
 	LastOffset kafka.Offset
-	// LeaderEpoch is the epoch of the quorum's leader who wrote it.
+	// LeaderEpoch is the quorum epoch in which the record was written.
 	LeaderEpoch kafka.LeaderEpoch
-	// Timestamp is that of its batch.
+	// Timestamp is the timestamp of the record's batch.
 	Timestamp kafka.Timestamp
 }
 
-// Empty is the image before the first record.
+// Empty returns the image of an empty metadata log.
 func Empty() *Image {
 	return &Image{
 		provenance:     Provenance{kafka.NoOffset, kafka.NoLeaderEpoch, kafka.NoTimestamp},
@@ -59,22 +59,22 @@ func Empty() *Image {
 	}
 }
 
-// Provenance says up to where the image has read the log.
+// Provenance identifies the last record that the image includes.
 func (i *Image) Provenance() Provenance { return i.provenance }
 
-// Topic returns the topic of a name, nil when there is none.
+// Topic returns the topic with the given name, or nil.
 func (i *Image) Topic(name string) *Topic {
 	topic, _ := tree.Get(i.topics, name)
 	return topic
 }
 
-// TopicByID returns the topic of an id, nil when there is none.
+// TopicByID returns the topic with the given ID, or nil.
 func (i *Image) TopicByID(id kafka.TopicID) *Topic {
 	topic, _ := tree.Get(i.topicsByID, id)
 	return topic
 }
 
-// Topics yields every topic in the order of names.
+// Topics yields all topics in name order.
 func (i *Image) Topics() iter.Seq[*Topic] { return values(tree.All(i.topics)) }
 
 // TopicsFrom yields the topics whose names are not less than first, in order.
@@ -82,16 +82,16 @@ func (i *Image) TopicsFrom(first string) iter.Seq[*Topic] {
 	return values(tree.From(i.topics, first))
 }
 
-// TopicsByID yields every topic in the order of ids.
+// TopicsByID yields all topics in ID order.
 func (i *Image) TopicsByID() iter.Seq[*Topic] { return values(tree.All(i.topicsByID)) }
 
-// TopicCount is how many topics there are.
+// TopicCount returns the number of topics.
 func (i *Image) TopicCount() int { return tree.Len(i.topics) }
 
-// PartitionCount is how many partitions all topics have together.
+// PartitionCount returns the total number of partitions.
 func (i *Image) PartitionCount() int { return i.partitionCount }
 
-// Partition returns a partition, nil when there is none.
+// Partition returns a partition, or nil if it does not exist.
 func (i *Image) Partition(of kafka.TopicPartition) *Partition {
 	topic := i.TopicByID(of.Topic)
 	if topic == nil {
@@ -100,8 +100,8 @@ func (i *Image) Partition(of kafka.TopicPartition) *Partition {
 	return topic.Partition(of.Partition)
 }
 
-// Colliding returns the least of the topics whose name becomes the same as this
-// one when dots and underscores are written alike: metrics would mix them up.
+// Colliding returns the first topic whose name equals name if dots are replaced by underscores. Two
+// such topics would have the same metric names.
 func (i *Image) Colliding(name string) (other string, ok bool) {
 	if !hasCollisionChars(name) {
 		return "", false
@@ -113,16 +113,16 @@ func (i *Image) Colliding(name string) (other string, ok bool) {
 	return names[0], true
 }
 
-// Broker returns a registered broker, nil when there is none.
+// Broker returns a registered broker, or nil.
 func (i *Image) Broker(id kafka.BrokerID) *Broker {
 	broker, _ := tree.Get(i.brokers, id)
 	return broker
 }
 
-// Brokers yields every registered broker in the order of ids.
+// Brokers yields all registered brokers in ID order.
 func (i *Image) Brokers() iter.Seq[*Broker] { return values(tree.All(i.brokers)) }
 
-// BrokerCount is how many brokers are registered.
+// BrokerCount returns the number of registered brokers.
 func (i *Image) BrokerCount() int { return tree.Len(i.brokers) }
 
 // Controller returns the registration of a controller, or nil.
@@ -131,12 +131,12 @@ func (i *Image) Controller(id kafka.BrokerID) *record.RegisterControllerRecord {
 	return controller
 }
 
-// Controllers yields every registered controller in the order of ids.
+// Controllers yields all registered controllers in ID order.
 func (i *Image) Controllers() iter.Seq[*record.RegisterControllerRecord] {
 	return values(tree.All(i.controllers))
 }
 
-// Config returns a resource's configuration: empty when nothing is set.
+// Config returns a resource's configuration, which is empty if no key is set.
 func (i *Image) Config(of Resource) *Config {
 	if config, ok := tree.Get(i.configs, of); ok {
 		return config
@@ -144,17 +144,16 @@ func (i *Image) Config(of Resource) *Config {
 	return &Config{}
 }
 
-// Configs yields every resource that has a configuration, ordered.
+// Configs yields all non-empty configurations in resource order.
 func (i *Image) Configs() iter.Seq2[Resource, *Config] { return tree.All(i.configs) }
 
-// Feature returns the level at which a feature is finalized; ok is false when
-// it is not.
+// Feature returns a feature's finalized level, and reports whether it has one.
 func (i *Image) Feature(name string) (level int16, ok bool) { return tree.Get(i.features, name) }
 
-// Features yields every finalized feature and its level, by name.
+// Features yields all finalized features and their levels in name order.
 func (i *Image) Features() iter.Seq2[string, int16] { return tree.All(i.features) }
 
-// NextProducerID is the first producer id that was given to nobody.
+// NextProducerID returns the first unallocated producer ID.
 func (i *Image) NextProducerID() kafka.ProducerID { return max(i.nextProducerID, 0) }
 
 func values[K, V any](pairs iter.Seq2[K, V]) iter.Seq[V] {
@@ -167,8 +166,8 @@ func values[K, V any](pairs iter.Seq2[K, V]) iter.Seq[V] {
 	}
 }
 
-// SharesSettings reports whether two images are known to have the same settings and features, as no
-// record has touched them in between.
+// SharesSettings reports, in constant time, whether two images are known to have the same
+// configurations and features. False means that they may differ.
 func (i *Image) SharesSettings(other *Image) bool {
 	return tree.Same(i.configs, other.configs) && tree.Same(i.features, other.features)
 }

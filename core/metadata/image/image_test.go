@@ -14,10 +14,9 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// at is a provenance that tests can tell apart.
 func at(offset kafka.Offset) image.Provenance { return image.Provenance{LastOffset: offset} }
 
-// apply makes the image that follows one.
+// apply returns the image that results from applying records to from.
 func apply(t testing.TB, from *image.Image,
 	records ...record.Record) (*image.Image, image.Changes) {
 	t.Helper()
@@ -34,7 +33,7 @@ func apply(t testing.TB, from *image.Image,
 	return next, changes
 }
 
-// bytesOf are an image's records as bytes: two images are equal when these are.
+// bytesOf returns an image's encoded records, for comparing images.
 func bytesOf(img *image.Image) []string {
 	var all []string
 	for entry := range img.Records() {
@@ -59,7 +58,7 @@ func set(kind record.ResourceType, resource, name, value string) *record.ConfigR
 		Value: &value}
 }
 
-func TestOldImagesStay(t *testing.T) {
+func TestImagesAreImmutable(t *testing.T) {
 	first, _ := apply(t, image.Empty(), topic("a", 1), partition(1, 0))
 	change := record.NewPartitionChange(id(1), 0)
 	change.ISR, change.Leader = []kafka.BrokerID{2}, 2
@@ -90,7 +89,7 @@ func TestOldImagesStay(t *testing.T) {
 	}
 }
 
-func TestATopicTakesItsConfigurationAlong(t *testing.T) {
+func TestTopicDeletionRemovesConfig(t *testing.T) {
 	first, _ := apply(t, image.Empty(), topic("a", 1), partition(1, 0),
 		set(record.TopicResource, "a", "retention.ms", "5"))
 	if value, ok := first.Config(image.TopicResource("a")).Get("retention.ms"); !ok || value != "5" {
@@ -109,7 +108,7 @@ func TestATopicTakesItsConfigurationAlong(t *testing.T) {
 	}
 }
 
-func TestNamesThatCollide(t *testing.T) {
+func TestCollidingNames(t *testing.T) {
 	img, _ := apply(t, image.Empty(), topic("a.b", 1), partition(1, 0), topic("plain", 2),
 		partition(2, 0))
 	for name, want := range map[string]string{"a_b": "a.b", "a.b": "a.b", "plain": "", "a-b": "",
@@ -124,7 +123,7 @@ func TestNamesThatCollide(t *testing.T) {
 	}
 }
 
-func TestTransactionsTakeEffectTogetherOrNot(t *testing.T) {
+func TestTransactionsAreAtomic(t *testing.T) {
 	base, _ := apply(t, image.Empty(), topic("a", 1), partition(1, 0))
 	delta := base.Begin()
 	steps := []record.Record{
@@ -227,7 +226,7 @@ func TestBrokersChange(t *testing.T) {
 	}
 }
 
-// world draws records that fit an image, and some images on the way.
+// world generates random records that are valid for its current image.
 type world struct {
 	img  *image.Image
 	next byte
@@ -271,10 +270,9 @@ func (w *world) draw(t *rapid.T) []record.Record {
 	return []record.Record{&record.FeatureLevelRecord{Name: "f" + value, Level: int16(w.next % 3)}}
 }
 
-// TestLoadingASnapshotGivesTheImage is the law of snapshots, and on the way that
-// nothing changes an image once it is there and that the index of names agrees
-// with that of ids.
-func TestLoadingASnapshotGivesTheImage(t *testing.T) {
+// An image loaded from a snapshot equals the original. The test also checks that later deltas do
+// not modify earlier images, and that the indexes by name and by ID agree.
+func TestSnapshotRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := world{img: image.Empty()}
 		var images []*image.Image
@@ -316,7 +314,7 @@ func TestLoadingASnapshotGivesTheImage(t *testing.T) {
 	})
 }
 
-func TestEligibleLeaderReplicasCanBeForgotten(t *testing.T) {
+func TestClearELR(t *testing.T) {
 	withELR := func(n byte) *record.PartitionRecord {
 		p := partition(n, 0)
 		p.ELR, p.LastKnownELR = []kafka.BrokerID{2}, []kafka.BrokerID{1}
@@ -339,7 +337,7 @@ func TestEligibleLeaderReplicasCanBeForgotten(t *testing.T) {
 	}
 }
 
-func TestIterationCanBeginAnywhereAndEndEarly(t *testing.T) {
+func TestPartialIteration(t *testing.T) {
 	img, _ := apply(t, image.Empty(), topic("b", 1), partition(1, 0), topic("a", 2), partition(2, 0),
 		topic("c", 3), partition(3, 0), &record.RegisterBrokerRecord{BrokerID: 2},
 		&record.RegisterBrokerRecord{BrokerID: 1}, &record.RegisterControllerRecord{ControllerID: 1},

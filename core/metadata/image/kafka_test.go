@@ -16,8 +16,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// readLog reads lines of offset, kind, key and value, and leaves out control
-// records and what stands at or after end.
+// readLog reads a file with one record per line: offset, kind, key and value. It skips control
+// records and offsets from end onwards.
 func readLog(t *testing.T, path string, end kafka.Offset) []record.Record {
 	t.Helper()
 	raw, err := os.ReadFile(path)
@@ -49,8 +49,8 @@ func readLog(t *testing.T, path string, end kafka.Offset) []record.Record {
 	return records
 }
 
-// TestKafkasSnapshot follows Kafka's log up to the offset where Kafka took a
-// snapshot, and comes to the same metadata as that says.
+// Replaying Kafka's log up to the offset of its snapshot gives the same metadata as loading the
+// snapshot.
 func TestKafkasSnapshot(t *testing.T) {
 	const log, snapshot = "testdata/kafka-4.3-log.txt", "testdata/kafka-4.3-snapshot-73.txt"
 	followed, err := load(slices.Values(readLog(t, log, 73)), at(72))
@@ -66,8 +66,7 @@ func TestKafkasSnapshot(t *testing.T) {
 	if diff := cmp.Diff(bytesOf(loaded), bytesOf(followed)); diff != "" {
 		t.Error(diff)
 	}
-	// Whichever version of a record Kafka chose, it says what ours does, and as
-	// often: nothing is left out of our snapshots and nothing is added.
+	// Our snapshot has exactly the records of Kafka's, after re-encoding them in our record versions.
 	var kafkas, ours []string
 	for _, entry := range written {
 		if broker, ok := entry.(*record.RegisterBrokerRecord); ok {
@@ -85,8 +84,8 @@ func TestKafkasSnapshot(t *testing.T) {
 	}
 }
 
-// TestKafkasLog follows the rest of the log: a reassignment, a topic deleted, a
-// broker that left and was unregistered, the others shut down.
+// TestKafkasLog replays the whole log, which continues with a reassignment, a topic deletion, the
+// unregistration of one broker and the shutdown of the others.
 func TestKafkasLog(t *testing.T) {
 	img, err := load(slices.Values(readLog(t, "testdata/kafka-4.3-log.txt", 1<<62)), at(105))
 	if err != nil {

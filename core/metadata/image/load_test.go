@@ -7,7 +7,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// load makes an image of a snapshot's records.
+// load builds an image from a snapshot's records.
 func load(records iter.Seq[record.Record], provenance image.Provenance) (*image.Image, error) {
 	delta := image.Empty().Begin()
 	for entry := range records {

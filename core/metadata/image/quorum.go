@@ -2,20 +2,19 @@ package image
 
 import "odradek/core/metadata/record"
 
-// Quorum is what the metadata log says of its own quorum. A cluster whose voters are in
-// the configuration files of its nodes has the zero value: KRaftVersion 0 and no Voters.
-// Source: KIP-853.
+// Quorum is the voter set recorded in the metadata log. It is the zero value for a static quorum,
+// whose voters are listed in each node's configuration. Source: KIP-853.
 type Quorum struct {
-	// KRaftVersion is the finalized level of kraft.version: 1 when the log names the voters.
+	// KRaftVersion is the finalized level of kraft.version: 1 for a dynamic quorum.
 	KRaftVersion int16
 	Voters       []record.VoterNode
 }
 
-// Quorum returns who the quorum is, as far as the log says. Nobody may change it.
+// Quorum returns the voter set recorded in the log. The caller must not modify it.
 func (i *Image) Quorum() Quorum { return i.quorum }
 
-// ApplyControl takes in a control record. It counts at once, also within a transaction
-// that is aborted later: control records are no part of one.
+// ApplyControl applies a control record. Control records are not part of metadata transactions, so
+// an abort does not undo them.
 func (d *Delta) ApplyControl(control record.Control) {
 	switch r := control.(type) {
 	case *record.KRaftVersion:
@@ -25,8 +24,8 @@ func (d *Delta) ApplyControl(control record.Control) {
 	}
 }
 
-// ControlRecords are the control records that a snapshot of the image needs behind its
-// header, so that who reads the snapshot and not the log before it knows the quorum.
+// ControlRecords returns the control records that follow the header in a snapshot of the image.
+// They give the voter set to a node that loads the snapshot instead of the log.
 func (i *Image) ControlRecords() []record.Control {
 	if i.quorum.KRaftVersion == 0 {
 		return nil

@@ -7,8 +7,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Quotas yields the client quotas, those of one entity after one another. A quota that has not
-// changed is the same pointer in later images.
+// Quotas yields the client quotas, grouped by entity. An unchanged quota has the same pointer in
+// later images.
 func (i *Image) Quotas() iter.Seq[*record.ClientQuotaRecord] {
 	return func(yield func(*record.ClientQuotaRecord) bool) {
 		for _, entry := range tree.From(i.access, accessKey{kind: record.KeyClientQuota}) {
@@ -26,5 +26,6 @@ func (i *Image) Quota(r *record.ClientQuotaRecord) *record.ClientQuotaRecord {
 	return quota
 }
 
-// SharesAccess reports, in constant time, that no record of Access was applied between two images.
+// SharesAccess reports, in constant time, whether Access is known to yield the same records for
+// both images.
 func (i *Image) SharesAccess(other *Image) bool { return tree.Same(i.access, other.access) }

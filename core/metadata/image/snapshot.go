@@ -8,17 +8,17 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// metadataVersion comes first in a snapshot: how the others are read may depend
-// on it.
+// metadataVersion is the first feature in a snapshot, because it can determine how later records
+// are read.
 const metadataVersion = "metadata.version"
 
-// Records yields the records that make this image out of the empty one, in the
-// order in which Kafka writes a snapshot: features, brokers, controllers, topics
-// with their partitions, configurations, quotas, producer ids, who may do what. Source: KIP-630.
+// Records yields the records that rebuild this image from an empty one. They are in the order of
+// Kafka's snapshots: features, brokers, controllers, topics with their partitions, configurations,
+// quotas, producer IDs, ACLs, SCRAM credentials and delegation tokens. Source: KIP-630.
 func (i *Image) Records() iter.Seq[record.Record] {
 	return func(yield func(record.Record) bool) {
-		wanted := true
-		put := func(r record.Record) { wanted = wanted && yield(r) }
+		more := true
+		put := func(r record.Record) { more = more && yield(r) }
 		i.putFeatures(put)
 		i.putNodes(put)
 		i.putTopics(put)

@@ -12,11 +12,11 @@ import (
 type Topic struct {
 	Name string
 	ID   kafka.TopicID
-	// partitions holds partition p at index p. Invariant: no holes.
+	// partitions is indexed by partition number. Invariant: in an Image, no element is nil.
 	partitions []*Partition
 }
 
-// Partition returns a partition, nil when there is none.
+// Partition returns a partition, or nil if it does not exist.
 func (t *Topic) Partition(p kafka.Partition) *Partition {
 	if p < 0 || int(p) >= len(t.partitions) {
 		return nil
@@ -24,36 +24,35 @@ func (t *Topic) Partition(p kafka.Partition) *Partition {
 	return t.partitions[p]
 }
 
-// Partitions returns all partitions, partition p at index p.
+// Partitions returns all partitions, indexed by partition number.
 func (t *Topic) Partitions() []*Partition { return t.partitions }
 
-// PartitionCount is how many partitions the topic has.
+// PartitionCount returns the number of partitions.
 func (t *Topic) PartitionCount() int { return len(t.partitions) }
 
-// Partition is what the controller knows of a partition.
+// Partition is a partition's assignment and leadership, as decided by the controller.
 type Partition struct {
-	// Replicas are the brokers that should have the partition, the preferred
-	// leader first.
+	// Replicas lists the assigned brokers, starting with the preferred leader.
 	Replicas []kafka.BrokerID
-	// ISR is a subset of Replicas. It is empty when all of them are down and some are in
-	// ELR instead: so Apache Kafka leaves a partition with one replica.
+	// ISR is a subset of Replicas. It can be empty if all replicas are down and the last ones have
+	// moved to the ELR, which is what Apache Kafka does with a single replica.
 	ISR              []kafka.BrokerID
 	RemovingReplicas []kafka.BrokerID
 	AddingReplicas   []kafka.BrokerID
-	// ELR and LastKnownELR are nil without eligible leader replicas.
+	// ELR and LastKnownELR are nil when empty.
 	ELR          []kafka.BrokerID
 	LastKnownELR []kafka.BrokerID
 	// Directories holds the log directory of each replica, or is empty.
 	Directories []record.UUID
-	// Leader is in ISR, or NoBroker.
+	// Invariant: Leader is in the ISR, or is NoBroker.
 	Leader         kafka.BrokerID
 	RecoveryState  record.LeaderRecoveryState
 	LeaderEpoch    kafka.LeaderEpoch
 	PartitionEpoch kafka.PartitionEpoch
 }
 
-// Directory is the log directory in which a broker has its replica, as far as the metadata
-// say; the zero UUID if they do not.
+// Directory returns the ID of the log directory that holds a broker's replica, or the zero UUID if
+// the metadata has none.
 func (p *Partition) Directory(broker kafka.BrokerID) record.UUID {
 	i := slices.Index(p.Replicas, broker)
 	if i < 0 || i >= len(p.Directories) {
@@ -78,8 +77,8 @@ func newPartition(r *record.PartitionRecord) *Partition {
 	}
 }
 
-// changed returns the partition as a change record leaves it. Every change
-// raises the partition epoch, and one that names a leader the leader epoch.
+// changed returns a copy of the partition with a change record applied. Every change increments the
+// partition epoch. A record that sets the leader also increments the leader epoch.
 func (p *Partition) changed(r *record.PartitionChangeRecord) *Partition {
 	next := *p
 	replace(&next.Replicas, r.Replicas)
@@ -133,8 +132,8 @@ func (p *Partition) Record(topic kafka.TopicID, index int) *record.PartitionReco
 	}
 }
 
-// hasCollisionChars: a metric's name writes a dot as an underscore, so that two
-// topics which differ in nothing else would share their metrics.
+// hasCollisionChars reports whether a topic name contains a dot or an underscore. Metric names do
+// not distinguish the two.
 func hasCollisionChars(name string) bool { return strings.ContainsAny(name, "._") }
 
 func unifyCollisionChars(name string) string { return strings.ReplaceAll(name, ".", "_") }
