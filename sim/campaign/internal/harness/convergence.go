@@ -162,9 +162,9 @@ func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 // Unreplicated names a follower that lacks committed records or has a stale high watermark.
 func (r *Run) Unreplicated() Blocker {
 	for id, f := range r.followers() {
-		if has := f.Log.FlushedEndOffset(); has < f.committed {
+		if has := f.replica.Log.FlushedEndOffset(); has < f.committed {
 			return Blockerf("IL-AckedFullyReplicated", "%s-%d is committed up to %d, and a follower has %d",
-				f.Topic, id.Partition, f.committed, has)
+				f.replica.Topic, id.Partition, f.committed, has)
 		}
 	}
 	return r.lagging()
@@ -173,10 +173,10 @@ func (r *Run) Unreplicated() Blocker {
 // lagging names a follower with a stale high watermark, which delays its consumers.
 func (r *Run) lagging() Blocker {
 	for id, f := range r.followers() {
-		if f.HighWatermark() != f.committed {
+		if f.replica.HighWatermark() != f.committed {
 			return Blockerf("IL-FollowerCatchesUp",
-				"%s-%d is committed up to %d, but a follower's high watermark is %d", f.Topic, id.Partition,
-				f.committed, f.HighWatermark())
+				"%s-%d is committed up to %d, but a follower's high watermark is %d",
+				f.replica.Topic, id.Partition, f.committed, f.replica.HighWatermark())
 		}
 	}
 	return Blocker{}
@@ -184,7 +184,7 @@ func (r *Run) lagging() Blocker {
 
 // followerOf is a follower and its leader's high watermark.
 type followerOf struct {
-	*replica.Replica
+	replica   *replica.Replica
 	committed kafka.Offset
 }
 
