@@ -42,6 +42,13 @@ func (c callbacks) AssignmentChanged(p *partitions.Hosted) {
 	c.shard.replication.AssignmentChanged(p)
 }
 
+// Removed implements partitions.Observer.
+func (c callbacks) Removed(p *partitions.Hosted) {
+	c.shard.produce.ClearState(p)
+	c.shard.fetch.ClearState(p)
+	c.shard.replication.ClearState(p)
+}
+
 // Reassigned implements partitions.Observer.
 func (c callbacks) Reassigned(p *partitions.Hosted, stray string) {
 	c.shard.replication.VerifyReassigned(p, stray)

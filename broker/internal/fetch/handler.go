@@ -45,6 +45,9 @@ type Handler struct {
 	replication Replication
 	scrubber    Scrubber
 
+	// states has the state of each hosted partition; see partitions.StateOf.
+	states []*partition
+
 	// Followers have their own cache, so that consumers cannot take their slots.
 	consumerSessions, followerSessions *fetchsession.Cache
 	sessionIDs                         env.Random

@@ -2,7 +2,6 @@ package fetch
 
 import (
 	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 	"odradek/replica"
 )
@@ -24,12 +23,15 @@ func (s *Handler) of(hosted *partitions.Hosted) *partition {
 	if hosted == nil {
 		return nil
 	}
-	p := shard.Attached[partition](&hosted.FetchState)
+	p := partitions.StateOf(&s.states, hosted)
 	if p.Hosted == nil {
 		*p = partition{Hosted: hosted, handler: s}
 	}
 	return p
 }
+
+// ClearState deletes this package's state for a removed partition.
+func (s *Handler) ClearState(hosted *partitions.Hosted) { partitions.ClearState(s.states, hosted) }
 
 // get returns a partition, or nil if it is not open on this shard.
 func (s *Handler) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }

@@ -97,6 +97,7 @@ func (s *Table) retire(t *task.Task, hosted *Hosted) {
 		s.endLeadership(hosted)
 	}
 	s.observer.AssignmentChanged(hosted)
+	s.releaseSlot(hosted)
 }
 
 // isDeletion reports whether a change deletes a topic, or replaces it with one of the same name.

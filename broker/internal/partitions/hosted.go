@@ -1,7 +1,6 @@
 package partitions
 
 import (
-	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -48,8 +47,8 @@ type Hosted struct {
 	// checkpointed is the high watermark that was last collected for the checkpoint.
 	checkpointed replica.Checkpoint
 
-	// State of packages produce, fetch and replication.
-	ProduceState, FetchState, ReplicationState shard.Attachment
+	// slot indexes the state that other components keep for the partition; see slots.go.
+	slot int
 }
 
 // BeginTruncation blocks role changes until end is called.

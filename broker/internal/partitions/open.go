@@ -67,7 +67,8 @@ const concurrentOpensMax = 128
 // host returns the partition for an open log.
 func (s *Table) host(topic string, id kafka.TopicPartition, l *log.Log, dir *storage.Dir,
 	settings config.TopicConfig) *Hosted {
-	h := &Hosted{Replica: replica.New(topic, l, id, s.Node.NodeID), Dir: dir, table: s}
+	h := &Hosted{Replica: replica.New(topic, l, id, s.Node.NodeID), Dir: dir, table: s,
+		slot: s.slots.take()}
 	if s.Node.Cluster != nil {
 		h.ForgetHighWatermark()
 		h.Restore(s.watermarks.loaded[id])

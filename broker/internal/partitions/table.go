@@ -18,6 +18,8 @@ type Observer interface {
 	LostLeadership(p *Hosted)
 	// AssignmentChanged is called after a replica is given its leader and ISR, or is retired.
 	AssignmentChanged(p *Hosted)
+	// Removed is called when a partition has left the table, after its last AssignmentChanged.
+	Removed(p *Hosted)
 	// Reassigned is called with the stray of a removed replica that no new replica has replaced.
 	Reassigned(p *Hosted, stray string)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
@@ -38,6 +40,7 @@ type Table struct {
 	lastTopic *TopicRoute
 	byID      map[kafka.TopicPartition]*Hosted
 	sorted    sortedList
+	slots     slots
 	// schedules order the partitions by the time of each sweep's next visit.
 	schedules [sweepCount]opaque.Map[visit, struct{}]
 	// cleaner is nil before the node serves, or if log.cleaner.enable is false.

@@ -32,6 +32,8 @@ type Handler struct {
 	cluster      Metadata
 	transactions Verifier
 
+	// states has the state of each hosted partition; see partitions.StateOf.
+	states []*partition
 	// idleProduces are finished requests, kept for reuse.
 	idleProduces []*produce
 	// oldestProduce and newestProduce are the ends of the list of waiting requests, which

@@ -3,7 +3,6 @@ package produce
 import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
-	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 )
 
@@ -24,12 +23,15 @@ func (s *Handler) of(hosted *partitions.Hosted) *partition {
 	if hosted == nil {
 		return nil
 	}
-	p := shard.Attached[partition](&hosted.ProduceState)
+	p := partitions.StateOf(&s.states, hosted)
 	if p.Hosted == nil {
 		*p = partition{Hosted: hosted, handler: s}
 	}
 	return p
 }
+
+// ClearState deletes this package's state for a removed partition.
+func (s *Handler) ClearState(hosted *partitions.Hosted) { partitions.ClearState(s.states, hosted) }
 
 // get returns a partition, or nil if it is not open on this shard.
 func (s *Handler) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }

@@ -39,12 +39,14 @@ const ISRChangeEvent = "who is in sync changes"
 
 // ScheduleISRCheck queues a partition for an ISR check, for example when a follower may have caught
 // up.
-func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) {
-	if !s.of(hosted).isrCheckQueued {
-		s.of(hosted).isrCheckQueued = true
-		s.caughtUp = append(s.caughtUp, hosted)
+func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) { s.of(hosted).scheduleISRCheck() }
+
+func (h *partition) scheduleISRCheck() {
+	if s := h.manager; !h.isrCheckQueued {
+		h.isrCheckQueued = true
+		s.caughtUp = append(s.caughtUp, h)
 		s.isrCheckDue.Notify()
-		s.AddToISRSweep(hosted)
+		h.addToISRSweep()
 	}
 }
 
@@ -68,7 +70,7 @@ func (s *Manager) ISRLoop(t *task.Task) {
 		candidates := s.caughtUp
 		s.caughtUp = nil
 		for _, hosted := range candidates {
-			s.of(hosted).isrCheckQueued = false
+			hosted.isrCheckQueued = false
 		}
 		if t.Now() >= all {
 			all = t.Now().Plus(lag / 2)
@@ -79,7 +81,7 @@ func (s *Manager) ISRLoop(t *task.Task) {
 			if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
 				t.Yield()
 			}
-			if p := s.of(hosted).propose(s, t.Now(), lag); p != nil {
+			if p := hosted.propose(s, t.Now(), lag); p != nil {
 				proposals = append(proposals, proposed{hosted, p})
 			}
 		}
@@ -103,7 +105,7 @@ func (s *Manager) alterBatchSize(members int) int {
 
 // proposed is a pending ISR change of one partition.
 type proposed struct {
-	hosted   *partitions.Hosted
+	hosted   *partition
 	proposal *replica.Proposal
 }
 
@@ -141,12 +143,12 @@ func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
 			kafka.ErrUnknownTopicOrPartition, kafka.ErrFencedLeaderEpoch, kafka.ErrInvalidUpdateVersion:
 			// A metadata update resolves the proposal.
 		case kafka.ErrInvalidRequest:
-			s.of(item.hosted).abandonHandOver(item.proposal)
+			item.hosted.abandonHandOver(item.proposal)
 		case kafka.ErrIneligibleReplica:
 			item.hosted.Refused(item.proposal)
 		default:
 			item.hosted.Unanswered(item.proposal)
-			s.ScheduleISRCheck(item.hosted)
+			item.hosted.scheduleISRCheck()
 			succeeded = false
 		}
 	}

@@ -20,11 +20,13 @@ type sweepEntry struct {
 }
 
 // AddToISRSweep includes a partition in the next sweep. Call it when the node becomes the leader.
-func (s *Manager) AddToISRSweep(hosted *partitions.Hosted) {
+func (s *Manager) AddToISRSweep(hosted *partitions.Hosted) { s.of(hosted).addToISRSweep() }
+
+func (h *partition) addToISRSweep() {
+	s := h.manager
 	if s.Node.Cluster == nil {
 		return
 	}
-	h := s.of(hosted)
 	if h.sweep == nil {
 		h.sweep = &sweepEntry{partition: h}
 		h.sweep.watch.Owner = h.sweep
@@ -32,12 +34,12 @@ func (s *Manager) AddToISRSweep(hosted *partitions.Hosted) {
 	if !h.sweep.listed {
 		h.sweep.listed = true
 		h.sweep.watch.Unwatch()
-		s.mayLag = append(s.mayLag, hosted)
+		s.mayLag = append(s.mayLag, h)
 	}
 }
 
 // Moved implements replica.Watcher.
-func (e *sweepEntry) Moved(*replica.Watch) { e.partition.manager.AddToISRSweep(e.partition.Hosted) }
+func (e *sweepEntry) Moved(*replica.Watch) { e.partition.addToISRSweep() }
 
 // InISRSweep reports whether the next sweep visits a partition.
 func (s *Manager) InISRSweep(hosted *partitions.Hosted) bool {
@@ -47,9 +49,8 @@ func (s *Manager) InISRSweep(hosted *partitions.Hosted) bool {
 
 // beginSweep returns the partitions that may need an ISR change because time has passed: a follower
 // lags, or a corrupt leader is due to hand over.
-func (s *Manager) beginSweep() []*partitions.Hosted {
-	s.mayLag = slices.DeleteFunc(s.mayLag, func(hosted *partitions.Hosted) bool {
-		h := s.of(hosted)
+func (s *Manager) beginSweep() []*partition {
+	s.mayLag = slices.DeleteFunc(s.mayLag, func(h *partition) bool {
 		h.sweep.listed = h.MayShrinkISR() || h.Leads() && h.health.repair != nil
 		s.World.Trace.Sometimes("a partition leaves the ISR sweep", !h.sweep.listed)
 		if !h.sweep.listed && h.Leads() {

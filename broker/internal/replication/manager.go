@@ -43,13 +43,15 @@ type Manager struct {
 	cluster    Controller
 	scrubber   Scrubber
 
+	// states has the state of each hosted partition; see partitions.StateOf.
+	states []*partition
 	// fetchers has one fetcher for each leader.
 	fetchers []*fetcher
 	// caughtUp are the partitions whose ISR needs a check; isrCheckDue signals an addition.
-	caughtUp    []*partitions.Hosted
+	caughtUp    []*partition
 	isrCheckDue task.Signal
 	// mayLag are the partitions of the next ISR sweep, each at most once.
-	mayLag []*partitions.Hosted
+	mayLag []*partition
 	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
 	followerThrottle, leaderThrottle throttle
 	repairs                          repairs

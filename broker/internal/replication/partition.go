@@ -2,7 +2,6 @@ package replication
 
 import (
 	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 )
 
@@ -33,12 +32,15 @@ func (s *Manager) of(hosted *partitions.Hosted) *partition {
 	if hosted == nil {
 		return nil
 	}
-	p := shard.Attached[partition](&hosted.ReplicationState)
+	p := partitions.StateOf(&s.states, hosted)
 	if p.Hosted == nil {
 		*p = partition{Hosted: hosted, manager: s, followed: kafka.NoLeaderEpoch}
 	}
 	return p
 }
+
+// ClearState deletes this package's state for a removed partition.
+func (s *Manager) ClearState(hosted *partitions.Hosted) { partitions.ClearState(s.states, hosted) }
 
 // get returns a partition, or nil if it is not open on this shard.
 func (s *Manager) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }

@@ -171,7 +171,7 @@ func (h *partition) abandonHandOver(p *replica.Proposal) {
 		s.World.Log.Warn("the controller does not support handing over a corrupt replica", h.LogAttrs(
 			"remedy", "if the repair fails, reassign the partition or restart this broker")...)
 	}
-	s.ScheduleISRCheck(h.Hosted)
+	h.scheduleISRCheck()
 }
 
 func (r *repair) ended() bool {
@@ -217,7 +217,7 @@ func (r *repair) attempt(t *task.Task, number int) error {
 		return nil
 	}
 	if s.Node.Cluster != nil {
-		s.ScheduleISRCheck(h.Hosted)
+		h.scheduleISRCheck()
 	}
 	var err error
 	for _, c := range h.Log.Corruptions() {

@@ -1,7 +1,7 @@
 package shard
 
-// Attachment holds the state that one component keeps for a connection or a partition of another.
-// The state lives as long as its holder, and the request path reaches it without a map lookup.
+// Attachment holds the state that one component keeps for a connection. The state lives as long as
+// the connection, and the request path reaches it without a map lookup.
 type Attachment struct{ state any }
 
 // Attached returns the state in a, which starts as the zero T.
