@@ -18,6 +18,7 @@ func rules() []rule {
 		{"import-order", "a package imports only what importOrder puts below it", checkImportOrder},
 		{"module-import", "third-party modules are imported only where moduleOrder allows",
 			checkModuleImports},
+		{"importable", "a new package is internal, or listed in the root doc.go", checkImportable},
 		{"banned-import", "no os, net, sync, context ... (deterministic code)", checkBannedImports},
 		{"goroutine", "no go statement (deterministic code)", checkStatements},
 		{"channel", "no channels (deterministic code)", nil},

@@ -1,0 +1,31 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// TestLegacyPackagesAreClosed keeps the list from growing, and from keeping a name that a new
+// package could take.
+func TestLegacyPackagesAreClosed(t *testing.T) {
+	const count = 87 // only ever lower it
+	legacy := fields(legacyPackages)
+	if len(legacy) != count {
+		t.Errorf("legacyPackages has %d entries, want %d: the list is closed", len(legacy), count)
+	}
+	repo, err := readTree(filepath.Join("..", ".."), "odradek")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if repo.userPackages() == nil {
+		t.Error(`the root doc.go lists no package, which disables the rule "importable"`)
+	}
+	for _, dir := range legacy {
+		if !slices.ContainsFunc(repo.packages, func(p *pkg) bool {
+			return p.dir == dir && p.importable()
+		}) {
+			t.Errorf("%s is not importable: remove it from legacyPackages", dir)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+// Package odradek has no code. It lists the packages that are meant for other programs. The broker
+// and its tools are the command odradek/cmd/odradek; the manual starts at docs/README.md.
+//
+// # Embedding
+//
+//   - [odradek/node] runs a node inside a Go program.
+//   - [odradek/node/nodetest] starts a node or a cluster for a test.
+//
+// # Stream processing
+//
+//   - [odradek/streams] builds and runs topologies, exactly once by default.
+//   - [odradek/streams/state] defines the backend of state stores, and has one in memory.
+//   - [odradek/streams/pebblestore] keeps state stores on disk.
+//   - [odradek/streams/streamstest] tests a topology, synchronously or under simulated faults.
+//
+// # Connectors
+//
+//   - [odradek/connect] defines sources, sinks and their settings.
+//   - [odradek/connect/data] is the data model: values with optional schemas.
+//   - [odradek/connect/worker] runs connectors and serves the REST API.
+//   - [odradek/connect/file] follows log files, and appends records to a file.
+//   - [odradek/connect/httpsink] sends records to an HTTP endpoint.
+//   - [odradek/connect/mirror] copies topics and group offsets from another cluster.
+//   - [odradek/connect/postgres] captures changes from PostgreSQL, and writes to its tables.
+//   - [odradek/connect/s3] archives topics in an S3-compatible store.
+//
+// # Other packages
+//
+// The other importable packages implement the broker, the simulator and their tests. Their APIs
+// stay compatible between releases, but are not designed for other programs. docs/architecture.md
+// describes them.
+package odradek
