@@ -19,7 +19,7 @@ FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
 
-# The last released commit, the baseline of `make api` and `make upgrade`.
+# The commit of the last release, the baseline of `make api` and `make upgrade`.
 RELEASED ?= 9c6af99
 
 GO      ?= go

@@ -19,6 +19,7 @@ import (
 	"odradek/internal/app/logdir"
 	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/memlimit"
+	"odradek/internal/base/version"
 	"odradek/internal/logging"
 	"odradek/netio"
 	"odradek/netio/certs"
@@ -60,7 +61,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	}
 	defer r.log.Flush()
 	r.started = time.Now()
-	r.events().Info("starting", "version", metrics.Version(), "node", r.node.NodeID)
+	r.events().Info("starting", "version", version.Current(), "node", r.node.NodeID)
 	r.logMemoryLimit()
 	if r.options.Configured != nil {
 		r.options.Configured(r.node)

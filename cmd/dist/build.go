@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"odradek/internal/base/version"
 )
 
 // files are what stands in the packages beside programs, and the module of the shell.
@@ -48,14 +50,17 @@ func describeRelease() (release, error) {
 		return release{}, err
 	}
 	when := time.Unix(unix, 0).UTC()
-	if tag, err := output("git", "describe", "--tags", "--exact-match"); err == nil {
-		return release{strings.TrimPrefix(tag, "v"), when}, nil
-	}
-	commit, err := output("git", "rev-parse", "--short=12", "HEAD")
+	tag, _ := output("git", "describe", "--tags", "--exact-match") // most commits have none
+	commit, err := output("git", "rev-parse", "HEAD")
 	if err != nil {
 		return release{}, err
 	}
-	return release{"0.0.0+" + when.Format("20060102150405") + "." + commit, when}, nil
+	changes, err := output("git", "status", "--porcelain")
+	if err != nil {
+		return release{}, err
+	}
+	source := version.Source{Tag: tag, Commit: commit, Time: when, Modified: changes != ""}
+	return release{source.Version(), when}, nil
 }
 
 func output(name string, args ...string) (string, error) { return outputIn("", nil, name, args...) }

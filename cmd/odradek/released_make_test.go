@@ -22,7 +22,7 @@ var releasedProgram = flag.String("released", "", "regenerate testdata/released 
 
 // TestMakeReleasedDirectories generates testdata/released with the binary of a release:
 //
-//	git worktree add /tmp/released ed381a3
+//	git worktree add /tmp/released ed381a3 # release 0.1
 //	(cd /tmp/released && go build -o odradek ./cmd/odradek)
 //	go test ./cmd/odradek -run MakeReleased -released /tmp/released/odradek
 //

@@ -23,7 +23,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Data directories written by commit ed381a3 open without loss. testdata/released has one after a
+// Data directories written by release 0.1 open without loss. testdata/released has one after a
 // clean shutdown and one after a power loss, each with the state that the broker reported just
 // before. released_make_test.go generates them.
 func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {

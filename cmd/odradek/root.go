@@ -32,6 +32,7 @@ import (
 	"odradek/cmd/odradek/internal/users"
 	"odradek/cmd/odradek/internal/voters"
 	"odradek/cmd/odradek/internal/webconsole"
+	"odradek/internal/base/version"
 )
 
 // The groups of commands in the root's help.
@@ -58,7 +59,7 @@ against any Kafka-compatible broker.`,
 			"odradek consume orders                        # read it back, then wait for more",
 			"odradek consume orders --offset -10 | sort    # the last 10 records of each partition",
 		),
-		Version:       cmdline.Version(),
+		Version:       version.Current(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}

@@ -51,7 +51,7 @@ const importOrder = `
 	internal/logging, netio/certs < internal/app/nodeopts;
 	broker, diskio, internal/app/nodeopts, internal/base/units < internal/app/logdir;
 	core/telemetry < internal/clientmetrics;
-	internal/base/memlimit < node;
+	internal/base/memlimit, internal/base/version < node;
 	netio, diskio/providers, internal/app/admin, internal/clientmetrics, internal/app/logdir
 		< node < cmd;
 

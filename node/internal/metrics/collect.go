@@ -13,6 +13,7 @@ import (
 	"odradek/broker/stats"
 	"odradek/core/kafka"
 	"odradek/diskio"
+	"odradek/internal/base/version"
 	"odradek/internal/clientmetrics"
 	"odradek/node/internal/health"
 )
@@ -20,7 +21,7 @@ import (
 // collect returns the metrics that are available in the current state of the node.
 func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 	set, shards := gauges{metrics.NewSet()}, s.shards.Load()
-	set.put(1, "odradek_build_info", "version", Version(), "go_version", runtime.Version())
+	set.put(1, "odradek_build_info", "version", version.Current(), "go_version", runtime.Version())
 	set.put(stats.One(shards.NotReady(ctx) == ""), "odradek_ready")
 	if directories := s.directories.Load(); directories != nil {
 		set.addDiskSpace(*directories)
