@@ -13,7 +13,7 @@ import (
 	"odradek/internal/gateway"
 )
 
-// The rules, as docs/simulation.md lists them.
+// The rules, as docs/simulation-rules.md lists them.
 const (
 	ruleExactlyOnce  = "C-ExactlyOnce"
 	ruleFencing      = "C-Fencing"

@@ -17,7 +17,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// The rules; see docs/simulation.md.
+// The rules; see docs/simulation-rules.md.
 const (
 	ruleOneCopy    = "D-OneCopy"
 	ruleAssignment = "D-Assignment"

@@ -19,7 +19,7 @@ type Failure struct {
 	Cause string // the likely one, with its remedy
 }
 
-// The rules. docs/simulation.md describes them.
+// The rules. docs/simulation-rules.md describes them.
 const (
 	ruleExactlyOnce = "S-ExactlyOnce"
 	ruleOutput      = "S-Output"
