@@ -1,0 +1,26 @@
+package main
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+)
+
+func TestParseFlags(t *testing.T) {
+	for line, want := range map[string]string{
+		"": "", "-long real-input -bytes 64MiB -json": "", "-run kcat": "",
+		"-long everything": "unknown check", "-json": "requires -long", "-run (": "-run:",
+		"-bytes many": "expected a size", "topic": "takes no arguments",
+		"-long exactly-once -time 2m -at-least-once streams": "", "-time 0s": "must be positive",
+		"-long exactly-once -at-least-once flink": "connect or streams",
+		"-long exactly-once -serve other":         "its own nodes",
+		"-at-least-once connect": "requires " +
+			"-long",
+	} {
+		var errs bytes.Buffer
+		_, err := parseFlags(strings.Fields(line), &errs)
+		if (err == nil) != (want == "") || !strings.Contains(errs.String(), want) {
+			t.Errorf("%q: %v, told %q, want %q", line, err, errs.String(), want)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package basic
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/conformance/internal/suite"
+)
+
+const (
+	// sessionPartitions is how many partitions a fetch session has, of which one
+	// at a time gets a record: the others must not be sent again.
+	sessionPartitions = 40
+	sessionRecords    = 200
+)
+
+// sessionCases follow many partitions with one consumer.
+func sessionCases() []suite.Case {
+	return []suite.Case{
+		{Name: "session/franz-go", Run: func(ctx context.Context, s *suite.Suite) error {
+			return produceAndTail(ctx, s, func(int) error { return nil })
+		}},
+		{Name: "session/franz-go-restart", Run: func(ctx context.Context, s *suite.Suite) error {
+			if s.Broker == nil {
+				return suite.ErrExternal
+			}
+			return produceAndTail(ctx, s, func(i int) error {
+				if i != sessionRecords/2 {
+					return nil
+				}
+				s.Broker.Kill()
+				return s.Broker.Start(ctx)
+			})
+		}},
+	}
+}
+
+// produceAndTail writes records one by one, each to some partition, while a consumer
+// that is at the end of all of them must get each, once, in order.
+func produceAndTail(ctx context.Context, s *suite.Suite, before func(i int) error) error {
+	topic, err := s.CreateTopic(ctx, sessionPartitions)
+	if err != nil {
+		return err
+	}
+	starts := map[int32]kgo.Offset{}
+	for p := range int32(sessionPartitions) {
+		starts[p] = kgo.NewOffset().At(0)
+	}
+	// By default a client waits for seconds before it asks where a broker went, and
+	// as long for records of the partitions that it has found again.
+	client, err := s.Franz().Open(kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.MetadataMinAge(50*time.Millisecond), kgo.FetchMaxWait(200*time.Millisecond),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: starts}))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	random := rand.New(rand.NewPCG(5, 6))
+	written := make([]int64, sessionPartitions)
+	for i := range sessionRecords {
+		if err := before(i); err != nil {
+			return err
+		}
+		to := random.Int32N(sessionPartitions)
+		record := &kgo.Record{Topic: topic, Partition: to, Value: fmt.Append(nil, i)}
+		if err := client.ProduceSync(ctx, record).FirstErr(); err != nil {
+			return fmt.Errorf("record %d: %w", i, err)
+		}
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("read record %d: %w", i, err)
+		}
+		records := fetches.Records()
+		if len(records) != 1 || records[0].Partition != to || records[0].Offset != written[to] ||
+			string(records[0].Value) != string(record.Value) {
+			return fmt.Errorf("record %d went to partition %d, offset %d; what was read: %d records, %v",
+				i, to, written[to], len(records), records)
+		}
+		written[to]++
+	}
+	return nil
+}

@@ -1,0 +1,244 @@
+package exactlyonce
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/java"
+)
+
+//go:embed WordCount.java
+var wordCountSource []byte
+
+// streamsProperties are the word count's. Its session is short, since a process that starts gets
+// no partitions before the session of the killed one has ended. Its transactions are long, so that
+// most kills meet an open one with records in the log.
+const streamsProperties = `bootstrap.servers={bootstrap}
+application.id={name}-streams
+processing.guarantee={guarantee}
+state.dir={dir}/state
+replication.factor=3
+commit.interval.ms=1000
+producer.linger.ms=10
+consumer.session.timeout.ms=3000
+consumer.heartbeat.interval.ms=500
+enable.metrics.push=false
+`
+
+// connectProperties are the worker's. It waits neither long for a killed worker's session nor at
+// all for that worker to come back. A worker that starts reads the offsets' topic to its end, which
+// an open transaction of the killed one delays until its time-out.
+const connectProperties = `bootstrap.servers={bootstrap}
+group.id={name}-connect
+exactly.once.source.support={support}
+listeners=http://{rest}
+plugin.discovery=service_load
+key.converter=org.apache.kafka.connect.storage.StringConverter
+value.converter=org.apache.kafka.connect.storage.StringConverter
+config.storage.topic={name}-connect-configs
+offset.storage.topic={name}-connect-offsets
+offset.storage.partitions=3
+status.storage.topic={name}-connect-status
+status.storage.partitions=1
+session.timeout.ms=3000
+heartbeat.interval.ms=500
+scheduled.rebalance.max.delay.ms=0
+producer.transaction.timeout.ms=10000
+`
+
+const (
+	// connectorPath is the source connector in the worker's REST interface.
+	connectorPath = "/connectors/lines"
+	// restTimeout bounds one request to the worker.
+	restTimeout = 10 * time.Second
+)
+
+// application is a Java program that is killed and started again and again.
+type application struct {
+	name string
+	// dir has its properties, its state, and java.log with what all of its processes printed.
+	dir string
+	// arguments are those of java.
+	arguments []string
+	// topic is where it writes.
+	topic string
+
+	process *exec.Cmd
+	exited  chan error
+	// started is when the present process was.
+	started time.Time
+	// kills is how often it was killed, and failures how often it gave up by itself.
+	kills, failures int
+}
+
+// newApplication prepares a program whose main class takes a file of properties, and then more.
+func newApplication(
+	name, dir, classPath, class, properties string, more ...string,
+) (*application, error) {
+	dir = filepath.Join(dir, name)
+	logging, file := filepath.Join(dir, "log4j2.properties"), filepath.Join(dir, "properties")
+	a := &application{name: name, dir: dir, arguments: append([]string{
+		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
+		"-Dlog4j2.configurationFile=" + logging, "-cp", classPath, class, file}, more...)}
+	return a, errors.Join(os.MkdirAll(dir, 0o755),
+		os.WriteFile(logging, []byte(strings.Replace(java.LogConfig, "%p", "%d %p", 1)), 0o600),
+		os.WriteFile(file, []byte(strings.ReplaceAll(properties, "{dir}", dir)), 0o600))
+}
+
+// start runs the program. The first process leaves an archive of its classes when it is stopped,
+// with which the later ones start with less work.
+func (a *application) start() error {
+	archive := "-XX:SharedArchiveFile="
+	if a.started.IsZero() {
+		archive = "-XX:ArchiveClassesAtExit="
+	}
+	// Each process unpacks RocksDB's library here, and a killed one leaves it.
+	temporary := filepath.Join(a.dir, "tmp")
+	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o755)); err != nil {
+		return err
+	}
+	log, err := os.OpenFile(a.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	a.started = time.Now()
+	fmt.Fprintln(log, a.started.Format(time.DateTime), "started")
+	process := exec.Command("java", append([]string{archive + filepath.Join(a.dir, "classes.jsa"),
+		"-Xlog:cds*=off", "-Djava.io.tmpdir=" + temporary}, a.arguments...)...)
+	process.Stdout, process.Stderr = log, log
+	if err := process.Start(); err != nil {
+		return fmt.Errorf("start %s: %w", a.name, err)
+	}
+	exited := make(chan error, 1)
+	a.process, a.exited = process, exited
+	go func() { exited <- process.Wait() }()
+	return nil
+}
+
+func (a *application) logFile() string { return filepath.Join(a.dir, "java.log") }
+
+// stop asks the program to end and waits for that, as long as ctx lets it.
+func (a *application) stop(ctx context.Context) error {
+	if err := a.process.Process.Signal(syscall.SIGTERM); err != nil {
+		return fmt.Errorf("stop %s: %w", a.name, err)
+	}
+	select {
+	case <-a.exited:
+		a.process = nil
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("stop %s: %w", a.name, context.Cause(ctx))
+	}
+}
+
+// kill ends the program as kill -9 does, and returns when it is gone.
+func (a *application) kill() {
+	if a.process == nil {
+		return
+	}
+	// An error means that it has ended already, which is what is wanted.
+	_ = a.process.Process.Kill()
+	<-a.exited
+	a.process = nil
+}
+
+// hasExited tells, without waiting, whether the program has ended by itself.
+func (a *application) hasExited() bool {
+	select {
+	case <-a.exited:
+		a.process = nil
+		return true
+	default:
+		return false
+	}
+}
+
+// buildWordCount compiles WordCount.java into a jar: classes in a directory cannot be
+// archived.
+func buildWordCount(ctx context.Context, dir, classPath string) (string, error) {
+	source, classes := filepath.Join(dir, "WordCount.java"), filepath.Join(dir, "classes")
+	if err := os.WriteFile(source, wordCountSource, 0o600); err != nil {
+		return "", err
+	}
+	if _, err := command.Output(ctx, nil, "javac", "-J-XX:TieredStopAtLevel=1", "-proc:none",
+		"-cp", classPath, "-d", classes, source); err != nil {
+		return "", err
+	}
+	var content bytes.Buffer
+	archive, jar := zip.NewWriter(&content), filepath.Join(dir, "word-count.jar")
+	if err := errors.Join(archive.AddFS(os.DirFS(classes)), archive.Close()); err != nil {
+		return "", err
+	}
+	return jar, os.WriteFile(jar, content.Bytes(), 0o600)
+}
+
+// connectWorker is the HOST:PORT of a worker's REST interface.
+type connectWorker string
+
+// putSource makes the connector that writes a file's lines to a topic. With the default boundary,
+// a transaction for each poll, a kill would hardly ever meet an open one.
+func (w connectWorker) putSource(ctx context.Context, file, topic string) error {
+	config, err := json.Marshal(map[string]string{
+		"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector",
+		"file":            file, "topic": topic,
+		"transaction.boundary": "interval", "transaction.boundary.interval.ms": "500",
+	})
+	if err == nil {
+		_, err = w.request(ctx, http.MethodPut, connectorPath+"/config", config)
+	}
+	return err
+}
+
+// restartFailed starts the connector's task again if it has failed, which a worker does not do by
+// itself. It returns why the task failed, or nothing if it has not.
+func (w connectWorker) restartFailed(ctx context.Context) (string, error) {
+	response, err := w.request(ctx, http.MethodGet, connectorPath+"/tasks/0/status", nil)
+	if err != nil {
+		return "", err
+	}
+	var task struct{ State, Trace string }
+	if err := json.Unmarshal(response, &task); err != nil || task.State != "FAILED" {
+		return "", err
+	}
+	_, err = w.request(ctx, http.MethodPost, connectorPath+"/tasks/0/restart", nil)
+	reason, _, _ := strings.Cut(task.Trace, "\n")
+	return "its task failed: " + reason, err
+}
+
+func (w connectWorker) request(
+	ctx context.Context, method, path string, body []byte,
+) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, restTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+string(w)+path,
+		bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, command.Excerpt(string(answer)))
+	}
+	return answer, err
+}

@@ -1,0 +1,159 @@
+package exactlyonce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// newConsumer reads the topics of both applications from their start, markers included.
+func (r *killRun) newConsumer(isolation kgo.IsolationLevel) (*kgo.Client, error) {
+	return kgo.NewClient(kgo.SeedBrokers(strings.Split(r.suite.Bootstrap, ",")...),
+		kgo.DisableClientMetrics(),
+		kgo.ConsumeTopics(r.connect.topic, r.streams.topic), kgo.KeepControlRecords(),
+		kgo.FetchIsolationLevel(isolation), kgo.FetchMaxWait(500*time.Millisecond),
+		kgo.MetadataMinAge(250*time.Millisecond))
+}
+
+// consume judges what the reader that lives through the kills has got since the last call.
+func (r *killRun) consume() error {
+	var noWait context.Context // nil: PollFetches returns what is buffered
+	fetches := r.consumer.PollFetches(noWait)
+	for _, failed := range fetches.Errors() {
+		if _, lost := errors.AsType[*kgo.ErrDataLoss](failed.Err); lost {
+			return failed.Err
+		}
+		r.logf("the reader of %s-%d: %v", failed.Topic, failed.Partition, failed.Err)
+	}
+	for record := range fetches.RecordsAll() {
+		if err := r.checkRecord(r.checker, record); err != nil {
+			return err
+		}
+		if !record.Attrs.IsControl() && record.Timestamp.After(r.newest[record.Topic]) {
+			r.newest[record.Topic] = record.Timestamp
+		}
+	}
+	return nil
+}
+
+// checkRecord gives a judge the next record of a read_committed reader.
+func (r *killRun) checkRecord(checker *wordChecker, record *kgo.Record) (err error) {
+	switch {
+	case record.Attrs.IsControl():
+	case record.Topic == r.connect.topic:
+		err = checker.line(string(record.Value))
+	default:
+		err = checker.count(string(record.Key), string(record.Value))
+	}
+	if err != nil {
+		return fmt.Errorf("%s-%d at %d: %w", record.Topic, record.Partition, record.Offset, err)
+	}
+	return nil
+}
+
+// stableEnds are the end offsets of both topics; it is an error if a transaction is open.
+func (r *killRun) stableEnds(ctx context.Context) (kadm.ListedOffsets, error) {
+	admin := kadm.NewClient(r.consumer)
+	stable, err := admin.ListCommittedOffsets(ctx, r.connect.topic, r.streams.topic)
+	if err = errors.Join(err, stable.Error()); err != nil {
+		return nil, err
+	}
+	ends, err := admin.ListEndOffsets(ctx, r.connect.topic, r.streams.topic)
+	err = errors.Join(err, ends.Error())
+	ends.Each(func(end kadm.ListedOffset) {
+		if at, _ := stable.Lookup(end.Topic, end.Partition); at.Offset != end.Offset {
+			err = errors.Join(err, fmt.Errorf("%s-%d: the last stable offset is %d, the end %d",
+				end.Topic, end.Partition, at.Offset, end.Offset))
+		}
+	})
+	return ends, err
+}
+
+// readAll gives each record and marker before the end offsets to a function.
+func (r *killRun) readAll(ctx context.Context, isolation kgo.IsolationLevel,
+	ends kadm.ListedOffsets, each func(*kgo.Record) error,
+) error {
+	client, err := r.newConsumer(isolation)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	partitionsLeft := 0
+	ends.Each(func(end kadm.ListedOffset) {
+		if end.Offset > 0 {
+			partitionsLeft++
+		}
+	})
+	for partitionsLeft > 0 {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("%d partitions are not read to their end: %w", partitionsLeft, err)
+		}
+		for record := range fetches.RecordsAll() {
+			if err := each(record); err != nil {
+				return err
+			}
+			if record.Offset == ends[record.Topic][record.Partition].Offset-1 {
+				partitionsLeft--
+			}
+		}
+	}
+	return nil
+}
+
+// verify reads both topics anew: with read_committed for the judge, and with read_uncommitted to
+// count what was aborted.
+func (r *killRun) verify(ctx context.Context, ends kadm.ListedOffsets) error {
+	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	checker := newWordChecker(&r.input)
+	if err := r.readAll(ctx, kgo.ReadCommitted(), ends, func(record *kgo.Record) error {
+		return r.checkRecord(checker, record)
+	}); err != nil {
+		return err
+	}
+	if err := checker.missing(); err != nil {
+		return err
+	}
+	r.logf("read again: %d lines, each once and in order; %d counts of %d words, each one more "+
+		"than the last", checker.lines, checker.counts, len(checker.last))
+	ended := map[string]*outcomes{r.connect.topic: newOutcomes(), r.streams.topic: newOutcomes()}
+	if err := r.readAll(ctx, kgo.ReadUncommitted(), ends, func(record *kgo.Record) error {
+		return countOutcome(ended[record.Topic], record)
+	}); err != nil {
+		return err
+	}
+	var all []error
+	for i, a := range r.applications() {
+		r.logf("%s: %v", a.name, ended[a.topic])
+		if err := ended[a.topic].check([]int{checker.lines, checker.counts}[i]); err != nil {
+			all = append(all, fmt.Errorf("%s: %w", a.name, err))
+		}
+	}
+	return errors.Join(all...)
+}
+
+// countOutcome counts a record or marker of a read_uncommitted reader.
+func countOutcome(o *outcomes, record *kgo.Record) error {
+	by := partitionProducer{record.Partition, record.ProducerID}
+	if !record.Attrs.IsTransactional() {
+		return fmt.Errorf("%s-%d at %d: the record is not transactional", record.Topic,
+			record.Partition, record.Offset)
+	}
+	if !record.Attrs.IsControl() {
+		o.record(by)
+		return nil
+	}
+	var key kmsg.ControlRecordKey
+	if err := key.ReadFrom(record.Key); err != nil {
+		return fmt.Errorf("%s-%d at %d: %w", record.Topic, record.Partition, record.Offset, err)
+	}
+	o.marker(by, record.ProducerEpoch, key.Type == kmsg.ControlRecordKeyTypeCommit)
+	return nil
+}

@@ -1,0 +1,329 @@
+package exactlyonce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/conformance/internal/java"
+	"odradek/cmd/conformance/internal/suite"
+	"odradek/jepsen/live"
+)
+
+// The long check of this file, and its two applications.
+const (
+	Name        = "exactly-once"
+	ConnectName = "connect"
+	StreamsName = "streams"
+)
+
+const (
+	// stepInterval is how often a run feeds, reads and looks after its processes.
+	stepInterval = 100 * time.Millisecond
+	// lineInterval is the time from one line of the input to the next.
+	lineInterval = 50 * time.Millisecond
+	// killIntervalMin and killPauseMax bound the time from one kill to the next.
+	killIntervalMin, killIntervalMax = 2 * time.Second, 4 * time.Second
+	// downtimeMax is how long a killed node stays away at most: sometimes it is back before others
+	// lead its partitions, and sometimes after.
+	downtimeMax = 2 * time.Second
+	// taskCheckInterval is after how long without a line the worker is asked if its task has failed.
+	taskCheckInterval = 20 * time.Second
+	// stallTimeout is how long an application may commit nothing, and how long it may take to catch
+	// up. A start and a transaction's time-out together take a fraction of it.
+	stallTimeout = 2 * time.Minute
+	// progressInterval is how often progress is printed.
+	progressInterval = 30 * time.Second
+)
+
+// killRun is a run of the long check exactly-once. One goroutine does all of it.
+//
+//	input.txt -> Connect -> lines -> Streams -> words -> Streams, store -> counts
+//	                          `-----------> wordJudge <----------------------'
+type killRun struct {
+	suite *suite.Suite
+	// dir has the input, and the data and logs of all processes.
+	dir       string
+	nodes     []*live.Process
+	nodeKills int
+
+	connect, streams *application
+	worker           connectWorker
+
+	input wordInput
+	file  *os.File
+	// inputEnded is set when the last line is written.
+	inputEnded bool
+
+	// consumer reads with read_committed all through the run, for judge.
+	consumer *kgo.Client
+	checker  *wordChecker
+	// newest is when the newest committed record of each topic was written.
+	newest map[string]time.Time
+
+	started, lastProgress, lastTaskCheck time.Time
+}
+
+// Options configures Run.
+type Options struct {
+	// ClassPath must contain Kafka Connect and Kafka Streams.
+	ClassPath string
+	// Duration is the length of the kill phase.
+	Duration time.Duration
+	// AtLeastOnce, if set, names the application that runs without transactions.
+	AtLeastOnce string
+}
+
+// Run runs the check. What a run that fails has written stays.
+func Run(ctx context.Context, s *suite.Suite, o Options) (err error) {
+	if s.Java, err = java.Find(ctx, s.Dir, o.ClassPath); err != nil {
+		return err
+	}
+	if s.Keep != "" {
+		if err := os.MkdirAll(s.Keep, 0o755); err != nil {
+			return err
+		}
+	}
+	dir, err := os.MkdirTemp(s.Keep, "odradek-exactly-once-")
+	if err != nil {
+		return err
+	}
+	r := &killRun{suite: s, newest: map[string]time.Time{}, started: time.Now()}
+	r.checker = newWordChecker(&r.input)
+	if r.dir, err = filepath.Abs(dir); err != nil {
+		return err
+	}
+	r.logf("data and logs are in %s", r.dir)
+	if err := errors.Join(r.run(ctx, o), r.close()); err != nil {
+		r.logProgress()
+		return fmt.Errorf("%s: %w; data and logs stay in %s", Name, err, r.dir)
+	}
+	fmt.Fprintf(s.Out, "pass  %s\n", Name)
+	if s.Keep != "" {
+		return nil
+	}
+	return os.RemoveAll(r.dir)
+}
+
+func (r *killRun) run(ctx context.Context, o Options) error {
+	if err := r.startCluster(ctx); err != nil {
+		return err
+	}
+	if err := r.prepare(ctx, o.AtLeastOnce); err != nil {
+		return err
+	}
+	if err := r.startApplications(ctx); err != nil {
+		return err
+	}
+	r.logf("both applications have committed; killing processes for %v", o.Duration)
+	for end := time.Now().Add(o.Duration); time.Now().Before(end); {
+		next := time.Now().Add(killIntervalMin + rand.N(killIntervalMax-killIntervalMin))
+		if err := r.killOne(ctx); err != nil {
+			return err
+		}
+		if err := r.pause(ctx, time.Until(next)); err != nil {
+			return err
+		}
+	}
+	r.logf("stopped killing processes")
+	r.logProgress()
+	ends, err := r.catchUp(ctx)
+	if err != nil {
+		return err
+	}
+	r.logf("caught up; kill -9: nodes %d, %d of %s, %d of %s; unprompted exits: %s %d, %s %d",
+		r.nodeKills, r.connect.kills, ConnectName, r.streams.kills, StreamsName,
+		ConnectName, r.connect.failures, StreamsName, r.streams.failures)
+	if err := r.verify(ctx, ends); err != nil {
+		return err
+	}
+	return enoughKills(r.nodeKills, r.connect.kills, r.streams.kills)
+}
+
+// enoughKills fails a run in which something was killed less than twice. An application is killed
+// only when it has committed since its start, so its second kill shows progress between kills.
+func enoughKills(node, connect, streams int) error {
+	if min(node, connect, streams) < 2 {
+		return errors.New("some processes were not killed twice, so the run shows no progress between " +
+			"kills; increase -time")
+	}
+	return nil
+}
+
+// killOne kills a node, or an application that has committed since its start, and starts it again.
+func (r *killRun) killOne(ctx context.Context) error {
+	var ready []*application
+	for _, a := range r.applications() {
+		if r.hasCommitted(a) {
+			ready = append(ready, a)
+		}
+	}
+	if pick := rand.IntN(len(ready) + 1); pick < len(ready) {
+		ready[pick].kill()
+		ready[pick].kills++
+		return ready[pick].start()
+	}
+	node := r.nodes[rand.IntN(len(r.nodes))]
+	node.Kill()
+	r.nodeKills++
+	if err := r.pause(ctx, rand.N(downtimeMax)); err != nil {
+		return err
+	}
+	_, err := node.Start(ctx)
+	return err
+}
+
+// catchUp ends the input, waits until all of it is in the output and no transaction is open, and
+// returns the end offsets.
+func (r *killRun) catchUp(ctx context.Context) (ends kadm.ListedOffsets, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	// A process that was started last shows only now whether it goes on at the right place.
+	if err := r.until(ctx, r.bothCommitted); err != nil {
+		return nil, err
+	}
+	r.inputEnded = true
+	if _, err := r.file.WriteString(r.input.addLast() + "\n"); err != nil {
+		return nil, err
+	}
+	if err := r.until(ctx, r.checker.missing); err != nil {
+		return nil, err
+	}
+	// A count that is one too high may be in the transaction after the one that completes them.
+	if err := r.pause(ctx, killIntervalMax); err != nil {
+		return nil, err
+	}
+	err = r.until(ctx, func() (err error) {
+		ends, err = r.stableEnds(ctx)
+		return err
+	})
+	return ends, err
+}
+
+// applications are Connect and Streams, in the order in which the input passes them.
+func (r *killRun) applications() []*application {
+	return []*application{r.connect, r.streams}
+}
+
+// hasCommitted reports whether the follower has read a record of an application's present process.
+func (r *killRun) hasCommitted(a *application) bool {
+	return r.newest[a.topic].After(a.started)
+}
+
+func (r *killRun) bothCommitted() error {
+	for _, a := range r.applications() {
+		if !r.hasCommitted(a) {
+			return fmt.Errorf("%s has committed nothing since its start", a.name)
+		}
+	}
+	return nil
+}
+
+// until takes steps until a condition returns no error.
+func (r *killRun) until(ctx context.Context, condition func() error) error {
+	for {
+		unmet := condition()
+		if unmet == nil {
+			return nil
+		}
+		if err := r.step(ctx); err != nil {
+			if ctx.Err() != nil {
+				err = fmt.Errorf("%w: %w", err, unmet)
+			}
+			return err
+		}
+	}
+}
+
+// pause takes steps for a time.
+func (r *killRun) pause(ctx context.Context, d time.Duration) error {
+	for end := time.Now().Add(d); time.Now().Before(end); {
+		if err := r.step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// step waits for stepTime, writes the lines that are due, judges what has been committed, and
+// looks after the processes.
+func (r *killRun) step(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(stepInterval):
+	}
+	for !r.inputEnded && len(r.input.lines) < int(time.Since(r.started)/lineInterval) {
+		if _, err := r.file.WriteString(r.input.addRandom() + "\n"); err != nil {
+			return err
+		}
+	}
+	if err := r.consume(); err != nil {
+		return err
+	}
+	if time.Since(r.lastProgress) >= progressInterval {
+		r.logProgress()
+	}
+	for _, node := range r.nodes {
+		if err := node.Ended(); err != nil {
+			return fmt.Errorf("node %d: %w", node.Self.ID, err)
+		}
+	}
+	return r.supervise(ctx)
+}
+
+// supervise starts again what has given up, as an operator would, and counts that. It fails when
+// an application commits nothing for long.
+func (r *killRun) supervise(ctx context.Context) error {
+	for _, a := range r.applications() {
+		last, ever := r.newest[a.topic]
+		if ever && time.Since(last) > stallTimeout {
+			return fmt.Errorf("%s has committed nothing for %v", a.name, stallTimeout)
+		}
+		if !a.hasExited() {
+			continue
+		}
+		if !ever {
+			return fmt.Errorf("%s exited before its first commit: see %s", a.name, a.logFile())
+		}
+		a.failures++
+		r.logf("%s exited unexpectedly; restarting it", a.name)
+		if err := a.start(); err != nil {
+			return err
+		}
+	}
+	if time.Since(r.newest[r.connect.topic]) < taskCheckInterval ||
+		time.Since(r.lastTaskCheck) < taskCheckInterval {
+		return nil
+	}
+	r.lastTaskCheck = time.Now()
+	// A worker that starts does not answer. One that never does is found by stallTime.
+	if reason, err := r.worker.restartFailed(ctx); err == nil && reason != "" {
+		r.connect.failures++
+		r.logf("%s: %s; restarting it", ConnectName, reason)
+	}
+	return nil
+}
+
+func (r *killRun) logProgress() {
+	if r.consumer == nil {
+		return
+	}
+	r.lastProgress = time.Now()
+	r.logf("lines %d of %d, counts %d of %d; kills: nodes %d, %s %d, %s %d",
+		r.checker.lines, len(r.input.lines), r.checker.counts, r.input.words,
+		r.nodeKills, ConnectName, r.connect.kills, StreamsName, r.streams.kills)
+}
+
+// logf prints a line with the time since the start.
+func (r *killRun) logf(format string, arguments ...any) {
+	fmt.Fprintf(r.suite.Out, "%7v  %s\n", time.Since(r.started).Round(time.Second),
+		fmt.Sprintf(format, arguments...))
+}

@@ -1,0 +1,230 @@
+package exactlyonce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/server"
+	"odradek/cmd/conformance/internal/suite"
+)
+
+const (
+	streamsGroupID = "word-count"
+	// streamsGroupTasks counts the task that reads the lines and those that count the words.
+	streamsGroupTasks = 1 + countPartitions
+
+	streamsGroupProperties = `application.id=` + streamsGroupID + `
+group.protocol=streams
+processing.guarantee=exactly_once_v2
+state.dir={dir}/state
+commit.interval.ms=500
+enable.metrics.push=false
+`
+)
+
+// streamsGroupRun is a word count by two Kafka Streams instances in a streams group.
+type streamsGroupRun struct {
+	// Suite is a copy that uses the run's own broker.
+	suite.Suite
+	kafka     *kgo.Client
+	instances []*application
+	checker   *wordChecker
+}
+
+// StreamsGroupCase returns the case that runs Kafka Streams with the streams protocol (KIP-1071).
+func StreamsGroupCase() suite.Case {
+	return suite.Case{Name: "streams-group/word-count",
+		Run: func(ctx context.Context, s *suite.Suite) error {
+			if s.Java == nil || !command.Exists("javac") {
+				return fmt.Errorf("%w: it needs javac and Kafka's class path", suite.ErrSkip)
+			}
+			r := &streamsGroupRun{Suite: *s, checker: newWordChecker(&wordInput{})}
+			r.Broker = nil
+			defer r.close()
+			for _, step := range []func(context.Context) error{r.startBroker, r.startInstances,
+				r.failOver, r.administer} {
+				if err := step(ctx); err != nil {
+					return r.withLogs(err)
+				}
+			}
+			return nil
+		}}
+}
+
+// startBroker starts a broker with short sessions, since a streams client cannot choose its own.
+func (r *streamsGroupRun) startBroker(ctx context.Context) (err error) {
+	if r.Dir, err = os.MkdirTemp(r.Dir, "streams-group-"); err != nil {
+		return err
+	}
+	b, err := server.StartCommand(ctx,
+		append(server.OdradekCommand(r.Binary), "--group.streams.num.standby.replicas=1",
+			"--group.streams.min.session.timeout.ms=6000", "--group.streams.session.timeout.ms=6000",
+			"--group.streams.min.heartbeat.interval.ms=500", "--group.streams.heartbeat.interval.ms=500",
+			"--group.streams.initial.rebalance.delay.ms=500"), r.Dir)
+	if err == nil {
+		r.Broker, r.Bootstrap = b, b.Address
+	}
+	return err
+}
+
+func (r *streamsGroupRun) startInstances(ctx context.Context) error {
+	lines, linesErr := r.CreateTopic(ctx, 1)
+	counts, countsErr := r.CreateTopic(ctx, countPartitions)
+	jar, err := buildWordCount(ctx, r.Dir, r.Java.ClassPath)
+	if err = errors.Join(linesErr, countsErr, err); err != nil {
+		return err
+	}
+	for _, name := range []string{"first", "second"} {
+		a, err := newApplication(name, r.Dir, jar+string(os.PathListSeparator)+r.Java.ClassPath,
+			"WordCount", streamsGroupProperties+"bootstrap.servers="+r.Bootstrap,
+			lines, counts, fmt.Sprint(countPartitions))
+		if err != nil {
+			return err
+		}
+		r.instances = append(r.instances, a)
+		if err := a.start(); err != nil {
+			return err
+		}
+	}
+	r.kafka, err = kgo.NewClient(kgo.SeedBrokers(r.Bootstrap), kgo.DisableClientMetrics(),
+		kgo.DefaultProduceTopic(lines), kgo.ConsumeTopics(counts), kgo.MetadataMinAge(time.Second),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	return err
+}
+
+// failOver kills an instance and the broker while input arrives. The other instance must take over
+// all tasks, and every count must be written exactly once.
+func (r *streamsGroupRun) failOver(ctx context.Context) error {
+	withStandbys := groupSummary{"Stable", 2, streamsGroupTasks, countPartitions}
+	if err := r.awaitGroup(ctx, withStandbys); err != nil {
+		return err
+	}
+	if err := r.catchUp(ctx); err != nil {
+		return err
+	}
+	if err := r.tool(ctx, "--describe --members --group "+streamsGroupID, "STANDBY"); err != nil {
+		return err
+	}
+	for range 20 {
+		if err := r.feed(ctx, r.checker.input.addRandom()); err != nil {
+			return err
+		}
+		time.Sleep(lineInterval)
+	}
+	r.instances[0].kill()
+	r.Broker.Kill()
+	if err := r.Broker.Start(ctx); err != nil {
+		return err
+	}
+	if err := r.awaitGroup(ctx, groupSummary{"Stable", 1, streamsGroupTasks, 0}); err != nil {
+		return err
+	}
+	return r.catchUp(ctx)
+}
+
+// administer stops the application, and then inspects, resets and deletes its group.
+func (r *streamsGroupRun) administer(ctx context.Context) error {
+	const group = " --group " + streamsGroupID
+	if err := r.tool(ctx, "--describe --offsets"+group, "words-repartition"); err != nil {
+		return err
+	}
+	r.instances[1].kill()
+	if err := r.awaitGroup(ctx, groupSummary{state: "Empty"}); err != nil {
+		return err
+	}
+	return errors.Join(r.tool(ctx, "--list --state", "Empty"),
+		r.tool(ctx, "--reset-offsets --all-input-topics --to-earliest --execute"+group, "conformance-"),
+		r.tool(ctx, "--delete --delete-all-internal-topics"+group, "was successful"),
+		r.awaitGroup(ctx, groupSummary{}))
+}
+
+// tool runs kafka-streams-groups and checks that its output contains a text.
+func (r *streamsGroupRun) tool(ctx context.Context, arguments, want string) error {
+	out, err := command.Output(ctx, nil, "java", r.Java.ShortRunArguments("streams-groups",
+		append(strings.Fields(arguments), "--bootstrap-server", r.Bootstrap))...)
+	if err == nil && !strings.Contains(string(out), want) {
+		err = fmt.Errorf("kafka-streams-groups %s: want %q in %q", arguments, want, out)
+	}
+	return err
+}
+
+func (r *streamsGroupRun) feed(ctx context.Context, line string) error {
+	return errors.Join(r.checker.line(line),
+		r.kafka.ProduceSync(ctx, kgo.StringRecord(line)).FirstErr())
+}
+
+// catchUp writes a line with every word, and checks the counts up to that line.
+func (r *streamsGroupRun) catchUp(ctx context.Context) error {
+	err := errors.Join(r.feed(ctx, r.checker.input.addRandom()),
+		r.feed(ctx, r.checker.input.addLast()))
+	for err == nil && ctx.Err() == nil && r.checker.missing() != nil {
+		for _, count := range r.kafka.PollFetches(ctx).Records() {
+			if err := r.checker.count(string(count.Key), string(count.Value)); err != nil {
+				return err
+			}
+		}
+	}
+	return errors.Join(err, r.checker.missing())
+}
+
+// groupSummary is a streams group's state and counts. It is zero if the group does not exist.
+type groupSummary struct {
+	state                    string
+	members, active, standby int
+}
+
+func (r *streamsGroupRun) awaitGroup(ctx context.Context, want groupSummary) error {
+	count := func(list []kmsg.TaskIDs) (n int) {
+		for _, entry := range list {
+			n += len(entry.Partitions)
+		}
+		return n
+	}
+	return suite.WaitFor(ctx, suite.CaseTimeout, func() error {
+		q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{streamsGroupID}}
+		response, err := q.RequestWith(ctx, r.kafka.SeedBrokers()[0])
+		if err != nil {
+			return err
+		}
+		got := groupSummary{state: response.Groups[0].State}
+		for _, m := range response.Groups[0].Members {
+			got.members++
+			got.active += count(m.Assignment.ActiveTasks)
+			got.standby += count(m.Assignment.StandbyTasks)
+		}
+		if got != want {
+			return fmt.Errorf("the group is %+v, want %+v", got, want)
+		}
+		return nil
+	})
+}
+
+// withLogs adds the last lines of each instance's log to an error.
+func (r *streamsGroupRun) withLogs(err error) error {
+	for _, a := range r.instances {
+		if log, unread := os.ReadFile(a.logFile()); unread == nil {
+			err = fmt.Errorf("%w; %s instance: %s", err, a.name, command.Excerpt(string(log)))
+		}
+	}
+	return err
+}
+
+func (r *streamsGroupRun) close() {
+	if r.kafka != nil {
+		r.kafka.Close()
+	}
+	for _, a := range r.instances {
+		a.kill()
+	}
+	if r.Broker != nil {
+		r.Broker.Kill()
+	}
+}

@@ -1,0 +1,180 @@
+package groups
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"odradek/cmd/conformance/internal/member"
+	"odradek/cmd/conformance/internal/suite"
+)
+
+// Cases are groups of real clients. What the members say is judged by
+// odradek/cmd/conformance/history.
+func Cases() []suite.Case {
+	all := []suite.Case{
+		{Name: "groups/mixed", Run: mixedGroup},
+		{Name: "groups/upgrade", Run: upgradedGroup},
+		{Name: "groups/kill-9", Run: func(ctx context.Context,
+			s *suite.Suite) error {
+			return killBroker(ctx, s, killCount)
+		}},
+	}
+	return append(all, toolCases()...)
+}
+
+var errNoConsumerProtocol = fmt.Errorf("%w: the broker does not serve the consumer protocol",
+	suite.ErrSkip)
+
+// supporting are the programs that speak a protocol.
+func supporting(programs []*member.Program, protocol string) []*member.Program {
+	var all []*member.Program
+	for _, p := range programs {
+		if slices.Contains(p.Protocols, protocol) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// mixedGroup has members of all clients in one classic group, with the assignor that
+// all of them have, range. They come, are killed, and go.
+func mixedGroup(ctx context.Context, s *suite.Suite) error {
+	programs, err := s.MemberPrograms(ctx)
+	if err != nil {
+		return err
+	}
+	if len(programs) < 2 {
+		return fmt.Errorf("%w: there is no second client to mix", suite.ErrSkip)
+	}
+	r, err := newGroupRun(ctx, s)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	if err := r.joinAll(programs, member.Classic); err != nil {
+		return err
+	}
+	if err := r.awaitStable(ctx); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.Out, "      members of %s\n", programNames(programs))
+	// One is killed, another goes in order, and two more come. Which client leads the
+	// group, and divides the partitions for all, is chance.
+	left, killed := r.members[0], r.members[len(r.members)-1]
+	if i := slices.IndexFunc(r.members,
+		func(m *member.Process) bool { return m.Program.DropsRecord }); i > 0 {
+		killed = r.members[i]
+	}
+	killed.Kill()
+	if err := left.Stop(); err != nil {
+		return err
+	}
+	if err := r.joinAll([]*member.Program{left.Program, killed.Program}, member.Classic); err != nil {
+		return err
+	}
+	if err := r.awaitStable(ctx); err != nil {
+		return fmt.Errorf("after %s was killed and %s left: %w", killed.Name, left.Name, err)
+	}
+	// All of the first go: the last two are left with everything.
+	for _, m := range r.live()[:len(r.live())-2] {
+		if err := m.Stop(); err != nil {
+			return err
+		}
+	}
+	if err := r.awaitStable(ctx); err != nil {
+		return fmt.Errorf("after all but two left: %w", err)
+	}
+	return r.finish(ctx)
+}
+
+func programNames(programs []*member.Program) string {
+	text := ""
+	for i, p := range programs {
+		if i > 0 {
+			text += ", "
+		}
+		text += p.Name
+	}
+	return text
+}
+
+// upgradedGroup begins as a classic group; members with the consumer protocol
+// (KIP-848) join one by one and the classic ones leave, and then back.
+func upgradedGroup(ctx context.Context, s *suite.Suite) error {
+	programs, err := s.MemberPrograms(ctx)
+	if err != nil {
+		return err
+	}
+	if !s.ConsumerProtocol {
+		return errNoConsumerProtocol
+	}
+	r, err := newGroupRun(ctx, s)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	classic := slices.DeleteFunc(supporting(programs, member.Classic),
+		func(p *member.Program) bool { return p.DropsRecord })
+	classic = classic[:min(len(classic), upgradeMembers)]
+	if err := r.joinAll(classic, member.Classic); err != nil {
+		return err
+	}
+	if err := r.awaitType(ctx, member.Classic); err != nil {
+		return err
+	}
+	consumer := supporting(programs, member.Consumer)
+	if err := r.replace(ctx, consumer, member.Consumer); err != nil {
+		return fmt.Errorf("upgrade: %w", err)
+	}
+	if err := r.replace(ctx, classic[:min(len(classic), len(consumer))], member.Classic); err != nil {
+		return fmt.Errorf("downgrade: %w", err)
+	}
+	return r.finish(ctx)
+}
+
+// upgradeMembers is how many clients begin a group that is upgraded: a few different
+// ones, each of which makes the case longer.
+const upgradeMembers = 3
+
+// replace has members of another protocol join, one by one, for each of which an older
+// one leaves, until all are of the new one.
+func (r *groupRun) replace(
+	ctx context.Context, programs []*member.Program, protocol string,
+) error {
+	older := r.live()
+	for i, p := range programs {
+		if _, err := r.join(p, protocol); err != nil {
+			return err
+		}
+		if err := r.awaitType(ctx, member.Consumer); err != nil {
+			return fmt.Errorf("after a %s of the %s protocol joined: %w", p.Name, protocol, err)
+		}
+		// The last to join replaces all that are left.
+		leave := older[i:min(i+1, len(older))]
+		if i == len(programs)-1 {
+			leave = older[min(i, len(older)):]
+		}
+		for _, m := range leave {
+			if err := m.Stop(); err != nil {
+				return err
+			}
+		}
+	}
+	if err := r.awaitType(ctx, protocol); err != nil {
+		return fmt.Errorf("with members of the %s protocol only: %w", protocol, err)
+	}
+	return nil
+}
+
+// awaitType waits until the group is settled, and of a kind.
+func (r *groupRun) awaitType(ctx context.Context, kind string) error {
+	if err := r.awaitStable(ctx); err != nil {
+		return err
+	}
+	view, err := r.describe(ctx)
+	if err == nil && view.groupType != kind {
+		err = fmt.Errorf("group type is %s, want %s", view.groupType, kind)
+	}
+	return err
+}

@@ -1,0 +1,128 @@
+package groups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"odradek/cmd/conformance/internal/member"
+	"odradek/cmd/conformance/internal/suite"
+)
+
+const (
+	// killCount is how often the broker is killed under groups; every kill counts.
+	killCount = 5
+	// killDelayMax is the longest time from the first commit after a restart to the next
+	// kill: to hit the broker in all that it does for groups.
+	killDelayMax = 500 * time.Millisecond
+	// progressTimeout is how long all groups may take to commit again after a kill: members
+	// find the broker, and the last of them may have to be missed for a session.
+	progressTimeout = 45 * time.Second
+)
+
+// killBroker kills the broker under consumers of both protocols. Nothing that was
+// committed may be lost, and every record is consumed.
+func killBroker(ctx context.Context, s *suite.Suite, kills int) error {
+	if s.Broker == nil {
+		return suite.ErrExternal
+	}
+	programs, err := s.MemberPrograms(ctx)
+	if err != nil {
+		return err
+	}
+	var runs []*groupRun
+	for _, protocol := range []string{member.Classic, member.Consumer} {
+		if protocol == member.Consumer && !s.ConsumerProtocol {
+			fmt.Fprintln(s.Out, "      only a classic group: the broker does not serve the other protocol")
+			continue
+		}
+		r, err := newGroupRun(ctx, s)
+		if err != nil {
+			return err
+		}
+		defer r.close()
+		runs = append(runs, r)
+		if err := r.joinAll(crashTestPrograms(programs, protocol), protocol); err != nil {
+			return err
+		}
+	}
+	for _, r := range runs {
+		if err := r.awaitStable(ctx); err != nil {
+			return err
+		}
+	}
+	random := rand.New(rand.NewPCG(7, 8))
+	for kill := range kills {
+		for _, r := range runs {
+			if err := r.awaitProgress(ctx); err != nil {
+				return fmt.Errorf("after %d kills: %w", kill, err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(time.Duration(random.Int64N(int64(killDelayMax)))):
+		}
+		s.Broker.Kill()
+		if err := s.Broker.Start(ctx); err != nil {
+			return fmt.Errorf("kill %d: %w", kill+1, err)
+		}
+	}
+	var failed []error
+	for _, r := range runs {
+		failed = append(failed, r.awaitProgress(ctx))
+		if err := r.finish(ctx); err != nil {
+			failed = append(failed, fmt.Errorf("%s: %w", r.group, err))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// crashTestPrograms are the members of a group whose broker is killed: of each protocol
+// two, of different clients where there are.
+func crashTestPrograms(programs []*member.Program, protocol string) []*member.Program {
+	const members = 2
+	all := slices.DeleteFunc(supporting(programs, protocol),
+		func(p *member.Program) bool { return p.DropsRecord || p.Silent })
+	// The first is franz-go for both; of the others, one of another language.
+	slices.SortStableFunc(all, func(a, b *member.Program) int {
+		return preference(a.Name) - preference(b.Name)
+	})
+	for len(all) < members {
+		all = append(all, all[0])
+	}
+	return all[:members]
+}
+
+func preference(name string) int {
+	if i := slices.Index([]string{"franz-go", "confluent-kafka", "java"}, name); i >= 0 {
+		return i
+	}
+	return 3
+}
+
+// awaitProgress waits until more is committed than at the last time.
+func (r *groupRun) awaitProgress(ctx context.Context) error {
+	err := suite.WaitFor(ctx, progressTimeout, func() error {
+		o, err := r.fetchOffsets(ctx)
+		if err != nil {
+			return err
+		}
+		total := int64(0)
+		for _, offset := range o.Offsets {
+			total += int64(offset)
+		}
+		if total <= r.committed {
+			return fmt.Errorf("committed offsets are stuck at %d", total)
+		}
+		r.committed = total
+		return nil
+	})
+	if err != nil {
+		err = fmt.Errorf("%s makes no progress: %w%s", r.group, err, r.memberOutput())
+	}
+	return err
+}

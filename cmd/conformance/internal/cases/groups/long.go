@@ -1,0 +1,310 @@
+package groups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/conformance/internal/clients"
+	"odradek/cmd/conformance/internal/member"
+	"odradek/cmd/conformance/internal/server"
+	"odradek/cmd/conformance/internal/suite"
+)
+
+// The long checks of this file: how long large groups take, and many kills.
+const (
+	ManyName = "groups-many"
+	KillName = "groups-kill-9"
+)
+
+const (
+	largeGroupSize = 1_000
+	groupCount     = 10_000
+	// filesPerPartition is how many files a broker of this tree holds open for a partition; one
+	// that may open too few gets fewer partitions than are wished for.
+	filesPerPartition = 1
+	// offsetsPerGroup makes 100,000 committed offsets of the groups.
+	offsetsPerGroup = 10
+	// committerCount is how many commit at a time.
+	committerCount = 32
+	// groupsPerFetch is how many groups one OffsetFetch asks for.
+	groupsPerFetch = 500
+	// largeGroupTimeout is how long a large group may take.
+	largeGroupTimeout = 10 * time.Minute
+	// timePerKill is the part of a killed run's time that one kill may take.
+	timePerKill = 30 * time.Second
+)
+
+// RunMany runs the long check groups-many, whose large groups consume a topic with the given number
+// of partitions.
+func RunMany(ctx context.Context, s *suite.Suite, partitions int) error {
+	// Both groups share the topic, because the open file limit may not allow two.
+	topic := &largeTopic{partitions: partitions}
+	s.Timeout = largeGroupTimeout * 2
+	return s.Run(ctx, []suite.Case{
+		{Name: ManyName + "/classic", Run: func(ctx context.Context, s *suite.Suite) error {
+			return largeGroup(ctx, s, topic, member.Classic, rawClassic)
+		}},
+		{Name: ManyName + "/consumer", Run: func(ctx context.Context, s *suite.Suite) error {
+			if !s.ConsumerProtocol {
+				return errNoConsumerProtocol
+			}
+			return largeGroup(ctx, s, topic, member.Consumer, rawConsumer)
+		}},
+		{Name: ManyName + "/load", Run: manyOffsets},
+	})
+}
+
+// RunKill runs the long check groups-kill-9.
+func RunKill(ctx context.Context, s *suite.Suite, kills int) error {
+	s.Timeout = time.Duration(kills)*timePerKill + largeGroupTimeout
+	return s.Run(ctx, []suite.Case{{Name: KillName,
+		Run: func(ctx context.Context, s *suite.Suite) error { return killBroker(ctx, s, kills) }}})
+}
+
+// largeTopic is a topic of many partitions.
+type largeTopic struct {
+	name       string
+	partitions int
+}
+
+// largeGroup has a thousand members join at once, and waits until each of many
+// partitions is one member's.
+func largeGroup(
+	ctx context.Context, s *suite.Suite, topic *largeTopic, protocol string, runMember rawProtocol,
+) (err error) {
+	if want := uint64(largeGroupSize + 100); suite.OpenFilesMax() < want {
+		return fmt.Errorf("%w: %d connections are needed, but the open file limit is %d", suite.ErrSkip,
+			want, suite.OpenFilesMax())
+	}
+	if topic.name == "" {
+		if err := topic.create(ctx, s); err != nil {
+			return err
+		}
+	}
+	name := topic.name
+	g := newRawGroup(name+"-"+protocol, name, topic.partitions, largeGroupSize)
+	address, err := coordinator(ctx, s, g.group)
+	if err != nil {
+		return err
+	}
+	ctx, end := context.WithCancel(ctx)
+	ended := make(chan error, largeGroupSize)
+	connections := make([]*rawConnection, largeGroupSize)
+	var members sync.WaitGroup
+	defer func() {
+		end()
+		for _, c := range connections {
+			if c != nil {
+				_ = c.conn.Close() // wakes a member that waits for an answer
+			}
+		}
+		members.Wait()
+	}()
+	begin := time.Now()
+	for i := range connections {
+		if connections[i], err = dialRaw(ctx, address); err != nil {
+			return err
+		}
+		members.Go(func() {
+			if err := runMember(ctx, g, connections[i], i); err != nil && ctx.Err() == nil {
+				ended <- fmt.Errorf("member %d: %w", i, err)
+			}
+		})
+	}
+	fmt.Fprintf(s.Out, "      %d connections after %v\n", largeGroupSize, since(begin))
+	if err := g.awaitStable(ctx, ended); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.Out, "      %d members own %d partitions after %v\n", largeGroupSize,
+		g.partitions, since(begin))
+	return awaitCoordinatorStable(ctx, s, g, protocol)
+}
+
+// create makes a topic with as many partitions as there may be. Kafka's controller
+// takes at most 10,000 records for one wish, and so it is made in two.
+func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
+	partitions := t.partitions
+	if s.Broker != nil && s.Broker.Timeout == server.DefaultTimeout { // of this tree
+		partitions = min(partitions, (int(suite.OpenFilesMax())-2*largeGroupSize)/filesPerPartition)
+	}
+	if partitions < t.partitions {
+		fmt.Fprintf(s.Out, "      %d partitions, since a process may have only %d files open\n",
+			partitions, suite.OpenFilesMax())
+	}
+	name, err := s.CreateTopic(ctx, partitions/2)
+	if err != nil {
+		return err
+	}
+	// The controller may know of the topic before the broker does.
+	err = suite.WaitFor(ctx, largeGroupTimeout, func() error {
+		return s.Steps(ctx, [2]string{
+			fmt.Sprintf("topics alter %s --partitions %d", name, partitions), ""})
+	})
+	if err != nil {
+		return err
+	}
+	t.name, t.partitions = name, partitions
+	return nil
+}
+
+func since(begin time.Time) time.Duration { return time.Since(begin).Round(time.Millisecond) }
+
+// awaitStable waits until the group is settled, or a member ends by itself.
+func (g *rawGroup) awaitStable(ctx context.Context, ended <-chan error) error {
+	late := time.After(largeGroupTimeout)
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
+	for {
+		select {
+		case err := <-ended:
+			return err
+		case <-ctx.Done():
+			return errors.Join(ctx.Err(), g.checkStable())
+		case <-late:
+			return fmt.Errorf("after %v: %w", largeGroupTimeout, g.checkStable())
+		case <-ticker.C:
+		}
+		if g.checkStable() == nil {
+			return nil
+		}
+	}
+}
+
+// awaitCoordinatorStable asks the coordinator, too.
+func awaitCoordinatorStable(ctx context.Context, s *suite.Suite, g *rawGroup,
+	protocol string) error {
+	client, err := s.Franz().Open()
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	r := &groupRun{suite: s, topic: g.topic, group: g.group, admin: kadm.NewClient(client)}
+	return suite.WaitFor(ctx, stableTimeout, func() error {
+		view, err := r.describe(ctx)
+		want := groupDescription{protocol, "Stable", largeGroupSize, g.partitions}
+		if err == nil && view != want {
+			err = fmt.Errorf("the coordinator reports %v, want %v", view, want)
+		}
+		return err
+	})
+}
+
+// coordinator is the address of a group's coordinator.
+func coordinator(ctx context.Context, s *suite.Suite, group string) (string, error) {
+	client, err := s.Franz().Open()
+	if err != nil {
+		return "", err
+	}
+	defer client.Close()
+	var address string
+	err = suite.WaitFor(ctx, largeGroupTimeout, func() error {
+		found := kadm.NewClient(client).FindGroupCoordinators(ctx, group)[group]
+		address = fmt.Sprintf("%s:%d", found.Host, found.Port)
+		return found.Err
+	})
+	return address, err
+}
+
+// manyOffsets commits offsets of many groups, kills the broker, and looks how long it
+// takes until the last group answers, and whether it answers right.
+func manyOffsets(ctx context.Context, s *suite.Suite) error {
+	if s.Broker == nil {
+		return suite.ErrExternal
+	}
+	topic, err := s.CreateTopic(ctx, offsetsPerGroup)
+	if err != nil {
+		return err
+	}
+	client, err := s.Franz().Open(kgo.MetadataMinAge(50 * time.Millisecond))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	admin := kadm.NewClient(client)
+	begin := time.Now()
+	if err := commitOffsets(ctx, admin, topic); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.Out, "      %d offsets of %d groups committed in %v\n", groupCount*offsetsPerGroup,
+		groupCount, since(begin))
+	s.Broker.Kill()
+	begin = time.Now()
+	if err := s.Broker.Start(ctx); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.Out, "      after kill -9, the broker responded in %v\n", since(begin))
+	for from := 0; from < groupCount; from += groupsPerFetch {
+		var wrong error
+		err := suite.WaitFor(ctx, largeGroupTimeout, func() error {
+			err := checkOffsets(ctx, admin, topic, from)
+			if errors.Is(err, errWrongOffset) {
+				wrong = err
+				return nil
+			}
+			return err
+		})
+		if err := errors.Join(err, wrong); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(s.Out, "      the last group after %v\n", since(begin))
+	return nil
+}
+
+func groupName(topic string, n int) string { return fmt.Sprintf("%s-group-%05d", topic, n) }
+
+// expectedOffset is what is committed: of each group and partition another.
+func expectedOffset(group int, partition int32) int64 {
+	return int64(group)*offsetsPerGroup + int64(partition)
+}
+
+func commitOffsets(ctx context.Context, admin *kadm.Client, topic string) error {
+	var failed clients.FirstError
+	var committers sync.WaitGroup
+	for first := range committerCount {
+		committers.Go(func() {
+			for n := first; n < groupCount && failed.Get() == nil; n += committerCount {
+				offsets := kadm.Offsets{}
+				for partition := range int32(offsetsPerGroup) {
+					offsets.AddOffset(topic, partition, expectedOffset(n, partition), -1)
+				}
+				if err := admin.CommitAllOffsets(ctx, groupName(topic, n), offsets); err != nil {
+					failed.Set(fmt.Errorf("%s: %w", groupName(topic, n), err))
+				}
+			}
+		})
+	}
+	committers.Wait()
+	return failed.Get()
+}
+
+// errWrongOffset is not to be asked for again.
+var errWrongOffset = errors.New("a committed offset was lost or changed")
+
+// checkOffsets asks for the offsets of some groups, from one on.
+func checkOffsets(ctx context.Context, admin *kadm.Client, topic string, from int) error {
+	var names []string
+	for n := from; n < min(from+groupsPerFetch, groupCount); n++ {
+		names = append(names, groupName(topic, n))
+	}
+	responses := admin.FetchManyOffsets(ctx, names...)
+	if err := responses.Error(); err != nil {
+		return err
+	}
+	for i, name := range names {
+		for partition := range int32(offsetsPerGroup) {
+			got, ok := responses[name].Fetched.Lookup(topic, partition)
+			if want := expectedOffset(from+i, partition); !ok || got.Err != nil || got.At != want {
+				return fmt.Errorf("%w: %s, partition %d: %d (%w), want %d", errWrongOffset, name,
+					partition, got.At, got.Err, want)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,310 @@
+package realinput
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/cmd/conformance/internal/cases/crash"
+	"odradek/cmd/conformance/internal/clients"
+	"odradek/cmd/conformance/internal/suite"
+)
+
+// Name is the name of the check of this file: a file of real lines goes
+// from each client to all others, with every codec, byte for byte.
+const Name = "real-input"
+
+const (
+	// parallelism is how many clients run at a time, beside the broker.
+	parallelism = 2
+	// spaceFactor is how many times the file there must be room for: the file itself,
+	// the topics of all lanes, and as many that were deleted a moment ago.
+	spaceFactor = 2 + 2*parallelism
+	// killCount is how often the broker is killed while a file is written, at even
+	// distances.
+	killCount = 3
+	// timeoutMin and transferRateMin bound how long a client may take for the
+	// file: one that hangs is a failure. The rate is far below what the slowest
+	// client does on a machine that is busy with others.
+	timeoutMin      = 2 * time.Minute
+	transferRateMin = 1 << 20
+)
+
+// transfer is one writer's file and what its readers got.
+type transfer struct {
+	writer clients.Client
+	codec  string
+	// kills is how often the broker is killed under it.
+	kills   int
+	readers []clients.Client
+
+	// what came of it
+	writeTime   time.Duration
+	storedBytes int64
+	reads       []transferRead
+	err         error
+}
+
+// transferRead is what one reader got.
+type transferRead struct {
+	reader string
+	took   time.Duration
+	err    error
+}
+
+func (t *transfer) name() string {
+	name := Name + "/" + t.writer.Name() + "/" + t.codec
+	if t.kills > 0 {
+		name += "/kill-9"
+	}
+	return name
+}
+
+// failure is the first thing that is wrong with it.
+func (t *transfer) failure() error {
+	if t.err != nil {
+		return t.err
+	}
+	for _, read := range t.reads {
+		if read.err != nil {
+			return fmt.Errorf("read with %s: %w", read.reader, read.err)
+		}
+	}
+	return nil
+}
+
+// participants are the clients that take part. kafka-python does not: it is slow
+// by nature, and its cases are elsewhere.
+func participants(s *suite.Suite) []clients.Client {
+	var all []clients.Client
+	for _, c := range s.Clients {
+		if _, slow := c.(*clients.Python); !slow {
+			all = append(all, c)
+		}
+	}
+	if s.Java != nil {
+		all = append(all, s.JavaClient())
+	}
+	return all
+}
+
+// transfers lists what is run: every writer with every codec, and once more those
+// writers whose retries are idempotent and outlive a broker, with a broker that
+// is killed.
+func transfers(s *suite.Suite) (plain, killed []*transfer) {
+	all := participants(s)
+	add := func(to *[]*transfer, writer clients.Client, codec string, kills int) {
+		t := &transfer{writer: writer, codec: codec, kills: kills}
+		for _, reader := range all {
+			if reader != writer {
+				t.readers = append(t.readers, reader)
+			}
+		}
+		if s.Only.MatchString(t.name()) {
+			*to = append(*to, t)
+		}
+	}
+	for _, codec := range clients.AllCodecs {
+		for _, writer := range all {
+			add(&plain, writer, codec, 0)
+		}
+	}
+	if s.Broker == nil {
+		return plain, nil
+	}
+	for _, writer := range all {
+		switch writer.(type) {
+		case *clients.CLI, *clients.Franz:
+			add(&killed, writer, "none", killCount)
+		}
+	}
+	return plain, killed
+}
+
+// runner is a run of the check.
+type runner struct {
+	suite  *suite.Suite
+	file   *inputFile
+	report *reporter
+	// topicLock gives each transfer one: making one is not for two at a time.
+	topicLock sync.Mutex
+}
+
+// Run runs the check.
+func Run(ctx context.Context, s *suite.Suite, size ByteCount, asJSON bool) error {
+	plain, killed := transfers(s)
+	if len(plain)+len(killed) == 0 {
+		return fmt.Errorf("nothing to run: %q matches no transfer", s.Only)
+	}
+	if free, want := freeBytes(s.Dir), spaceFactor*int64(size); free < want {
+		return fmt.Errorf("%s has %d MiB free, but %d MiB are needed: lower -bytes or change $TMPDIR",
+			s.Dir, free>>20, want>>20)
+	}
+	report := newReporter(s.Out, os.Stderr, asJSON, len(plain)+len(killed))
+	sources, err := textSources(ctx)
+	if err != nil {
+		return err
+	}
+	report.logf("generating %s of input from the text files in %v", size.String(), sources)
+	file, err := createInput(ctx, filepath.Join(s.Dir, "real"), sources, int64(size))
+	if err != nil {
+		return err
+	}
+	report.logf("%d lines of %d files, %d bytes each on average, taken %d times; sha256 %x",
+		file.lines, file.files, file.bytes/file.lines, file.repeats, file.sum)
+	for _, reason := range s.Missing {
+		report.logf("skipped: %s", reason)
+	}
+	if s.Broker == nil {
+		report.logf("skipped: kill -9, because the broker is external")
+	}
+	r := &runner{suite: s, file: file, report: report}
+	r.runAll(ctx, plain, parallelism)
+	r.runAll(ctx, killed, 1)
+	failed := report.summarize(file, append(plain, killed...))
+	if ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
+	if failed > 0 {
+		return fmt.Errorf("%d of %d transfers failed", failed, len(plain)+len(killed))
+	}
+	return nil
+}
+
+// runAll runs transfers, some at a time.
+func (r *runner) runAll(ctx context.Context, transfers []*transfer, workerCount int) {
+	queue := make(chan *transfer)
+	var workers sync.WaitGroup
+	for range workerCount {
+		workers.Go(func() {
+			for t := range queue {
+				if t.err = r.runTransfer(ctx, t); ctx.Err() != nil {
+					t.err = errors.New("interrupted")
+				}
+				r.report.done(r.file, t)
+			}
+		})
+	}
+	for _, t := range transfers {
+		queue <- t
+	}
+	close(queue)
+	workers.Wait()
+}
+
+// timeout is how long a client may take for the file.
+func (r *runner) timeout() time.Duration {
+	return max(timeoutMin, time.Duration(r.file.bytes/transferRateMin)*time.Second)
+}
+
+// runTransfer runs a transfer: it makes the topic, writes, reads with each reader and
+// drops the topic.
+func (r *runner) runTransfer(ctx context.Context, t *transfer) error {
+	r.topicLock.Lock()
+	topic, err := r.suite.CreateTopic(ctx, 1, "file.delete.delay.ms=1000") // its room is wanted soon
+	r.topicLock.Unlock()
+	if err != nil {
+		return err
+	}
+	if t.writeTime, err = r.write(ctx, t, topic); err != nil {
+		return fmt.Errorf("write: %w", err)
+	}
+	if t.storedBytes, err = r.storedBytes(ctx, topic); err != nil {
+		return err
+	}
+	for _, reader := range t.readers {
+		r.report.logf("%s: %s reads", t.name(), reader.Name())
+		t.reads = append(t.reads, r.read(ctx, reader, topic))
+	}
+	_, err = r.suite.Odradek(ctx, nil, "topics", "delete", topic)
+	return err
+}
+
+// write writes the file, and kills the broker under it if that is wished.
+func (r *runner) write(ctx context.Context, t *transfer, topic string) (time.Duration, error) {
+	r.report.logf("%s: %s writes", t.name(), t.writer.Name())
+	ctx, cancel := context.WithTimeout(ctx, r.timeout())
+	defer cancel()
+	begin := time.Now()
+	done := make(chan error, 1)
+	go func() { done <- t.writer.Produce(ctx, topic, t.codec, r.file.path) }()
+	end := int64(0)
+	for i := range t.kills {
+		// Beyond the last kill, too: the writer is at work again.
+		at := max(end, r.file.lines*int64(i+1)/int64(t.kills+1))
+		var err error
+		if end, err = crash.RestartAfter(ctx, r.suite, topic, at, done); err != nil {
+			return 0, fmt.Errorf("kill %d of %d (a small file may finish too early): %w",
+				i+1, t.kills, err)
+		}
+		r.report.logf("%s: killed the broker at offset %d and started it again", t.name(), end)
+	}
+	err := <-done
+	return time.Since(begin), err
+}
+
+// read reads a topic with one client and compares what it got with the file.
+func (r *runner) read(ctx context.Context, reader clients.Client, topic string) transferRead {
+	ctx, cancel := context.WithTimeout(ctx, r.timeout())
+	defer cancel()
+	got := &digest{hash: sha256.New()}
+	begin := time.Now()
+	err := reader.Consume(ctx, topic, got)
+	if err == nil {
+		err = got.compare(r.file)
+	}
+	return transferRead{reader.Name(), time.Since(begin), err}
+}
+
+// digest takes in what a reader prints.
+type digest struct {
+	hash  hash.Hash
+	bytes int64
+	lines int64
+}
+
+// Write implements io.Writer.
+func (c *digest) Write(p []byte) (int, error) {
+	c.bytes += int64(len(p))
+	c.lines += int64(bytes.Count(p, []byte("\n")))
+	return c.hash.Write(p)
+}
+
+var _ io.Writer = (*digest)(nil)
+
+// compare compares it with a file.
+func (c *digest) compare(file *inputFile) error {
+	if c.bytes != file.bytes || c.lines != file.lines {
+		return fmt.Errorf("%d lines of %d bytes in all, want %d of %d",
+			c.lines, c.bytes, file.lines, file.bytes)
+	}
+	if sum := c.hash.Sum(nil); string(sum) != string(file.sum[:]) {
+		return fmt.Errorf("same size but different content: sha256 %x, want %x", sum, file.sum)
+	}
+	return nil
+}
+
+// storedBytes is how many bytes a topic takes on disk.
+func (r *runner) storedBytes(ctx context.Context, topic string) (int64, error) {
+	client, err := r.suite.Franz().Open()
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	set := kadm.TopicsSet{}
+	set.Add(topic, 0)
+	dirs, err := kadm.NewClient(client).DescribeAllLogDirs(ctx, set)
+	size := int64(0)
+	dirs.Each(func(d kadm.DescribedLogDir) { size += d.Size() })
+	return size, err
+}

@@ -1,0 +1,279 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/server"
+	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/loopback"
+)
+
+// securedBroker is a broker that `odradek security try` has set up, with a listener for each
+// protocol.
+type securedBroker struct {
+	suite     *suite.Suite
+	broker    *server.Broker
+	addresses map[string]string
+	// valid is whom the broker knows; wrong has the same name, from another `security try`.
+	valid, invalid identity
+}
+
+// identity is the user admin of a directory of `odradek security try`, with a bearer token.
+type identity struct{ dir, password, token string }
+
+// attempt is a client's try to write securedLine to a topic and to read it again.
+type attempt struct {
+	// mechanism is empty with the protocol SSL.
+	address, protocol, mechanism, topic string
+	// authority and certificate are PEM files; secret is a password or a bearer token.
+	authority, certificate, secret string
+	invalid                        bool
+
+	read []byte
+	err  error
+}
+
+// securedClient makes attempts in their order, and sets read or err of each.
+type securedClient func(ctx context.Context, attempts []*attempt) error
+
+// securedLine is what each client writes: several TLS records.
+var securedLine = []byte(strings.Repeat("secret ", 10_000) + "\n")
+
+// How clients report the TLS alert unknown_ca, and the error SASL_AUTHENTICATION_FAILED.
+var (
+	certificateError = regexp.MustCompile(`unknown certificate authority|unknown[ _]ca`)
+	saslError        = regexp.MustCompile(
+		`(?i)rejected the credentials|SASL.?authentication.?(failed|error|exception)`)
+	// A token is refused by a challenge (RFC 7628). franz-go ends the login there. kafkajs does not
+	// look at it, and has its connection closed at its first request.
+	tokenError = regexp.MustCompile(
+		`invalid_token|unexpected data in oauth response|KafkaJS\w+: Closed connection`)
+)
+
+// Cases take clients through each protocol and mechanism. Our own commands are franz-go.
+func Cases() (all []suite.Case) {
+	for _, name := range []string{
+		"odradek", "kcat", "confluent-kafka", "sarama", "kafka-go", "kafkajs", "java",
+	} {
+		all = append(all, suite.Case{Name: "security/" + name,
+			Run: func(ctx context.Context, s *suite.Suite) error {
+				client, err := findClient(ctx, s, name)
+				if err != nil {
+					return err
+				}
+				b, err := newSecuredBroker(ctx, s)
+				if err != nil {
+					return err
+				}
+				if err := b.broker.Start(ctx); err != nil {
+					return err
+				}
+				defer b.broker.Kill()
+				return b.tryAll(ctx, client, name != "kcat") // which cannot be given a signed token
+			}})
+	}
+	return append(all, suite.Case{Name: "security/under-load", Run: securityUnderLoad})
+}
+
+func findClient(ctx context.Context, s *suite.Suite, name string) (securedClient, error) {
+	switch {
+	case name == "odradek":
+		return withConfigFile(s, runCLI), nil
+	case name != "kcat":
+		return programClient(ctx, s, name)
+	case !command.Exists("kcat"):
+		return nil, fmt.Errorf("%w: kcat is unavailable", suite.ErrSkip)
+	}
+	return withConfigFile(s, runKcat), nil
+}
+
+// tryAll gives each way to log in a topic, and tries wrong credentials on it, then right ones.
+func (b *securedBroker) tryAll(ctx context.Context, client securedClient, withTokens bool) error {
+	mechanisms := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}
+	if withTokens {
+		mechanisms = append(mechanisms, "OAUTHBEARER")
+	}
+	attempts := b.attempts("SSL", "")
+	for _, mechanism := range mechanisms {
+		attempts = append(attempts, b.attempts("SASL_PLAINTEXT", mechanism)...)
+		attempts = append(attempts, b.attempts("SASL_SSL", mechanism)...)
+	}
+	for _, a := range attempts {
+		if a.invalid {
+			if _, err := b.admin(ctx, nil, "topics", "create", a.topic); err != nil {
+				return err
+			}
+		}
+	}
+	if err := client(ctx, attempts); err != nil {
+		return err
+	}
+	var failures []error
+	for _, a := range attempts {
+		if err := b.check(ctx, a); err != nil {
+			failures = append(failures, fmt.Errorf("%s %s: %w", a.protocol, a.mechanism, err))
+		}
+	}
+	return errors.Join(failures...)
+}
+
+func (b *securedBroker) attempts(protocol, mechanism string) (both []*attempt) {
+	topic := b.suite.TopicName()
+	for _, user := range []identity{b.invalid, b.valid} {
+		a := &attempt{address: b.addresses[protocol], protocol: protocol, mechanism: mechanism,
+			topic: topic, authority: b.valid.dir + "/ca.pem", certificate: user.dir + "/client.pem",
+			secret: user.password, invalid: user == b.invalid}
+		if mechanism == "OAUTHBEARER" {
+			a.secret = user.token
+		}
+		both = append(both, a)
+	}
+	return both
+}
+
+// check wants wrong credentials refused as such, and only the line of the right ones in the topic.
+func (b *securedBroker) check(ctx context.Context, a *attempt) error {
+	if a.invalid {
+		wantError := saslError
+		if a.protocol == "SSL" {
+			wantError = certificateError
+		} else if a.mechanism == "OAUTHBEARER" {
+			wantError = tokenError
+		}
+		if !wantError.MatchString(fmt.Sprint(a.err)) {
+			return fmt.Errorf("with wrong credentials the error is %v, want %s", a.err, wantError)
+		}
+		return nil
+	}
+	if a.err != nil {
+		return a.err
+	}
+	stored, err := b.admin(ctx, nil, "consume", a.topic)
+	return cmp.Or(err, suite.Equal(a.read, securedLine), suite.Equal(stored, securedLine))
+}
+
+// admin runs our own command line as the super user.
+func (b *securedBroker) admin(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {
+	return command.Output(ctx, stdin, b.suite.Binary, append(args, "--bootstrap", b.addresses["SSL"],
+		"--command-config", b.valid.dir+"/client-cert.properties")...)
+}
+
+// withConfigFile is a client that is run for each attempt, with a file of librdkafka's settings.
+func withConfigFile(
+	s *suite.Suite, run func(ctx context.Context, s *suite.Suite, address, settings,
+		topic string) ([]byte, error),
+) securedClient {
+	return func(ctx context.Context, attempts []*attempt) error {
+		for _, a := range attempts {
+			lines := []string{"security.protocol=" + a.protocol, "ssl.ca.location=" + a.authority}
+			if a.protocol == "SSL" {
+				lines = append(lines, "ssl.certificate.location="+a.certificate,
+					"ssl.key.location="+a.certificate)
+			} else {
+				lines = append(lines, "sasl.mechanism="+a.mechanism, "sasl.username=admin",
+					"sasl.password="+a.secret)
+			}
+			settings, err := s.WriteFile("librdkafka.properties", []byte(strings.Join(lines, "\n")+"\n"))
+			if err != nil {
+				return err
+			}
+			a.read, a.err = run(ctx, s, a.address, settings, a.topic)
+		}
+		return nil
+	}
+}
+
+func runCLI(ctx context.Context, s *suite.Suite, address, settings, topic string) ([]byte, error) {
+	run := func(verb string, in []byte) ([]byte, error) {
+		return command.Output(ctx, in, s.Binary, verb, topic, "-b", address, "--command-config", settings)
+	}
+	if _, err := run("produce", securedLine); err != nil {
+		return nil, err
+	}
+	return run("consume", nil)
+}
+
+func runKcat(ctx context.Context, _ *suite.Suite, address, settings, topic string) ([]byte, error) {
+	// With -q, kcat would not say why it was refused.
+	args := []string{"-F", settings, "-b", address, "-t", topic, "-X", "log_level=0",
+		"-X", "fetch.wait.max.ms=10"}
+	if _, err := command.Output(ctx, securedLine, "kcat", append(args, "-P")...); err != nil {
+		return nil, err
+	}
+	return command.Output(ctx, nil, "kcat", append(args, "-C", "-e")...)
+}
+
+// newSecuredBroker makes the files of a broker, and does not start it.
+func newSecuredBroker(ctx context.Context, s *suite.Suite) (b *securedBroker, err error) {
+	b = &securedBroker{suite: s, addresses: map[string]string{}}
+	for _, user := range []*identity{&b.valid, &b.invalid} {
+		if *user, err = newIdentity(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	listeners := "PLAINTEXT://{address}"
+	for _, protocol := range []string{"SSL", "SASL_PLAINTEXT", "SASL_SSL"} {
+		if b.addresses[protocol], err = loopback.FreeAddress(); err != nil {
+			return nil, err
+		}
+		listeners += "," + protocol + "://" + b.addresses[protocol]
+	}
+	b.broker, err = server.New([]string{s.Binary, "serve", "--config", "{dir}/server.properties",
+		"--listeners", listeners, "--advertised.listeners", listeners,
+		"--group.initial.rebalance.delay.ms", "0", // kafkajs reads only in a group
+		"--sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
+		"--sasl.jaas.config", `PlainLoginModule required user_admin="` + b.valid.password + `";`,
+		"--sasl.oauthbearer.jwks.endpoint.url", "file://{dir}/jwks.json",
+		"--sasl.oauthbearer.expected.issuer", "conformance",
+		"--sasl.oauthbearer.expected.audience", "broker"}, b.valid.dir)
+	return b, err
+}
+
+func newIdentity(ctx context.Context, s *suite.Suite) (user identity, err error) {
+	if user.dir, err = os.MkdirTemp(s.Dir, "security-"); err != nil {
+		return user, err
+	}
+	if _, err := command.Output(ctx, nil, s.Binary, "security", "try", user.dir); err != nil {
+		return user, err
+	}
+	password, err := os.ReadFile(user.dir + "/password")
+	if err != nil {
+		return user, err
+	}
+	user.password = string(password)
+	user.token, err = signToken(user.dir + "/jwks.json")
+	return user, err
+}
+
+// signToken makes a bearer token for admin with a new key, whose public half it writes to a file.
+func signToken(keysFile string) (string, error) {
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		return "", err
+	}
+	encode := base64.RawURLEncoding.EncodeToString
+	signed := encode([]byte(`{"alg":"RS256","kid":"1"}`)) + "." + encode(fmt.Appendf(nil,
+		`{"sub":"admin","iss":"conformance","aud":"broker","iat":%d,"exp":%d}`, time.Now().Unix(),
+		time.Now().Add(time.Hour).Unix()))
+	digest := sha256.Sum256([]byte(signed))
+	signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest[:])
+	if err != nil {
+		return "", err
+	}
+	keys := fmt.Appendf(nil, `{"keys":[{"kty":"RSA","kid":"1","e":"AQAB","n":%q}]}`,
+		encode(key.N.Bytes()))
+	return signed + "." + encode(signature), os.WriteFile(keysFile, keys, 0o600)
+}

@@ -1,0 +1,183 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/conformance/internal/clients"
+)
+
+const (
+	// roundRecords is how many records a loadWriter sends before it waits for their answers.
+	roundRecords = 10
+	// roundsPerClient is after how many rounds a loadWriter that reconnects does so.
+	roundsPerClient = 5
+	// roundPause and failurePause leave processor time to the commands that make the changes.
+	roundPause   = 5 * time.Millisecond
+	failurePause = 100 * time.Millisecond
+)
+
+// revocation is a change that takes a right away.
+type revocation struct {
+	// requested is set before the change is asked for, holds when the broker is known to have it.
+	requested, applied atomic.Bool
+	// keepsConnections: connections from before the change go on.
+	keepsConnections bool
+	// wantError matches the error that those get who have lost the right.
+	wantError *regexp.Regexp
+}
+
+// apply makes the change with a function that returns once the broker has it.
+func (r *revocation) apply(change func() error) error {
+	r.requested.Store(true)
+	err := change()
+	r.applied.Store(err == nil)
+	return err
+}
+
+// loadWriter is a producer of franz-go that writes 0, 1, 2 and so on to a topic of its own.
+type loadWriter struct {
+	name, topic string
+	options     []kgo.Opt
+	reconnects  bool
+	// revoked is nil if the writer may write to the end.
+	revoked *revocation
+
+	// rounds counts all that have ended; refusals the late ones that got revoked.refusal.
+	rounds, rejections atomic.Int64
+	// failure is the first error that no revocation explains, or the first late acknowledgement.
+	failure clients.FirstError
+
+	// records, by their numbers, and clients belong to run until it returns.
+	records []loadRecord
+	clients int
+}
+
+// loadRecord is late if it was begun when its writer must have been refused.
+type loadRecord struct{ acknowledged, late bool }
+
+// run writes until stop is set and its round has ended.
+func (w *loadWriter) run(ctx context.Context, stop *atomic.Bool) {
+	for !stop.Load() && ctx.Err() == nil && w.failure.Get() == nil {
+		w.runClient(ctx, stop)
+	}
+}
+
+// runClient writes with a new client, until that has trouble with a connection or is due to
+// reconnect.
+func (w *loadWriter) runClient(ctx context.Context, stop *atomic.Bool) {
+	late := w.revoked != nil && w.revoked.applied.Load()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	client, err := kgo.NewClient(append(slices.Clip(w.options), kgo.ProducerLinger(0),
+		kgo.WithHooks(failureHook(cancel)), kgo.DisableClientMetrics())...)
+	if err != nil {
+		w.failure.Set(err)
+		return
+	}
+	defer client.Close()
+	w.clients++
+	for round := 0; !stop.Load() && (!w.reconnects || round < roundsPerClient); round++ {
+		late = late || w.revoked != nil && !w.revoked.keepsConnections && w.revoked.applied.Load()
+		err := w.write(ctx, client, late)
+		w.rounds.Add(1)
+		switch {
+		case err == nil && late:
+			w.failure.Set(errors.New("records are acknowledged after the revocation"))
+		case err == nil:
+			time.Sleep(roundPause)
+			continue
+		case w.revoked == nil || !w.revoked.requested.Load():
+			w.failure.Set(fmt.Errorf("before record %d: %w", len(w.records), err))
+		case late && w.revoked.wantError.MatchString(err.Error()):
+			w.rejections.Add(1)
+		}
+		time.Sleep(failurePause)
+		if ctx.Err() != nil || w.failure.Get() != nil {
+			return
+		}
+	}
+}
+
+// write is one round.
+func (w *loadWriter) write(ctx context.Context, client *kgo.Client, late bool) (err error) {
+	type response struct {
+		number int
+		err    error
+	}
+	responses := make(chan response, roundRecords)
+	for range roundRecords {
+		number := len(w.records)
+		w.records = append(w.records, loadRecord{late: late})
+		client.Produce(ctx, &kgo.Record{Topic: w.topic, Value: fmt.Append(nil, number)},
+			func(_ *kgo.Record, err error) { responses <- response{number, err} })
+	}
+	for range roundRecords {
+		select {
+		case a := <-responses:
+			w.records[a.number].acknowledged = a.err == nil
+			err = cmp.Or(err, a.err)
+		case <-ctx.Done():
+		}
+	}
+	return cmp.Or(context.Cause(ctx), err)
+}
+
+// check compares the topic's values with what the writer was told.
+func (w *loadWriter) check(values []string) error {
+	stored, last := make([]bool, len(w.records)), -1
+	for _, value := range values {
+		number, err := strconv.Atoi(value)
+		if err != nil || number <= last || number >= len(w.records) {
+			return fmt.Errorf("record %q follows %d, of %d written", value, last, len(w.records))
+		}
+		stored[number], last = true, number
+	}
+	for number, r := range w.records {
+		if r.acknowledged && !stored[number] {
+			return fmt.Errorf("acknowledged record %d is missing", number)
+		}
+		if r.late && stored[number] {
+			return fmt.Errorf("record %d was sent after the revocation but was stored", number)
+		}
+	}
+	return w.failure.Get()
+}
+
+// failureHook is told of a client's failed connections and requests, which its retries would
+// hide.
+type failureHook func(error)
+
+func (report failureHook) OnBrokerConnect(
+	_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error,
+) {
+	if err != nil {
+		report(err)
+	}
+}
+
+func (report failureHook) OnBrokerE2E(_ kgo.BrokerMetadata, _ int16, e kgo.BrokerE2E) {
+	if err := e.Err(); err != nil {
+		report(err)
+	}
+}
+
+// dialTLS also returns the serial number of the broker's certificate.
+func dialTLS(ctx context.Context, address string, config *tls.Config) (net.Conn, string, error) {
+	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, "", err
+	}
+	return conn, conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
+}

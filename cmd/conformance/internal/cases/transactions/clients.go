@@ -1,0 +1,80 @@
+package transactions
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/member"
+	"odradek/cmd/conformance/internal/suite"
+)
+
+// Cases returns the transactions/* cases.
+func Cases() []suite.Case { return append(clientCases(), takeoverCases()...) }
+
+// clientCases have a client's own transactional producer write four transactions. Each
+// has one record, and an offset of a group whose name is the transactional id, too:
+//
+//	"committed" 1   is committed
+//	"aborted"   2   is aborted
+//	"fenced"    3   is open when a second producer takes the id, and its commit must fail
+//	"last"      4   is committed by that one
+func clientCases() (all []suite.Case) {
+	for _, name := range []string{"sarama", "confluent-kafka"} {
+		all = append(all, suite.Case{Name: "transactions/" + name,
+			Run: func(ctx context.Context, s *suite.Suite) error {
+				programs, err := s.MemberPrograms(ctx)
+				if err != nil {
+					return err
+				}
+				at := slices.IndexFunc(programs, func(p *member.Program) bool { return p.Name == name })
+				if at < 0 {
+					return fmt.Errorf("%w: %s is unavailable", suite.ErrSkip, name)
+				}
+				topic, err := s.CreateTopic(ctx, 1)
+				if err != nil {
+					return err
+				}
+				words := slices.Concat(programs[at].TransactionCommand, []string{s.Bootstrap, topic, topic})
+				if _, err := command.Output(ctx, nil, words[0], words[1:]...); err != nil {
+					return err
+				}
+				return checkCommitted(ctx, s, topic)
+			}})
+	}
+	return all
+}
+
+// checkCommitted reads what is committed of those four transactions.
+func checkCommitted(ctx context.Context, s *suite.Suite, topic string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap), kgo.ConsumeTopics(topic),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	var got []string
+	for !slices.Contains(got, "last") {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("after %q: %w", got, err)
+		}
+		fetches.EachRecord(func(r *kgo.Record) { got = append(got, string(r.Value)) })
+	}
+	offsets, err := kadm.NewClient(client).FetchOffsets(kadm.RequireStable(ctx), topic)
+	if err != nil {
+		return err
+	}
+	offset, _ := offsets.Lookup(topic, 0)
+	if len(got) != 2 || got[0] != "committed" || offset.At != 4 {
+		return fmt.Errorf("a reader gets %q, and the group's offset is %d", got, offset.At)
+	}
+	return nil
+}

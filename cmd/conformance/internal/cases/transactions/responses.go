@@ -1,0 +1,241 @@
+package transactions
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+)
+
+// queryTransactions asks a broker all that transactions have to do with, and returns the answers
+// as lines: ends, batches one by one with what was aborted in them, contents, producers and
+// the offsets of groups.
+func queryTransactions(ctx context.Context, broker string) ([]string, error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DisableClientMetrics())
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	a := &collector{client: client, broker: broker}
+	for _, topic := range transactionTopics() {
+		for partition := range transactionPartitions(topic) {
+			if err := a.partition(ctx, topic, partition); err != nil {
+				return nil, fmt.Errorf("%s-%d: %w", topic, partition, err)
+			}
+		}
+	}
+	for i := range transactionGroups {
+		for _, stable := range []bool{false, true} {
+			if err := a.group(ctx, fmt.Sprintf("group-%d", i), stable); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return a.lines, nil
+}
+
+// transactionTopics are those that have transactions.
+func transactionTopics() []string {
+	return []string{transactionsTopic, compactedTopic, kafka.ConsumerOffsetsTopic}
+}
+
+// transactionPartitions is how many partitions one of them has.
+func transactionPartitions(topic string) int32 {
+	return map[string]int32{transactionsTopic: 2, compactedTopic: 1,
+		kafka.ConsumerOffsetsTopic: 3}[topic]
+}
+
+// collector collects answers.
+type collector struct {
+	client *kgo.Client
+	broker string
+	lines  []string
+}
+
+func (a *collector) addf(format string, args ...any) {
+	a.lines = append(a.lines, fmt.Sprintf(format, args...))
+}
+
+// partition asks for a partition's ends, batches, contents and producers.
+func (a *collector) partition(ctx context.Context, topic string, partition int32) error {
+	admin := kadm.NewClient(a.client)
+	start, err := admin.ListStartOffsets(ctx, topic)
+	if err != nil {
+		return err
+	}
+	end, err := admin.ListEndOffsets(ctx, topic)
+	if err != nil {
+		return err
+	}
+	stable, err := admin.ListCommittedOffsets(ctx, topic)
+	if err != nil {
+		return err
+	}
+	from, _ := start.Lookup(topic, partition)
+	to, _ := end.Lookup(topic, partition)
+	committed, _ := stable.Lookup(topic, partition)
+	a.addf("%s-%d: from %d to %d, committed to %d", topic, partition,
+		from.Offset, to.Offset, committed.Offset)
+	for _, isolation := range []int8{0, 1} {
+		for offset := from.Offset; offset < to.Offset; {
+			next, err := a.batch(ctx, topic, partition, offset, isolation)
+			if err != nil {
+				return fmt.Errorf("batch at %d: %w", offset, err)
+			}
+			if next == offset {
+				break
+			}
+			offset = next
+		}
+	}
+	if topic != kafka.ConsumerOffsetsTopic {
+		bounds := [2]int64{from.Offset, committed.Offset}
+		if err := a.contents(ctx, topic, partition, bounds); err != nil {
+			return err
+		}
+	}
+	return a.producers(ctx, topic, partition)
+}
+
+// batch fetches one batch: where it ends, what is in it and what was aborted there. Kafka names
+// transactions beyond it, too, as far as the next entry of the offset index.
+func (a *collector) batch(ctx context.Context, topic string, partition int32, offset int64,
+	isolation int8) (next int64, err error) {
+	q := kmsg.NewPtrFetchRequest()
+	q.Version, q.MaxBytes, q.MinBytes, q.MaxWaitMillis = 12, 1, 0, 0
+	q.IsolationLevel, q.SessionEpoch = isolation, -1
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, offset, 1
+	t := kmsg.NewFetchRequestTopic()
+	t.Topic, t.Partitions = topic, append(t.Partitions, p)
+	q.Topics = append(q.Topics, t)
+	shards := a.client.RequestSharded(ctx, fetchV12{q})
+	if shards[0].Err != nil {
+		return 0, shards[0].Err
+	}
+	got := shards[0].Resp.(*kmsg.FetchResponse)
+	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
+		return 0, err
+	}
+	found := got.Topics[0].Partitions[0]
+	if err := kerr.ErrorForCode(found.ErrorCode); err != nil {
+		return 0, err
+	}
+	next, text, producer := offset, "nothing", kafka.NoProducerID
+	if len(found.RecordBatches) > 0 {
+		b, _, err := batch.Next(found.RecordBatches)
+		if err != nil {
+			return 0, err
+		}
+		if next = int64(b.NextOffset()); !b.IsControl() && b.RecordCount() > 0 {
+			producer = b.ProducerID()
+		}
+		text = fmt.Sprintf("%d..%d crc %x", b.BaseOffset(), b.LastOffset(),
+			crc32.ChecksumIEEE(b[batch.PrefixSize+4:]))
+	}
+	aborted := slices.DeleteFunc(found.AbortedTransactions,
+		func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+			// A rebuilt index lacks the transactions whose records compaction has removed.
+			removed := strings.Contains(topic, "compacted") && t.ProducerID != int64(producer)
+			return t.FirstOffset >= next || removed
+		})
+	var list []string
+	for _, t := range aborted {
+		list = append(list, fmt.Sprintf("{%d from %d}", t.ProducerID, t.FirstOffset))
+	}
+	a.addf("%s-%d isolation %d at %d: %s, aborted %v, watermarks %d %d", topic, partition, isolation,
+		offset, text, list, found.HighWatermark, found.LastStableOffset)
+	return next, nil
+}
+
+// fetchV12 is a request whose version is fixed: topics are named, not numbered.
+type fetchV12 struct{ *kmsg.FetchRequest }
+
+// MaxVersion implements kmsg.Request.
+func (p fetchV12) MaxVersion() int16 { return 12 }
+
+// contents reads what a consumer of committed records is given.
+func (a *collector) contents(ctx context.Context, topic string, partition int32,
+	bounds [2]int64) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(a.broker), kgo.DisableClientMetrics(),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
+			topic: {partition: kgo.NewOffset().At(bounds[0])}}))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	for last := int64(-1); last < bounds[1]-1; {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return fmt.Errorf("read committed records from %d on: %w", last+1, err)
+		}
+		fetches.EachRecord(func(r *kgo.Record) {
+			last = r.Offset
+			a.addf("%s-%d committed %d: %s %x", topic, partition, r.Offset, r.Key,
+				crc32.ChecksumIEEE(r.Value))
+		})
+	}
+	return nil
+}
+
+// producers asks for what the partition remembers of its producers.
+func (a *collector) producers(ctx context.Context, topic string, partition int32) error {
+	q := kmsg.NewPtrDescribeProducersRequest()
+	t := kmsg.NewDescribeProducersRequestTopic()
+	t.Topic, t.Partitions = topic, []int32{partition}
+	q.Topics = append(q.Topics, t)
+	response, err := q.RequestWith(ctx, a.client)
+	if err != nil {
+		return err
+	}
+	producers := response.Topics[0].Partitions[0].ActiveProducers
+	slices.SortFunc(producers,
+		func(a, b kmsg.DescribeProducersResponseTopicPartitionActiveProducer) int {
+			return int(a.ProducerID - b.ProducerID)
+		})
+	for _, p := range producers {
+		a.addf("%s-%d producer %d: epoch %d, sequence %d, at %d, coordinator %d, transaction from %d",
+			topic, partition, p.ProducerID, p.ProducerEpoch, p.LastSequence, p.LastTimestamp,
+			p.CoordinatorEpoch, p.CurrentTxnStartOffset)
+	}
+	return nil
+}
+
+// group asks for a group's offsets, as they are or only when they are stable.
+func (a *collector) group(ctx context.Context, group string, stable bool) error {
+	q := kmsg.NewPtrOffsetFetchRequest()
+	q.RequireStable = stable
+	asked := kmsg.NewOffsetFetchRequestGroup()
+	asked.Group, asked.Topics = group, nil
+	q.Groups = append(q.Groups, asked)
+	response, err := q.RequestWith(ctx, a.client)
+	if err != nil {
+		return err
+	}
+	for _, g := range response.Groups {
+		a.addf("%s, stable %v: error %d", g.Group, stable, g.ErrorCode)
+		for _, t := range g.Topics {
+			slices.SortFunc(t.Partitions, func(a, b kmsg.OffsetFetchResponseGroupTopicPartition) int {
+				return int(a.Partition - b.Partition)
+			})
+			for _, p := range t.Partitions {
+				a.addf("%s, stable %v: %s-%d at %d, epoch %d, metadata %q, error %d", g.Group, stable,
+					t.Topic, p.Partition, p.Offset, p.LeaderEpoch, *p.Metadata, p.ErrorCode)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,50 @@
+package command
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// Exists reports whether a program is on the PATH.
+func Exists(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
+}
+
+// Excerpt shortens what a client printed, for a report.
+func Excerpt(text string) string {
+	text = strings.TrimSpace(text)
+	if lines := strings.Split(text, "\n"); len(lines) > 3 {
+		text = strings.Join(lines[len(lines)-3:], " / ")
+	}
+	if len(text) > 300 {
+		text = text[:300] + "..."
+	}
+	return text
+}
+
+// Output runs a program and returns what it printed.
+func Output(ctx context.Context, stdin []byte, name string, args ...string) ([]byte, error) {
+	var out bytes.Buffer
+	err := Stream(ctx, bytes.NewReader(stdin), &out, name, args...)
+	return out.Bytes(), err
+}
+
+// Stream runs a program between a reader and a writer; what it said on standard
+// error becomes part of the error.
+func Stream(ctx context.Context, in io.Reader, out io.Writer, name string, args ...string) error {
+	c := exec.CommandContext(ctx, name, args...)
+	c.WaitDelay = 5 * time.Second
+	var errs bytes.Buffer
+	c.Stdin, c.Stdout, c.Stderr = in, out, &errs
+	if err := c.Run(); err != nil {
+		return fmt.Errorf("%s: %w: %s", filepath.Base(name), err, Excerpt(errs.String()))
+	}
+	return nil
+}

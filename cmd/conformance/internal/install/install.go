@@ -1,0 +1,123 @@
+package install
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"odradek/cmd/conformance/internal/command"
+)
+
+// Python is Debian's interpreter, for which the python3-* packages are installed.
+const Python = "/usr/bin/python3"
+
+const kafkajsVersion = "2.2.4"
+
+// The Go clients are built in a separate module, so that this one does not depend on them.
+var (
+	//go:embed go.mod.txt
+	goMod []byte
+	//go:embed go.sum.txt
+	goSum []byte
+)
+
+// Odradek builds the odradek binary in dir and returns its path.
+func Odradek(ctx context.Context, dir string) (string, error) {
+	binary := filepath.Join(dir, "odradek")
+	_, err := command.Output(ctx, nil, "go", "build", "-o", binary, "odradek/cmd/odradek")
+	return binary, err
+}
+
+// GoProgram builds a program that uses sarama or kafka-go, and returns its path. The sources are
+// files in dir whose names end in ".go.txt".
+func GoProgram(ctx context.Context, dir string, sources ...string) (string, error) {
+	module, err := os.MkdirTemp(dir, "module-")
+	if err != nil {
+		return "", err
+	}
+	err = errors.Join(os.WriteFile(filepath.Join(module, "go.mod"), goMod, 0o600),
+		os.WriteFile(filepath.Join(module, "go.sum"), goSum, 0o600))
+	for _, source := range sources {
+		err = errors.Join(err, os.Rename(filepath.Join(dir, source),
+			filepath.Join(module, strings.TrimSuffix(source, ".txt"))))
+	}
+	if err != nil {
+		return "", err
+	}
+	binary := filepath.Join(module, "client")
+	_, err = command.Output(ctx, nil, "go", "build", "-C", module, "-o", binary, ".")
+	return binary, err
+}
+
+// KafkaJS installs kafkajs in the user's cache if it is missing. It returns the command that runs a
+// script with that library.
+func KafkaJS(ctx context.Context, script string) ([]string, error) {
+	if !command.Exists("node") || !command.Exists("npm") {
+		return nil, errors.New("kafkajs: node or npm not found in PATH")
+	}
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return nil, fmt.Errorf("kafkajs: %w", err)
+	}
+	home := filepath.Join(cache, "odradek-conformance", "kafkajs-"+kafkajsVersion)
+	modules := filepath.Join(home, "node_modules")
+	if _, err := os.Stat(filepath.Join(modules, "kafkajs", "package.json")); err != nil {
+		if _, err := command.Output(ctx, nil, "npm", "install", "--no-audit", "--no-fund",
+			"--prefix", home, "kafkajs@"+kafkajsVersion); err != nil {
+			return nil, fmt.Errorf("kafkajs cannot be installed: %w", err)
+		}
+	}
+	return []string{"env", "NODE_PATH=" + modules, "KAFKAJS_NO_PARTITIONER_WARNING=1", "node",
+		script}, nil
+}
+
+// Kcat installs kcat if it is missing.
+func Kcat(ctx context.Context) error {
+	return debian(ctx, "kcat", func() bool { return command.Exists("kcat") })
+}
+
+// KafkaPython installs kafka-python if it is missing.
+func KafkaPython(ctx context.Context) error { return pythonModule(ctx, "python3-kafka", "kafka") }
+
+// ConfluentKafka installs the Python binding of librdkafka if it is missing.
+func ConfluentKafka(ctx context.Context) error {
+	return pythonModule(ctx, "python3-confluent-kafka", "confluent_kafka")
+}
+
+func pythonModule(ctx context.Context, debianPackage, module string) error {
+	return debian(ctx, debianPackage, func() bool {
+		_, err := command.Output(ctx, nil, Python, "-c", "import "+module)
+		return err == nil
+	})
+}
+
+// debian gets a Debian package unless it is there.
+func debian(ctx context.Context, name string, installed func() bool) error {
+	if installed() {
+		return nil
+	}
+	if !command.Exists("apt-get") {
+		return fmt.Errorf("%s is not installed, and there is no apt-get to install it with", name)
+	}
+	if os.Geteuid() != 0 {
+		return fmt.Errorf("%s is not installed; run `apt-get install %s` as root", name, name)
+	}
+	_, err := command.Output(ctx, nil, "apt-get", "install", "-y", "-q", name)
+	if err != nil {
+		// The lists of a fresh machine are empty.
+		if _, err = command.Output(ctx, nil, "apt-get", "update", "-q"); err == nil {
+			_, err = command.Output(ctx, nil, "apt-get", "install", "-y", "-q", name)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%s cannot be installed: %w", name, err)
+	}
+	if !installed() {
+		return fmt.Errorf("%s was installed, and does not run", name)
+	}
+	return nil
+}

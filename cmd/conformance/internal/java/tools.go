@@ -1,0 +1,117 @@
+package java
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"odradek/cmd/conformance/internal/command"
+)
+
+// ClassPathVariable says where Kafka's own Java tools are, as the flag does.
+const ClassPathVariable = "KAFKA_CLASSPATH"
+
+// heap is for one tool. Kafka's own scripts give it half of that; a console
+// producer of long lines is happier with some more.
+const heap = "-Xmx512m"
+
+// quickStart disables the optimizing compiler, which does not pay off in a short run.
+const quickStart = "-XX:TieredStopAtLevel=1"
+
+// LogConfig sends warnings of the tools to standard error: by default some of
+// them stand between the records.
+const LogConfig = `status = error
+appender.stderr.type = Console
+appender.stderr.name = stderr
+appender.stderr.target = SYSTEM_ERR
+appender.stderr.layout.type = PatternLayout
+appender.stderr.layout.pattern = %p %c{1} %m%n
+rootLogger.level = warn
+rootLogger.appenderRef.stderr.ref = stderr
+`
+
+// toolClasses are Kafka's own tools: the class each of its scripts runs.
+var toolClasses = map[string]string{
+	"broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
+	"cluster":             "org.apache.kafka.tools.ClusterTool",
+	"configs":             "kafka.admin.ConfigCommand",
+	"console-consumer":    "org.apache.kafka.tools.consumer.ConsoleConsumer",
+	"consumer-groups":     "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+	"console-producer":    "org.apache.kafka.tools.ConsoleProducer",
+	"delete-records":      "org.apache.kafka.tools.DeleteRecordsCommand",
+	"dump-log":            "org.apache.kafka.tools.DumpLogSegments",
+	"features":            "org.apache.kafka.tools.FeatureCommand",
+	"get-offsets":         "org.apache.kafka.tools.GetOffsetShell",
+	"groups":              "org.apache.kafka.tools.GroupsCommand",
+	"log-dirs":            "org.apache.kafka.tools.LogDirsCommand",
+	"storage":             "kafka.tools.StorageTool",
+	"streams-groups":      "org.apache.kafka.tools.streams.StreamsGroupCommand",
+	"transactions":        "org.apache.kafka.tools.TransactionsCommand",
+	"topics":              "org.apache.kafka.tools.TopicCommand",
+	"verifiable-consumer": "org.apache.kafka.tools.VerifiableConsumer",
+
+	"console-share-consumer":   "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
+	"share-consumer-perf-test": "org.apache.kafka.tools.ShareConsumerPerformance",
+	"share-groups":             "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
+}
+
+// Tools is Kafka's own console producer and consumer.
+type Tools struct {
+	ClassPath     string
+	LogConfigFile string // the file that says where warnings go
+}
+
+// Find finds the tools, if it was told where they are.
+func Find(ctx context.Context, dir, classPath string) (*Tools, error) {
+	if classPath == "" {
+		return nil, fmt.Errorf("the Java tools: no class path was given (-kafka-classpath or $%s)",
+			ClassPathVariable)
+	}
+	if !command.Exists("java") {
+		return nil, fmt.Errorf("the Java tools: there is no java on the PATH")
+	}
+	t := &Tools{ClassPath: classPath, LogConfigFile: filepath.Join(dir, "log4j2.properties")}
+	if err := os.WriteFile(t.LogConfigFile, []byte(LogConfig), 0o600); err != nil {
+		return nil, err
+	}
+	if _, err := t.Run(ctx, nil, "topics", "--version"); err != nil {
+		return nil, fmt.Errorf("the Java tools do not run: %w", err)
+	}
+	return t, nil
+}
+
+// jvmArguments returns the arguments of java that run a class or a source file, main, with Kafka's
+// class path.
+func (t *Tools) jvmArguments(main string, args ...string) []string {
+	return append([]string{heap, "-XX:+UseSerialGC",
+		"-Dlog4j2.configurationFile=" + filepath.ToSlash(t.LogConfigFile),
+		"-cp", t.ClassPath, main}, args...)
+}
+
+// Arguments returns the arguments of java that run a tool.
+func (t *Tools) Arguments(tool string, args []string) []string {
+	return t.jvmArguments(toolClasses[tool], args...)
+}
+
+// SourceArguments returns the arguments of java that compile and run a short source file.
+func (t *Tools) SourceArguments(file string, args ...string) []string {
+	return append([]string{quickStart}, t.jvmArguments(file, args...)...)
+}
+
+// ShortRunArguments are those of java for a tool that does little: it ends before code
+// that is compiled well would pay.
+func (t *Tools) ShortRunArguments(tool string, args []string) []string {
+	return append([]string{quickStart}, t.Arguments(tool, args)...)
+}
+
+// Run runs one of the tools.
+func (t *Tools) Run(
+	ctx context.Context, stdin []byte, tool string, args ...string,
+) ([]byte, error) {
+	out, err := command.Output(ctx, stdin, "java", t.ShortRunArguments(tool, args)...)
+	if err != nil {
+		err = fmt.Errorf("%s: %w; it printed %q", tool, err, command.Excerpt(string(out)))
+	}
+	return out, err
+}

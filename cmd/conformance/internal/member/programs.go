@@ -1,0 +1,242 @@
+package member
+
+import (
+	"context"
+	"embed"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	"odradek/cmd/conformance/history"
+	"odradek/cmd/conformance/internal/install"
+	"odradek/cmd/conformance/internal/java"
+)
+
+// sources are the clients that are members of groups, as their users write them.
+//
+//go:embed programs
+var sources embed.FS
+
+// finder builds the Programs for one broker.
+type finder struct {
+	dir       string // holds a copy of the embedded programs
+	bootstrap string
+	java      *java.Tools
+}
+
+// Find returns the available clients, franz-go first, and the reasons why others are missing. It
+// writes their programs below dir and installs them if possible. tools may be nil.
+func Find(ctx context.Context, dir, bootstrap string, tools *java.Tools) (
+	programs []*Program, missing []string, err error) {
+	if err := os.CopyFS(dir, sources); err != nil {
+		return nil, nil, err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, nil, err
+	}
+	programs = []*Program{{Name: "franz-go", parse: parseEvent,
+		Protocols: []string{Classic, Consumer},
+		command: func(topic, group, protocol string) []string {
+			return []string{self, FranzCommand, bootstrap, topic, group, protocol}
+		}}}
+	f := finder{dir: filepath.Join(dir, "programs"), bootstrap: bootstrap, java: tools}
+	for _, find := range []func(context.Context) (*Program, error){
+		f.sarama, f.kcat, f.confluent, f.kafkaPython, f.kafkajs,
+	} {
+		if p, err := find(ctx); err != nil {
+			missing = append(missing, err.Error())
+		} else {
+			programs = append(programs, p)
+		}
+	}
+	if tools != nil {
+		programs = append(programs, f.verifiable(), f.console())
+	}
+	return programs, missing, nil
+}
+
+// parseEvent reads what the programs that were written for this print.
+func parseEvent(line, _ string) []history.Event {
+	if e, ok := history.Parse(line); ok {
+		return []history.Event{e}
+	}
+	return nil
+}
+
+// scripted is a member whose script takes BOOTSTRAP TOPIC GROUP SESSION HEARTBEAT.
+func (f finder) scripted(name string, command ...string) *Program {
+	return &Program{Name: name, Protocols: []string{Classic},
+		parse: parseEvent,
+		command: func(topic, group, _ string) []string {
+			return append(command[:len(command):len(command)], f.bootstrap, topic, group,
+				fmt.Sprint(sessionTimeout.Milliseconds()), fmt.Sprint(heartbeatInterval.Milliseconds()))
+		}}
+}
+
+func (f finder) sarama(ctx context.Context) (*Program, error) {
+	binary, err := install.GoProgram(ctx, f.dir, "sarama.go.txt", "sarama_transactions.go.txt")
+	if err != nil {
+		return nil, fmt.Errorf("sarama cannot be built: %w", err)
+	}
+	p := f.scripted("sarama", binary)
+	p.TransactionCommand = []string{binary, "transact"}
+	return p, nil
+}
+
+func (f finder) confluent(ctx context.Context) (*Program, error) {
+	p := f.scripted("confluent-kafka", install.Python, filepath.Join(f.dir, "confluent.py"))
+	p.TransactionCommand = []string{install.Python, filepath.Join(f.dir, "confluent_transactions.py")}
+	return p, install.ConfluentKafka(ctx)
+}
+
+func (f finder) kafkaPython(ctx context.Context) (*Program, error) {
+	p := f.scripted("kafka-python", install.Python, filepath.Join(f.dir, "kafka_python.py"))
+	return p, install.KafkaPython(ctx)
+}
+
+func (f finder) kafkajs(ctx context.Context) (*Program, error) {
+	node, err := install.KafkaJS(ctx, filepath.Join(f.dir, "kafkajs.js"))
+	return f.scripted("kafkajs", node...), err
+}
+
+// kcat is kcat -G. It commits by itself, and says nothing of it. When a signal
+// comes while it waits for a record, it commits that record and does not print it
+// (kcat.c, consume_cb).
+func (f finder) kcat(ctx context.Context) (*Program, error) {
+	err := install.Kcat(ctx)
+	p := &Program{Name: "kcat", Protocols: []string{Classic}, DropsRecord: true,
+		parse: parseKcat}
+	p.command = func(topic, group, _ string) []string {
+		return []string{"kcat", "-b", f.bootstrap, "-u", "-f", "consumed %p %o %s\n",
+			"-X", "partition.assignment.strategy=range", "-X", "auto.offset.reset=earliest",
+			"-X", "auto.commit.interval.ms=200",
+			"-X", fmt.Sprintf("session.timeout.ms=%d", sessionTimeout.Milliseconds()),
+			"-X", fmt.Sprintf("heartbeat.interval.ms=%d", heartbeatInterval.Milliseconds()),
+			"-G", group, topic}
+	}
+	return p, err
+}
+
+// kcatRebalance is what kcat prints when it is assigned partitions and loses them.
+var (
+	kcatRebalance = regexp.MustCompile(`^% Group .* rebalanced .*: (assigned|revoked): (.*)$`)
+	kcatPartition = regexp.MustCompile(`\[(\d+)\]`)
+)
+
+func parseKcat(line, _ string) []history.Event {
+	now := Millis(time.Now())
+	if strings.HasPrefix(line, "consumed ") {
+		return parseEvent(fmt.Sprintf("%d %s", now, line), "")
+	}
+	found := kcatRebalance.FindStringSubmatch(line)
+	if found == nil {
+		return nil
+	}
+	var all []history.Event
+	for _, p := range kcatPartition.FindAllStringSubmatch(found[2], -1) {
+		all = append(all, parseEvent(fmt.Sprintf("%d %s %s", now, found[1], p[1]), "")...)
+	}
+	return all
+}
+
+// verifiable is the consumer of Kafka's own system tests.
+func (f finder) verifiable() *Program {
+	return &Program{Name: "java", parse: parseVerifiable,
+		Protocols: []string{Classic, Consumer},
+		command: func(topic, group, protocol string) []string {
+			arguments := []string{"--bootstrap-server", f.bootstrap, "--topic", topic,
+				"--group-id", group, "--verbose", "--group-protocol", strings.ToUpper(protocol)}
+			if protocol == Classic {
+				arguments = append(arguments, "--session-timeout",
+					fmt.Sprint(sessionTimeout.Milliseconds()))
+			}
+			return append([]string{"java"}, f.java.Arguments("verifiable-consumer", arguments)...)
+		}}
+}
+
+// parseVerifiable reads a line of JSON.
+func parseVerifiable(line, topic string) []history.Event {
+	type position struct {
+		Topic     string
+		Partition int32
+		Offset    history.Offset
+	}
+	var event struct {
+		Timestamp  history.Millis
+		Name       string
+		Partitions []position
+		Offsets    []position
+		Success    bool
+		Value      string
+		position
+	}
+	if json.Unmarshal([]byte(line), &event) != nil {
+		return nil
+	}
+	var all []history.Event
+	each := func(kind history.Kind, positions []position) {
+		for _, p := range positions {
+			if p.Topic == topic {
+				all = append(all, history.Event{At: event.Timestamp, Kind: kind,
+					Partition: p.Partition, Offset: p.Offset, Value: event.Value})
+			}
+		}
+	}
+	switch event.Name {
+	case "partitions_assigned":
+		each(history.Assigned, event.Partitions)
+	case "partitions_revoked":
+		each(history.Revoked, event.Partitions)
+	case "record_data":
+		each(history.Consumed, []position{event.position})
+	case "offsets_committed":
+		if event.Success {
+			each(history.Committed, event.Offsets)
+		}
+	}
+	return all
+}
+
+// console is Kafka's console consumer. It says neither what it is assigned nor
+// what it commits.
+func (f finder) console() *Program {
+	return &Program{Name: "java-console", Silent: true, parse: parseConsole,
+		Protocols: []string{Classic, Consumer},
+		command: func(topic, group, protocol string) []string {
+			arguments := []string{"--bootstrap-server", f.bootstrap, "--topic", topic,
+				"--group", group, "--from-beginning",
+				"--formatter-property", "print.partition=true",
+				"--formatter-property", "print.offset=true",
+				"--command-property", "auto.commit.interval.ms=200",
+				"--command-property", "group.protocol=" + protocol}
+			if protocol == Classic {
+				arguments = append(arguments, "--command-property",
+					fmt.Sprintf("session.timeout.ms=%d", sessionTimeout.Milliseconds()),
+					"--command-property",
+					fmt.Sprintf("heartbeat.interval.ms=%d", heartbeatInterval.Milliseconds()),
+					"--command-property", "partition.assignment.strategy="+
+						"org.apache.kafka.clients.consumer.RangeAssignor")
+			}
+			return append([]string{"java"}, f.java.Arguments("console-consumer", arguments)...)
+		}}
+}
+
+// parseConsole reads "Partition:3\tOffset:17\tvalue".
+func parseConsole(line, _ string) []history.Event {
+	fields := strings.SplitN(line, "\t", 3)
+	if len(fields) != 3 {
+		return nil
+	}
+	partition, isPartition := strings.CutPrefix(fields[0], "Partition:")
+	offset, isOffset := strings.CutPrefix(fields[1], "Offset:")
+	if !isPartition || !isOffset {
+		return nil
+	}
+	return parseEvent(fmt.Sprintf("%d consumed %s %s %s", Millis(time.Now()), partition, offset,
+		fields[2]), "")
+}

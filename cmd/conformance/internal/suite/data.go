@@ -1,0 +1,63 @@
+package suite
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+)
+
+// linesPerFile is how much each pair of clients exchanges: several batches.
+const linesPerFile = 20_000
+
+// ExampleLines are log lines of many lengths, with what may trip a client:
+// carriage returns, tabs, text beyond ASCII. Empty lines and a last line without
+// newline are left to the test of our own command line: kcat drops them.
+func ExampleLines() []byte {
+	random := rand.New(rand.NewPCG(1, 2)) // the same in each run
+	var out bytes.Buffer
+	for i := range linesPerFile {
+		fmt.Fprintf(&out, "%06d GET /orders/%x?q=%s", i, random.Uint64(),
+			strings.Repeat("é\t", random.IntN(40)))
+		if i%1000 == 0 {
+			out.WriteString("\r")
+		}
+		if i%5000 == 0 {
+			out.WriteString(strings.Repeat("long ", 20_000))
+		}
+		out.WriteByte('\n')
+	}
+	return out.Bytes()
+}
+
+// NumberedTopic makes a topic with the lines 0 to 99 at the offsets 0 to 99.
+func (s *Suite) NumberedTopic(ctx context.Context) (string, error) {
+	topic, err := s.CreateTopic(ctx, 1)
+	if err != nil {
+		return "", err
+	}
+	var lines strings.Builder
+	for i := range 100 {
+		fmt.Fprintln(&lines, i)
+	}
+	_, err = s.Odradek(ctx, []byte(lines.String()), "produce", topic)
+	return topic, err
+}
+
+// Equal compares what was read with what was written.
+func Equal(got, want []byte) error {
+	if bytes.Equal(got, want) {
+		return nil
+	}
+	at := 0
+	for at < len(got) && at < len(want) && got[at] == want[at] {
+		at++
+	}
+	return fmt.Errorf("%d bytes, want %d; the first difference is at byte %d: got %q, want %q",
+		len(got), len(want), at, around(got, at), around(want, at))
+}
+
+func around(b []byte, at int) string {
+	return string(b[max(0, at-10):min(len(b), at+30)])
+}

@@ -1,0 +1,73 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// ErrNoJavaTools skips a case that needs Kafka's tools.
+var ErrNoJavaTools = fmt.Errorf("%w: Kafka's tools are unavailable", ErrSkip)
+
+// ErrExternal skips a case that would stop or reconfigure a broker that the suite did not start.
+var ErrExternal = fmt.Errorf("%w: cannot stop an external broker", ErrSkip)
+
+// Run runs the cases that are wished for and sums up.
+func (s *Suite) Run(ctx context.Context, cases []Case) error {
+	for _, c := range cases {
+		if ctx.Err() != nil {
+			return errors.New("interrupted")
+		}
+		s.runCase(ctx, c)
+	}
+	fmt.Fprintf(s.Out, "%d passed, %d failed, %d skipped\n", s.passed, s.failed, s.skipped)
+	for _, reason := range s.Missing {
+		fmt.Fprintf(s.Out, "skipped: %s\n", reason)
+	}
+	if s.failed > 0 {
+		return fmt.Errorf("%d cases failed", s.failed)
+	}
+	if s.passed == 0 {
+		return fmt.Errorf("no case ran: check the pattern %q", s.Only)
+	}
+	return nil
+}
+
+// CaseTimeout bounds one case: a client that hangs is a failure, not a wait.
+const CaseTimeout = 2 * time.Minute
+
+// ErrSkip ends a case that cannot run here.
+var ErrSkip = errors.New("skipped")
+
+// Case is one thing that must hold.
+type Case struct {
+	Name string
+	Run  Func
+}
+
+// Func runs a case. It returns nil if the case passes.
+type Func = func(context.Context, *Suite) error
+
+// runCase runs a case and reports it.
+func (s *Suite) runCase(ctx context.Context, c Case) {
+	if !s.Only.MatchString(c.Name) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	begin := time.Now()
+	err := c.Run(ctx, s)
+	took := time.Since(begin).Round(time.Millisecond)
+	switch {
+	case err == nil:
+		s.passed++
+		fmt.Fprintf(s.Out, "pass  %s (%v)\n", c.Name, took)
+	case errors.Is(err, ErrSkip):
+		s.skipped++
+		fmt.Fprintf(s.Out, "skip  %s: %v\n", c.Name, err)
+	default:
+		s.failed++
+		fmt.Fprintf(s.Out, "FAIL  %s (%v): %v\n", c.Name, took, err)
+	}
+}
