@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -177,17 +178,9 @@ func (p permanent) Unwrap() error { return p.error }
 // retry is like watch, but repeats do until it succeeds.
 func (r *run) retry(ctx context.Context, what string, do func(context.Context) error) error {
 	return r.watch(ctx, what, func(ctx context.Context) error {
-		for {
-			err := do(ctx)
-			if err == nil || errors.As(err, new(permanent)) {
-				return err
-			}
-			select {
-			case <-ctx.Done():
-				return err
-			case <-time.After(pollInterval):
-			}
-		}
+		return wait.Retry(ctx, pollInterval, stepTimeout,
+			func(err error) bool { return !errors.As(err, new(permanent)) },
+			func() error { return do(ctx) })
 	})
 }
 

@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os/exec"
@@ -47,4 +48,12 @@ func Stream(ctx context.Context, in io.Reader, out io.Writer, name string, args 
 		return fmt.Errorf("%s: %w: %s", filepath.Base(name), err, Excerpt(errs.String()))
 	}
 	return nil
+}
+
+// IgnoreExitStatus returns nil if err reports a non-zero exit status, and otherwise err.
+func IgnoreExitStatus(err error) error {
+	if _, ok := errors.AsType[*exec.ExitError](err); ok {
+		return nil
+	}
+	return err
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -15,6 +16,7 @@ import (
 
 	"odradek/cmd/conformance/history"
 	"odradek/cmd/conformance/internal/command"
+	"odradek/internal/base/process"
 )
 
 const (
@@ -65,9 +67,8 @@ var ignoredOutput = regexp.MustCompile(`^\s*$|^% Reached end|^{"timestamp"|KIP-8
 type Process struct {
 	Program *Program
 	Name    string
-	process *exec.Cmd
-	done    chan struct{} // closed when the process has ended and all it said was read
-	exitErr error         // how the process ended; after done
+	process *process.Process
+	done    chan struct{} // closed when the process has exited and its output has been read
 
 	lock     sync.Mutex
 	recorded history.Member
@@ -78,20 +79,17 @@ type Process struct {
 func Start(p *Program, name, topic, group, protocol string) (*Process, error) {
 	arguments := p.command(topic, group, protocol)
 	m := &Process{Program: p, Name: name, done: make(chan struct{}),
-		process:  exec.Command(arguments[0], arguments[1:]...),
 		recorded: history.Member{Name: name, Silent: p.Silent, Started: Millis(time.Now())}}
 	// One pipe for both, so that kcat's lines stay in order.
 	in, out, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	m.process.Stdout, m.process.Stderr = out, out
-	err = m.process.Start()
-	if closed := out.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("start %s: %w", name, err), in.Close())
+	defer out.Close() // the child has its own descriptor
+	c := exec.Command(arguments[0], arguments[1:]...)
+	c.Stdout, c.Stderr = out, out
+	if m.process, err = process.Start(c, process.Options{Name: name}); err != nil {
+		return nil, errors.Join(err, in.Close())
 	}
 	go m.readOutput(in, topic)
 	return m, nil
@@ -113,32 +111,27 @@ func (m *Process) readOutput(in io.ReadCloser, topic string) {
 		m.lock.Unlock()
 	}
 	_ = in.Close() // it was read to its end
-	m.exitErr = m.process.Wait()
+	<-m.process.Exited()
 }
 
 // Kill ends the member as kill -9 does.
 func (m *Process) Kill() {
-	_ = m.process.Process.Kill() // an error means that it has ended already
+	m.process.Kill()
 	<-m.done
 }
 
-// Stop tells the member to commit and leave.
+// Stop sends SIGTERM, on which the member commits and leaves the group, and waits for it to exit.
 func (m *Process) Stop() error {
-	if m.Exited() {
-		return fmt.Errorf("%s had already exited (%w); output: %s", m.Name, m.exitErr, m.Output())
+	err := command.IgnoreExitStatus(m.process.Stop(syscall.SIGTERM, stopTimeout))
+	<-m.done
+	if err != nil {
+		// err ends with the process's log, which is empty because readOutput takes the output.
+		return fmt.Errorf("%w%s", err, m.Output())
 	}
-	if err := m.process.Process.Signal(syscall.SIGTERM); err != nil {
-		return fmt.Errorf("stop %s: %w", m.Name, err)
-	}
-	select {
-	case <-m.done:
-		return nil
-	case <-time.After(stopTimeout):
-		m.Kill()
-		return fmt.Errorf("%s did not exit when signalled; output: %s", m.Name, m.Output())
-	}
+	return nil
 }
 
+// Exited reports whether the member has exited.
 func (m *Process) Exited() bool {
 	select {
 	case <-m.done:
@@ -159,9 +152,9 @@ func (m *Process) Output() string {
 func (m *Process) History() history.Member {
 	m.lock.Lock()
 	defer m.lock.Unlock()
-	event := m.recorded
-	event.Events = append([]history.Event(nil), m.recorded.Events...)
-	return event
+	recorded := m.recorded
+	recorded.Events = slices.Clone(recorded.Events)
+	return recorded
 }
 
 // Consumed is how many records it has consumed so far.

@@ -1,16 +1,12 @@
 package server
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -19,6 +15,8 @@ import (
 
 	"odradek/cmd/conformance/internal/command"
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/process"
+	"odradek/internal/base/procfs"
 )
 
 // Broker is a broker in a process of its own: one of this tree, or one that the user
@@ -30,8 +28,8 @@ type Broker struct {
 	Timeout time.Duration
 	Dir     string
 	Address string
-	process *exec.Cmd
-	log     *os.File
+	logPath string
+	process *process.Process // nil unless the broker was started and not stopped since
 }
 
 const (
@@ -67,15 +65,14 @@ func StartOdradek(ctx context.Context, binary, dir string) (*Broker, error) {
 	return b, b.Start(ctx)
 }
 
-// New allocates an address and creates dir/broker.log. It does not start the broker.
+// New allocates an address for a broker that logs to dir/broker.log. It does not start it.
 func New(serve []string, dir string) (*Broker, error) {
 	address, err := loopback.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
-	b := &Broker{command: serve, Timeout: DefaultTimeout, Dir: dir, Address: address}
-	b.log, err = os.Create(filepath.Join(dir, "broker.log"))
-	return b, err
+	return &Broker{command: serve, Timeout: DefaultTimeout, Dir: dir, Address: address,
+		logPath: filepath.Join(dir, "broker.log")}, nil
 }
 
 // Start runs the broker and waits until it answers.
@@ -84,90 +81,45 @@ func (b *Broker) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var command []string
+	replacer := strings.NewReplacer("{address}", b.Address, "{port}", port, "{dir}", b.Dir)
+	var words []string
 	for _, word := range b.command {
-		command = append(command, strings.NewReplacer("{address}", b.Address, "{port}", port,
-			"{dir}", b.Dir).Replace(word))
-	}
-	b.process = exec.Command(command[0], command[1:]...)
-	b.process.Stdout, b.process.Stderr = b.log, b.log
-	if err := b.process.Start(); err != nil {
-		return err
+		words = append(words, replacer.Replace(word))
 	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Address), kgo.DisableClientMetrics())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, b.Timeout)
-	defer cancel()
-	for {
-		if err = client.Ping(ctx); err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			b.Kill()
-			return fmt.Errorf("the broker does not respond: %w; output: %s", err, b.Output())
-		case <-time.After(50 * time.Millisecond):
-		}
+	b.process, err = process.Start(exec.Command(words[0], words[1:]...),
+		process.Options{Name: "the broker", LogPath: b.logPath})
+	if err == nil {
+		err = b.process.Await(ctx, 50*time.Millisecond, b.Timeout, client.Ping)
 	}
-}
-
-// Output is the end of what the broker printed.
-func (b *Broker) Output() string {
-	text, err := os.ReadFile(b.log.Name())
 	if err != nil {
-		return err.Error()
-	}
-	return command.Excerpt(string(text))
-}
-
-// Kill ends the broker as kill -9 does.
-func (b *Broker) Kill() {
-	if b.process == nil || b.process.Process == nil {
-		return
-	}
-	// Errors mean that it has ended already, which is what is wanted.
-	_ = b.process.Process.Kill()
-	_ = b.process.Wait()
-	b.process = nil
-}
-
-// Close closes the log file. The broker cannot be started afterwards.
-func (b *Broker) Close() error { return b.log.Close() }
-
-// StopJVM is stop for a broker that ends with a status of its own when it is asked to, as a
-// Java machine does.
-func (b *Broker) StopJVM() error {
-	err := b.Stop()
-	var status *exec.ExitError
-	if errors.As(err, &status) {
-		b.process = nil
-		return nil
+		b.Kill()
 	}
 	return err
 }
 
-// Stop asks the broker to end, as Ctrl-C does.
-func (b *Broker) Stop() error {
-	if err := b.process.Process.Signal(syscall.SIGINT); err != nil {
-		return err
-	}
-	done := make(chan error, 1)
-	go func() { done <- b.process.Wait() }()
-	select {
-	case err := <-done:
-		b.process = nil
-		if err != nil {
-			return fmt.Errorf("the process exited with %w; output: %s", err, b.Output())
-		}
-		return nil
-	case <-time.After(b.Timeout):
-		b.Kill()
-		return errors.New("the process did not exit")
-	}
+// Output returns the last lines of the log.
+func (b *Broker) Output() string { return command.Excerpt(process.Tail(b.logPath)) }
+
+// Kill sends SIGKILL and waits for the broker to exit. It does nothing to a stopped broker.
+func (b *Broker) Kill() {
+	b.process.Kill()
+	b.process = nil
 }
+
+// Stop sends SIGINT and waits for the broker to exit with status 0.
+func (b *Broker) Stop() error {
+	err := b.process.Stop(syscall.SIGINT, b.Timeout)
+	b.process = nil
+	return err
+}
+
+// StopJVM is like Stop but accepts any exit status, because a JVM's status reports the signal.
+func (b *Broker) StopJVM() error { return command.IgnoreExitStatus(b.Stop()) }
 
 // ResidentBytes returns the broker's resident memory in bytes, or 0 for an external broker or
 // without Linux's /proc.
@@ -175,16 +127,8 @@ func (b *Broker) ResidentBytes() (int64, error) {
 	if b == nil || b.process == nil || runtime.GOOS != "linux" {
 		return 0, nil
 	}
-	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(b.process.Process.Pid), "statm"))
-	if err != nil {
-		return 0, fmt.Errorf("the broker exited: %w; output: %s", err, b.Output())
-	}
-	fields := bytes.Fields(text) // size resident shared ...
-	if len(fields) < 2 {
-		return 0, fmt.Errorf("statm is %q", text)
-	}
-	pages, err := strconv.ParseInt(string(fields[1]), 10, 64)
-	return pages * int64(os.Getpagesize()), err
+	memory, err := procfs.ReadMemory(b.process.PID())
+	return memory.Resident, cmp.Or(b.process.Err(), err)
 }
 
 // ClusterSettings are the nodes': three replicas of everything, and groups that form at once.

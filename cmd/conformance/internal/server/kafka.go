@@ -51,8 +51,7 @@ type KafkaOptions struct {
 }
 
 // NewKafka prepares Apache Kafka itself, from the class path of its tools, in a directory.
-func NewKafka(ctx context.Context, tools *java.Tools, dir string, setup KafkaOptions) (*Broker,
-	error) {
+func NewKafka(ctx context.Context, tools *java.Tools, dir string, o KafkaOptions) (*Broker, error) {
 	properties := filepath.Join(dir, "kafka.properties")
 	b, err := New([]string{"java", "-Xmx384m", "-XX:+UseSerialGC",
 		"-Dlog4j2.configurationFile=" + tools.LogConfigFile, "-cp", tools.ClassPath, "kafka.Kafka",
@@ -61,26 +60,23 @@ func NewKafka(ctx context.Context, tools *java.Tools, dir string, setup KafkaOpt
 		return nil, err
 	}
 	b.Timeout *= TimeoutFactor
-	b.log.Close()
-	if b.log, err = os.Create(filepath.Join(dir, "kafka.log")); err != nil {
-		return nil, err
-	}
+	b.logPath = filepath.Join(dir, "kafka.log")
 	controller, err := loopback.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
 	format := []string{"format", "-t", KafkaClusterID, "-c", properties}
 	voters := "controller.quorum.voters=1@{controller}\n"
-	if setup.Standalone {
+	if o.Standalone {
 		format = append(format, "--standalone")
 		voters = "controller.quorum.bootstrap.servers={controller}\n"
 	}
 	text := strings.NewReplacer("{address}", b.Address, "{controller}", controller, "{dir}", dir).
-		Replace(kafkaProperties + voters + strings.Join(setup.Settings, "\n") + "\n")
+		Replace(kafkaProperties + voters + strings.Join(o.Settings, "\n") + "\n")
 	if err := os.WriteFile(properties, []byte(text), 0o600); err != nil {
 		return nil, err
 	}
-	if _, err := tools.Run(ctx, nil, "storage", append(format, setup.Format...)...); err != nil {
+	if _, err := tools.Run(ctx, nil, "storage", append(format, o.Format...)...); err != nil {
 		return nil, fmt.Errorf("format Kafka's directory: %w", err)
 	}
 	return b, nil

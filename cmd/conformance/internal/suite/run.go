@@ -37,6 +37,9 @@ func (s *Suite) Run(ctx context.Context, cases []Case) error {
 // CaseTimeout bounds one case: a client that hangs is a failure, not a wait.
 const CaseTimeout = 2 * time.Minute
 
+// PollInterval is how often a case checks a condition that it waits for.
+const PollInterval = 100 * time.Millisecond
+
 // ErrSkip ends a case that cannot run here.
 var ErrSkip = errors.New("skipped")
 

@@ -65,23 +65,3 @@ func (s *Suite) toolOutput(ctx context.Context, tool string, arguments []string)
 	}
 	return kept
 }
-
-// WaitFor asks again and again until something holds, and tells what was missing if
-// it does not in time.
-func WaitFor(ctx context.Context, timeout time.Duration, holds func() error) error {
-	end := time.Now().Add(timeout)
-	for {
-		err := holds()
-		if err == nil {
-			return nil
-		}
-		if time.Now().After(end) {
-			return fmt.Errorf("after %v: %w", timeout, err)
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %w", ctx.Err(), err)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-}

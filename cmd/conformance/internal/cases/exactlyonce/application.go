@@ -19,6 +19,7 @@ import (
 
 	"odradek/cmd/conformance/internal/command"
 	"odradek/cmd/conformance/internal/java"
+	"odradek/internal/base/process"
 )
 
 //go:embed WordCount.java
@@ -77,8 +78,7 @@ type application struct {
 	// topic is where it writes.
 	topic string
 
-	process *exec.Cmd
-	exited  chan error
+	process *process.Process
 	// started is when the present process was.
 	started time.Time
 	// kills is how often it was killed, and failures how often it gave up by itself.
@@ -118,54 +118,18 @@ func (a *application) start() error {
 	defer log.Close()
 	a.started = time.Now()
 	fmt.Fprintln(log, a.started.Format(time.DateTime), "started")
-	process := exec.Command("java", append([]string{archive + filepath.Join(a.dir, "classes.jsa"),
-		"-Xlog:cds*=off", "-Djava.io.tmpdir=" + temporary}, a.arguments...)...)
-	process.Stdout, process.Stderr = log, log
-	if err := process.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", a.name, err)
-	}
-	exited := make(chan error, 1)
-	a.process, a.exited = process, exited
-	go func() { exited <- process.Wait() }()
-	return nil
+	arguments := append([]string{archive + filepath.Join(a.dir, "classes.jsa"),
+		"-Xlog:cds*=off", "-Djava.io.tmpdir=" + temporary}, a.arguments...)
+	a.process, err = process.Start(exec.Command("java", arguments...),
+		process.Options{Name: a.name, LogPath: a.logFile()})
+	return err
 }
 
 func (a *application) logFile() string { return filepath.Join(a.dir, "java.log") }
 
-// stop asks the program to end and waits for that, as long as ctx lets it.
-func (a *application) stop(ctx context.Context) error {
-	if err := a.process.Process.Signal(syscall.SIGTERM); err != nil {
-		return fmt.Errorf("stop %s: %w", a.name, err)
-	}
-	select {
-	case <-a.exited:
-		a.process = nil
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("stop %s: %w", a.name, context.Cause(ctx))
-	}
-}
-
-// kill ends the program as kill -9 does, and returns when it is gone.
-func (a *application) kill() {
-	if a.process == nil {
-		return
-	}
-	// An error means that it has ended already, which is what is wanted.
-	_ = a.process.Process.Kill()
-	<-a.exited
-	a.process = nil
-}
-
-// hasExited tells, without waiting, whether the program has ended by itself.
-func (a *application) hasExited() bool {
-	select {
-	case <-a.exited:
-		a.process = nil
-		return true
-	default:
-		return false
-	}
+// stop sends SIGTERM and waits for the program to exit.
+func (a *application) stop() error {
+	return command.IgnoreExitStatus(a.process.Stop(syscall.SIGTERM, stallTimeout))
 }
 
 // buildWordCount compiles WordCount.java into a jar: classes in a directory cannot be

@@ -14,6 +14,7 @@ import (
 
 	"odradek/cmd/conformance/internal/java"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -166,7 +167,7 @@ func (r *killRun) killOne(ctx context.Context) error {
 		}
 	}
 	if pick := rand.IntN(len(ready) + 1); pick < len(ready) {
-		ready[pick].kill()
+		ready[pick].process.Kill()
 		ready[pick].kills++
 		return ready[pick].start()
 	}
@@ -255,10 +256,8 @@ func (r *killRun) pause(ctx context.Context, d time.Duration) error {
 // step waits for stepTime, writes the lines that are due, judges what has been committed, and
 // looks after the processes.
 func (r *killRun) step(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
+	if !wait.Sleep(ctx, stepInterval) {
 		return ctx.Err()
-	case <-time.After(stepInterval):
 	}
 	for !r.inputEnded && len(r.input.lines) < int(time.Since(r.started)/lineInterval) {
 		if _, err := r.file.WriteString(r.input.addRandom() + "\n"); err != nil {
@@ -287,7 +286,7 @@ func (r *killRun) supervise(ctx context.Context) error {
 		if ever && time.Since(last) > stallTimeout {
 			return fmt.Errorf("%s has committed nothing for %v", a.name, stallTimeout)
 		}
-		if !a.hasExited() {
+		if a.process.Err() == nil {
 			continue
 		}
 		if !ever {

@@ -98,7 +98,7 @@ func (r *killRun) startApplications(ctx context.Context) error {
 		return err
 	}
 	for _, a := range r.applications() {
-		if err := a.stop(ctx); err != nil {
+		if err := a.stop(); err != nil {
 			return err
 		}
 	}
@@ -119,7 +119,7 @@ func (r *killRun) close() error {
 	}
 	for _, a := range r.applications() {
 		if a != nil {
-			a.kill()
+			a.process.Kill()
 		}
 	}
 	for _, node := range r.nodes {

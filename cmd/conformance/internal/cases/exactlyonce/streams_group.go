@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/conformance/internal/command"
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -119,7 +120,7 @@ func (r *streamsGroupRun) failOver(ctx context.Context) error {
 		}
 		time.Sleep(lineInterval)
 	}
-	r.instances[0].kill()
+	r.instances[0].process.Kill()
 	r.Broker.Kill()
 	if err := r.Broker.Start(ctx); err != nil {
 		return err
@@ -136,7 +137,7 @@ func (r *streamsGroupRun) administer(ctx context.Context) error {
 	if err := r.tool(ctx, "--describe --offsets"+group, "words-repartition"); err != nil {
 		return err
 	}
-	r.instances[1].kill()
+	r.instances[1].process.Kill()
 	if err := r.awaitGroup(ctx, groupSummary{state: "Empty"}); err != nil {
 		return err
 	}
@@ -188,7 +189,7 @@ func (r *streamsGroupRun) awaitGroup(ctx context.Context, want groupSummary) err
 		}
 		return n
 	}
-	return suite.WaitFor(ctx, suite.CaseTimeout, func() error {
+	return wait.For(ctx, suite.PollInterval, suite.CaseTimeout, func() error {
 		q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{streamsGroupID}}
 		response, err := q.RequestWith(ctx, r.kafka.SeedBrokers()[0])
 		if err != nil {
@@ -222,7 +223,7 @@ func (r *streamsGroupRun) close() {
 		r.kafka.Close()
 	}
 	for _, a := range r.instances {
-		a.kill()
+		a.process.Kill()
 	}
 	if r.Broker != nil {
 		r.Broker.Kill()

@@ -10,6 +10,7 @@ import (
 
 	"odradek/cmd/conformance/internal/member"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -61,10 +62,8 @@ func killBroker(ctx context.Context, s *suite.Suite, kills int) error {
 				return fmt.Errorf("after %d kills: %w", kill, err)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Duration(random.Int64N(int64(killDelayMax)))) {
 			return ctx.Err()
-		case <-time.After(time.Duration(random.Int64N(int64(killDelayMax)))):
 		}
 		s.Broker.Kill()
 		if err := s.Broker.Start(ctx); err != nil {
@@ -106,7 +105,7 @@ func preference(name string) int {
 
 // awaitProgress waits until more is committed than at the last time.
 func (r *groupRun) awaitProgress(ctx context.Context) error {
-	err := suite.WaitFor(ctx, progressTimeout, func() error {
+	err := wait.For(ctx, suite.PollInterval, progressTimeout, func() error {
 		o, err := r.fetchOffsets(ctx)
 		if err != nil {
 			return err

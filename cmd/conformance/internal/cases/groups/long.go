@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/conformance/internal/member"
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 // The long checks of this file: how long large groups take, and many kills.
@@ -93,12 +94,11 @@ func largeGroup(
 	if err != nil {
 		return err
 	}
-	ctx, end := context.WithCancel(ctx)
-	ended := make(chan error, largeGroupSize)
+	ctx, cancel := context.WithCancelCause(ctx)
 	connections := make([]*rawConnection, largeGroupSize)
 	var members sync.WaitGroup
 	defer func() {
-		end()
+		cancel(nil)
 		for _, c := range connections {
 			if c != nil {
 				_ = c.conn.Close() // wakes a member that waits for an answer
@@ -112,14 +112,14 @@ func largeGroup(
 			return err
 		}
 		members.Go(func() {
-			if err := runMember(ctx, g, connections[i], i); err != nil && ctx.Err() == nil {
-				ended <- fmt.Errorf("member %d: %w", i, err)
+			if err := runMember(ctx, g, connections[i], i); err != nil {
+				cancel(fmt.Errorf("member %d: %w", i, err))
 			}
 		})
 	}
 	fmt.Fprintf(s.Out, "      %d connections after %v\n", largeGroupSize, since(begin))
-	if err := g.awaitStable(ctx, ended); err != nil {
-		return err
+	if err := wait.For(ctx, suite.PollInterval, largeGroupTimeout, g.checkStable); err != nil {
+		return errors.Join(context.Cause(ctx), err)
 	}
 	fmt.Fprintf(s.Out, "      %d members own %d partitions after %v\n", largeGroupSize,
 		g.partitions, since(begin))
@@ -142,7 +142,7 @@ func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
 		return err
 	}
 	// The controller may know of the topic before the broker does.
-	err = suite.WaitFor(ctx, largeGroupTimeout, func() error {
+	err = wait.For(ctx, suite.PollInterval, largeGroupTimeout, func() error {
 		return s.Steps(ctx, [2]string{
 			fmt.Sprintf("topics alter %s --partitions %d", name, partitions), ""})
 	})
@@ -155,27 +155,6 @@ func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
 
 func since(begin time.Time) time.Duration { return time.Since(begin).Round(time.Millisecond) }
 
-// awaitStable waits until the group is settled, or a member ends by itself.
-func (g *rawGroup) awaitStable(ctx context.Context, ended <-chan error) error {
-	late := time.After(largeGroupTimeout)
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		select {
-		case err := <-ended:
-			return err
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), g.checkStable())
-		case <-late:
-			return fmt.Errorf("after %v: %w", largeGroupTimeout, g.checkStable())
-		case <-ticker.C:
-		}
-		if g.checkStable() == nil {
-			return nil
-		}
-	}
-}
-
 // awaitCoordinatorStable asks the coordinator, too.
 func awaitCoordinatorStable(ctx context.Context, s *suite.Suite, g *rawGroup,
 	protocol string) error {
@@ -185,7 +164,7 @@ func awaitCoordinatorStable(ctx context.Context, s *suite.Suite, g *rawGroup,
 	}
 	defer client.Close()
 	r := &groupRun{suite: s, topic: g.topic, group: g.group, admin: kadm.NewClient(client)}
-	return suite.WaitFor(ctx, stableTimeout, func() error {
+	return wait.For(ctx, suite.PollInterval, stableTimeout, func() error {
 		view, err := r.describe(ctx)
 		want := groupDescription{protocol, "Stable", largeGroupSize, g.partitions}
 		if err == nil && view != want {
@@ -203,7 +182,7 @@ func coordinator(ctx context.Context, s *suite.Suite, group string) (string, err
 	}
 	defer client.Close()
 	var address string
-	err = suite.WaitFor(ctx, largeGroupTimeout, func() error {
+	err = wait.For(ctx, suite.PollInterval, largeGroupTimeout, func() error {
 		found := kadm.NewClient(client).FindGroupCoordinators(ctx, group)[group]
 		address = fmt.Sprintf("%s:%d", found.Host, found.Port)
 		return found.Err
@@ -240,16 +219,10 @@ func manyOffsets(ctx context.Context, s *suite.Suite) error {
 	}
 	fmt.Fprintf(s.Out, "      after kill -9, the broker responded in %v\n", since(begin))
 	for from := 0; from < groupCount; from += groupsPerFetch {
-		var wrong error
-		err := suite.WaitFor(ctx, largeGroupTimeout, func() error {
-			err := checkOffsets(ctx, admin, topic, from)
-			if errors.Is(err, errWrongOffset) {
-				wrong = err
-				return nil
-			}
-			return err
-		})
-		if err := errors.Join(err, wrong); err != nil {
+		err := wait.Retry(ctx, suite.PollInterval, largeGroupTimeout,
+			func(err error) bool { return !errors.Is(err, errWrongOffset) },
+			func() error { return checkOffsets(ctx, admin, topic, from) })
+		if err != nil {
 			return err
 		}
 	}

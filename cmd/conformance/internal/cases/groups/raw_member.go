@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -133,14 +135,6 @@ func coordinatorUnavailable(err error) bool {
 		errors.Is(err, kerr.CoordinatorLoadInProgress) || errors.Is(err, kerr.NotCoordinator)
 }
 
-// pause waits between heartbeats.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 // rawClassic follows the classic protocol as a client does that can divide partitions.
 func rawClassic(ctx context.Context, g *rawGroup, c *rawConnection, member int) error {
 	id := ""
@@ -161,7 +155,7 @@ func rawClassic(ctx context.Context, g *rawGroup, c *rawConnection, member int) 
 		}
 		g.setState(member, state)
 		for err == nil && ctx.Err() == nil {
-			pause(ctx, rawHeartbeatInterval)
+			wait.Sleep(ctx, rawHeartbeatInterval)
 			beat := kmsg.NewPtrHeartbeatRequest()
 			beat.Version = 4
 			beat.Group, beat.MemberID, beat.Generation = g.group, id, joined.Generation
@@ -262,7 +256,7 @@ func rawConsumer(ctx context.Context, g *rawGroup, c *rawConnection, member int)
 		}
 		beat := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if err := kerr.ErrorForCode(beat.ErrorCode); coordinatorUnavailable(err) {
-			pause(ctx, rawHeartbeatInterval)
+			wait.Sleep(ctx, rawHeartbeatInterval)
 			continue
 		} else if err != nil {
 			return fmt.Errorf("heartbeat of epoch %d: %w", request.MemberEpoch, err)
@@ -283,7 +277,7 @@ func rawConsumer(ctx context.Context, g *rawGroup, c *rawConnection, member int)
 		}
 		g.setState(member, state)
 		if beat.Assignment == nil {
-			pause(ctx, time.Duration(beat.HeartbeatIntervalMillis)*time.Millisecond)
+			wait.Sleep(ctx, time.Duration(beat.HeartbeatIntervalMillis)*time.Millisecond)
 		}
 	}
 	return nil

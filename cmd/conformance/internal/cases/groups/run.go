@@ -19,6 +19,7 @@ import (
 	"odradek/cmd/conformance/internal/clients"
 	"odradek/cmd/conformance/internal/member"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -116,10 +117,7 @@ func (r *groupRun) observe(stop context.Context) {
 			r.observations = append(r.observations, o)
 			r.lock.Unlock()
 		}
-		select {
-		case <-stop.Done():
-		case <-time.After(observeInterval):
-		}
+		wait.Sleep(stop, observeInterval)
 	}
 }
 
@@ -180,7 +178,7 @@ func (r *groupRun) awaitStable(ctx context.Context) error {
 	for _, m := range live {
 		before[m] = m.Consumed()
 	}
-	err := suite.WaitFor(ctx, stableTimeout, func() error {
+	err := wait.For(ctx, suite.PollInterval, stableTimeout, func() error {
 		select {
 		case err := <-r.loadDone:
 			r.loadDone <- err // for who asks next
@@ -272,7 +270,7 @@ func (r *groupRun) finish(ctx context.Context) error {
 		return fmt.Errorf("read the log: %w", err)
 	}
 	// Whether this comes to pass or not, the judge says what is missing.
-	_ = suite.WaitFor(ctx, commitTimeout, func() error {
+	_ = wait.For(ctx, suite.PollInterval, commitTimeout, func() error {
 		o, err := r.fetchOffsets(ctx)
 		if err != nil {
 			return err

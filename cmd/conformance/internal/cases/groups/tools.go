@@ -10,6 +10,7 @@ import (
 
 	"odradek/cmd/conformance/internal/member"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 // toolCases are Kafka's own tools for groups, which must say of a broker's groups
@@ -69,7 +70,7 @@ func toolsDescribe(ctx context.Context, s *suite.Suite) error {
 		defer m.Kill()
 		members = append(members, m)
 	}
-	err = suite.WaitFor(ctx, stableTimeout, func() error {
+	err = wait.For(ctx, suite.PollInterval, stableTimeout, func() error {
 		for _, m := range members {
 			if n := m.Consumed(); n != 110 {
 				return fmt.Errorf("%s consumed %d records, want 110; output: %s", m.Name, n, m.Output())

@@ -112,7 +112,7 @@ func usableByKafka(ctx context.Context, s *suite.Suite) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(b.Stop(), b.Close())
+	return b.Stop()
 }
 
 // checkOnlyPartitions checks that every directory has the name of a partition's: Kafka does not
@@ -144,9 +144,9 @@ func stoppedBrokerDir(ctx context.Context, s *suite.Suite, name string, killed b
 	}
 	if killed {
 		b.Kill()
-		return dir, b.Close()
+		return dir, nil
 	}
-	return dir, errors.Join(b.Stop(), b.Close())
+	return dir, b.Stop()
 }
 
 // checkRejected starts a broker that must end by itself, with a sentence.

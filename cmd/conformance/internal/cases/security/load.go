@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 	"odradek/netio/certs"
 )
 
@@ -309,7 +310,7 @@ func (u *underLoad) await(ctx context.Context, what string, met func() bool) err
 				return fmt.Errorf("%s: %w", w.name, err)
 			}
 		}
-		time.Sleep(20 * time.Millisecond)
+		wait.Sleep(ctx, 20*time.Millisecond)
 	}
 	return nil
 }

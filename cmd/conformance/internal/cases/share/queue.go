@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -128,6 +128,6 @@ func (q *shareQueue) awaitDrained(ctx context.Context) error {
 		if slices.Equal(lags, make([]int64, queuePartitions)) {
 			return nil
 		}
-		time.Sleep(100 * time.Millisecond)
+		wait.Sleep(ctx, suite.PollInterval)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 // caseTimeout bounds a case: three starts of Apache Kafka, and what is read between.
@@ -114,7 +115,6 @@ func takeOver(ctx context.Context, s *suite.Suite, state scenario) error {
 	if err != nil {
 		return err
 	}
-	defer k.Close()
 	defer k.Kill() // if it still runs, the case has failed
 	if err := k.Start(ctx); err != nil {
 		return err
@@ -172,7 +172,6 @@ func serveWithOdradek(ctx context.Context, s *suite.Suite, state scenario, dir s
 	if err != nil {
 		return nil, err
 	}
-	defer b.Close()
 	defer b.Kill() // if it still runs, the case has failed
 	if err := b.Start(ctx); err != nil {
 		return nil, err
@@ -203,7 +202,7 @@ func serveWithKafka(ctx context.Context, s *suite.Suite, k *server.Broker, state
 	}
 	if state.describe != nil {
 		// Kafka answers before it has read all groups, and lists those that it has.
-		if err := suite.WaitFor(ctx, k.Timeout, func() error {
+		if err := wait.For(ctx, suite.PollInterval, k.Timeout, func() error {
 			got, err := state.describe(ctx, k.Address)
 			if err == nil && got != kept {
 				err = fmt.Errorf("after migrating back to Kafka: got %q, want %q", got, kept)

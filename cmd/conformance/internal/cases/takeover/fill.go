@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/conformance/internal/clients"
 	"odradek/cmd/conformance/internal/command"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 // fillKafka gives a broker of Apache Kafka's some of everything that a log directory can have:
@@ -81,7 +82,7 @@ func compact(ctx context.Context, s *suite.Suite, address string) error {
 		if err != nil || bytes.Count(out, []byte("\n")) < written {
 			return err
 		}
-		time.Sleep(400 * time.Millisecond)
+		wait.Sleep(ctx, 400*time.Millisecond)
 	}
 }
 

@@ -34,7 +34,6 @@ func odradekFirstCase() suite.Case {
 			if err != nil {
 				return err
 			}
-			defer k.Close()
 			defer k.Kill() // if it still runs, the case has failed
 			if want, err = serveWithKafka(ctx, s, k, scenario{}, want, ""); err != nil {
 				return fmt.Errorf("migrate to Kafka: %w", err)
@@ -54,7 +53,6 @@ func createDirectory(ctx context.Context, s *suite.Suite, dir string) (snapshot,
 	if err != nil {
 		return nil, err
 	}
-	defer b.Close()
 	defer b.Kill() // if it still runs, the case has failed
 	if err := b.Start(ctx); err != nil {
 		return nil, err

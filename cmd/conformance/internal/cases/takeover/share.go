@@ -17,6 +17,7 @@ import (
 
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -63,7 +64,8 @@ func continueSharing(ctx context.Context, address string) error {
 	}
 	defer client.Close()
 	m := &migratingMember{client: client, acquired: map[int64]int16{}}
-	if err := suite.WaitFor(ctx, sharingTimeout, func() error { return m.join(ctx) }); err != nil {
+	if err := wait.For(ctx, suite.PollInterval, sharingTimeout,
+		func() error { return m.join(ctx) }); err != nil {
 		return fmt.Errorf("join the share group: %w", err)
 	}
 	records := make([]*kgo.Record, sharingBatch)
@@ -80,7 +82,8 @@ func continueSharing(ctx context.Context, address string) error {
 	if base > 0 {
 		want[base-sharingBatch+released] = 2
 	}
-	err = suite.WaitFor(ctx, sharingTimeout, func() error { return m.fetch(ctx, len(want)) })
+	err = wait.For(ctx, suite.PollInterval, sharingTimeout,
+		func() error { return m.fetch(ctx, len(want)) })
 	if err != nil || !maps.Equal(m.acquired, want) {
 		return errors.Join(err, fmt.Errorf("delivery counts: got %v, want %v", m.acquired, want))
 	}

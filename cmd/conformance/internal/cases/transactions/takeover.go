@@ -92,7 +92,6 @@ func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 	if err != nil {
 		return err
 	}
-	defer odradek.Close()
 	defer odradek.Kill()
 	if err := checkResponses(ctx, odradek.Address, w.want); err != nil {
 		return err
@@ -147,7 +146,6 @@ func abortOpenTransactions(ctx context.Context, s *suite.Suite, w *kafkaDirector
 	if err != nil {
 		return err
 	}
-	defer odradek.Close()
 	defer odradek.Kill()
 	client, err := kgo.NewClient(kgo.SeedBrokers(odradek.Address), kgo.DisableClientMetrics())
 	if err != nil {

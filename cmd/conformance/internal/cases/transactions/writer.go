@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // The topics of the transactions: one with several segments, and a compacted one.
@@ -143,7 +145,7 @@ func (w *transactionWriter) commitOffset(ctx context.Context, client *kgo.Client
 		if !kerr.IsRetriable(err) && !errors.Is(err, kerr.ConcurrentTransactions) {
 			return err
 		}
-		time.Sleep(20 * time.Millisecond)
+		wait.Sleep(ctx, 20*time.Millisecond)
 	}
 }
 
