@@ -18,7 +18,7 @@ import (
 
 const migrationName = "migration"
 
-// options are what the command line asks for.
+// options holds the parsed flags.
 type options struct {
 	bootstrap  string
 	binary     string
@@ -33,11 +33,11 @@ type options struct {
 	rounds     int
 	partitions int
 	duration   time.Duration
-	// atLeastOnce names the application that runs without transactions, if one does.
+	// atLeastOnce, if set, names the application that runs without transactions.
 	atLeastOnce string
 }
 
-// parseFlags reads the command line.
+// parseFlags parses the command line, and prints any error to errs.
 func parseFlags(arguments []string, errs io.Writer) (options, error) {
 	o := options{bytes: 1 << 30}
 	flags := flag.NewFlagSet("conformance", flag.ContinueOnError)
@@ -73,7 +73,7 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 	flags.IntVar(&o.partitions, "partitions", 10_000, "with -long "+groups.ManyName+
 		": `NUMBER` of partitions for the large group")
 	if err := flags.Parse(arguments); err != nil {
-		return o, err // it was printed
+		return o, err // already printed
 	}
 	o.serve = strings.Fields(*serve)
 	err := o.validate()
@@ -91,7 +91,7 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 	return o, err
 }
 
-// validate refuses values that there are not, and flags that do not go together.
+// validate rejects invalid values and incompatible flags.
 func (o options) validate() error {
 	long := []string{realinput.Name, groups.ManyName, groups.KillName, exactlyonce.Name, migrationName}
 	switch {

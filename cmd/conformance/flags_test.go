@@ -20,7 +20,7 @@ func TestParseFlags(t *testing.T) {
 		var errs bytes.Buffer
 		_, err := parseFlags(strings.Fields(line), &errs)
 		if (err == nil) != (want == "") || !strings.Contains(errs.String(), want) {
-			t.Errorf("%q: %v, told %q, want %q", line, err, errs.String(), want)
+			t.Errorf("%q: %v, stderr %q, want %q", line, err, errs.String(), want)
 		}
 	}
 }

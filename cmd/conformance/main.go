@@ -54,7 +54,7 @@ func main() {
 	}
 }
 
-// run prepares the broker and the clients, and runs what is wished for.
+// run prepares the broker and the clients, and runs the cases or a long check.
 func run(ctx context.Context, o options) error {
 	dir, err := os.MkdirTemp("", "odradek-conformance-")
 	if err != nil {

@@ -1,25 +1,24 @@
-// Package history keeps what the members of one consumer group said that they did,
-// and judges it: was every record consumed, did anybody consume again what had been
-// committed, did a committed offset go back.
+// Package history records the events of a consumer group's members and checks them: every record
+// must be consumed, no committed record may be consumed again, and committed offsets must never
+// decrease.
 //
-// The members are clients of many kinds, each in a process of its own, that have
-// nothing in common but the lines they print, one for each thing that happens:
+// The members are separate processes that use different client libraries. Each prints one line per
+// event:
 //
 //	1770000000123 assigned 4
 //	1770000000124 consumed 4 17 value-of-the-record
 //	1770000000130 committed 4 18
 //	1770000000140 revoked 4
 //
-// The first field is the clock in milliseconds, the same for all since they run on
-// one machine; then come the partition, and the offset: of a record, or the next one
-// to consume that a commit names, printed when its answer has come. Some clients
-// don't tell what they are assigned or what they have committed. For those, and
-// beside the others, an observer asks the coordinator for the committed offsets all
-// the time, and what it saw is a part of the history.
+// The fields are the time in milliseconds, the kind, the partition and the offset. Times are
+// comparable because all members run on one machine. A commit is printed after its response
+// arrives, and names the next offset to consume. Some clients do not print their assignments or
+// commits, so the history also contains the committed offsets that an observer polls from the
+// coordinator.
 //
-// What it must never do: find fault because a line was late. Lines of one member are
-// in order; between members it compares times only where the protocol puts an answer
-// before a question.
+// A line that is printed late must never cause a violation. The lines of one member are in order.
+// Across members, the rules compare times only where the protocol guarantees that a response
+// precedes a request.
 //
-// Read event.go first, then judge.go, whose comments name the rules.
+// Read event.go first, then rules.go.
 package history

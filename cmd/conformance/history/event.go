@@ -6,41 +6,41 @@ import (
 	"strings"
 )
 
-// Millis is a time of the machine's clock, in milliseconds since 1970.
+// Millis is a Unix time in milliseconds.
 type Millis int64
 
-// Offset is a record's place in its partition, or the next one to consume.
+// Offset is the offset of a record, or the next offset to consume.
 type Offset int64
 
-// Kind is what a member says has happened.
+// Kind is the type of an event.
 type Kind string
 
-// What happens to a member.
+// The kinds of event.
 const (
-	// Assigned: a partition is the member's from now on. It has not asked yet where
-	// to begin.
+	// Assigned means that the member now owns a partition, and has not yet fetched its committed
+	// offset.
 	Assigned Kind = "assigned"
-	// Revoked: a partition is no longer the member's.
+	// Revoked means that the member no longer owns a partition.
 	Revoked Kind = "revoked"
-	// Consumed: the application was given a record.
+	// Consumed means that the application received a record.
 	Consumed Kind = "consumed"
-	// Committed: the coordinator has acknowledged a commit.
+	// Committed means that the coordinator acknowledged a commit.
 	Committed Kind = "committed"
 )
 
-// Event is one thing that a member says.
+// Event is one line of a member's output.
 type Event struct {
 	At        Millis
 	Kind      Kind
 	Partition int32
-	// Offset is that of a consumed record, or the offset that was committed, which is
-	// the next one to consume.
+	// Offset is the offset of a consumed record, or the committed offset, which is the next one to
+	// consume.
 	Offset Offset
-	// Value is that of a consumed record.
+	// Value is the value of a consumed record.
 	Value string
 }
 
-// String gives the line that Parse reads.
+// String returns the line that Parse reads.
 func (e Event) String() string {
 	switch e.Kind {
 	case Consumed:
@@ -51,16 +51,15 @@ func (e Event) String() string {
 	return fmt.Sprintf("%d %s %d", e.At, e.Kind, e.Partition)
 }
 
-// Parse reads a line. A line that is none, as a client's warning, is not an error of
-// the history: ok is false.
+// Parse parses a line. ok is false if the line is not an event, such as a client's warning.
 func Parse(line string) (event Event, ok bool) {
 	fields := strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 5)
 	if len(fields) < 3 {
 		return Event{}, false
 	}
 	event.Kind = Kind(fields[1])
-	wanted := map[Kind]int{Assigned: 3, Revoked: 3, Consumed: 5, Committed: 4}[event.Kind]
-	if len(fields) != wanted {
+	fieldCount := map[Kind]int{Assigned: 3, Revoked: 3, Consumed: 5, Committed: 4}[event.Kind]
+	if len(fields) != fieldCount {
 		return Event{}, false
 	}
 	at, err := strconv.ParseInt(fields[0], 10, 64)
@@ -72,47 +71,45 @@ func Parse(line string) (event Event, ok bool) {
 		return Event{}, false
 	}
 	event.At, event.Partition = Millis(at), int32(partition)
-	if wanted > 3 {
+	if fieldCount > 3 {
 		offset, err := strconv.ParseInt(fields[3], 10, 64)
 		if err != nil {
 			return Event{}, false
 		}
 		event.Offset = Offset(offset)
 	}
-	if wanted > 4 {
+	if fieldCount > 4 {
 		event.Value = fields[4]
 	}
 	return event, true
 }
 
-// Member is one process that was in the group, and all that it said, in order.
+// Member is one process that joined the group, and its events in order.
 type Member struct {
-	// Name is the member's for reports: its client and a number.
+	// Name identifies the member in reports.
 	Name string
-	// Silent: the client does not say what it is assigned, so that where an ownership
-	// begins must be guessed from what it consumes.
+	// Silent is set if the client does not print its assignments. They are then inferred from the
+	// records that it consumes.
 	Silent bool
-	// Started is when the process was started.
+	// Started is the start time of the process.
 	Started Millis
 	Events  []Event
 }
 
-// Observation is an answer of the coordinator to a question of the observer.
+// Observation is the result of one of the observer's OffsetFetch requests.
 type Observation struct {
-	// Asked and Answered are when the question went and when the answer came.
+	// Asked and Answered are the times of the request and the response.
 	Asked, Answered Millis
-	// Offsets are the committed offsets by partition; those never committed are
-	// missing.
+	// Offsets holds the committed offset of each partition that has one.
 	Offsets map[int32]Offset
 }
 
-// History is everything that was seen of one group with one topic.
+// History is the record of one group that consumes one topic.
 type History struct {
-	// Log is the topic as it is at the end: the values by partition and offset. It
-	// begins at offset 0.
+	// Log holds the topic's final values by partition and offset, starting at offset 0.
 	Log [][]string
-	// Members are all that ever were in the group.
+	// Members includes those that have exited.
 	Members []Member
-	// Observations are in the order of their times.
+	// Observations is in time order.
 	Observations []Observation
 }

@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/conformance/internal/command"
 )
 
-// CLI is our own command line.
+// CLI is the odradek command line.
 type CLI struct{ Binary, Bootstrap string }
 
 // Run runs an odradek command against the broker and returns its stdout.
@@ -35,8 +35,7 @@ func (c *CLI) Consume(ctx context.Context, topic string, to io.Writer) error {
 	return command.Stream(ctx, nil, to, c.Binary, "consume", topic, "--bootstrap", c.Bootstrap)
 }
 
-// ProduceRecords runs the command once for each run of records with the same
-// headers.
+// ProduceRecords runs the command once per record, because headers apply to a whole run.
 func (c *CLI) ProduceRecords(ctx context.Context, topic string, records []Record) error {
 	for _, r := range records {
 		args := []string{"produce", topic, "--key-separator", "|", "--null", "<null>"}

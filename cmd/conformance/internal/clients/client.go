@@ -6,36 +6,34 @@ import (
 	"io"
 )
 
-// Client is a real client: it writes the lines of a file to a topic's partition
-// 0, and reads a topic's partition 0 to its end, each value with a newline.
+// AllCodecs lists the compression codecs of the Kafka protocol.
+var AllCodecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
+
+// Client writes the lines of a file to partition 0 of a topic, and reads that partition to its end.
+// Consume writes a newline after each value.
 type Client interface {
 	Name() string
-	// Codecs are those it can write.
+	// Codecs returns the compression codecs that the client supports.
 	Codecs() []string
 	Produce(ctx context.Context, topic, codec, file string) error
 	Consume(ctx context.Context, topic string, to io.Writer) error
 }
 
-// RecordClient is a client that can write and read more than lines.
+// RecordClient is a Client that also supports keys, nulls and headers.
 type RecordClient interface {
 	Client
-	// ProduceRecords and consumeRecords do the same with keys, nulls, headers.
 	ProduceRecords(ctx context.Context, topic string, records []Record) error
 	ConsumeRecords(ctx context.Context, topic string) ([]Record, error)
 }
 
-// Record is what every client must be able to write and read. A nil key or value
-// is null.
+// Record is a record as every RecordClient can write and read it. A nil key or value is null.
 type Record struct {
 	Key     *string
 	Value   *string
 	Headers [][2]string
 }
 
-// AllCodecs lists the compression codecs of the Kafka protocol.
-var AllCodecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
-
-// String shows a record, with null and empty apart.
+// String formats a record, distinguishing null from empty.
 func (r Record) String() string {
 	show := func(t *string) string {
 		if t == nil {

@@ -1,4 +1,4 @@
-# kafka-python as a client of cmd/conformance: BOOTSTRAP OPERATION TOPIC [CODEC FILE]
+# The kafka-python client of cmd/conformance: BOOTSTRAP OPERATION TOPIC [CODEC FILE]
 import json
 import sys
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition

@@ -2,7 +2,7 @@ package clients
 
 import "sync"
 
-// FirstError keeps the first of the errors that callbacks report.
+// FirstError keeps the first error that concurrent callbacks report.
 type FirstError struct {
 	lock sync.Mutex
 	err  error

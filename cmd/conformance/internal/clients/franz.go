@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Franz is franz-go, in this process.
+// Franz is franz-go, running in this process.
 type Franz struct{ Bootstrap string }
 
 // Name implements Client.
@@ -29,11 +29,10 @@ func (c *Franz) Open(options ...kgo.Opt) (*kgo.Client, error) {
 		kgo.DisableClientMetrics())...)
 }
 
-// franzBufferedRecords is how many records are given to the client before their answers
-// are looked at: many batches, and little memory.
+// franzBufferedRecords limits the unacknowledged records. It allows many batches in little memory.
 const franzBufferedRecords = 200_000
 
-// Produce reads the file as it goes: it may be larger than memory.
+// Produce streams the file, which may be larger than memory.
 func (c *Franz) Produce(ctx context.Context, topic, codec, file string) error {
 	in, err := os.Open(file)
 	if err != nil {
@@ -91,7 +90,7 @@ func (c *Franz) ProduceRecords(ctx context.Context, topic string, records []Reco
 	return c.Send(ctx, all)
 }
 
-// read gives out partition 0's records from its first to its last offset.
+// read calls use for each record of partition 0, up to the current end offset.
 func (c *Franz) read(
 	ctx context.Context, topic string, use func(*kgo.Record) error,
 ) error {
@@ -122,7 +121,7 @@ func (c *Franz) read(
 	return nil
 }
 
-// EndOffset is the end of a topic's partition 0: what a consumer can read.
+// EndOffset returns the high watermark of a topic's partition 0.
 func EndOffset(ctx context.Context, client *kgo.Client, topic string) (int64, error) {
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
 	if err != nil {

@@ -34,7 +34,8 @@ func (c *Java) Produce(ctx context.Context, topic, codec, file string) error {
 		"--batch-size", "262144", "--request-timeout-ms", "30000"})...)
 }
 
-// Consume reads up to the end of now: the console consumer would wait for more.
+// Consume reads up to the current end offset. Without that limit, the console consumer would never
+// exit.
 func (c *Java) Consume(ctx context.Context, topic string, to io.Writer) error {
 	client, err := (&Franz{c.Bootstrap}).Open()
 	if err != nil {

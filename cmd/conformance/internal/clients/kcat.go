@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/conformance/internal/command"
 )
 
-// Kcat is kcat, which is librdkafka.
+// Kcat is kcat, a command-line client built on librdkafka.
 type Kcat struct{ Bootstrap string }
 
 // Name implements Client.
@@ -34,12 +34,11 @@ func (c *Kcat) Produce(ctx context.Context, topic, codec, file string) error {
 // Consume implements Client.
 func (c *Kcat) Consume(ctx context.Context, topic string, to io.Writer) error {
 	return command.Stream(ctx, nil, to, "kcat", "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e",
-		"-q",
-		"-b", c.Bootstrap)
+		"-q", "-b", c.Bootstrap)
 }
 
-// ProduceRecords runs kcat once for each record: its headers are for a whole
-// run, and whether an empty value is null, too.
+// ProduceRecords runs kcat once per record, because its flags for headers and nulls apply to a
+// whole run.
 func (c *Kcat) ProduceRecords(ctx context.Context, topic string, records []Record) error {
 	for _, r := range records {
 		args := []string{"-P", "-t", topic, "-p", "0", "-X", "acks=all", "-K", "|"}
@@ -48,7 +47,7 @@ func (c *Kcat) ProduceRecords(ctx context.Context, topic string, records []Recor
 		}
 		key, value := "", ""
 		if r.Key == nil || r.Value == nil {
-			args = append(args, "-Z") // what is empty is null
+			args = append(args, "-Z") // send empty fields as null
 		}
 		if r.Key != nil {
 			key = *r.Key

@@ -31,7 +31,7 @@ func NewPython(dir, bootstrap string) (*Python, error) {
 // Name implements Client.
 func (c *Python) Name() string { return "kafka-python" }
 
-// Codecs: the others need packages beyond Debian's python3-kafka.
+// Codecs omits the codecs that need packages other than Debian's python3-kafka.
 func (c *Python) Codecs() []string { return []string{"none", "gzip"} }
 
 func (c *Python) run(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {

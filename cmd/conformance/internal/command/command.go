@@ -12,33 +12,14 @@ import (
 	"time"
 )
 
-// Exists reports whether a program is on the PATH.
-func Exists(program string) bool {
-	_, err := exec.LookPath(program)
-	return err == nil
-}
-
-// Excerpt shortens what a client printed, for a report.
-func Excerpt(text string) string {
-	text = strings.TrimSpace(text)
-	if lines := strings.Split(text, "\n"); len(lines) > 3 {
-		text = strings.Join(lines[len(lines)-3:], " / ")
-	}
-	if len(text) > 300 {
-		text = text[:300] + "..."
-	}
-	return text
-}
-
-// Output runs a program and returns what it printed.
+// Output runs a program and returns its stdout.
 func Output(ctx context.Context, stdin []byte, name string, args ...string) ([]byte, error) {
 	var out bytes.Buffer
 	err := Stream(ctx, bytes.NewReader(stdin), &out, name, args...)
 	return out.Bytes(), err
 }
 
-// Stream runs a program between a reader and a writer; what it said on standard
-// error becomes part of the error.
+// Stream runs a program with the given stdin and stdout. An error includes the end of its stderr.
 func Stream(ctx context.Context, in io.Reader, out io.Writer, name string, args ...string) error {
 	c := exec.CommandContext(ctx, name, args...)
 	c.WaitDelay = 5 * time.Second
@@ -48,6 +29,24 @@ func Stream(ctx context.Context, in io.Reader, out io.Writer, name string, args 
 		return fmt.Errorf("%s: %w: %s", filepath.Base(name), err, Excerpt(errs.String()))
 	}
 	return nil
+}
+
+// Exists reports whether a program is on the PATH.
+func Exists(program string) bool {
+	_, err := exec.LookPath(program)
+	return err == nil
+}
+
+// Excerpt shortens a program's output for an error message.
+func Excerpt(text string) string {
+	text = strings.TrimSpace(text)
+	if lines := strings.Split(text, "\n"); len(lines) > 3 {
+		text = strings.Join(lines[len(lines)-3:], " / ")
+	}
+	if len(text) > 300 {
+		text = text[:300] + "..."
+	}
+	return text
 }
 
 // IgnoreExitStatus returns nil if err reports a non-zero exit status, and otherwise err.

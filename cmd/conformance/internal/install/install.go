@@ -95,7 +95,7 @@ func pythonModule(ctx context.Context, debianPackage, module string) error {
 	})
 }
 
-// debian gets a Debian package unless it is there.
+// debian installs a Debian package unless installed reports that it is present.
 func debian(ctx context.Context, name string, installed func() bool) error {
 	if installed() {
 		return nil
@@ -108,7 +108,7 @@ func debian(ctx context.Context, name string, installed func() bool) error {
 	}
 	_, err := command.Output(ctx, nil, "apt-get", "install", "-y", "-q", name)
 	if err != nil {
-		// The lists of a fresh machine are empty.
+		// A fresh machine has no package lists.
 		if _, err = command.Output(ctx, nil, "apt-get", "update", "-q"); err == nil {
 			_, err = command.Output(ctx, nil, "apt-get", "install", "-y", "-q", name)
 		}

@@ -9,18 +9,17 @@ import (
 	"odradek/cmd/conformance/internal/command"
 )
 
-// ClassPathVariable says where Kafka's own Java tools are, as the flag does.
+// ClassPathVariable names the environment variable that is the default for -kafka-classpath.
 const ClassPathVariable = "KAFKA_CLASSPATH"
 
-// heap is for one tool. Kafka's own scripts give it half of that; a console
-// producer of long lines is happier with some more.
+// heap is twice the limit in Kafka's scripts, which helps the console producer with long lines.
 const heap = "-Xmx512m"
 
 // quickStart disables the optimizing compiler, which does not pay off in a short run.
 const quickStart = "-XX:TieredStopAtLevel=1"
 
-// LogConfig sends warnings of the tools to standard error: by default some of
-// them stand between the records.
+// LogConfig sends the tools' warnings to stderr. By default, some would be mixed with the records
+// on stdout.
 const LogConfig = `status = error
 appender.stderr.type = Console
 appender.stderr.name = stderr
@@ -31,7 +30,7 @@ rootLogger.level = warn
 rootLogger.appenderRef.stderr.ref = stderr
 `
 
-// toolClasses are Kafka's own tools: the class each of its scripts runs.
+// toolClasses maps the names of Kafka's scripts to the classes that they run.
 var toolClasses = map[string]string{
 	"broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
 	"cluster":             "org.apache.kafka.tools.ClusterTool",
@@ -56,13 +55,13 @@ var toolClasses = map[string]string{
 	"share-groups":             "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
 }
 
-// Tools is Kafka's own console producer and consumer.
+// Tools is an installation of Kafka's command-line tools.
 type Tools struct {
 	ClassPath     string
-	LogConfigFile string // the file that says where warnings go
+	LogConfigFile string // holds LogConfig
 }
 
-// Find finds the tools, if it was told where they are.
+// Find checks that the tools run from classPath, and writes their logging configuration to dir.
 func Find(ctx context.Context, dir, classPath string) (*Tools, error) {
 	if classPath == "" {
 		return nil, fmt.Errorf("the Java tools: no class path was given (-kafka-classpath or $%s)",
@@ -81,31 +80,29 @@ func Find(ctx context.Context, dir, classPath string) (*Tools, error) {
 	return t, nil
 }
 
-// jvmArguments returns the arguments of java that run a class or a source file, main, with Kafka's
-// class path.
+// jvmArguments returns the JVM arguments that run a class or a source file with Kafka's class path.
 func (t *Tools) jvmArguments(main string, args ...string) []string {
 	return append([]string{heap, "-XX:+UseSerialGC",
 		"-Dlog4j2.configurationFile=" + filepath.ToSlash(t.LogConfigFile),
 		"-cp", t.ClassPath, main}, args...)
 }
 
-// Arguments returns the arguments of java that run a tool.
+// Arguments returns the JVM arguments that run a tool.
 func (t *Tools) Arguments(tool string, args []string) []string {
 	return t.jvmArguments(toolClasses[tool], args...)
 }
 
-// SourceArguments returns the arguments of java that compile and run a short source file.
+// SourceArguments returns the JVM arguments that compile and run a short source file.
 func (t *Tools) SourceArguments(file string, args ...string) []string {
 	return append([]string{quickStart}, t.jvmArguments(file, args...)...)
 }
 
-// ShortRunArguments are those of java for a tool that does little: it ends before code
-// that is compiled well would pay.
+// ShortRunArguments is like Arguments, but optimizes for startup time.
 func (t *Tools) ShortRunArguments(tool string, args []string) []string {
 	return append([]string{quickStart}, t.Arguments(tool, args)...)
 }
 
-// Run runs one of the tools.
+// Run runs a tool and returns its stdout.
 func (t *Tools) Run(
 	ctx context.Context, stdin []byte, tool string, args ...string,
 ) ([]byte, error) {

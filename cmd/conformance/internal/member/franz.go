@@ -15,20 +15,19 @@ import (
 	"odradek/cmd/conformance/history"
 )
 
-// FranzCommand as the first argument makes this program a member of a group: one
-// that can be killed must be a process of its own.
+// FranzCommand, as the first argument of the conformance command, selects RunFranz. The member
+// needs its own process so that it can be killed.
 const FranzCommand = "franz-go-member"
 
-// franzMember is a member of a group with franz-go.
+// franzMember is a group member that uses franz-go.
 type franzMember struct {
 	topic  string
 	client *kgo.Client
-	lock   sync.Mutex // callbacks come from the client's own goroutines
+	lock   sync.Mutex // guards out, because callbacks run on the client's goroutines
 	out    io.Writer
 }
 
-// RunFranz is a member until it is told to end:
-// BOOTSTRAP TOPIC GROUP PROTOCOL.
+// RunFranz runs a group member until SIGTERM. The arguments are BOOTSTRAP TOPIC GROUP PROTOCOL.
 func RunFranz(arguments []string) error {
 	if len(arguments) != 4 {
 		return fmt.Errorf("%s requires four arguments", FranzCommand)
@@ -61,7 +60,7 @@ func RunFranz(arguments []string) error {
 	return nil
 }
 
-// poll consumes what there is, and commits it.
+// poll consumes the available records and commits them.
 func (m *franzMember) poll(ctx context.Context) {
 	defer m.client.AllowRebalance()
 	fetches := m.client.PollRecords(ctx, 100)
@@ -80,7 +79,7 @@ func (m *franzMember) poll(ctx context.Context) {
 			Offset: history.Offset(r.Offset), Value: string(r.Value)})
 		next[r.Partition] = history.Offset(r.Offset + 1)
 	}
-	// What was consumed is committed even when the member was told to end meanwhile.
+	// Commit even if SIGTERM has arrived in the meantime.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rebalanceTimeout)
 	defer cancel()
 	if err := m.client.CommitRecords(ctx, records...); err != nil {
@@ -92,7 +91,7 @@ func (m *franzMember) poll(ctx context.Context) {
 	}
 }
 
-// callback is a callback that says the same of each partition.
+// callback returns a rebalance callback that prints an event of the given kind for each partition.
 func (m *franzMember) callback(
 	kind history.Kind,
 ) func(context.Context, *kgo.Client, map[string][]int32) {
@@ -116,5 +115,5 @@ func (m *franzMember) logf(format string, args ...any) {
 	fmt.Fprintf(m.out, format+"\n", args...)
 }
 
-// Millis is a time as histories have it.
+// Millis converts a time to a history timestamp.
 func Millis(t time.Time) history.Millis { return history.Millis(t.UnixMilli()) }

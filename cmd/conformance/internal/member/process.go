@@ -20,50 +20,50 @@ import (
 )
 
 const (
-	// sessionTimeout is the shortest that brokers let members have: what a member that
-	// was killed owned is without an owner for that long.
+	// sessionTimeout is the minimum that brokers allow by default. A killed member's partitions have
+	// no consumer for this long.
 	sessionTimeout = 6 * time.Second
-	// heartbeatInterval is how soon members learn of a rebalance.
+	// heartbeatInterval determines how soon members notice a rebalance.
 	heartbeatInterval = 500 * time.Millisecond
-	// rebalanceTimeout is how long they may take to come back in one, on a machine that
-	// is busy starting others.
+	// rebalanceTimeout allows members to rejoin on a machine that is busy starting other members.
 	rebalanceTimeout = 30 * time.Second
-	// stopTimeout is how long a member may take to commit and leave when it is told to.
+	// stopTimeout is how long a member may take to commit and leave after SIGTERM.
 	stopTimeout = 30 * time.Second
-	// outputLinesMax is how many lines that are no events are kept of a member, for a report.
+	// outputLinesMax is the number of non-event lines kept for error messages.
 	outputLinesMax = 20
 )
 
-// The protocols of groups, as group.protocol names them.
+// The values of group.protocol.
 const (
 	Classic  = "classic"
 	Consumer = "consumer"
 )
 
-// Program is a client that can be a member of a group.
+// Program is a client that can join a group.
 type Program struct {
 	Name string
-	// Protocols are those that it speaks.
+	// Protocols lists the group protocols that the client supports.
 	Protocols []string
-	// silent: it does not say what it is assigned.
+	// Silent is set if the client does not print its assignments.
 	Silent bool
-	// DropsRecord: told to end, it commits one record more than it prints, and so it is
-	// killed instead as long as there are records.
+	// DropsRecord is set if SIGTERM can make the client commit a record without printing it. Such a
+	// member must be killed instead while records are arriving.
 	DropsRecord bool
-	// command is what to run to be a member with a protocol.
+	// command returns the command line of a member.
 	command func(topic, group, protocol string) []string
-	// parse reads a line that it prints. It may be several events.
+	// parse converts a line of output to zero or more events.
 	parse func(line string, topic string) []history.Event
-	// TransactionCommand is how a command begins that uses the client's transactional producer, or
-	// nil.
+	// TransactionCommand is the start of the command line that runs the client's transactional
+	// producer, or nil.
 	TransactionCommand []string
 }
 
-// ignoredOutput is what clients print that tells nothing: empty lines, kcat's ends of
-// partitions, what the verifiable consumer says beside events, its advertisement.
+// ignoredOutput matches lines that would not help in an error message: blank lines, kcat's
+// end-of-partition notices, the verifiable consumer's other JSON, and the Java client's hint about
+// KIP-848.
 var ignoredOutput = regexp.MustCompile(`^\s*$|^% Reached end|^{"timestamp"|KIP-848`)
 
-// Process is a process that is in a group.
+// Process is a running group member.
 type Process struct {
 	Program *Program
 	Name    string
@@ -72,15 +72,15 @@ type Process struct {
 
 	lock     sync.Mutex
 	recorded history.Member
-	output   []string // the last lines that are no events
+	output   []string // the last lines that are not events
 }
 
-// Start runs a client.
+// Start starts a member of a group.
 func Start(p *Program, name, topic, group, protocol string) (*Process, error) {
 	arguments := p.command(topic, group, protocol)
 	m := &Process{Program: p, Name: name, done: make(chan struct{}),
 		recorded: history.Member{Name: name, Silent: p.Silent, Started: Millis(time.Now())}}
-	// One pipe for both, so that kcat's lines stay in order.
+	// Use one pipe for stdout and stderr, so that kcat's lines stay in order.
 	in, out, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func Start(p *Program, name, topic, group, protocol string) (*Process, error) {
 	return m, nil
 }
 
-// readOutput reads what the member says until it ends.
+// readOutput parses the member's output until the member exits.
 func (m *Process) readOutput(in io.ReadCloser, topic string) {
 	defer close(m.done)
 	lines := bufio.NewScanner(in)
@@ -110,11 +110,11 @@ func (m *Process) readOutput(in io.ReadCloser, topic string) {
 		}
 		m.lock.Unlock()
 	}
-	_ = in.Close() // it was read to its end
+	_ = in.Close() // read-only
 	<-m.process.Exited()
 }
 
-// Kill ends the member as kill -9 does.
+// Kill sends SIGKILL and waits for the member to exit.
 func (m *Process) Kill() {
 	m.process.Kill()
 	<-m.done
@@ -141,14 +141,14 @@ func (m *Process) Exited() bool {
 	}
 }
 
-// Output is the end of what it printed beside events.
+// Output returns the last lines of output that are not events.
 func (m *Process) Output() string {
 	m.lock.Lock()
 	defer m.lock.Unlock()
 	return command.Excerpt(strings.Join(m.output, "\n"))
 }
 
-// History is a copy of what it told so far.
+// History returns a copy of the member's events so far.
 func (m *Process) History() history.Member {
 	m.lock.Lock()
 	defer m.lock.Unlock()
@@ -157,7 +157,7 @@ func (m *Process) History() history.Member {
 	return recorded
 }
 
-// Consumed is how many records it has consumed so far.
+// Consumed returns the number of records that the member has consumed so far.
 func (m *Process) Consumed() int {
 	m.lock.Lock()
 	defer m.lock.Unlock()

@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/conformance/internal/java"
 )
 
-// sources are the clients that are members of groups, as their users write them.
+// sources holds a group member for each client library, written as its users would write one.
 //
 //go:embed programs
 var sources embed.FS
@@ -60,7 +60,7 @@ func Find(ctx context.Context, dir, bootstrap string, tools *java.Tools) (
 	return programs, missing, nil
 }
 
-// parseEvent reads what the programs that were written for this print.
+// parseEvent parses a line in the format of package history, which the embedded programs print.
 func parseEvent(line, _ string) []history.Event {
 	if e, ok := history.Parse(line); ok {
 		return []history.Event{e}
@@ -68,7 +68,7 @@ func parseEvent(line, _ string) []history.Event {
 	return nil
 }
 
-// scripted is a member whose script takes BOOTSTRAP TOPIC GROUP SESSION HEARTBEAT.
+// scripted returns a Program whose command takes BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS.
 func (f finder) scripted(name string, command ...string) *Program {
 	return &Program{Name: name, Protocols: []string{Classic},
 		parse: parseEvent,
@@ -104,8 +104,8 @@ func (f finder) kafkajs(ctx context.Context) (*Program, error) {
 	return f.scripted("kafkajs", node...), err
 }
 
-// kcat is kcat -G. It commits by itself, and says nothing of it. When a signal
-// comes while it waits for a record, it commits that record and does not print it
+// kcat returns the Program for kcat -G, which commits automatically and does not print its commits.
+// If a signal arrives while it waits for a record, it commits that record without printing it
 // (kcat.c, consume_cb).
 func (f finder) kcat(ctx context.Context) (*Program, error) {
 	err := install.Kcat(ctx)
@@ -122,7 +122,7 @@ func (f finder) kcat(ctx context.Context) (*Program, error) {
 	return p, err
 }
 
-// kcatRebalance is what kcat prints when it is assigned partitions and loses them.
+// These match the line that kcat prints when partitions are assigned or revoked.
 var (
 	kcatRebalance = regexp.MustCompile(`^% Group .* rebalanced .*: (assigned|revoked): (.*)$`)
 	kcatPartition = regexp.MustCompile(`\[(\d+)\]`)
@@ -144,7 +144,7 @@ func parseKcat(line, _ string) []history.Event {
 	return all
 }
 
-// verifiable is the consumer of Kafka's own system tests.
+// verifiable returns the Program for VerifiableConsumer, from Kafka's system tests.
 func (f finder) verifiable() *Program {
 	return &Program{Name: "java", parse: parseVerifiable,
 		Protocols: []string{Classic, Consumer},
@@ -159,7 +159,7 @@ func (f finder) verifiable() *Program {
 		}}
 }
 
-// parseVerifiable reads a line of JSON.
+// parseVerifiable parses one of VerifiableConsumer's JSON lines.
 func parseVerifiable(line, topic string) []history.Event {
 	type position struct {
 		Topic     string
@@ -202,8 +202,8 @@ func parseVerifiable(line, topic string) []history.Event {
 	return all
 }
 
-// console is Kafka's console consumer. It says neither what it is assigned nor
-// what it commits.
+// console returns the Program for Kafka's console consumer, which prints neither its assignments
+// nor its commits.
 func (f finder) console() *Program {
 	return &Program{Name: "java-console", Silent: true, parse: parseConsole,
 		Protocols: []string{Classic, Consumer},

@@ -7,8 +7,7 @@ import (
 	"odradek/cmd/conformance/history"
 )
 
-// TestParseClientOutput: what each client prints, as it printed it, becomes events. Clocks of
-// those that print none are cut off.
+// TestParseClientOutput parses real output of each client, ignoring the times that parsers add.
 func TestParseClientOutput(t *testing.T) {
 	for name, c := range map[string]struct {
 		parse func(line, topic string) []history.Event
@@ -34,7 +33,7 @@ func TestParseClientOutput(t *testing.T) {
 			`"value":"record 5","topic":"t","partition":4,"offset":9}`, "17 consumed 4 9 record 5"},
 		"verifiable commit": {parseVerifiable, `{"timestamp":17,"name":"offsets_committed","offsets":` +
 			`[{"topic":"t","partition":4,"offset":10}],"success":true}`, "17 committed 4 10"},
-		"verifiable refusal": {parseVerifiable, `{"timestamp":17,"name":"offsets_committed",` +
+		"verifiable failure": {parseVerifiable, `{"timestamp":17,"name":"offsets_committed",` +
 			`"offsets":[{"topic":"t","partition":4,"offset":10}],"error":"no","success":false}`, ""},
 		"verifiable summary": {parseVerifiable, `{"timestamp":17,"name":"records_consumed","count":1,` +
 			`"partitions":[{"topic":"t","partition":4,"count":1,"minOffset":9,"maxOffset":9}]}`, ""},

@@ -19,34 +19,33 @@ import (
 	"odradek/internal/base/procfs"
 )
 
-// Broker is a broker in a process of its own: one of this tree, or one that the user
-// gave a command for.
+// Broker is a broker that runs in a child process.
 type Broker struct {
-	// command is the command, with {address}, {port} and {dir} in it.
+	// command may contain the placeholders {address}, {port} and {dir}.
 	command []string
-	// Timeout is how long it may take until it answers, and until it has ended.
+	// Timeout limits startup and shutdown.
 	Timeout time.Duration
 	Dir     string
 	Address string
 	logPath string
-	process *process.Process // nil unless the broker was started and not stopped since
+	process *process.Process // nil while the broker is stopped
 }
 
 const (
-	// DefaultTimeout is how long a broker of this tree may take until it answers.
+	// DefaultTimeout is the Timeout for Odradek.
 	DefaultTimeout = 20 * time.Second
-	// TimeoutFactor is how many times as long a broker that the user gave a command for
-	// may take, and a case with it: Kafka starts a Java machine for each restart.
+	// TimeoutFactor scales the broker and case timeouts for other brokers, because each restart of
+	// Kafka starts a JVM.
 	TimeoutFactor = 5
 )
 
-// OdradekCommand is the command of a broker of this tree.
+// OdradekCommand returns the command that runs Odradek as a single node.
 func OdradekCommand(binary string) []string {
 	return []string{binary, "serve", "--listeners", "PLAINTEXT://{address}",
 		"--log.dirs", "{dir}/data"}
 }
 
-// StartCommand starts a broker that the user gave a command for.
+// StartCommand starts a broker with an arbitrary command, and allows it the longer timeout.
 func StartCommand(ctx context.Context, serve []string, dir string) (*Broker, error) {
 	b, err := New(serve, dir)
 	if err != nil {
@@ -75,7 +74,7 @@ func New(serve []string, dir string) (*Broker, error) {
 		logPath: filepath.Join(dir, "broker.log")}, nil
 }
 
-// Start runs the broker and waits until it answers.
+// Start starts the broker and waits until it responds.
 func (b *Broker) Start(ctx context.Context) error {
 	_, port, err := net.SplitHostPort(b.Address)
 	if err != nil {
@@ -131,7 +130,8 @@ func (b *Broker) ResidentBytes() (int64, error) {
 	return memory.Resident, cmp.Or(b.process.Err(), err)
 }
 
-// ClusterSettings are the nodes': three replicas of everything, and groups that form at once.
+// ClusterSettings returns the flags for a three-node cluster that replicates every topic three
+// times and forms groups without delay.
 func ClusterSettings() []string {
 	return []string{"--default.replication.factor", "3", "--min.insync.replicas", "2",
 		"--offsets.topic.replication.factor", "3", "--offsets.topic.num.partitions", "3",

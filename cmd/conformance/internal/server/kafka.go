@@ -11,10 +11,10 @@ import (
 	"odradek/internal/base/loopback"
 )
 
-// kafkaProperties are those of one node of Apache Kafka that is broker and controller, with a
-// data directory that a broker of this tree can go on with. Its sessions are short: a broker
-// that was killed can register again only when its old session has ended. It soon writes down
-// which records were deleted: Kafka forgets that when it is killed before.
+// kafkaProperties configures one Apache Kafka node as broker and controller, with a log directory
+// that Odradek can take over. The broker session is short, because a killed broker cannot register
+// again until its session expires. Log start offsets are checkpointed often, because a kill before
+// the checkpoint undoes DeleteRecords.
 const kafkaProperties = `process.roles=broker,controller
 node.id=1
 listeners=PLAINTEXT://{address},CONTROLLER://{controller}
@@ -37,20 +37,20 @@ log.initial.task.delay.ms=500
 log.flush.start.offset.checkpoint.interval.ms=500
 `
 
-// KafkaClusterID is any.
+// KafkaClusterID is an arbitrary valid cluster ID.
 const KafkaClusterID = "conformanceClusterId00"
 
-// KafkaOptions is how a node of Apache Kafka differs from the simplest one.
+// KafkaOptions customizes an Apache Kafka node.
 type KafkaOptions struct {
-	// Standalone: its voters are in the metadata, not in its settings.
+	// Standalone selects a dynamic quorum instead of controller.quorum.voters.
 	Standalone bool
-	// Format are further arguments of the storage tool.
+	// Format holds extra arguments for kafka-storage format.
 	Format []string
-	// Settings are further lines of its properties. Of two that set the same, the last counts.
+	// Settings holds extra lines for the properties file. They override the defaults.
 	Settings []string
 }
 
-// NewKafka prepares Apache Kafka itself, from the class path of its tools, in a directory.
+// NewKafka configures and formats an Apache Kafka node in dir, but does not start it.
 func NewKafka(ctx context.Context, tools *java.Tools, dir string, o KafkaOptions) (*Broker, error) {
 	properties := filepath.Join(dir, "kafka.properties")
 	b, err := New([]string{"java", "-Xmx384m", "-XX:+UseSerialGC",

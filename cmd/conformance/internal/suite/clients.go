@@ -18,40 +18,8 @@ import (
 // in milliseconds, but the misbehaving clients also load the machine.
 const ResponseTimeout = 10 * time.Second
 
-// Dial opens a connection that is not a Kafka client.
-func (s *Suite) Dial(ctx context.Context) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: ResponseTimeout}
-	return dialer.DialContext(ctx, "tcp", s.Bootstrap)
-}
-
-// serves tells whether the broker has an API.
-func (s *Suite) serves(ctx context.Context, key kmsg.Key) (bool, error) {
-	client, err := s.Franz().Open()
-	if err != nil {
-		return false, err
-	}
-	defer client.Close()
-	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, client)
-	if err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
-		return k.ApiKey == key.Int16()
-	}), nil
-}
-
-// RecordClients are those of the clients that know more than lines.
-func (s *Suite) RecordClients() []clients.RecordClient {
-	var all []clients.RecordClient
-	for _, c := range s.Clients {
-		if c, ok := c.(clients.RecordClient); ok {
-			all = append(all, c)
-		}
-	}
-	return all
-}
-
-// FindClients sets Clients, Java and ConsumerProtocol, installing clients if possible.
+// FindClients sets Clients, Kcat, Java and ConsumerProtocol. It installs missing clients if
+// possible.
 func (s *Suite) FindClients(ctx context.Context, classPath string) error {
 	s.Clients = []clients.Client{s.CLI(), s.Franz()}
 	if err := install.Kcat(ctx); err != nil {
@@ -76,6 +44,22 @@ func (s *Suite) FindClients(ctx context.Context, classPath string) error {
 	return err
 }
 
+// serves reports whether the broker supports an API.
+func (s *Suite) serves(ctx context.Context, key kmsg.Key) (bool, error) {
+	client, err := s.Franz().Open()
+	if err != nil {
+		return false, err
+	}
+	defer client.Close()
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, client)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return k.ApiKey == key.Int16()
+	}), nil
+}
+
 // MemberPrograms returns the clients that can join a group. The first call installs them.
 func (s *Suite) MemberPrograms(ctx context.Context) ([]*member.Program, error) {
 	if s.programs == nil {
@@ -88,6 +72,17 @@ func (s *Suite) MemberPrograms(ctx context.Context) ([]*member.Program, error) {
 	return s.programs, nil
 }
 
+// RecordClients returns the clients that support keys, nulls and headers.
+func (s *Suite) RecordClients() []clients.RecordClient {
+	var all []clients.RecordClient
+	for _, c := range s.Clients {
+		if c, ok := c.(clients.RecordClient); ok {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
 // CLI returns the odradek command line as a client of the broker.
 func (s *Suite) CLI() *clients.CLI { return &clients.CLI{Binary: s.Binary, Bootstrap: s.Bootstrap} }
 
@@ -97,4 +92,10 @@ func (s *Suite) Franz() *clients.Franz { return &clients.Franz{Bootstrap: s.Boot
 // JavaClient returns Kafka's console tools as a client of the broker. Java must not be nil.
 func (s *Suite) JavaClient() *clients.Java {
 	return &clients.Java{Tools: s.Java, Bootstrap: s.Bootstrap}
+}
+
+// Dial opens a plain TCP connection to the broker.
+func (s *Suite) Dial(ctx context.Context) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: ResponseTimeout}
+	return dialer.DialContext(ctx, "tcp", s.Bootstrap)
 }

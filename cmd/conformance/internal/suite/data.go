@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// linesPerFile is how much each pair of clients exchanges: several batches.
+// linesPerFile is large enough for several batches.
 const linesPerFile = 20_000
 
-// ExampleLines are log lines of many lengths, with what may trip a client:
-// carriage returns, tabs, text beyond ASCII. Empty lines and a last line without
-// newline are left to the test of our own command line: kcat drops them.
+// ExampleLines returns log lines of varied length with carriage returns, tabs and non-ASCII text.
+// There is no empty or unterminated line, because kcat drops those; a separate case covers them
+// with the CLI.
 func ExampleLines() []byte {
-	random := rand.New(rand.NewPCG(1, 2)) // the same in each run
+	random := rand.New(rand.NewPCG(1, 2)) // fixed seed
 	var out bytes.Buffer
 	for i := range linesPerFile {
 		fmt.Fprintf(&out, "%06d GET /orders/%x?q=%s", i, random.Uint64(),
@@ -31,7 +31,7 @@ func ExampleLines() []byte {
 	return out.Bytes()
 }
 
-// NumberedTopic makes a topic with the lines 0 to 99 at the offsets 0 to 99.
+// NumberedTopic creates a topic whose records at offsets 0 to 99 have those numbers as values.
 func (s *Suite) NumberedTopic(ctx context.Context) (string, error) {
 	topic, err := s.CreateTopic(ctx, 1)
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *Suite) NumberedTopic(ctx context.Context) (string, error) {
 	return topic, err
 }
 
-// Equal compares what was read with what was written.
+// Equal returns an error that shows the first difference between got and want, or nil.
 func Equal(got, want []byte) error {
 	if bytes.Equal(got, want) {
 		return nil

@@ -2,8 +2,8 @@ package suite
 
 import "syscall"
 
-// OpenFilesMax is how many files this process may have open. Go has raised the soft
-// limit to the hard one; the broker does the same for itself.
+// OpenFilesMax returns the open file limit of this process. The Go runtime raises the soft limit to
+// the hard limit, here and in Odradek.
 func OpenFilesMax() uint64 {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

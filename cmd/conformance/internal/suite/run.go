@@ -7,13 +7,32 @@ import (
 	"time"
 )
 
-// ErrNoJavaTools skips a case that needs Kafka's tools.
-var ErrNoJavaTools = fmt.Errorf("%w: Kafka's tools are unavailable", ErrSkip)
+// CaseTimeout is the default limit for one case, so that a hung client causes a failure.
+const CaseTimeout = 2 * time.Minute
+
+// PollInterval is how often a case checks a condition that it waits for.
+const PollInterval = 100 * time.Millisecond
+
+// ErrSkip is wrapped by the error of a case that cannot run in this environment.
+var ErrSkip = errors.New("skipped")
 
 // ErrExternal skips a case that would stop or reconfigure a broker that the suite did not start.
 var ErrExternal = fmt.Errorf("%w: cannot stop an external broker", ErrSkip)
 
-// Run runs the cases that are wished for and sums up.
+// ErrNoJavaTools skips a case that needs Kafka's tools.
+var ErrNoJavaTools = fmt.Errorf("%w: Kafka's tools are unavailable", ErrSkip)
+
+// Case is a named test.
+type Case struct {
+	Name string
+	Run  Func
+}
+
+// Func runs a case. It returns nil if the case passes.
+type Func = func(context.Context, *Suite) error
+
+// Run runs the cases that Only selects, and prints a summary. It fails unless at least one case
+// passed and none failed.
 func (s *Suite) Run(ctx context.Context, cases []Case) error {
 	for _, c := range cases {
 		if ctx.Err() != nil {
@@ -34,25 +53,7 @@ func (s *Suite) Run(ctx context.Context, cases []Case) error {
 	return nil
 }
 
-// CaseTimeout bounds one case: a client that hangs is a failure, not a wait.
-const CaseTimeout = 2 * time.Minute
-
-// PollInterval is how often a case checks a condition that it waits for.
-const PollInterval = 100 * time.Millisecond
-
-// ErrSkip ends a case that cannot run here.
-var ErrSkip = errors.New("skipped")
-
-// Case is one thing that must hold.
-type Case struct {
-	Name string
-	Run  Func
-}
-
-// Func runs a case. It returns nil if the case passes.
-type Func = func(context.Context, *Suite) error
-
-// runCase runs a case and reports it.
+// runCase runs a case if it is selected, and prints its result.
 func (s *Suite) runCase(ctx context.Context, c Case) {
 	if !s.Only.MatchString(c.Name) {
 		return

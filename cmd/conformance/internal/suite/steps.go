@@ -13,7 +13,8 @@ import (
 	"odradek/cmd/conformance/internal/command"
 )
 
-// Steps runs command lines of ours and looks for a text in what each prints.
+// Steps runs odradek commands in order. Each step is a command line and a text that its stdout must
+// contain.
 func (s *Suite) Steps(ctx context.Context, lines ...[2]string) error {
 	for _, line := range lines {
 		out, err := s.Odradek(ctx, nil, strings.Fields(line[0])...)
@@ -27,11 +28,12 @@ func (s *Suite) Steps(ctx context.Context, lines ...[2]string) error {
 	return nil
 }
 
-// ToolStep is a tool with its arguments, and what must match in all that it prints.
+// ToolStep is a Kafka tool's name and arguments, and a regular expression that must match its
+// output.
 type ToolStep struct{ Line, Want string }
 
-// ToolSteps runs tools one after the other. Whether a tool's exit status tells of a
-// failure is chance, and so all that it prints is looked at instead.
+// ToolSteps runs Kafka tools in order. It checks their stdout and stderr, because their exit status
+// does not reliably indicate failure.
 func (s *Suite) ToolSteps(ctx context.Context, steps ...ToolStep) error {
 	var failed []error
 	for _, step := range steps {
@@ -48,7 +50,7 @@ func (s *Suite) ToolSteps(ctx context.Context, steps ...ToolStep) error {
 	return errors.Join(failed...)
 }
 
-// toolOutput is all that a tool prints, without the places of exceptions.
+// toolOutput returns a tool's stdout and stderr, without stack traces and blank lines.
 func (s *Suite) toolOutput(ctx context.Context, tool string, arguments []string) string {
 	var output bytes.Buffer
 	c := exec.CommandContext(ctx, "java", s.Java.ShortRunArguments(tool, arguments)...)

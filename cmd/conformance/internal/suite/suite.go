@@ -14,25 +14,25 @@ import (
 	"odradek/cmd/conformance/internal/server"
 )
 
-// Suite is one run.
+// Suite is the state that the cases of one run share. It is not safe for concurrent use.
 type Suite struct {
 	Dir       string
-	Binary    string // our own command line, and the broker
+	Binary    string // path of odradek
 	Bootstrap string
-	Broker    *server.Broker // nil when it is not ours to stop
+	Broker    *server.Broker // nil for an external broker
 	Only      *regexp.Regexp
 	Timeout   time.Duration
-	Keep      string // where what members said goes; empty for nowhere
+	Keep      string // directory for output to keep, or empty
 	Out       io.Writer
-	RunID     int64 // in topic names, so that runs don't meet
+	RunID     int64 // makes topic names unique across runs
 
 	Clients []clients.Client
 	Kcat    *clients.Kcat // nil if kcat is unavailable
-	Java    *java.Tools   // nil when Kafka's own tools are not here
-	Missing []string      // why clients are skipped
+	Java    *java.Tools   // nil if Kafka's tools are unavailable
+	Missing []string      // the reasons why clients are unavailable
 
-	programs []*member.Program // of groups; nil until some case wants them
-	// ConsumerProtocol: the broker serves groups of KIP-848.
+	programs []*member.Program // cached by MemberPrograms
+	// ConsumerProtocol is set if the broker supports KIP-848 groups.
 	ConsumerProtocol bool
 
 	topics                  int
@@ -44,15 +44,16 @@ func New(dir string, out io.Writer) *Suite {
 	return &Suite{Dir: dir, Out: out, Timeout: CaseTimeout, RunID: time.Now().UnixNano() % 1e9}
 }
 
-// TopicName is the name of a topic that is not there yet.
+// TopicName returns an unused topic name.
 func (s *Suite) TopicName() string {
 	s.topics++
 	return fmt.Sprintf("conformance-%d-%d", s.RunID, s.topics)
 }
 
-// CreateTopic makes a fresh topic with our own command line.
-func (s *Suite) CreateTopic(ctx context.Context, partitions int, configs ...string) (string,
-	error) {
+// CreateTopic creates a topic with a new name, and returns the name.
+func (s *Suite) CreateTopic(
+	ctx context.Context, partitions int, configs ...string,
+) (string, error) {
 	name := s.TopicName()
 	args := []string{"topics", "create", name, "--partitions", fmt.Sprint(partitions)}
 	for _, config := range configs {
@@ -62,12 +63,12 @@ func (s *Suite) CreateTopic(ctx context.Context, partitions int, configs ...stri
 	return name, err
 }
 
-// Odradek runs our own command line.
+// Odradek runs an odradek command against the broker and returns its stdout.
 func (s *Suite) Odradek(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {
 	return s.CLI().Run(ctx, stdin, args...)
 }
 
-// WriteFile writes a file of the run.
+// WriteFile writes a file in Dir and returns its path.
 func (s *Suite) WriteFile(name string, data []byte) (string, error) {
 	path := s.Dir + "/" + name
 	return path, os.WriteFile(path, data, 0o600)

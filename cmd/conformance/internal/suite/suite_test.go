@@ -39,7 +39,7 @@ func TestExampleLinesAreDeterministic(t *testing.T) {
 	}
 }
 
-// TestRunCaseCountsResults: what failed or was skipped is never counted as passed.
+// TestRunCaseCountsResults checks that failed and skipped cases never count as passed.
 func TestRunCaseCountsResults(t *testing.T) {
 	var out bytes.Buffer
 	s := &Suite{Timeout: CaseTimeout, Only: regexp.MustCompile("^a"), Out: &out}

@@ -14,8 +14,7 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// adminCases look after topics with our own command line, and see them with
-// others.
+// adminCases test the CLI's admin commands, connection limits and kcat's view of the metadata.
 func adminCases() []suite.Case {
 	return []suite.Case{
 		{Name: "admin/topics", Run: func(ctx context.Context, s *suite.Suite) error {
@@ -70,17 +69,16 @@ func adminCases() []suite.Case {
 }
 
 const (
-	// connectionLimit is the limit that is set, with room for the command lines that
-	// set it and for connections of earlier cases that are about to end.
-	connectionLimit = 50
-	// connectionAttempts is how many are opened.
+	// connectionLimit leaves capacity for the commands that set it, and for connections that earlier
+	// cases are still closing.
+	connectionLimit    = 50
 	connectionAttempts = 100
 )
 
-// connectionLimits sets each of the limits while the broker runs, and takes it back.
+// connectionLimits sets and then removes each connection limit on the running broker.
 func connectionLimits(ctx context.Context, s *suite.Suite) error {
 	if s.Broker == nil {
-		return suite.ErrExternal // a broker's own settings are not ours to change
+		return suite.ErrExternal
 	}
 	for _, name := range []string{"max.connections", "max.connections.per.ip"} {
 		set := fmt.Sprintf("configs alter brokers %s=%d", name, connectionLimit)
@@ -103,7 +101,7 @@ func connectionLimits(ctx context.Context, s *suite.Suite) error {
 	return nil
 }
 
-// countRejected opens connections and counts those that the broker does not answer.
+// countRejected opens connections and returns how many of them get no response.
 func countRejected(ctx context.Context, s *suite.Suite) (int, error) {
 	rejected := 0
 	for range connectionAttempts {
@@ -113,7 +111,7 @@ func countRejected(ctx context.Context, s *suite.Suite) (int, error) {
 		}
 		defer c.Close()
 		request := kmsg.NewPtrApiVersionsRequest()
-		_ = c.SetDeadline(time.Now().Add(suite.ResponseTimeout)) // it may be closed already
+		_ = c.SetDeadline(time.Now().Add(suite.ResponseTimeout)) // the broker may have closed c
 		frame := kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)
 		_, _ = c.Write(frame)
 		if _, err := io.ReadFull(c, make([]byte, 4)); err != nil {

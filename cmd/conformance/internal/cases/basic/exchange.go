@@ -50,8 +50,8 @@ func exchange(
 	return nil
 }
 
-// exampleRecords have what records can have. There is none with a null key and an
-// empty value, or the other way round: kcat cannot write them.
+// exampleRecords returns records with null and empty fields, non-ASCII text and headers. None has
+// both a null and an empty field, because kcat cannot write such a record.
 func exampleRecords() []clients.Record {
 	return []clients.Record{
 		{Key: new("k"), Value: new("v")},

@@ -13,22 +13,21 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// javaStep is one call of one of Kafka's own tools.
+// javaStep is one invocation of a Kafka tool.
 type javaStep struct {
-	// line is the tool and its arguments, separated by spaces. The broker's address
-	// takes the place of @, or comes last.
+	// line is the tool's name and arguments, separated by spaces. The --bootstrap-server flag replaces
+	// @, or is appended if there is no @.
 	line string
-	// want must match what the tool prints; a tool that is to fail says so by
-	// fails, and want must then match its error.
+	// want is a regular expression that must match the tool's stdout. If fails is set, the tool must
+	// fail and want must match the error.
 	want  string
 	fails bool
 }
 
-// javaCases are Kafka's own tools, which people have in their fingers. Without
-// them, the cases are skipped.
+// javaCases test Kafka's command-line tools, and are skipped if the tools are unavailable.
 func javaCases() []suite.Case {
 	var all []suite.Case
-	add := func(name string, run func(ctx context.Context, s *suite.Suite) error) {
+	add := func(name string, run suite.Func) {
 		all = append(all, suite.Case{Name: "java/" + name,
 			Run: func(ctx context.Context, s *suite.Suite) error {
 				if s.Java == nil {
@@ -38,8 +37,7 @@ func javaCases() []suite.Case {
 			}})
 	}
 	for _, codec := range clients.AllCodecs {
-		add("lines/"+codec, func(ctx context.Context,
-			s *suite.Suite) error {
+		add("lines/"+codec, func(ctx context.Context, s *suite.Suite) error {
 			return javaLines(ctx, s, codec)
 		})
 	}
@@ -53,13 +51,13 @@ func javaCases() []suite.Case {
 	return all
 }
 
-// javaLines exchanges lines between Java's console tools and all others. Java
-// takes a carriage return at the end of a line for a part of the line's end.
+// javaLines exchanges lines between the Java console tools and all other clients. The lines have no
+// carriage returns, which Java would treat as line terminators.
 func javaLines(ctx context.Context, s *suite.Suite, codec string) error {
 	lines := bytes.ReplaceAll(suite.ExampleLines(), []byte("\r"), nil)
 	console := s.JavaClient()
-	if err := exchange(ctx, s, console, append(slices.Clip(s.Clients), console), codec,
-		lines); err != nil {
+	readers := append(slices.Clip(s.Clients), console)
+	if err := exchange(ctx, s, console, readers, codec, lines); err != nil {
 		return err
 	}
 	for _, producer := range s.Clients {
@@ -73,7 +71,7 @@ func javaLines(ctx context.Context, s *suite.Suite, codec string) error {
 	return nil
 }
 
-// javaSteps runs tools one after the other.
+// javaSteps runs the steps in order and stops at the first failure.
 func javaSteps(ctx context.Context, s *suite.Suite, steps ...javaStep) error {
 	for _, step := range steps {
 		line := step.line
@@ -145,7 +143,7 @@ func javaTopicConfigs(ctx context.Context, s *suite.Suite) error {
 
 func javaBrokerConfigs(ctx context.Context, s *suite.Suite) error {
 	if s.Broker == nil {
-		return suite.ErrExternal // a broker's own settings are not ours to change
+		return suite.ErrExternal
 	}
 	topic, err := s.CreateTopic(ctx, 1)
 	if err != nil {
@@ -198,7 +196,7 @@ func javaCluster(ctx context.Context, s *suite.Suite) error {
 	)
 }
 
-// javaDumpLog reads a segment of ours with Kafka's own tool.
+// javaDumpLog reads one of the broker's segments with kafka-dump-log.
 func javaDumpLog(ctx context.Context, s *suite.Suite) error {
 	if s.Broker == nil {
 		return suite.ErrExternal

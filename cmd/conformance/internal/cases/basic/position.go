@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// positionCases read from the middle, by offset, from the tail and by time.
+// positionCases start consuming at an absolute offset, relative to the log end, and at a timestamp.
 func positionCases() []suite.Case {
 	return []suite.Case{
 		{Name: "position/odradek", Run: func(ctx context.Context, s *suite.Suite) error {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// sessionPartitions is how many partitions a fetch session has, of which one
-	// at a time gets a record: the others must not be sent again.
+	// sessionPartitions is the size of the fetch session. Only one partition at a time receives a
+	// record, and the broker must not resend the others.
 	sessionPartitions = 40
 	sessionRecords    = 200
 )
 
-// sessionCases follow many partitions with one consumer.
+// sessionCases test incremental fetch sessions with one consumer of many partitions.
 func sessionCases() []suite.Case {
 	return []suite.Case{
 		{Name: "session/franz-go", Run: func(ctx context.Context, s *suite.Suite) error {
@@ -39,8 +39,8 @@ func sessionCases() []suite.Case {
 	}
 }
 
-// produceAndTail writes records one by one, each to some partition, while a consumer
-// that is at the end of all of them must get each, once, in order.
+// produceAndTail writes one record at a time to a random partition. A consumer at the end of all
+// partitions must receive each record once, in order. before is called before each write.
 func produceAndTail(ctx context.Context, s *suite.Suite, before func(i int) error) error {
 	topic, err := s.CreateTopic(ctx, sessionPartitions)
 	if err != nil {
@@ -50,8 +50,8 @@ func produceAndTail(ctx context.Context, s *suite.Suite, before func(i int) erro
 	for p := range int32(sessionPartitions) {
 		starts[p] = kgo.NewOffset().At(0)
 	}
-	// By default a client waits for seconds before it asks where a broker went, and
-	// as long for records of the partitions that it has found again.
+	// With the defaults, the client waits several seconds to refresh its metadata after a broker
+	// restart, and as long again before it fetches the rediscovered partitions.
 	client, err := s.Franz().Open(kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.FetchMaxWait(200*time.Millisecond),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: starts}))

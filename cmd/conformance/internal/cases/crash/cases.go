@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// killCount is how often a broker is killed under load; every kill counts.
+	// killCount is the number of kills while the producer runs.
 	killCount = 5
-	// loadInterval is between two copies of the lines: the load is to last as long as
-	// the kills do, and not to grow beyond what is compared in memory.
+	// loadInterval is the delay between copies of the lines. It makes the load outlast the kills while
+	// it stays small enough to compare in memory.
 	loadInterval = 20 * time.Millisecond
-	// pollInterval is how often a partition is asked how far it has come.
+	// pollInterval is the delay between checks of the end offset.
 	pollInterval = 5 * time.Millisecond
 )
 
-// Cases stop the broker in every way.
+// Cases returns the crash/* cases.
 func Cases() []suite.Case {
 	return []suite.Case{
 		{Name: "crash/clean-stop", Run: func(ctx context.Context, s *suite.Suite) error {
@@ -48,33 +48,32 @@ func Cases() []suite.Case {
 	}
 }
 
-// repeatingReader gives out the same lines again and again until it is told that it
-// is enough; the copy that was begun is then given to its end.
+// repeatingReader repeats lines until stop is closed, and then finishes the current copy.
 type repeatingReader struct {
 	lines  []byte
 	stop   chan struct{}
-	rest   []byte // of the copy in work
-	copies int    // begun
+	rest   []byte // unread part of the current copy
+	copies int    // including the current one
 }
 
 // Read implements io.Reader.
-func (e *repeatingReader) Read(p []byte) (int, error) {
-	if len(e.rest) == 0 {
+func (r *repeatingReader) Read(p []byte) (int, error) {
+	if len(r.rest) == 0 {
 		select {
-		case <-e.stop:
+		case <-r.stop:
 			return 0, io.EOF
 		case <-time.After(loadInterval):
 		}
-		e.rest = e.lines
-		e.copies++
+		r.rest = r.lines
+		r.copies++
 	}
-	n := copy(p, e.rest)
-	e.rest = e.rest[n:]
+	n := copy(p, r.rest)
+	r.rest = r.rest[n:]
 	return n, nil
 }
 
-// killUnderLoad kills the broker while our own command line produces; it must go
-// on after each restart, and every line must be there once, in order.
+// killUnderLoad kills the broker while the CLI produces. The producer must resume after each
+// restart, and every line must be stored once, in order.
 func killUnderLoad(ctx context.Context, s *suite.Suite) error {
 	if s.Broker == nil {
 		return suite.ErrExternal
@@ -96,7 +95,7 @@ func killUnderLoad(ctx context.Context, s *suite.Suite) error {
 			return fmt.Errorf("kill %d: %w", round+1, err)
 		}
 	}
-	// The load goes on after the last restart, too.
+	// The producer must also resume after the last restart.
 	_, err = awaitOffset(ctx, s, topic, end, done)
 	close(load.stop)
 	if err != nil {
@@ -112,9 +111,9 @@ func killUnderLoad(ctx context.Context, s *suite.Suite) error {
 	return suite.Equal(got.Bytes(), bytes.Repeat(load.lines, load.copies))
 }
 
-// RestartAfter kills the broker as soon as the topic's partition 0 has grown beyond
-// an offset, and starts it again. It returns how far the partition was, and fails
-// if the load, whose end done tells, ended before.
+// RestartAfter kills and restarts the broker as soon as the end offset of partition 0 exceeds
+// offset, and returns that end offset. done receives the producer's result; it is an error if the
+// producer exits before the kill.
 func RestartAfter(
 	ctx context.Context, s *suite.Suite, topic string, offset int64, done <-chan error,
 ) (int64, error) {
@@ -133,7 +132,7 @@ func RestartAfter(
 
 var errProducerExited = errors.New("the producer finished early")
 
-// awaitOffset waits until the topic's partition 0 has grown beyond an offset.
+// awaitOffset waits until the end offset of partition 0 exceeds offset, and returns it.
 func awaitOffset(
 	ctx context.Context, s *suite.Suite, topic string, offset int64, done <-chan error,
 ) (int64, error) {

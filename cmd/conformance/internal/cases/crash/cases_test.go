@@ -6,18 +6,16 @@ import (
 	"testing"
 )
 
-// TestRepeatingReaderStopsAfterWholeCopy: the load is as long as it is wished, and what
-// was written is known.
 func TestRepeatingReaderStopsAfterWholeCopy(t *testing.T) {
-	e := &repeatingReader{lines: []byte("one\ntwo\n"), stop: make(chan struct{})}
+	r := &repeatingReader{lines: []byte("one\ntwo\n"), stop: make(chan struct{})}
 	got := make([]byte, 11)
-	if _, err := io.ReadFull(e, got); err != nil {
+	if _, err := io.ReadFull(r, got); err != nil {
 		t.Fatal(err)
 	}
-	close(e.stop)
-	rest, err := io.ReadAll(e)
+	close(r.stop)
+	rest, err := io.ReadAll(r)
 	got = append(got, rest...)
-	if err != nil || e.copies < 2 || !bytes.Equal(got, bytes.Repeat(e.lines, e.copies)) {
-		t.Errorf("%d copies, %q, %v", e.copies, got, err)
+	if err != nil || r.copies < 2 || !bytes.Equal(got, bytes.Repeat(r.lines, r.copies)) {
+		t.Errorf("%d copies, %q, %v", r.copies, got, err)
 	}
 }

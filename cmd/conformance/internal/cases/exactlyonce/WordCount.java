@@ -26,7 +26,7 @@ public final class WordCount {
         try (Reader file = new FileReader(arguments[0])) {
             properties.load(file);
         }
-        // Without a cache no count is left out. Short segments let the broker compact the
+        // Disable the cache to emit every count. Short segments let the broker compact the
         // changelog, from which the store is restored after each kill.
         Materialized<String, Long, KeyValueStore<Bytes, byte[]>> store =
             Materialized.<String, Long, KeyValueStore<Bytes, byte[]>>as("counts")
@@ -56,7 +56,7 @@ public final class WordCount {
         streams.start();
     }
 
-    /** Gives a count the present time, by which a reader tells which process wrote it. */
+    /** Stamps a count with the current time, which identifies the process that wrote it. */
     private static final class Stamp extends ContextualProcessor<String, Long, String, String> {
         @Override
         public void process(Record<String, Long> count) {

@@ -25,9 +25,9 @@ import (
 //go:embed WordCount.java
 var wordCountSource []byte
 
-// streamsProperties are the word count's. Its session is short, since a process that starts gets
-// no partitions before the session of the killed one has ended. Its transactions are long, so that
-// most kills meet an open one with records in the log.
+// streamsProperties configures the word count. The session timeout is short because a restarted
+// process gets no partitions until its predecessor's session expires. The commit interval is long
+// so that most kills interrupt a transaction that has written records.
 const streamsProperties = `bootstrap.servers={bootstrap}
 application.id={name}-streams
 processing.guarantee={guarantee}
@@ -40,9 +40,9 @@ consumer.heartbeat.interval.ms=500
 enable.metrics.push=false
 `
 
-// connectProperties are the worker's. It waits neither long for a killed worker's session nor at
-// all for that worker to come back. A worker that starts reads the offsets' topic to its end, which
-// an open transaction of the killed one delays until its time-out.
+// connectProperties configures the worker. The timeouts are short so that a restarted worker
+// resumes quickly: it must wait for its predecessor's session to expire, and it cannot read the
+// offsets topic to the end until its predecessor's open transaction times out.
 const connectProperties = `bootstrap.servers={bootstrap}
 group.id={name}-connect
 exactly.once.source.support={support}
@@ -62,30 +62,31 @@ producer.transaction.timeout.ms=10000
 `
 
 const (
-	// connectorPath is the source connector in the worker's REST interface.
+	// connectorPath is the path of the source connector in the worker's REST API.
 	connectorPath = "/connectors/lines"
 	// restTimeout bounds one request to the worker.
 	restTimeout = 10 * time.Second
 )
 
-// application is a Java program that is killed and started again and again.
+// application is a Java program that is repeatedly killed and restarted.
 type application struct {
 	name string
-	// dir has its properties, its state, and java.log with what all of its processes printed.
+	// dir holds the properties, the state and java.log, to which every process appends.
 	dir string
-	// arguments are those of java.
+	// arguments are passed to java.
 	arguments []string
-	// topic is where it writes.
+	// topic is the output topic.
 	topic string
 
 	process *process.Process
-	// started is when the present process was.
+	// started is the start time of the current process.
 	started time.Time
-	// kills is how often it was killed, and failures how often it gave up by itself.
+	// failures counts the exits and task failures that no kill caused.
 	kills, failures int
 }
 
-// newApplication prepares a program whose main class takes a file of properties, and then more.
+// newApplication prepares a program whose main class takes a properties file and then more
+// arguments.
 func newApplication(
 	name, dir, classPath, class, properties string, more ...string,
 ) (*application, error) {
@@ -99,14 +100,14 @@ func newApplication(
 		os.WriteFile(file, []byte(strings.ReplaceAll(properties, "{dir}", dir)), 0o600))
 }
 
-// start runs the program. The first process leaves an archive of its classes when it is stopped,
-// with which the later ones start with less work.
+// start launches the program. The first process writes a class data sharing archive when it stops,
+// which makes later processes start faster.
 func (a *application) start() error {
 	archive := "-XX:SharedArchiveFile="
 	if a.started.IsZero() {
 		archive = "-XX:ArchiveClassesAtExit="
 	}
-	// Each process unpacks RocksDB's library here, and a killed one leaves it.
+	// Each process unpacks RocksDB's native library here, and a killed process does not remove it.
 	temporary := filepath.Join(a.dir, "tmp")
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o755)); err != nil {
 		return err
@@ -132,8 +133,8 @@ func (a *application) stop() error {
 	return command.IgnoreExitStatus(a.process.Stop(syscall.SIGTERM, stallTimeout))
 }
 
-// buildWordCount compiles WordCount.java into a jar: classes in a directory cannot be
-// archived.
+// buildWordCount compiles WordCount.java and returns the path of a jar. Class data sharing does not
+// work with a directory of classes.
 func buildWordCount(ctx context.Context, dir, classPath string) (string, error) {
 	source, classes := filepath.Join(dir, "WordCount.java"), filepath.Join(dir, "classes")
 	if err := os.WriteFile(source, wordCountSource, 0o600); err != nil {
@@ -154,8 +155,8 @@ func buildWordCount(ctx context.Context, dir, classPath string) (string, error) 
 // connectWorker is the HOST:PORT of a worker's REST interface.
 type connectWorker string
 
-// putSource makes the connector that writes a file's lines to a topic. With the default boundary,
-// a transaction for each poll, a kill would hardly ever meet an open one.
+// putSource creates the connector that copies a file's lines to a topic. It commits at intervals,
+// because with the default of one transaction per poll a kill would rarely interrupt one.
 func (w connectWorker) putSource(ctx context.Context, file, topic string) error {
 	config, err := json.Marshal(map[string]string{
 		"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector",
@@ -168,8 +169,8 @@ func (w connectWorker) putSource(ctx context.Context, file, topic string) error 
 	return err
 }
 
-// restartFailed starts the connector's task again if it has failed, which a worker does not do by
-// itself. It returns why the task failed, or nothing if it has not.
+// restartFailed restarts the connector's task if it has failed, which the worker does not do
+// itself. It returns the cause of the failure, or "" if there was none.
 func (w connectWorker) restartFailed(ctx context.Context) (string, error) {
 	response, err := w.request(ctx, http.MethodGet, connectorPath+"/tasks/0/status", nil)
 	if err != nil {
@@ -200,9 +201,9 @@ func (w connectWorker) request(
 		return nil, err
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(response.Body)
+	content, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode >= http.StatusMultipleChoices {
-		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, command.Excerpt(string(answer)))
+		err = fmt.Errorf("%s %s: %s: %s", method, path, response.Status, command.Excerpt(string(content)))
 	}
-	return answer, err
+	return content, err
 }

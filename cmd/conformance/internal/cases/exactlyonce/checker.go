@@ -11,21 +11,22 @@ import (
 )
 
 const (
-	// vocabularySize is how many different words the input has: of two letters each.
+	// vocabularySize is the number of distinct words, each of two letters.
 	vocabularySize = 26 * 26
-	// wordsPerLine is how many words a line has, after its number.
+	// wordsPerLine does not count the line number.
 	wordsPerLine = 5
 )
 
-// wordInput is the lines that were written to the source's file.
+// wordInput records the lines that were written to the input.
 type wordInput struct {
 	lines []string
-	// occurrences is how often each word is in lines, and words the sum of that.
+	// occurrences counts each word in lines. words is the total.
 	occurrences map[string]int
 	words       int
 }
 
-// add appends a line of these words and returns it. It begins with its number, from 1 on.
+// add appends a line that consists of its number, starting at 1, and the words. It returns the
+// line.
 func (in *wordInput) add(words ...string) string {
 	if in.occurrences == nil {
 		in.occurrences = map[string]int{}
@@ -39,7 +40,7 @@ func (in *wordInput) add(words ...string) string {
 	return line
 }
 
-// addRandom appends a line in which, as in a language, a few words are frequent and most are rare.
+// addRandom appends a line of random words. As in natural language, their frequencies are skewed.
 func (in *wordInput) addRandom() string {
 	words := make([]string, wordsPerLine)
 	for i := range words {
@@ -49,20 +50,21 @@ func (in *wordInput) addRandom() string {
 	return in.add(words...)
 }
 
-// addLast appends a line of all words so far. Whatever is processed twice comes before it, in
-// every partition, so that the output is not complete before all that is wrong is in it.
+// addLast appends a line that contains every word used so far. In every partition, any duplicate
+// precedes the output for this line, so a checker sees all duplicates before the output is
+// complete.
 func (in *wordInput) addLast() string {
 	return in.add(slices.Sorted(maps.Keys(in.occurrences))...)
 }
 
-// wordChecker compares what one read_committed reader gets with the input. The lines must be those
-// of the input, each once and in order. The counts of a word must be 1, 2, 3 and so on, up to how
-// often it is in the input.
+// wordChecker compares the records of one read_committed consumer with the input. Each input line
+// must arrive once, in order. The counts of a word must be 1, 2, 3 and so on, up to its number of
+// occurrences.
 type wordChecker struct {
 	input *wordInput
-	// lines and counts are how many of each were read, and right.
+	// lines and counts are the numbers of correct records read from each topic.
 	lines, counts int
-	// last is the newest count of each word.
+	// last holds the latest count of each word.
 	last map[string]int
 }
 
@@ -70,66 +72,67 @@ func newWordChecker(input *wordInput) *wordChecker {
 	return &wordChecker{input: input, last: map[string]int{}}
 }
 
-// line judges the next record of the source's topic.
-func (j *wordChecker) line(value string) error {
-	if j.lines < len(j.input.lines) && value == j.input.lines[j.lines] {
-		j.lines++
+// line checks the next record of the lines topic.
+func (c *wordChecker) line(value string) error {
+	if c.lines < len(c.input.lines) && value == c.input.lines[c.lines] {
+		c.lines++
 		return nil
 	}
-	switch number := slices.Index(j.input.lines, value) + 1; {
+	switch number := slices.Index(c.input.lines, value) + 1; {
 	case number == 0:
-		return fmt.Errorf("after line %d comes %q, which is not in the input", j.lines, value)
-	case number <= j.lines:
-		return fmt.Errorf("doubled: line %d comes again after line %d", number, j.lines)
+		return fmt.Errorf("after line %d comes %q, which is not in the input", c.lines, value)
+	case number <= c.lines:
+		return fmt.Errorf("doubled: line %d comes again after line %d", number, c.lines)
 	default:
-		return fmt.Errorf("skipped: line %d comes after line %d", number, j.lines)
+		return fmt.Errorf("skipped: line %d comes after line %d", number, c.lines)
 	}
 }
 
-// count judges the next record of a word in the word count's topic.
-func (j *wordChecker) count(word, value string) error {
+// count checks the next record of the counts topic.
+func (c *wordChecker) count(word, value string) error {
 	count, err := strconv.Atoi(value)
-	switch last := j.last[word]; {
+	switch last := c.last[word]; {
 	case err != nil:
 		return fmt.Errorf("the count of %q is %q, which is no number", word, value)
 	case count <= last:
 		return fmt.Errorf("went back: %q has the count %d after %d", word, count, last)
 	case count > last+1:
 		return fmt.Errorf("skipped: %q has the count %d after %d", word, count, last)
-	case count > j.input.occurrences[word]:
+	case count > c.input.occurrences[word]:
 		return fmt.Errorf("doubled: %q has the count %d and is %d times in the input", word, count,
-			j.input.occurrences[word])
+			c.input.occurrences[word])
 	}
-	j.last[word] = count
-	j.counts++
+	c.last[word] = count
+	c.counts++
 	return nil
 }
 
-// missing tells what of the input has not been read; nil when the output is complete.
-func (j *wordChecker) missing() error {
-	if j.lines < len(j.input.lines) {
-		return fmt.Errorf("lost: the lines end at %d of %d", j.lines, len(j.input.lines))
+// missing returns an error if the output does not yet cover the whole input.
+func (c *wordChecker) missing() error {
+	if c.lines < len(c.input.lines) {
+		return fmt.Errorf("lost: the lines end at %d of %d", c.lines, len(c.input.lines))
 	}
-	for _, word := range slices.Sorted(maps.Keys(j.input.occurrences)) {
-		if want := j.input.occurrences[word]; j.last[word] < want {
-			return fmt.Errorf("lost: the counts of %q end at %d of %d", word, j.last[word], want)
+	for _, word := range slices.Sorted(maps.Keys(c.input.occurrences)) {
+		if want := c.input.occurrences[word]; c.last[word] < want {
+			return fmt.Errorf("lost: the counts of %q end at %d of %d", word, c.last[word], want)
 		}
 	}
 	return nil
 }
 
-// outcomes counts a topic's transactions, and their records, by how they ended. It is given all
-// records and markers, those of each partition in order.
+// outcomes counts a topic's committed and aborted transactions and their records. The caller must
+// pass it every record and transaction marker, in order within each partition.
 type outcomes struct {
-	// open is how many records wait for a marker.
+	// open counts the records that no marker has followed yet.
 	open               map[partitionProducer]int
 	committed, aborted outcome
 }
 
-// outcome is the transactions that ended in one way and have records in the topic.
+// outcome describes either the committed or the aborted transactions that have records in the
+// topic.
 type outcome struct {
-	// transactions has their markers' producer id and epoch. With transaction.version 2 these are
-	// the same in all partitions of a transaction and differ from one transaction to the next.
+	// transactions holds the producer ID and epoch of each transaction's markers. With
+	// transaction.version 2, this pair is unique to a transaction and the same in all its partitions.
 	transactions map[markerIdentity]bool
 	records      int
 }
@@ -150,24 +153,24 @@ func newOutcomes() *outcomes {
 		aborted:   outcome{transactions: map[markerIdentity]bool{}}}
 }
 
-// record notes a record of a transaction.
-func (o *outcomes) record(by partitionProducer) { o.open[by]++ }
+// record counts a transactional record.
+func (o *outcomes) record(producer partitionProducer) { o.open[producer]++ }
 
 // marker ends a producer's transaction in one partition.
-func (o *outcomes) marker(by partitionProducer, producerEpoch int16, commits bool) {
+func (o *outcomes) marker(producer partitionProducer, producerEpoch int16, commits bool) {
 	ended := &o.aborted
 	if commits {
 		ended = &o.committed
 	}
-	if o.open[by] > 0 {
-		ended.transactions[markerIdentity{by.producerID, producerEpoch}] = true
-		ended.records += o.open[by]
-		delete(o.open, by)
+	if o.open[producer] > 0 {
+		ended.transactions[markerIdentity{producer.producerID, producerEpoch}] = true
+		ended.records += o.open[producer]
+		delete(o.open, producer)
 	}
 }
 
-// check tells whether the markers agree with what a read_committed reader got, and whether the
-// reader had anything to leave out.
+// check verifies that the markers commit exactly the recordsRead records that a read_committed
+// consumer received, and that there were aborted records for it to skip.
 func (o *outcomes) check(recordsRead int) error {
 	switch {
 	case len(o.open) > 0:

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// wantError fails unless an error has this text in it; no text stands for no error.
+// wantError checks that err contains want, or is nil if want is empty.
 func wantError(t *testing.T, err error, want string) {
 	t.Helper()
 	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
@@ -13,21 +13,21 @@ func wantError(t *testing.T, err error, want string) {
 	}
 }
 
-// checkOutput judges lines, with "|" between them, and counts, each as word=count.
+// checkOutput checks lines separated by "|", and counts in the form word=count.
 func checkOutput(input *wordInput, lines, counts string) error {
-	j := newWordChecker(input)
+	c := newWordChecker(input)
 	for line := range strings.SplitSeq(lines, "|") {
-		if err := j.line(line); err != nil {
+		if err := c.line(line); err != nil {
 			return err
 		}
 	}
 	for pair := range strings.FieldsSeq(counts) {
 		word, count, _ := strings.Cut(pair, "=")
-		if err := j.count(word, count); err != nil {
+		if err := c.count(word, count); err != nil {
 			return err
 		}
 	}
-	return j.missing()
+	return c.missing()
 }
 
 func TestWordChecker(t *testing.T) {
@@ -37,7 +37,7 @@ func TestWordChecker(t *testing.T) {
 	input.addLast()
 	const lines, counts = "1 b a|2 a|3 a b", "b=1 a=1 a=2 a=3 b=2"
 	for _, c := range []struct{ name, lines, counts, want string }{
-		{"right", lines, counts, ""},
+		{"correct", lines, counts, ""},
 		{"words in another order", lines, "a=1 a=2 a=3 b=1 b=2", ""},
 		{"a line twice", "1 b a|2 a|2 a|3 a b", counts, "doubled: line 2 comes again after line 2"},
 		{"the last line twice", lines + "|3 a b", counts, "doubled: line 3"},
@@ -46,10 +46,10 @@ func TestWordChecker(t *testing.T) {
 		{"the last line lost", "1 b a|2 a", counts, "lost: the lines end at 2 of 3"},
 		{"half a line", "1 b|2 a|3 a b", counts, "not in the input"},
 		{"a count twice", lines, "a=1 a=1", `went back: "a" has the count 1 after 1`},
-		{"an older store", lines, "a=1 a=2 a=3 a=2", `went back: "a" has the count 2 after 3`},
+		{"a stale state store", lines, "a=1 a=2 a=3 a=2", `went back: "a" has the count 2 after 3`},
 		{"a count left out", lines, "a=1 a=3", `skipped: "a" has the count 3 after 1`},
 		{"a word counted twice", lines, counts + " b=3", `doubled: "b" has the count 3`},
-		{"a word of no line", lines, counts + " c=1", `doubled: "c"`},
+		{"an unknown word", lines, counts + " c=1", `doubled: "c"`},
 		{"the last count lost", lines, "a=1 a=2 a=3 b=1", `lost: the counts of "b" end at 1 of 2`},
 		{"no counts", lines, "", `lost: the counts of "a" end at 0 of 3`},
 		{"no number", lines, "a=one", "no number"},
@@ -68,7 +68,7 @@ func TestOutcomes(t *testing.T) {
 	o.marker(first, 1, true)
 	wantError(t, o.check(2), "no marker")
 	o.marker(second, 1, true)
-	o.marker(other, 1, false) // of a transaction without records here
+	o.marker(other, 1, false) // its transaction has no records in this topic
 	wantError(t, o.check(2), "nothing was aborted")
 
 	o.record(first)

@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// newConsumer reads the topics of both applications from their start, markers included.
+// newConsumer returns a consumer of both output topics. It starts at the beginning and also
+// receives transaction markers.
 func (r *killRun) newConsumer(isolation kgo.IsolationLevel) (*kgo.Client, error) {
 	return kgo.NewClient(kgo.SeedBrokers(strings.Split(r.suite.Bootstrap, ",")...),
 		kgo.DisableClientMetrics(),
@@ -21,7 +22,7 @@ func (r *killRun) newConsumer(isolation kgo.IsolationLevel) (*kgo.Client, error)
 		kgo.MetadataMinAge(250*time.Millisecond))
 }
 
-// consume judges what the reader that lives through the kills has got since the last call.
+// consume checks the records that r.consumer has fetched since the last call.
 func (r *killRun) consume() error {
 	var noWait context.Context // nil: PollFetches returns what is buffered
 	fetches := r.consumer.PollFetches(noWait)
@@ -42,7 +43,7 @@ func (r *killRun) consume() error {
 	return nil
 }
 
-// checkRecord gives a judge the next record of a read_committed reader.
+// checkRecord passes the next record of a read_committed consumer to a checker.
 func (r *killRun) checkRecord(checker *wordChecker, record *kgo.Record) (err error) {
 	switch {
 	case record.Attrs.IsControl():
@@ -57,7 +58,7 @@ func (r *killRun) checkRecord(checker *wordChecker, record *kgo.Record) (err err
 	return nil
 }
 
-// stableEnds are the end offsets of both topics; it is an error if a transaction is open.
+// stableEnds returns the end offsets of both topics, or an error if a transaction is open.
 func (r *killRun) stableEnds(ctx context.Context) (kadm.ListedOffsets, error) {
 	admin := kadm.NewClient(r.consumer)
 	stable, err := admin.ListCommittedOffsets(ctx, r.connect.topic, r.streams.topic)
@@ -75,7 +76,7 @@ func (r *killRun) stableEnds(ctx context.Context) (kadm.ListedOffsets, error) {
 	return ends, err
 }
 
-// readAll gives each record and marker before the end offsets to a function.
+// readAll calls each for every record and marker before the end offsets.
 func (r *killRun) readAll(ctx context.Context, isolation kgo.IsolationLevel,
 	ends kadm.ListedOffsets, each func(*kgo.Record) error,
 ) error {
@@ -107,8 +108,8 @@ func (r *killRun) readAll(ctx context.Context, isolation kgo.IsolationLevel,
 	return nil
 }
 
-// verify reads both topics anew: with read_committed for the judge, and with read_uncommitted to
-// count what was aborted.
+// verify reads both topics again: with read_committed to check the output, and with
+// read_uncommitted to count the aborted records.
 func (r *killRun) verify(ctx context.Context, ends kadm.ListedOffsets) error {
 	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
 	defer cancel()
@@ -139,21 +140,21 @@ func (r *killRun) verify(ctx context.Context, ends kadm.ListedOffsets) error {
 	return errors.Join(all...)
 }
 
-// countOutcome counts a record or marker of a read_uncommitted reader.
+// countOutcome counts a record or marker that a read_uncommitted consumer received.
 func countOutcome(o *outcomes, record *kgo.Record) error {
-	by := partitionProducer{record.Partition, record.ProducerID}
+	producer := partitionProducer{record.Partition, record.ProducerID}
 	if !record.Attrs.IsTransactional() {
 		return fmt.Errorf("%s-%d at %d: the record is not transactional", record.Topic,
 			record.Partition, record.Offset)
 	}
 	if !record.Attrs.IsControl() {
-		o.record(by)
+		o.record(producer)
 		return nil
 	}
 	var key kmsg.ControlRecordKey
 	if err := key.ReadFrom(record.Key); err != nil {
 		return fmt.Errorf("%s-%d at %d: %w", record.Topic, record.Partition, record.Offset, err)
 	}
-	o.marker(by, record.ProducerEpoch, key.Type == kmsg.ControlRecordKeyTypeCommit)
+	o.marker(producer, record.ProducerEpoch, key.Type == kmsg.ControlRecordKeyTypeCommit)
 	return nil
 }

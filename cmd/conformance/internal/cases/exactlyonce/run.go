@@ -18,7 +18,7 @@ import (
 	"odradek/jepsen/live"
 )
 
-// The long check of this file, and its two applications.
+// The values of -long and -at-least-once that refer to this check and its two applications.
 const (
 	Name        = "exactly-once"
 	ConnectName = "connect"
@@ -26,31 +26,31 @@ const (
 )
 
 const (
-	// stepInterval is how often a run feeds, reads and looks after its processes.
+	// stepInterval is the delay between calls of step.
 	stepInterval = 100 * time.Millisecond
-	// lineInterval is the time from one line of the input to the next.
+	// lineInterval is the time between input lines.
 	lineInterval = 50 * time.Millisecond
-	// killIntervalMin and killPauseMax bound the time from one kill to the next.
+	// killIntervalMin and killIntervalMax bound the time between kills.
 	killIntervalMin, killIntervalMax = 2 * time.Second, 4 * time.Second
-	// downtimeMax is how long a killed node stays away at most: sometimes it is back before others
-	// lead its partitions, and sometimes after.
+	// downtimeMax bounds the time until a killed node restarts. It returns sometimes before and
+	// sometimes after its partitions get new leaders.
 	downtimeMax = 2 * time.Second
-	// taskCheckInterval is after how long without a line the worker is asked if its task has failed.
+	// taskCheckInterval is how long Connect may commit nothing before its task status is checked.
 	taskCheckInterval = 20 * time.Second
 	// stallTimeout is how long an application may commit nothing, and how long it may take to catch
-	// up. A start and a transaction's time-out together take a fraction of it.
+	// up. It far exceeds the startup time plus the transaction timeout.
 	stallTimeout = 2 * time.Minute
 	// progressInterval is how often progress is printed.
 	progressInterval = 30 * time.Second
 )
 
-// killRun is a run of the long check exactly-once. One goroutine does all of it.
+// killRun is the state of the long check. Only one goroutine uses it.
 //
 //	input.txt -> Connect -> lines -> Streams -> words -> Streams, store -> counts
-//	                          `-----------> wordJudge <----------------------'
+//	                          `----------> wordChecker <---------------------'
 type killRun struct {
 	suite *suite.Suite
-	// dir has the input, and the data and logs of all processes.
+	// dir holds the input, and the data and logs of all processes.
 	dir       string
 	nodes     []*live.Process
 	nodeKills int
@@ -63,10 +63,10 @@ type killRun struct {
 	// inputEnded is set when the last line is written.
 	inputEnded bool
 
-	// consumer reads with read_committed all through the run, for judge.
+	// consumer reads with read_committed throughout the run, and feeds checker.
 	consumer *kgo.Client
 	checker  *wordChecker
-	// newest is when the newest committed record of each topic was written.
+	// newest holds the timestamp of the latest committed record in each topic.
 	newest map[string]time.Time
 
 	started, lastProgress, lastTaskCheck time.Time
@@ -82,7 +82,7 @@ type Options struct {
 	AtLeastOnce string
 }
 
-// Run runs the check. What a run that fails has written stays.
+// Run runs the long check. If it fails, it keeps its data and logs.
 func Run(ctx context.Context, s *suite.Suite, o Options) (err error) {
 	if s.Java, err = java.Find(ctx, s.Dir, o.ClassPath); err != nil {
 		return err
@@ -148,8 +148,9 @@ func (r *killRun) run(ctx context.Context, o Options) error {
 	return enoughKills(r.nodeKills, r.connect.kills, r.streams.kills)
 }
 
-// enoughKills fails a run in which something was killed less than twice. An application is killed
-// only when it has committed since its start, so its second kill shows progress between kills.
+// enoughKills fails unless the nodes and each application were killed at least twice. An
+// application is killed only after it has committed, so a second kill proves progress between
+// kills.
 func enoughKills(node, connect, streams int) error {
 	if min(node, connect, streams) < 2 {
 		return errors.New("some processes were not killed twice, so the run shows no progress between " +
@@ -158,7 +159,7 @@ func enoughKills(node, connect, streams int) error {
 	return nil
 }
 
-// killOne kills a node, or an application that has committed since its start, and starts it again.
+// killOne kills and restarts a node, or an application that has committed since it started.
 func (r *killRun) killOne(ctx context.Context) error {
 	var ready []*application
 	for _, a := range r.applications() {
@@ -186,7 +187,7 @@ func (r *killRun) killOne(ctx context.Context) error {
 func (r *killRun) catchUp(ctx context.Context) (ends kadm.ListedOffsets, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
 	defer cancel()
-	// A process that was started last shows only now whether it goes on at the right place.
+	// The most recently restarted process must still show that it resumes at the right position.
 	if err := r.until(ctx, r.bothCommitted); err != nil {
 		return nil, err
 	}
@@ -197,7 +198,7 @@ func (r *killRun) catchUp(ctx context.Context) (ends kadm.ListedOffsets, err err
 	if err := r.until(ctx, r.checker.missing); err != nil {
 		return nil, err
 	}
-	// A count that is one too high may be in the transaction after the one that completes them.
+	// A duplicate count may arrive in the transaction after the one that completes the output.
 	if err := r.pause(ctx, killIntervalMax); err != nil {
 		return nil, err
 	}
@@ -208,12 +209,13 @@ func (r *killRun) catchUp(ctx context.Context) (ends kadm.ListedOffsets, err err
 	return ends, err
 }
 
-// applications are Connect and Streams, in the order in which the input passes them.
+// applications returns Connect and Streams, in pipeline order.
 func (r *killRun) applications() []*application {
 	return []*application{r.connect, r.streams}
 }
 
-// hasCommitted reports whether the follower has read a record of an application's present process.
+// hasCommitted reports whether the consumer has read a record from the application's current
+// process.
 func (r *killRun) hasCommitted(a *application) bool {
 	return r.newest[a.topic].After(a.started)
 }
@@ -227,7 +229,7 @@ func (r *killRun) bothCommitted() error {
 	return nil
 }
 
-// until takes steps until a condition returns no error.
+// until calls step until condition returns nil.
 func (r *killRun) until(ctx context.Context, condition func() error) error {
 	for {
 		unmet := condition()
@@ -243,7 +245,7 @@ func (r *killRun) until(ctx context.Context, condition func() error) error {
 	}
 }
 
-// pause takes steps for a time.
+// pause calls step for the duration d.
 func (r *killRun) pause(ctx context.Context, d time.Duration) error {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		if err := r.step(ctx); err != nil {
@@ -253,8 +255,8 @@ func (r *killRun) pause(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// step waits for stepTime, writes the lines that are due, judges what has been committed, and
-// looks after the processes.
+// step sleeps for stepInterval, writes the input lines that are due, checks the newly committed
+// records and supervises the processes.
 func (r *killRun) step(ctx context.Context) error {
 	if !wait.Sleep(ctx, stepInterval) {
 		return ctx.Err()
@@ -278,8 +280,8 @@ func (r *killRun) step(ctx context.Context) error {
 	return r.supervise(ctx)
 }
 
-// supervise starts again what has given up, as an operator would, and counts that. It fails when
-// an application commits nothing for long.
+// supervise restarts and counts failed applications and tasks, as an operator would. It fails if an
+// application commits nothing for stallTimeout.
 func (r *killRun) supervise(ctx context.Context) error {
 	for _, a := range r.applications() {
 		last, ever := r.newest[a.topic]
@@ -303,7 +305,8 @@ func (r *killRun) supervise(ctx context.Context) error {
 		return nil
 	}
 	r.lastTaskCheck = time.Now()
-	// A worker that starts does not answer. One that never does is found by stallTime.
+	// Ignore errors, because a worker does not respond during startup. stallTimeout detects a worker
+	// that never responds.
 	if reason, err := r.worker.restartFailed(ctx); err == nil && reason != "" {
 		r.connect.failures++
 		r.logf("%s: %s; restarting it", ConnectName, reason)

@@ -16,17 +16,16 @@ import (
 )
 
 const (
-	// nodeCount is how many nodes the cluster has, and how many replicas each partition.
+	// nodeCount is both the size of the cluster and the replication factor.
 	nodeCount = 3
-	// countPartitions is how many partitions the words and their counts are spread over. The lines
-	// have one, so that they have an order.
+	// countPartitions is the number of partitions for words and counts. The lines topic has one
+	// partition, so that the lines are totally ordered.
 	countPartitions = 3
 )
 
-// startCluster starts the nodes and waits until they answer.
+// startCluster starts the nodes and waits until they respond.
 func (r *killRun) startCluster(ctx context.Context) (err error) {
-	r.nodes, err = live.StartCluster(ctx, r.suite.Binary, r.dir, nodeCount,
-		server.ClusterSettings())
+	r.nodes, err = live.StartCluster(ctx, r.suite.Binary, r.dir, nodeCount, server.ClusterSettings())
 	var addresses []string
 	for _, node := range r.nodes {
 		addresses = append(addresses, node.Self.Clients)
@@ -35,7 +34,7 @@ func (r *killRun) startCluster(ctx context.Context) (err error) {
 	return err
 }
 
-// prepare makes the topics, the source's file, the two applications and the reader.
+// prepare creates the topics, the input file, both applications and the consumer.
 func (r *killRun) prepare(ctx context.Context, atLeastOnce string) error {
 	s := r.suite
 	lines, err := s.CreateTopic(ctx, 1)
@@ -81,8 +80,8 @@ func (r *killRun) prepare(ctx context.Context, atLeastOnce string) error {
 	return err
 }
 
-// startApplications runs both until they have committed something, stops them in order, so that
-// they leave their archives of classes, and starts them again.
+// startApplications runs both applications until they have committed, stops them cleanly so that
+// they write their class archives, and restarts them.
 func (r *killRun) startApplications(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*stallTimeout)
 	defer cancel()
@@ -108,7 +107,7 @@ func (r *killRun) startApplications(ctx context.Context) error {
 	return r.until(ctx, r.bothCommitted)
 }
 
-// close ends all processes.
+// close kills all processes.
 func (r *killRun) close() error {
 	var all []error
 	if r.consumer != nil {

@@ -211,7 +211,7 @@ func (r *streamsGroupRun) awaitGroup(ctx context.Context, want groupSummary) err
 // withLogs adds the last lines of each instance's log to an error.
 func (r *streamsGroupRun) withLogs(err error) error {
 	for _, a := range r.instances {
-		if log, unread := os.ReadFile(a.logFile()); unread == nil {
+		if log, readErr := os.ReadFile(a.logFile()); readErr == nil {
 			err = fmt.Errorf("%w; %s instance: %s", err, a.name, command.Excerpt(string(log)))
 		}
 	}

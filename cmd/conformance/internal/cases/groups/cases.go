@@ -9,14 +9,12 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// Cases are groups of real clients. What the members say is judged by
-// odradek/cmd/conformance/history.
+// Cases returns the groups/* cases.
 func Cases() []suite.Case {
 	all := []suite.Case{
 		{Name: "groups/mixed", Run: mixedGroup},
 		{Name: "groups/upgrade", Run: upgradedGroup},
-		{Name: "groups/kill-9", Run: func(ctx context.Context,
-			s *suite.Suite) error {
+		{Name: "groups/kill-9", Run: func(ctx context.Context, s *suite.Suite) error {
 			return killBroker(ctx, s, killCount)
 		}},
 	}
@@ -26,7 +24,7 @@ func Cases() []suite.Case {
 var errNoConsumerProtocol = fmt.Errorf("%w: the broker does not serve the consumer protocol",
 	suite.ErrSkip)
 
-// supporting are the programs that speak a protocol.
+// supporting returns the programs that support a group protocol.
 func supporting(programs []*member.Program, protocol string) []*member.Program {
 	var all []*member.Program
 	for _, p := range programs {
@@ -37,8 +35,8 @@ func supporting(programs []*member.Program, protocol string) []*member.Program {
 	return all
 }
 
-// mixedGroup has members of all clients in one classic group, with the assignor that
-// all of them have, range. They come, are killed, and go.
+// mixedGroup runs every client in one classic group with the range assignor, which they all
+// support. Members join, are killed and leave.
 func mixedGroup(ctx context.Context, s *suite.Suite) error {
 	programs, err := s.MemberPrograms(ctx)
 	if err != nil {
@@ -59,8 +57,8 @@ func mixedGroup(ctx context.Context, s *suite.Suite) error {
 		return err
 	}
 	fmt.Fprintf(s.Out, "      members of %s\n", programNames(programs))
-	// One is killed, another goes in order, and two more come. Which client leads the
-	// group, and divides the partitions for all, is chance.
+	// Kill one member, stop another, and start two new ones. Any client may be the group leader that
+	// computes the assignment.
 	left, killed := r.members[0], r.members[len(r.members)-1]
 	if i := slices.IndexFunc(r.members,
 		func(m *member.Process) bool { return m.Program.DropsRecord }); i > 0 {
@@ -76,7 +74,7 @@ func mixedGroup(ctx context.Context, s *suite.Suite) error {
 	if err := r.awaitStable(ctx); err != nil {
 		return fmt.Errorf("after %s was killed and %s left: %w", killed.Name, left.Name, err)
 	}
-	// All of the first go: the last two are left with everything.
+	// Stop the original members, so that the two new ones own all partitions.
 	for _, m := range r.live()[:len(r.live())-2] {
 		if err := m.Stop(); err != nil {
 			return err
@@ -99,8 +97,8 @@ func programNames(programs []*member.Program) string {
 	return text
 }
 
-// upgradedGroup begins as a classic group; members with the consumer protocol
-// (KIP-848) join one by one and the classic ones leave, and then back.
+// upgradedGroup converts a classic group to the consumer protocol (KIP-848) and back, by replacing
+// its members one at a time.
 func upgradedGroup(ctx context.Context, s *suite.Suite) error {
 	programs, err := s.MemberPrograms(ctx)
 	if err != nil {
@@ -133,12 +131,11 @@ func upgradedGroup(ctx context.Context, s *suite.Suite) error {
 	return r.finish(ctx)
 }
 
-// upgradeMembers is how many clients begin a group that is upgraded: a few different
-// ones, each of which makes the case longer.
+// upgradeMembers is the number of different clients in upgradedGroup. Each one lengthens the case.
 const upgradeMembers = 3
 
-// replace has members of another protocol join, one by one, for each of which an older
-// one leaves, until all are of the new one.
+// replace starts members with the given protocol one at a time, and stops an old member for each,
+// until no old member remains.
 func (r *groupRun) replace(
 	ctx context.Context, programs []*member.Program, protocol string,
 ) error {
@@ -150,7 +147,7 @@ func (r *groupRun) replace(
 		if err := r.awaitType(ctx, member.Consumer); err != nil {
 			return fmt.Errorf("after a %s of the %s protocol joined: %w", p.Name, protocol, err)
 		}
-		// The last to join replaces all that are left.
+		// The last new member replaces all remaining old ones.
 		leave := older[i:min(i+1, len(older))]
 		if i == len(programs)-1 {
 			leave = older[min(i, len(older)):]
@@ -167,14 +164,14 @@ func (r *groupRun) replace(
 	return nil
 }
 
-// awaitType waits until the group is settled, and of a kind.
-func (r *groupRun) awaitType(ctx context.Context, kind string) error {
+// awaitType waits until the group is stable, and checks its type.
+func (r *groupRun) awaitType(ctx context.Context, want string) error {
 	if err := r.awaitStable(ctx); err != nil {
 		return err
 	}
-	view, err := r.describe(ctx)
-	if err == nil && view.groupType != kind {
-		err = fmt.Errorf("group type is %s, want %s", view.groupType, kind)
+	description, err := r.describe(ctx)
+	if err == nil && description.groupType != want {
+		err = fmt.Errorf("group type is %s, want %s", description.groupType, want)
 	}
 	return err
 }

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// killCount is how often the broker is killed under groups; every kill counts.
+	// killCount is the number of kills in groups/kill-9.
 	killCount = 5
-	// killDelayMax is the longest time from the first commit after a restart to the next
-	// kill: to hit the broker in all that it does for groups.
+	// killDelayMax bounds the random delay from the first commit after a restart to the next kill, so
+	// that kills interrupt different group operations.
 	killDelayMax = 500 * time.Millisecond
-	// progressTimeout is how long all groups may take to commit again after a kill: members
-	// find the broker, and the last of them may have to be missed for a session.
+	// progressTimeout is how long a group may take to commit again after a kill. Its members must
+	// reconnect, and a session may have to expire first.
 	progressTimeout = 45 * time.Second
 )
 
-// killBroker kills the broker under consumers of both protocols. Nothing that was
-// committed may be lost, and every record is consumed.
+// killBroker repeatedly kills the broker while groups of both protocols consume. No committed
+// offset may be lost, and every record must be consumed.
 func killBroker(ctx context.Context, s *suite.Suite, kills int) error {
 	if s.Broker == nil {
 		return suite.ErrExternal
@@ -80,13 +80,12 @@ func killBroker(ctx context.Context, s *suite.Suite, kills int) error {
 	return errors.Join(failed...)
 }
 
-// crashTestPrograms are the members of a group whose broker is killed: of each protocol
-// two, of different clients where there are.
+// crashTestPrograms chooses two programs that support the protocol, different ones if possible.
 func crashTestPrograms(programs []*member.Program, protocol string) []*member.Program {
 	const members = 2
 	all := slices.DeleteFunc(supporting(programs, protocol),
 		func(p *member.Program) bool { return p.DropsRecord || p.Silent })
-	// The first is franz-go for both; of the others, one of another language.
+	// Prefer franz-go, and then a client in another language.
 	slices.SortStableFunc(all, func(a, b *member.Program) int {
 		return preference(a.Name) - preference(b.Name)
 	})
@@ -103,7 +102,7 @@ func preference(name string) int {
 	return 3
 }
 
-// awaitProgress waits until more is committed than at the last time.
+// awaitProgress waits until the committed offsets have advanced since the previous call.
 func (r *groupRun) awaitProgress(ctx context.Context) error {
 	err := wait.For(ctx, suite.PollInterval, progressTimeout, func() error {
 		o, err := r.fetchOffsets(ctx)

@@ -17,7 +17,7 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// The long checks of this file: how long large groups take, and many kills.
+// The values of -long that select RunMany and RunKill.
 const (
 	ManyName = "groups-many"
 	KillName = "groups-kill-9"
@@ -26,18 +26,17 @@ const (
 const (
 	largeGroupSize = 1_000
 	groupCount     = 10_000
-	// filesPerPartition is how many files a broker of this tree holds open for a partition; one
-	// that may open too few gets fewer partitions than are wished for.
+	// filesPerPartition is the number of files that Odradek keeps open for a partition.
 	filesPerPartition = 1
-	// offsetsPerGroup makes 100,000 committed offsets of the groups.
+	// offsetsPerGroup gives 100,000 committed offsets in total.
 	offsetsPerGroup = 10
-	// committerCount is how many commit at a time.
+	// committerCount is the number of concurrent commits.
 	committerCount = 32
-	// groupsPerFetch is how many groups one OffsetFetch asks for.
+	// groupsPerFetch is the number of groups in one OffsetFetch request.
 	groupsPerFetch = 500
-	// largeGroupTimeout is how long a large group may take.
+	// largeGroupTimeout limits each wait in groups-many.
 	largeGroupTimeout = 10 * time.Minute
-	// timePerKill is the part of a killed run's time that one kill may take.
+	// timePerKill is added to the timeout of groups-kill-9 for each kill.
 	timePerKill = 30 * time.Second
 )
 
@@ -68,14 +67,14 @@ func RunKill(ctx context.Context, s *suite.Suite, kills int) error {
 		Run: func(ctx context.Context, s *suite.Suite) error { return killBroker(ctx, s, kills) }}})
 }
 
-// largeTopic is a topic of many partitions.
+// largeTopic is the topic of the large groups. Its name is empty until it is created.
 type largeTopic struct {
 	name       string
 	partitions int
 }
 
-// largeGroup has a thousand members join at once, and waits until each of many
-// partitions is one member's.
+// largeGroup starts largeGroupSize members at once, and waits until each partition has exactly one
+// owner.
 func largeGroup(
 	ctx context.Context, s *suite.Suite, topic *largeTopic, protocol string, runMember rawProtocol,
 ) (err error) {
@@ -101,7 +100,7 @@ func largeGroup(
 		cancel(nil)
 		for _, c := range connections {
 			if c != nil {
-				_ = c.conn.Close() // wakes a member that waits for an answer
+				_ = c.conn.Close() // unblocks a member that waits for a response
 			}
 		}
 		members.Wait()
@@ -126,11 +125,11 @@ func largeGroup(
 	return awaitCoordinatorStable(ctx, s, g, protocol)
 }
 
-// create makes a topic with as many partitions as there may be. Kafka's controller
-// takes at most 10,000 records for one wish, and so it is made in two.
+// create creates the topic, with fewer partitions if the open file limit requires it. It uses two
+// requests, because Kafka's controller writes at most 10,000 metadata records for one.
 func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
 	partitions := t.partitions
-	if s.Broker != nil && s.Broker.Timeout == server.DefaultTimeout { // of this tree
+	if s.Broker != nil && s.Broker.Timeout == server.DefaultTimeout { // Odradek
 		partitions = min(partitions, (int(suite.OpenFilesMax())-2*largeGroupSize)/filesPerPartition)
 	}
 	if partitions < t.partitions {
@@ -141,7 +140,7 @@ func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
 	if err != nil {
 		return err
 	}
-	// The controller may know of the topic before the broker does.
+	// Retry, because the broker may learn of the topic later than the controller.
 	err = wait.For(ctx, suite.PollInterval, largeGroupTimeout, func() error {
 		return s.Steps(ctx, [2]string{
 			fmt.Sprintf("topics alter %s --partitions %d", name, partitions), ""})
@@ -155,7 +154,7 @@ func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
 
 func since(begin time.Time) time.Duration { return time.Since(begin).Round(time.Millisecond) }
 
-// awaitCoordinatorStable asks the coordinator, too.
+// awaitCoordinatorStable waits until the coordinator also reports the group as stable.
 func awaitCoordinatorStable(ctx context.Context, s *suite.Suite, g *rawGroup,
 	protocol string) error {
 	client, err := s.Franz().Open()
@@ -165,16 +164,16 @@ func awaitCoordinatorStable(ctx context.Context, s *suite.Suite, g *rawGroup,
 	defer client.Close()
 	r := &groupRun{suite: s, topic: g.topic, group: g.group, admin: kadm.NewClient(client)}
 	return wait.For(ctx, suite.PollInterval, stableTimeout, func() error {
-		view, err := r.describe(ctx)
+		description, err := r.describe(ctx)
 		want := groupDescription{protocol, "Stable", largeGroupSize, g.partitions}
-		if err == nil && view != want {
-			err = fmt.Errorf("the coordinator reports %v, want %v", view, want)
+		if err == nil && description != want {
+			err = fmt.Errorf("the coordinator reports %v, want %v", description, want)
 		}
 		return err
 	})
 }
 
-// coordinator is the address of a group's coordinator.
+// coordinator returns the address of a group's coordinator.
 func coordinator(ctx context.Context, s *suite.Suite, group string) (string, error) {
 	client, err := s.Franz().Open()
 	if err != nil {
@@ -190,8 +189,8 @@ func coordinator(ctx context.Context, s *suite.Suite, group string) (string, err
 	return address, err
 }
 
-// manyOffsets commits offsets of many groups, kills the broker, and looks how long it
-// takes until the last group answers, and whether it answers right.
+// manyOffsets commits offsets for many groups and kills the broker. It then checks every offset,
+// and measures the time until the last group has loaded.
 func manyOffsets(ctx context.Context, s *suite.Suite) error {
 	if s.Broker == nil {
 		return suite.ErrExternal
@@ -232,7 +231,7 @@ func manyOffsets(ctx context.Context, s *suite.Suite) error {
 
 func groupName(topic string, n int) string { return fmt.Sprintf("%s-group-%05d", topic, n) }
 
-// expectedOffset is what is committed: of each group and partition another.
+// expectedOffset returns a distinct offset for each group and partition.
 func expectedOffset(group int, partition int32) int64 {
 	return int64(group)*offsetsPerGroup + int64(partition)
 }
@@ -257,10 +256,10 @@ func commitOffsets(ctx context.Context, admin *kadm.Client, topic string) error 
 	return failed.Get()
 }
 
-// errWrongOffset is not to be asked for again.
+// errWrongOffset is not retriable.
 var errWrongOffset = errors.New("a committed offset was lost or changed")
 
-// checkOffsets asks for the offsets of some groups, from one on.
+// checkOffsets verifies the offsets of up to groupsPerFetch groups, starting at group number from.
 func checkOffsets(ctx context.Context, admin *kadm.Client, topic string, from int) error {
 	var names []string
 	for n := from; n < min(from+groupsPerFetch, groupCount); n++ {

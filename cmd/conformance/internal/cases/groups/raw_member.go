@@ -17,17 +17,16 @@ import (
 )
 
 const (
-	// rawFrameMax bounds an answer: that to the leader of the largest group names all
-	// members.
+	// rawFrameMax limits the size of a response. The leader's JoinGroup response lists all members.
 	rawFrameMax = 64 << 20
-	// rawHeartbeatInterval is how often a classic member asks whether there is a rebalance.
+	// rawHeartbeatInterval is also the delay before a retry.
 	rawHeartbeatInterval = time.Second
-	// rawTimeout is both time-outs of a raw member: one that waits for its turn on a busy
-	// machine is not to be missed.
+	// rawTimeout is the session and rebalance timeout. It is long so that no member expires on a busy
+	// machine.
 	rawTimeout = 5 * time.Minute
 )
 
-// rawConnection sends one request after the other. It costs a socket and what it reads.
+// rawConnection sends one request at a time, and uses far less memory than a full client.
 type rawConnection struct {
 	conn          net.Conn
 	formatter     *kmsg.RequestFormatter
@@ -43,7 +42,7 @@ func dialRaw(ctx context.Context, address string) (*rawConnection, error) {
 		formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID("conformance"))}, nil
 }
 
-// roundTrip sends a request of the version that it has, and waits for its answer.
+// roundTrip sends a request, whose version must be set, and returns its response.
 func (c *rawConnection) roundTrip(request kmsg.Request) (kmsg.Response, error) {
 	c.correlationID++
 	if _, err := c.conn.Write(c.formatter.AppendRequest(nil, request, c.correlationID)); err != nil {
@@ -72,18 +71,18 @@ func (c *rawConnection) roundTrip(request kmsg.Request) (kmsg.Response, error) {
 	return response, response.ReadFrom(body)
 }
 
-// rawGroup is a group of members that do nothing but follow the protocol.
+// rawGroup is a group whose members run the group protocol but consume nothing.
 type rawGroup struct {
 	group, topic string
 	partitions   int
 	lock         sync.Mutex
-	// states is where each member is: 0 for nowhere yet.
+	// states is indexed by member. The zero value means that the member has not joined yet.
 	states []rawState
 }
 
-// rawState is what a member knows of itself.
+// rawState is a member's view of its assignment.
 type rawState struct {
-	generation int32 // or the epoch
+	generation int32 // or the member epoch
 	owned      []int32
 }
 
@@ -98,8 +97,8 @@ func (g *rawGroup) setState(member int, to rawState) {
 	g.states[member] = to
 }
 
-// checkStable: all members are in one generation, and each partition is one member's. The
-// sentence says what is missing.
+// checkStable returns an error unless all members are in the same generation and each partition has
+// exactly one owner.
 func (g *rawGroup) checkStable() error {
 	g.lock.Lock()
 	defer g.lock.Unlock()
@@ -126,16 +125,16 @@ func (g *rawGroup) checkStable() error {
 	return nil
 }
 
-// rawProtocol is a member's life on a connection, until the context ends.
+// rawProtocol runs a member on a connection until ctx is done.
 type rawProtocol func(ctx context.Context, g *rawGroup, c *rawConnection, member int) error
 
-// coordinatorUnavailable: a client asks again, since the coordinator is about to be there.
+// coordinatorUnavailable reports whether the member should retry until the coordinator is ready.
 func coordinatorUnavailable(err error) bool {
 	return errors.Is(err, kerr.CoordinatorNotAvailable) ||
 		errors.Is(err, kerr.CoordinatorLoadInProgress) || errors.Is(err, kerr.NotCoordinator)
 }
 
-// rawClassic follows the classic protocol as a client does that can divide partitions.
+// rawClassic runs a member with the classic protocol. It can act as the group leader.
 func rawClassic(ctx context.Context, g *rawGroup, c *rawConnection, member int) error {
 	id := ""
 	for ctx.Err() == nil {
@@ -159,9 +158,9 @@ func rawClassic(ctx context.Context, g *rawGroup, c *rawConnection, member int) 
 			beat := kmsg.NewPtrHeartbeatRequest()
 			beat.Version = 4
 			beat.Group, beat.MemberID, beat.Generation = g.group, id, joined.Generation
-			response, asked := c.roundTrip(beat)
-			if asked != nil {
-				return asked
+			response, sendErr := c.roundTrip(beat)
+			if sendErr != nil {
+				return sendErr
 			}
 			err = kerr.ErrorForCode(response.(*kmsg.HeartbeatResponse).ErrorCode)
 		}
@@ -172,7 +171,8 @@ func rawClassic(ctx context.Context, g *rawGroup, c *rawConnection, member int) 
 	return nil
 }
 
-// join joins, in two steps at first.
+// join sends JoinGroup until it succeeds. A new member first receives its ID with
+// MEMBER_ID_REQUIRED.
 func (g *rawGroup) join(c *rawConnection, id *string) (*kmsg.JoinGroupResponse, error) {
 	metadata := kmsg.NewConsumerMemberMetadata()
 	metadata.Topics = []string{g.topic}
@@ -206,7 +206,8 @@ func (g *rawGroup) join(c *rawConnection, id *string) (*kmsg.JoinGroupResponse, 
 	}
 }
 
-// sync gets the assignment, and gives everybody's if the member leads.
+// sync sends SyncGroup and returns the member's assignment. The leader assigns the partitions
+// round-robin.
 func (g *rawGroup) sync(
 	c *rawConnection, joined *kmsg.JoinGroupResponse,
 ) (assignment kmsg.ConsumerMemberAssignment, err error) {
@@ -239,8 +240,8 @@ func (g *rawGroup) sync(
 	return assignment, assignment.ReadFrom(synced.MemberAssignment)
 }
 
-// rawConsumer follows the consumer protocol (KIP-848): it takes what it is assigned at
-// once, and says so at once.
+// rawConsumer runs a member with the consumer protocol (KIP-848). It acknowledges each assignment
+// immediately.
 func rawConsumer(ctx context.Context, g *rawGroup, c *rawConnection, member int) error {
 	request := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	request.Version = 1
@@ -261,7 +262,7 @@ func rawConsumer(ctx context.Context, g *rawGroup, c *rawConnection, member int)
 		} else if err != nil {
 			return fmt.Errorf("heartbeat of epoch %d: %w", request.MemberEpoch, err)
 		}
-		// From now on only what has changed is said.
+		// Later heartbeats carry only the fields that changed.
 		request.MemberEpoch, request.RebalanceTimeoutMillis = beat.MemberEpoch, -1
 		request.SubscribedTopicNames, request.Topics = nil, nil
 		state.generation = beat.MemberEpoch

@@ -23,23 +23,23 @@ import (
 )
 
 const (
-	// groupPartitions is enough for each client that there is to get some.
+	// groupPartitions is large enough to give every client a partition.
 	groupPartitions = 12
-	// loadInterval and loadRecords make a load that the slowest client, which commits
-	// after each batch, keeps up with.
+	// loadInterval and loadRecords set a rate that the slowest client, which commits after each batch,
+	// can sustain.
 	loadInterval = 20 * time.Millisecond
 	loadRecords  = 6
-	// observeInterval is how often the coordinator is asked what is committed.
+	// observeInterval is the delay between the observer's OffsetFetch requests.
 	observeInterval = 50 * time.Millisecond
-	// stableTimeout is how long a group may take to divide its partitions anew, with a
-	// killed member's session to wait for, on a machine that starts Java meanwhile.
+	// stableTimeout limits a rebalance. It allows for a killed member's session to expire while the
+	// machine is busy starting JVMs.
 	stableTimeout = 45 * time.Second
-	// commitTimeout is how long until the last records are consumed and committed.
+	// commitTimeout limits the wait for the last records to be consumed and committed.
 	commitTimeout = 30 * time.Second
 )
 
-// groupRun is a group with a load: records are written all the time, members come and
-// go, and an observer asks what is committed.
+// groupRun is a group under load. A producer writes continuously, members join and leave, and an
+// observer polls the committed offsets.
 type groupRun struct {
 	suite  *suite.Suite
 	topic  string
@@ -47,32 +47,32 @@ type groupRun struct {
 	client *kgo.Client
 	admin  *kadm.Client
 
-	// members are all that ever were, in the order in which they came; only the task
-	// of the case touches it.
+	// members holds every member, including those that have exited, in start order. Only the case's
+	// goroutine uses it.
 	members []*member.Process
-	// committed is the sum of the committed offsets when goesOn asked last.
+	// committed is the sum of the committed offsets at the end of the last awaitProgress.
 	committed int64
 
 	stopLoad     func()
-	loadDone     chan error // what the load ended with
+	loadDone     chan error // receives the producer's result
 	stopObserver func()
-	observerDone chan struct{} // closed when the observer has ended
+	observerDone chan struct{} // closed when the observer has exited
 
 	lock         sync.Mutex
 	observations []history.Observation
 }
 
-// newGroupRun makes a topic and begins to write to it.
+// newGroupRun creates a topic, and starts the producer and the observer.
 func newGroupRun(ctx context.Context, s *suite.Suite) (*groupRun, error) {
 	topic, err := s.CreateTopic(ctx, groupPartitions)
 	if err != nil {
 		return nil, err
 	}
-	// Not compressed: some clients have no codec without packages of others.
+	// Do not compress, because some clients need extra packages to decompress.
 	client, err := s.Franz().Open(kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute),
-		kgo.UnknownTopicRetries(-1)) // it was made a moment ago
+		kgo.UnknownTopicRetries(-1)) // the topic is new
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +86,7 @@ func newGroupRun(ctx context.Context, s *suite.Suite) (*groupRun, error) {
 	return r, nil
 }
 
-// load writes numbered records to the partitions in turn until it is told that it is
-// enough; those that were begun are then written to their end.
+// load writes numbered records round-robin until stop is done, and then flushes them.
 func (r *groupRun) load(stop, ctx context.Context) error {
 	var failed clients.FirstError
 	tick := time.NewTicker(loadInterval)
@@ -107,8 +106,8 @@ func (r *groupRun) load(stop, ctx context.Context) error {
 	return errors.Join(r.client.Flush(ctx), failed.Get())
 }
 
-// observe asks for the committed offsets until it is told that it is enough. A broker
-// that is away, or loads its groups, is asked again.
+// observe polls the committed offsets until stop is done. It ignores errors, because the broker may
+// be down or still loading its groups.
 func (r *groupRun) observe(stop context.Context) {
 	defer close(r.observerDone)
 	for stop.Err() == nil {
@@ -121,7 +120,7 @@ func (r *groupRun) observe(stop context.Context) {
 	}
 }
 
-// fetchOffsets is one observation.
+// fetchOffsets observes the committed offsets once.
 func (r *groupRun) fetchOffsets(ctx context.Context) (history.Observation, error) {
 	o := history.Observation{Asked: member.Millis(time.Now()), Offsets: map[int32]history.Offset{}}
 	offsets, err := r.admin.FetchOffsets(ctx, r.group)
@@ -155,7 +154,7 @@ func (r *groupRun) join(p *member.Program, protocol string) (*member.Process, er
 	return m, err
 }
 
-// joinAll starts a member of each of some programs.
+// joinAll starts one member for each program.
 func (r *groupRun) joinAll(programs []*member.Program, protocol string) error {
 	for _, p := range programs {
 		if _, err := r.join(p, protocol); err != nil {
@@ -165,13 +164,13 @@ func (r *groupRun) joinAll(programs []*member.Program, protocol string) error {
 	return nil
 }
 
-// live are the members that have not ended.
+// live returns the members that have not exited.
 func (r *groupRun) live() []*member.Process {
 	return slices.DeleteFunc(slices.Clone(r.members), (*member.Process).Exited)
 }
 
-// awaitStable waits until the group is stable with as many members as live, each
-// partition is somebody's, and each member has consumed some record.
+// awaitStable waits until the group is stable and contains every live member, all partitions are
+// assigned, and each member has consumed another record.
 func (r *groupRun) awaitStable(ctx context.Context) error {
 	before := map[*member.Process]int{}
 	live := r.live()
@@ -181,20 +180,20 @@ func (r *groupRun) awaitStable(ctx context.Context) error {
 	err := wait.For(ctx, suite.PollInterval, stableTimeout, func() error {
 		select {
 		case err := <-r.loadDone:
-			r.loadDone <- err // for who asks next
+			r.loadDone <- err // keep it for the next receiver
 			return fmt.Errorf("the producer exited unexpectedly: %w", err)
 		default:
 		}
 		if got, want := len(r.live()), len(live); got < want {
 			return fmt.Errorf("%d members exited unexpectedly", want-got)
 		}
-		view, err := r.describe(ctx)
+		got, err := r.describe(ctx)
 		switch {
 		case err != nil:
 			return err
-		case view.state != "Stable" || view.members != len(live) || view.assigned != groupPartitions:
+		case got.state != "Stable" || got.members != len(live) || got.assigned != groupPartitions:
 			return fmt.Errorf("the group is %s with %d members and %d partitions, want Stable with %d"+
-				" and %d", view.state, view.members, view.assigned, len(live), groupPartitions)
+				" and %d", got.state, got.members, got.assigned, len(live), groupPartitions)
 		}
 		for _, m := range live {
 			if m.Consumed() == before[m] {
@@ -209,7 +208,7 @@ func (r *groupRun) awaitStable(ctx context.Context) error {
 	return err
 }
 
-// memberOutput are what the members said beside events, for a report.
+// memberOutput formats the members' output other than events, for an error message.
 func (r *groupRun) memberOutput() string {
 	text := ""
 	for _, m := range r.members {
@@ -220,14 +219,14 @@ func (r *groupRun) memberOutput() string {
 	return text
 }
 
-// groupDescription is what the coordinator says of a group of either kind.
+// groupDescription is the coordinator's view of a classic or consumer group.
 type groupDescription struct {
 	groupType         string // classic or consumer
 	state             string
 	members, assigned int
 }
 
-// describe asks for a group of consumers and, when it is none, for a classic one.
+// describe tries ConsumerGroupDescribe, and falls back to DescribeGroups for a classic group.
 func (r *groupRun) describe(ctx context.Context) (groupDescription, error) {
 	if !r.suite.ConsumerProtocol {
 		return r.describeClassic(ctx)
@@ -258,8 +257,8 @@ func (r *groupRun) describeClassic(ctx context.Context) (groupDescription, error
 	return groupDescription{member.Classic, g.State, len(g.Members), assigned}, g.Err
 }
 
-// finish ends the load, waits until all is consumed and committed, ends the members
-// and judges.
+// finish stops the producer, waits until all records are consumed and committed, stops the members
+// and checks the history.
 func (r *groupRun) finish(ctx context.Context) error {
 	r.stopLoad()
 	if err := <-r.loadDone; err != nil {
@@ -269,7 +268,7 @@ func (r *groupRun) finish(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
 	}
-	// Whether this comes to pass or not, the judge says what is missing.
+	// After a timeout, the history check reports the missing commits.
 	_ = wait.For(ctx, suite.PollInterval, commitTimeout, func() error {
 		o, err := r.fetchOffsets(ctx)
 		if err != nil {
@@ -303,7 +302,7 @@ func (r *groupRun) finish(ctx context.Context) error {
 	return err
 }
 
-// printSummary prints how much there was to judge.
+// printSummary prints the size of the history.
 func (r *groupRun) printSummary(h *history.History) {
 	records := 0
 	for _, values := range h.Log {
@@ -324,7 +323,7 @@ func (r *groupRun) printSummary(h *history.History) {
 		"responses observed\n", records, consumed, len(h.Members), commits, len(h.Observations))
 }
 
-// readLog reads the topic from its begin to its end.
+// readLog returns the topic's values by partition and offset.
 func (r *groupRun) readLog(ctx context.Context) ([][]string, error) {
 	ends, err := r.admin.ListEndOffsets(ctx, r.topic)
 	if err != nil {
@@ -365,7 +364,7 @@ func (r *groupRun) readLog(ctx context.Context) ([][]string, error) {
 	return log, nil
 }
 
-// close ends all that is left of the run, however it ended.
+// close releases the run's goroutines, members and client, whether or not finish was called.
 func (r *groupRun) close() {
 	r.stopLoad()
 	r.stopObserver()
@@ -381,7 +380,7 @@ func (r *groupRun) close() {
 	}
 }
 
-// saveOutput puts what was said and seen into a directory, a file each.
+// saveOutput writes one file to dir for each member, and one for the observer.
 func (r *groupRun) saveOutput(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -13,8 +13,7 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// toolCases are Kafka's own tools for groups, which must say of a broker's groups
-// what they say of Kafka's.
+// toolCases check that Kafka's group tools print the same for this broker as for Apache Kafka.
 func toolCases() []suite.Case {
 	var all []suite.Case
 	for _, c := range []suite.Case{
@@ -34,7 +33,7 @@ func toolCases() []suite.Case {
 	return all
 }
 
-// toolTopic has 100 records in partition 0, 10 in partition 1 and none in partition 2.
+// toolTopic creates a topic with 100, 10 and 0 records in its three partitions.
 func toolTopic(ctx context.Context, s *suite.Suite) (string, error) {
 	topic, err := s.CreateTopic(ctx, 3)
 	if err != nil {
@@ -50,7 +49,7 @@ func toolTopic(ctx context.Context, s *suite.Suite) (string, error) {
 	return topic, s.Franz().Send(ctx, records, kgo.UnknownTopicRetries(-1))
 }
 
-// toolsDescribe looks at a group of each protocol, with a member and then without.
+// toolsDescribe inspects a group of each protocol, first with one member and then empty.
 func toolsDescribe(ctx context.Context, s *suite.Suite) error {
 	programs, err := s.MemberPrograms(ctx)
 	if err != nil {
@@ -93,8 +92,8 @@ func toolsDescribe(ctx context.Context, s *suite.Suite) error {
 	return s.ToolSteps(ctx, emptyGroupSteps(classic, consumer, topic)...)
 }
 
-// activeGroupSteps is what the tools say of a classic group and one of the consumer
-// protocol, with one member of franz-go each, that have consumed all.
+// activeGroupSteps returns the steps for a classic and a consumer group. Each has one franz-go
+// member, which has consumed the whole topic.
 func activeGroupSteps(classic, consumer, topic string) []suite.ToolStep {
 	const member = " +[A-Za-z0-9+/=_-]+ +/127.0.0.1 +kgo"
 	const coordinator = ` +\S+ +\(1\)`
@@ -128,7 +127,8 @@ func activeGroupSteps(classic, consumer, topic string) []suite.ToolStep {
 
 func inAnyOrder(a, b string) string { return "(" + a + ".*" + b + "|" + b + ".*" + a + ")" }
 
-// emptyGroupSteps is what they say when the members have left, and how the groups go.
+// emptyGroupSteps returns the steps that inspect and delete the groups after their members have
+// left.
 func emptyGroupSteps(classic, consumer, topic string) []suite.ToolStep {
 	both := " --group " + classic + " --group " + consumer
 	return []suite.ToolStep{
@@ -148,14 +148,15 @@ func emptyGroupSteps(classic, consumer, topic string) []suite.ToolStep {
 	}
 }
 
-// resetStep changes what is committed, or does not.
+// resetStep is one invocation of kafka-consumer-groups, and the committed offsets expected after
+// it.
 type resetStep struct {
 	arguments string
-	want      string // must match in what is printed, whose lines are in no order
+	want      string // matches one line, because the order of lines varies
 	committed map[int32]int64
 }
 
-// toolsReset resets a group's offsets in each way, and deletes some.
+// toolsReset resets a group's offsets with each strategy, and then deletes them.
 func toolsReset(ctx context.Context, s *suite.Suite) error {
 	topic, err := toolTopic(ctx, s)
 	if err != nil {
@@ -189,7 +190,7 @@ func toolsReset(ctx context.Context, s *suite.Suite) error {
 	return nil
 }
 
-// resetSteps begin with 50 and 5 committed of the partitions 0 and 1 of a toolTopic.
+// resetSteps assumes a toolTopic with committed offsets 50 and 5 in partitions 0 and 1.
 func resetSteps(group, topic, file string) []resetStep {
 	line := func(partition, offset int) string {
 		return fmt.Sprintf("%s +%s +%d +%d *\n", group, topic, partition, offset)
@@ -215,7 +216,7 @@ func resetSteps(group, topic, file string) []resetStep {
 	}
 }
 
-// checkCommitted compares what is committed of a topic.
+// checkCommitted checks a group's committed offsets for a topic.
 func checkCommitted(
 	ctx context.Context, admin *kadm.Client, group, topic string, want map[int32]int64,
 ) error {
@@ -237,7 +238,7 @@ func checkCommitted(
 	return err
 }
 
-// toolsConsole reads with a group of the console consumer, which goes on where it was.
+// toolsConsole checks that the console consumer resumes from its group's committed offsets.
 func toolsConsole(ctx context.Context, s *suite.Suite) error {
 	topic, err := toolTopic(ctx, s)
 	if err != nil {
@@ -252,9 +253,9 @@ func toolsConsole(ctx context.Context, s *suite.Suite) error {
 		group := topic + "-console-" + protocol
 		done := int64(0)
 		for _, count := range []int64{60, 50} {
-			step := suite.ToolStep{Line: fmt.Sprintf("console-consumer --from-beginning --topic %s"+
-				" --group %s --command-property group.protocol=%s --max-messages %d", topic, group, protocol,
-				count),
+			step := suite.ToolStep{
+				Line: fmt.Sprintf("console-consumer --from-beginning --topic %s --group %s"+
+					" --command-property group.protocol=%s --max-messages %d", topic, group, protocol, count),
 				Want: fmt.Sprintf("Processed a total of %d messages", count)}
 			if err := s.ToolSteps(ctx, step); err != nil {
 				return err
@@ -268,7 +269,7 @@ func toolsConsole(ctx context.Context, s *suite.Suite) error {
 	return nil
 }
 
-// checkCommittedSum compares the sum of all that a group has committed.
+// checkCommittedSum checks the sum of a group's committed offsets.
 func checkCommittedSum(ctx context.Context, admin *kadm.Client, group string, want int64) error {
 	offsets, err := admin.FetchOffsets(ctx, group)
 	if err != nil {
@@ -282,7 +283,7 @@ func checkCommittedSum(ctx context.Context, admin *kadm.Client, group string, wa
 	return nil
 }
 
-// toolsConfigs sets the settings that a group can have of its own.
+// toolsConfigs sets, describes and deletes dynamic group configs.
 func toolsConfigs(ctx context.Context, s *suite.Suite) error {
 	group := s.TopicName() + "-configs"
 	entity := " --entity-type groups --entity-name " + group

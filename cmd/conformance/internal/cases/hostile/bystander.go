@@ -13,17 +13,16 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// memoryGrowthMax bounds what bad clients may add to the broker's memory: well
-// above what it may buffer, and far below what they ask for.
+// memoryGrowthMax limits the growth of the broker's memory. It is well above what the broker may
+// buffer, and far below the sizes that the hostile clients request.
 const memoryGrowthMax = 384 << 20
 
-// bystander is a client that does nothing wrong while others do: it writes a
-// record and reads it back, each time it is asked.
+// bystander is a well-behaved client that runs alongside the hostile ones.
 type bystander struct {
 	topic        string
 	client       *kgo.Client
-	broker       *server.Broker // nil when it is not ours, and its memory is not seen
-	initialBytes int64          // the broker's memory at first
+	broker       *server.Broker // nil for an external broker
+	initialBytes int64          // the broker's resident memory
 	peakBytes    int64
 	count        int64
 }
@@ -33,7 +32,7 @@ func newBystander(ctx context.Context, s *suite.Suite) (*bystander, error) {
 	if err != nil {
 		return nil, err
 	}
-	// No retries: a connection that is closed under a good client is a fault.
+	// Disable retries, so that the case fails if the broker closes this client's connection.
 	client, err := s.Franz().Open(kgo.RecordRetries(0), kgo.DisableIdempotentWrite(),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().At(0)}}))
 	if err != nil {
@@ -51,7 +50,7 @@ func newBystander(ctx context.Context, s *suite.Suite) (*bystander, error) {
 	return b, nil
 }
 
-// check writes, reads, asks, and looks at the broker's memory.
+// check writes a record, reads it back, requests metadata and checks the broker's memory.
 func (b *bystander) check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, suite.ResponseTimeout)
 	defer cancel()

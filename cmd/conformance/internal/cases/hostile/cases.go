@@ -16,20 +16,19 @@ import (
 
 const (
 	badFrameConnections = 600
-	// keyCount covers all of Kafka's API keys and some that are none.
-	keyCount = 100
-	// idleConnections is how many do nothing at all.
+	// keyCount covers all of Kafka's API keys and some unassigned ones.
+	keyCount        = 100
 	idleConnections = 10_000
-	// nonReadingConnections ask for much and read nothing.
+	// Each non-reading connection requests a lot of data and reads no response.
 	nonReadingConnections = 50
 	nonReadingRequests    = 500
-	// partialConnections announce frames that don't come.
+	// Each partial connection announces a large frame and sends only its start.
 	partialConnections = 200
 	partialFrameBytes  = 100 << 20
 	partialSentBytes   = 64 << 10
 )
 
-// Cases talk nonsense to the broker, with a good client beside them.
+// Cases returns the hostile/* cases.
 func Cases() []suite.Case {
 	withBystander := func(run func(context.Context, *suite.Suite, *bystander) error) suite.Func {
 		return func(ctx context.Context, s *suite.Suite) error {
@@ -60,22 +59,22 @@ func Cases() []suite.Case {
 	}
 }
 
-// sendRaw sends bytes on a connection of their own, and waits a moment for what
-// may come back. That it is closed on the way is an answer, too.
+// sendRaw writes bytes on a new connection and waits briefly for a response. The broker may respond
+// or close the connection.
 func sendRaw(ctx context.Context, s *suite.Suite, bytes []byte, wait time.Duration) error {
 	connection, err := s.Dial(ctx)
 	if err != nil {
 		return err
 	}
 	defer connection.Close()
-	_ = connection.SetDeadline(time.Now().Add(time.Second)) // it may be closed already
+	_ = connection.SetDeadline(time.Now().Add(time.Second)) // the broker may have closed it
 	_, _ = connection.Write(bytes)
 	_ = connection.SetReadDeadline(time.Now().Add(wait))
 	_, _ = connection.Read(make([]byte, 4096))
 	return nil
 }
 
-// garbage sends what other protocols begin with, and impossible lengths.
+// garbage sends the first bytes of other protocols, and invalid frame lengths.
 func garbage(ctx context.Context, s *suite.Suite, b *bystander) error {
 	for _, text := range []string{
 		"GET / HTTP/1.1\r\nHost: x\r\n\r\n",
@@ -96,10 +95,9 @@ func garbage(ctx context.Context, s *suite.Suite, b *bystander) error {
 	return nil
 }
 
-// badFrames sends real requests that were cut, lengthened or spoiled, and
-// frames of random bytes.
+// badFrames sends truncated, padded and corrupt requests, and frames of random bytes.
 func badFrames(ctx context.Context, s *suite.Suite, b *bystander) error {
-	random := rand.New(rand.NewPCG(3, 4)) // the same in each run
+	random := rand.New(rand.NewPCG(3, 4)) // fixed seed
 	for i := range badFrameConnections {
 		var all []byte
 		for range 1 + random.IntN(4) {
@@ -118,7 +116,7 @@ func badFrames(ctx context.Context, s *suite.Suite, b *bystander) error {
 	return nil
 }
 
-// badFrame is a request with something wrong.
+// badFrame returns a malformed request frame.
 func badFrame(random *rand.Rand) []byte {
 	request := kmsg.RequestForKey(int16(random.IntN(keyCount)))
 	if request == nil {
@@ -127,17 +125,17 @@ func badFrame(random *rand.Rand) []byte {
 	request.SetVersion(int16(random.IntN(int(request.MaxVersion()) + 1)))
 	bytes := kmsg.NewRequestFormatter().AppendRequest(nil, request, random.Int32())[4:]
 	switch random.IntN(4) {
-	case 0: // cut
+	case 0: // truncated
 		bytes = bytes[:random.IntN(len(bytes)+1)]
-	case 1: // longer
+	case 1: // padded
 		bytes = append(bytes, randomBytes(random, random.IntN(100))...)
-	case 2: // spoiled: lengths and counts turn to anything
+	case 2: // corrupt bytes, which may hit lengths and counts
 		for range 1 + random.IntN(4) {
 			if len(bytes) > 8 {
 				bytes[8+random.IntN(len(bytes)-8)] = byte(random.UintN(256))
 			}
 		}
-	case 3: // the header is right, and nothing else
+	case 3: // valid header, random body
 		bytes = append(bytes[:min(len(bytes), 10)], randomBytes(random, random.IntN(300))...)
 	}
 	whole := frame(bytes)
@@ -155,12 +153,12 @@ func randomBytes(random *rand.Rand, length int) []byte {
 	return bytes
 }
 
-// frame puts a length before bytes.
+// frame adds a length prefix.
 func frame(bytes []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(bytes))), bytes...)
 }
 
-// unknownKeys asks with every key, in versions that exist and that don't.
+// unknownKeys sends a request for every API key, with valid and invalid versions.
 func unknownKeys(ctx context.Context, s *suite.Suite, b *bystander) error {
 	for key := range int16(keyCount) {
 		for _, version := range []int16{-1, 0, 3, 25, 32767} {
@@ -175,7 +173,8 @@ func unknownKeys(ctx context.Context, s *suite.Suite, b *bystander) error {
 	return b.check(ctx)
 }
 
-// withConnections opens connections, calls each for every one, and the good client then.
+// withConnections opens count connections and calls each on them. It checks the bystander
+// periodically while they are open.
 func withConnections(ctx context.Context, s *suite.Suite, b *bystander, count int,
 	each func(net.Conn) error) error {
 	var open []net.Conn
@@ -202,20 +201,19 @@ func withConnections(ctx context.Context, s *suite.Suite, b *bystander, count in
 	return b.check(ctx)
 }
 
-// partialFrames announces large frames and sends their beginning.
+// partialFrames announces large frames and sends only their first bytes.
 func partialFrames(ctx context.Context, s *suite.Suite, b *bystander) error {
-	beginning := binary.BigEndian.AppendUint32(nil, partialFrameBytes)
-	beginning = append(beginning, 0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff) // Produce v9
-	beginning = append(beginning, make([]byte, partialSentBytes)...)
+	prefix := binary.BigEndian.AppendUint32(nil, partialFrameBytes)
+	prefix = append(prefix, 0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff) // Produce v9
+	prefix = append(prefix, make([]byte, partialSentBytes)...)
 	return withConnections(ctx, s, b, partialConnections, func(c net.Conn) error {
 		_ = c.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
-		_, _ = c.Write(beginning) // it may be refused, or not be taken in
+		_, _ = c.Write(prefix) // the broker may close c or stop reading
 		return nil
 	})
 }
 
-// nonReadingClients asks for more than fits any buffer, over and over, and reads
-// nothing.
+// nonReadingClients requests more data than any buffer holds, and never reads a response.
 func nonReadingClients(ctx context.Context, s *suite.Suite, b *bystander) error {
 	topic, err := s.CreateTopic(ctx, 1)
 	if err != nil {
@@ -239,19 +237,19 @@ func nonReadingClients(ctx context.Context, s *suite.Suite, b *bystander) error 
 	metadata := kmsg.NewMetadataRequest()
 	metadata.Version = 9
 	format := kmsg.NewRequestFormatter()
-	var asked []byte
+	var requests []byte
 	for i := range int32(nonReadingRequests) {
-		asked = format.AppendRequest(asked, &fetch, 2*i)
-		asked = format.AppendRequest(asked, &metadata, 2*i+1)
+		requests = format.AppendRequest(requests, &fetch, 2*i)
+		requests = format.AppendRequest(requests, &metadata, 2*i+1)
 	}
 	return withConnections(ctx, s, b, nonReadingConnections, func(c net.Conn) error {
 		_ = c.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
-		_, _ = c.Write(asked) // the broker stops reading at some point
+		_, _ = c.Write(requests) // the broker eventually stops reading
 		return nil
 	})
 }
 
-// idleClients connect and say nothing.
+// idleClients opens many connections and sends nothing.
 func idleClients(ctx context.Context, s *suite.Suite, b *bystander) error {
 	if limit := suite.OpenFilesMax(); limit < idleConnections+200 {
 		return fmt.Errorf("%w: at most %d files may be open here (ulimit -n)", suite.ErrSkip, limit)

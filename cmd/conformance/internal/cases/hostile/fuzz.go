@@ -22,18 +22,18 @@ import (
 
 const (
 	fuzzRequestCount = 6000
-	// fuzzTimeout is how long an answer may take; requests that are to wait for others,
-	// such as a JoinGroup, are given up then.
+	// fuzzTimeout limits the wait for a response. Requests that block, such as JoinGroup, are
+	// abandoned after it.
 	fuzzTimeout = 200 * time.Millisecond
-	// fuzzPartitionsMax keeps the broker from having thousands of partitions to make.
+	// fuzzPartitionsMax keeps the broker from creating thousands of partitions.
 	fuzzPartitionsMax = 20
 )
 
-// fuzzRequests sends requests that are well formed, and whose fields are whatever a
-// program gone wrong may put there: extremes, nulls, names that there are not or that
-// cannot be, the same thing twice. The broker answers or hangs up, and serves others.
+// fuzzRequests sends well-formed requests with field values that a buggy client might use:
+// extremes, nulls, unknown or invalid names, and duplicates. The broker may respond or disconnect,
+// but must keep serving other clients.
 func fuzzRequests(ctx context.Context, s *suite.Suite, b *bystander) error {
-	o := &fuzzer{random: rand.New(rand.NewPCG(5, 6))} // the same in each run
+	f := &fuzzer{random: rand.New(rand.NewPCG(5, 6))} // fixed seed
 	format := kmsg.NewRequestFormatter()
 	var connection net.Conn
 	defer func() {
@@ -42,14 +42,14 @@ func fuzzRequests(ctx context.Context, s *suite.Suite, b *bystander) error {
 		}
 	}()
 	for i := range fuzzRequestCount {
-		request := o.request()
+		request := f.request()
 		if connection == nil {
 			var err error
 			if connection, err = s.Dial(ctx); err != nil {
 				return fmt.Errorf("before request %d: %w", i, err)
 			}
 		}
-		_ = connection.SetDeadline(time.Now().Add(fuzzTimeout)) // it may be closed already
+		_ = connection.SetDeadline(time.Now().Add(fuzzTimeout)) // the broker may have closed it
 		_, err := connection.Write(format.AppendRequest(nil, request, int32(i)))
 		if err == nil && !hasNoResponse(request) {
 			err = discardResponse(connection)
@@ -69,7 +69,6 @@ func fuzzRequests(ctx context.Context, s *suite.Suite, b *bystander) error {
 	return b.check(ctx)
 }
 
-// hasNoResponse reports whether a request has no answer.
 func hasNoResponse(request kmsg.Request) bool {
 	produce, ok := request.(*kmsg.ProduceRequest)
 	return ok && produce.Acks == 0
@@ -84,24 +83,24 @@ func discardResponse(from io.Reader) error {
 	return err
 }
 
-// fuzzer makes requests up. One field in plain is odd, and the others are likely to be right:
-// what is odd everywhere is refused at its first field.
+// fuzzer generates requests. On average one field in oneIn gets an unusual value and the others get
+// plausible ones, because the broker would reject a wholly invalid request at its first field.
 type fuzzer struct {
 	random *rand.Rand
 	oneIn  int
-	// longLists is how many more the request may have: lists in lists would make it endless.
+	// longLists is how many more long lists the request may contain. Nesting them would make it huge.
 	longLists int
 }
 
-func (o *fuzzer) plausible() bool { return o.random.IntN(o.oneIn) > 0 }
+func (f *fuzzer) plausible() bool { return f.random.IntN(f.oneIn) > 0 }
 
-// request is one of those that Odradek serves, in a version that it does.
-func (o *fuzzer) request() kmsg.Request {
+// request returns a random request of an API and version that Odradek supports.
+func (f *fuzzer) request() kmsg.Request {
 	apis := wire.Table()
-	api := apis[o.random.IntN(len(apis))]
+	api := apis[f.random.IntN(len(apis))]
 	request := kmsg.RequestForKey(api.Key)
-	o.oneIn, o.longLists = []int{1, 4, 16}[o.random.IntN(3)], 1
-	o.fill(reflect.ValueOf(request).Elem())
+	f.oneIn, f.longLists = []int{1, 4, 16}[f.random.IntN(3)], 1
+	f.fill(reflect.ValueOf(request).Elem())
 	switch r := request.(type) {
 	case *kmsg.FetchRequest:
 		r.MaxWaitMillis = min(r.MaxWaitMillis, 10)
@@ -113,7 +112,7 @@ func (o *fuzzer) request() kmsg.Request {
 		for i := range r.Topics {
 			r.Topics[i].Count = min(r.Topics[i].Count, fuzzPartitionsMax)
 		}
-	case *kmsg.AlterConfigsRequest: // the broker's own settings are others' concern, too
+	case *kmsg.AlterConfigsRequest: // broker configs would affect other clients
 		for i := range r.Resources {
 			r.Resources[i].ResourceType = kmsg.ConfigResourceTypeTopic
 		}
@@ -122,17 +121,17 @@ func (o *fuzzer) request() kmsg.Request {
 			r.Resources[i].ResourceType = kmsg.ConfigResourceTypeGroupConfig
 		}
 	}
-	request.SetVersion(api.ServedFrom + int16(o.random.IntN(int(api.Max-api.ServedFrom)+1)))
+	request.SetVersion(api.ServedFrom + int16(f.random.IntN(int(api.Max-api.ServedFrom)+1)))
 	return request
 }
 
-// fill gives a field, and all below it, some value.
-func (o *fuzzer) fill(v reflect.Value) {
+// fill sets v to a random value, recursively.
+func (f *fuzzer) fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		if o.random.IntN(4) == 0 || !o.plausible() {
+		if f.random.IntN(4) == 0 || !f.plausible() {
 			v.Set(reflect.New(v.Type().Elem()))
-			o.fill(v.Elem())
+			f.fill(v.Elem())
 		} else {
 			v.SetZero()
 		}
@@ -140,49 +139,49 @@ func (o *fuzzer) fill(v reflect.Value) {
 		for i := range v.NumField() {
 			field := v.Type().Field(i)
 			if field.IsExported() && field.Name != "Version" && field.Name != "UnknownTags" {
-				o.fill(v.Field(i))
+				f.fill(v.Field(i))
 			}
 		}
 	case reflect.Slice:
-		o.fillSlice(v)
+		f.fillSlice(v)
 	case reflect.String:
-		v.SetString(o.text())
+		v.SetString(f.text())
 	case reflect.Bool:
-		v.SetBool(o.random.IntN(2) == 0)
+		v.SetBool(f.random.IntN(2) == 0)
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		v.SetInt(o.number(v.Type().Bits()))
+		v.SetInt(f.number(v.Type().Bits()))
 	}
 }
 
-// fillSlice makes null, a few items of which some are the same, or very many.
-func (o *fuzzer) fillSlice(v reflect.Value) {
-	if !o.plausible() && o.random.IntN(4) == 0 {
+// fillSlice sets v to nil, a short list or a very long one. The list may contain duplicates.
+func (f *fuzzer) fillSlice(v reflect.Value) {
+	if !f.plausible() && f.random.IntN(4) == 0 {
 		v.SetZero()
 		return
 	}
 	if v.Type().Elem().Kind() == reflect.Uint8 {
-		v.SetBytes(randomBytes(o.random, o.random.IntN(200)))
+		v.SetBytes(randomBytes(f.random, f.random.IntN(200)))
 		return
 	}
-	count := o.random.IntN(2)
-	if !o.plausible() {
-		count = o.random.IntN(5)
+	count := f.random.IntN(2)
+	if !f.plausible() {
+		count = f.random.IntN(5)
 	}
-	if o.longLists > 0 && o.random.IntN(50) == 0 {
-		o.longLists--
+	if f.longLists > 0 && f.random.IntN(50) == 0 {
+		f.longLists--
 		count = 500
 	}
 	v.Set(reflect.MakeSlice(v.Type(), count, count))
 	for i := range count {
-		if o.fill(v.Index(i)); i > 0 && o.random.IntN(4) == 0 {
+		if f.fill(v.Index(i)); i > 0 && f.random.IntN(4) == 0 {
 			v.Index(i).Set(v.Index(i - 1))
 		}
 	}
 }
 
-func (o *fuzzer) text() string {
-	if o.plausible() {
-		return fmt.Sprint("odd", o.random.IntN(3))
+func (f *fuzzer) text() string {
+	if f.plausible() {
+		return fmt.Sprint("odd", f.random.IntN(3))
 	}
 	texts := []string{
 		"", ".", "..", "odd/../../x", "odd\x00", "\xff\xfe", "-1", "1", "01", "9223372036854775807",
@@ -191,14 +190,14 @@ func (o *fuzzer) text() string {
 		"consumer", "range", "uniform", "cleanup.policy", "compact,delete", "retention.ms",
 		"segment.bytes", "consumer.session.timeout.ms",
 	}
-	return texts[o.random.IntN(len(texts))]
+	return texts[f.random.IntN(len(texts))]
 }
 
-func (o *fuzzer) number(bits int) int64 {
-	if o.plausible() {
-		return []int64{0, 0, 1, 100}[o.random.IntN(4)]
+func (f *fuzzer) number(bits int) int64 {
+	if f.plausible() {
+		return []int64{0, 0, 1, 100}[f.random.IntN(4)]
 	}
-	switch o.random.IntN(6) {
+	switch f.random.IntN(6) {
 	case 0:
 		return math.MinInt64 >> (64 - bits)
 	case 1:
@@ -208,7 +207,7 @@ func (o *fuzzer) number(bits int) int64 {
 	case 3:
 		return -1
 	case 4:
-		return int64(o.random.Uint64()) >> (64 - bits)
+		return int64(f.random.Uint64()) >> (64 - bits)
 	}
 	return 1000
 }

@@ -16,18 +16,51 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// rejectionTimeout is how long a broker may take to refuse a directory.
+// rejectionTimeout is how long a broker may take to reject a directory and exit.
 const rejectionTimeout = 20 * time.Second
 
-// badDirectory is a data directory that must not be served, and why.
+// Cases returns the directory/* cases.
+func Cases() []suite.Case {
+	all := []suite.Case{{Name: "directory/in-use",
+		Run: func(ctx context.Context, s *suite.Suite) error {
+			if s.Broker == nil {
+				return suite.ErrExternal
+			}
+			return checkRejected(ctx, s, filepath.Join(s.Broker.Dir, "data"), nil, "in use by process")
+		}}}
+	all = append(all, suite.Case{Name: "directory/left-for-kafka", Run: usableByKafka})
+	for _, r := range badDirectories() {
+		all = append(all, suite.Case{Name: "directory/" + r.name,
+			Run: func(ctx context.Context, s *suite.Suite) error {
+				dir, err := stoppedBrokerDir(ctx, s, r.name, r.killed)
+				if err != nil {
+					return err
+				}
+				data := filepath.Join(dir, "data")
+				if r.corrupt != nil {
+					if err := r.corrupt(data); err != nil {
+						return err
+					}
+				}
+				err = checkRejected(ctx, s, data, r.settings, r.want)
+				if stat, statErr := os.Stat(data); err == nil && !r.killed && statErr == nil && stat.IsDir() {
+					err = checkOnlyPartitions(data)
+				}
+				return err
+			}})
+	}
+	return all
+}
+
+// badDirectory describes a log directory that the broker must reject.
 type badDirectory struct {
 	name string
-	// corrupt makes the directory what it is; it has the files of a broker that
-	// was stopped: what is spoiled after a kill, the journal may mend.
+	// corrupt, if set, modifies the directory. The broker has shut down cleanly by default, because
+	// after a kill, journal replay might repair the corruption.
 	corrupt func(dir string) error
-	// killed has the broker killed instead.
+	// killed selects kill -9 instead of a clean shutdown.
 	killed bool
-	// settings are further arguments, says what the refusal must contain.
+	// settings are extra arguments for the broker. Its error message must contain want.
 	settings []string
 	want     string
 }
@@ -61,41 +94,7 @@ func badDirectories() []badDirectory {
 	}
 }
 
-// Cases start brokers on directories that they must refuse.
-func Cases() []suite.Case {
-	all := []suite.Case{{Name: "directory/in-use",
-		Run: func(ctx context.Context, s *suite.Suite) error {
-			if s.Broker == nil {
-				return suite.ErrExternal
-			}
-			return checkRejected(ctx, s, filepath.Join(s.Broker.Dir, "data"), nil, "in use by process")
-		}}}
-	all = append(all, suite.Case{Name: "directory/left-for-kafka", Run: usableByKafka})
-	for _, r := range badDirectories() {
-		all = append(all, suite.Case{Name: "directory/" + r.name,
-			Run: func(ctx context.Context, s *suite.Suite) error {
-				dir, err := stoppedBrokerDir(ctx, s, r.name, r.killed)
-				if err != nil {
-					return err
-				}
-				data := filepath.Join(dir, "data")
-				if r.corrupt != nil {
-					if err := r.corrupt(data); err != nil {
-						return err
-					}
-				}
-				err = checkRejected(ctx, s, data, r.settings, r.want)
-				if stat, statErr := os.Stat(data); err == nil && !r.killed && statErr == nil && stat.IsDir() {
-					err = checkOnlyPartitions(data)
-				}
-				return err
-			}})
-	}
-	return all
-}
-
-// usableByKafka checks that a broker which was stopped leaves nothing that keeps Apache Kafka
-// from starting on the directory: it takes every directory in there for a partition's.
+// usableByKafka checks that a clean shutdown leaves a directory on which Apache Kafka can start.
 func usableByKafka(ctx context.Context, s *suite.Suite) error {
 	dir, err := stoppedBrokerDir(ctx, s, "left", false)
 	if err != nil {
@@ -115,8 +114,8 @@ func usableByKafka(ctx context.Context, s *suite.Suite) error {
 	return b.Stop()
 }
 
-// checkOnlyPartitions checks that every directory has the name of a partition's: Kafka does not
-// start where there is another one.
+// checkOnlyPartitions checks that every subdirectory is named like a partition. Kafka does not
+// start otherwise.
 func checkOnlyPartitions(data string) error {
 	entries, err := os.ReadDir(data)
 	if err != nil {
@@ -131,9 +130,11 @@ func checkOnlyPartitions(data string) error {
 	return nil
 }
 
-// stoppedBrokerDir is the directory of a broker that was stopped, or killed.
-func stoppedBrokerDir(ctx context.Context, s *suite.Suite, name string, killed bool) (string,
-	error) {
+// stoppedBrokerDir starts a broker in a new directory, stops or kills it, and returns the
+// directory.
+func stoppedBrokerDir(
+	ctx context.Context, s *suite.Suite, name string, killed bool,
+) (string, error) {
 	dir := filepath.Join(s.Dir, name)
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return "", err
@@ -149,9 +150,11 @@ func stoppedBrokerDir(ctx context.Context, s *suite.Suite, name string, killed b
 	return dir, b.Stop()
 }
 
-// checkRejected starts a broker that must end by itself, with a sentence.
-func checkRejected(ctx context.Context, s *suite.Suite, data string, settings []string,
-	want string) error {
+// checkRejected starts a broker, which must exit with status 1 and a short message that contains
+// want.
+func checkRejected(
+	ctx context.Context, s *suite.Suite, data string, settings []string, want string,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, rejectionTimeout)
 	defer cancel()
 	arguments := append([]string{"serve", "--listeners", "PLAINTEXT://127.0.0.1:0",
@@ -171,7 +174,7 @@ func checkRejected(ctx context.Context, s *suite.Suite, data string, settings []
 	return nil
 }
 
-// flipBits spoils some bytes of a file.
+// flipBits corrupts 16 bytes of a file.
 func flipBits(path string, at int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

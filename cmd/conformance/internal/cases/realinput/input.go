@@ -21,16 +21,16 @@ import (
 )
 
 const (
-	// lineBytesMin leaves out short lines, newline included: program text has many,
-	// and records are seldom shorter than the lines of a log.
+	// lineBytesMin is the minimum line length, including the newline. Source code has many short
+	// lines, but real records are rarely shorter than log lines.
 	lineBytesMin = 60
-	// lineBytesMax leaves out what is more data than text.
+	// lineBytesMax excludes lines that are data rather than text.
 	lineBytesMax = 100_000
-	// sourceBytesMax is up to how large files are looked into.
+	// sourceBytesMax is the size of the largest source file that is used.
 	sourceBytesMax = 16 << 20
 )
 
-// ByteCount is a flag's value: a number of bytes, as 64MiB.
+// ByteCount is a flag value for a size such as 64MiB.
 type ByteCount int64
 
 // String implements flag.Value.
@@ -59,8 +59,8 @@ func (b *ByteCount) Set(text string) error {
 	return nil
 }
 
-// textSources are where text is that people wrote: Go's source, which is there
-// since this command was built, and what most Linux machines have beside it.
+// textSources returns directories of human-written text: Go's source tree, which is present because
+// this command was built, and paths that most Linux systems have.
 func textSources(ctx context.Context) ([]string, error) {
 	root, err := command.Output(ctx, nil, "go", "env", "GOROOT")
 	if err != nil {
@@ -71,19 +71,19 @@ func textSources(ctx context.Context) ([]string, error) {
 		"/usr/share/perl", "/usr/lib/python3", "/usr/share/dict"), nil
 }
 
-// inputFile is a file of real lines and what is known of it.
+// inputFile describes the generated input.
 type inputFile struct {
 	path  string
 	bytes int64
 	lines int64
 	sum   [sha256.Size]byte
-	// files is how many files gave lines; repeats is how often all of them did,
-	// the last time perhaps in part.
+	// files counts the source files that contributed lines. repeats counts the passes over them, of
+	// which the last may be partial.
 	files   int
 	repeats int
 }
 
-// createInput writes whole lines until there are as many bytes as wished.
+// createInput writes whole lines from the sources until the file reaches the given size.
 func createInput(ctx context.Context, path string, sources []string, bytes int64) (
 	*inputFile, error) {
 	out, err := os.Create(path)
@@ -113,15 +113,15 @@ func createInput(ctx context.Context, path string, sources []string, bytes int64
 	return w.file, nil
 }
 
-// inputWriter takes lines out of files.
+// inputWriter copies lines from source files to the input file.
 type inputWriter struct {
 	file  *inputFile
-	bytes int64 // wished
+	bytes int64 // target size
 	out   *bufio.Writer
 }
 
-// addTree takes the lines of all files below a directory. What cannot be read is
-// left out: which files there are is not what is tested.
+// addTree adds the lines of all text files below root. It skips unreadable files, because any text
+// will do.
 func (w *inputWriter) addTree(ctx context.Context, root string) error {
 	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if ctx.Err() != nil {
@@ -141,7 +141,7 @@ func (w *inputWriter) addTree(ctx context.Context, root string) error {
 	})
 }
 
-// readText reads a file, uncompressed if its name says that it is compressed.
+// readText reads a file, and decompresses it if its name ends in ".gz".
 func readText(path string) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -161,16 +161,15 @@ func readText(path string) ([]byte, error) {
 	return text, err
 }
 
-// isText tells text from data by its beginning; each line is looked at, too.
+// isText reports whether the first KiB has no NUL byte. addLines also checks each line.
 func isText(text []byte) bool {
 	return !bytes.Contains(text[:min(len(text), 1024)], []byte{0})
 }
 
-// addLines takes the lines that every client can write as they are: Java takes a
-// carriage return for the end of a line, and replaces what is not UTF-8; kcat
-// drops empty lines.
+// addLines adds the lines that every client can write unchanged. Java treats a carriage return as a
+// line terminator and replaces invalid UTF-8, and kcat drops empty lines.
 func (w *inputWriter) addLines(text []byte) error {
-	some := false
+	added := false
 	for line := range bytes.Lines(text) {
 		if len(line) < lineBytesMin || len(line) > lineBytesMax || line[len(line)-1] != '\n' ||
 			bytes.ContainsAny(line, "\r\x00") || !utf8.Valid(line) {
@@ -179,23 +178,23 @@ func (w *inputWriter) addLines(text []byte) error {
 		if _, err := w.out.Write(line); err != nil {
 			return err
 		}
-		some = true
+		added = true
 		w.file.bytes += int64(len(line))
 		if w.file.lines++; w.file.bytes >= w.bytes {
 			break
 		}
 	}
-	if some && w.file.repeats == 1 {
+	if added && w.file.repeats == 1 {
 		w.file.files++
 	}
 	return nil
 }
 
-// freeBytes is how much room there is on a directory's disk; 0 when nobody knows.
+// freeBytes returns the free space on a directory's file system, or 0 if it is unknown.
 func freeBytes(dir string) int64 {
-	var room syscall.Statfs_t
-	if err := syscall.Statfs(dir, &room); err != nil {
+	var stat syscall.Statfs_t
+	if err := syscall.Statfs(dir, &stat); err != nil {
 		return 0
 	}
-	return int64(room.Bavail) * int64(room.Bsize)
+	return int64(stat.Bavail) * int64(stat.Bsize)
 }

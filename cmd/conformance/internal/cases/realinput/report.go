@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// reporter tells of a run: what happens while it does, and a table at the end.
-// With JSON, results alone go to out, one a line.
+// reporter prints progress and a final table. In JSON mode these go to errs, and out receives only
+// one line of JSON per transfer.
 type reporter struct {
 	lock   sync.Mutex
 	out    io.Writer
@@ -26,12 +26,12 @@ type reporter struct {
 func newReporter(out, errs io.Writer, json bool, total int) *reporter {
 	r := &reporter{out: out, errs: errs, json: json, begin: time.Now(), total: total}
 	if !json {
-		r.errs = out // one stream, in order
+		r.errs = out // a single stream keeps the lines in order
 	}
 	return r
 }
 
-// logf tells what happens now.
+// logf prints a progress line.
 func (r *reporter) logf(format string, args ...any) {
 	r.lock.Lock()
 	defer r.lock.Unlock()
@@ -39,12 +39,12 @@ func (r *reporter) logf(format string, args ...any) {
 }
 
 func (r *reporter) logLocked(format string, args ...any) {
-	passed := time.Since(r.begin).Round(time.Second)
-	fmt.Fprintf(r.errs, "%5v  %d/%d  %s\n", passed, r.passed+r.failed, r.total,
+	elapsed := time.Since(r.begin).Round(time.Second)
+	fmt.Fprintf(r.errs, "%5v  %d/%d  %s\n", elapsed, r.passed+r.failed, r.total,
 		fmt.Sprintf(format, args...))
 }
 
-// transferLine is a transfer as a line of JSON. Times are in seconds.
+// transferLine is the JSON form of a transfer. Times are in seconds.
 type transferLine struct {
 	Name         string     `json:"name"`
 	Writer       string     `json:"writer"`
@@ -66,7 +66,7 @@ type readLine struct {
 	Same    bool    `json:"same"`
 }
 
-// done tells how a transfer ended.
+// done reports the result of a transfer.
 func (r *reporter) done(file *inputFile, t *transfer) {
 	r.lock.Lock()
 	defer r.lock.Unlock()
@@ -93,12 +93,12 @@ func (r *reporter) done(file *inputFile, t *transfer) {
 	}
 	encoded, err := json.Marshal(line)
 	if err != nil {
-		panic(err) // it has no field that can fail
+		panic(err) // every field can be encoded
 	}
 	fmt.Fprintf(r.out, "%s\n", encoded)
 }
 
-// summarize tells how all of it went, and returns how many transfers failed.
+// summarize prints the table of results, and returns the number of failed transfers.
 func (r *reporter) summarize(file *inputFile, transfers []*transfer) int {
 	r.lock.Lock()
 	defer r.lock.Unlock()
@@ -126,7 +126,7 @@ func (r *reporter) summarize(file *inputFile, transfers []*transfer) int {
 	return r.failed
 }
 
-// readersOf are the names of all readers, in the order of their coming.
+// readersOf returns the names of all readers, in order of first appearance.
 func readersOf(transfers []*transfer) []string {
 	var names []string
 	seen := map[string]bool{}
@@ -141,7 +141,7 @@ func readersOf(transfers []*transfer) []string {
 	return names
 }
 
-// readTimes has a column for each reader.
+// readTimes returns a table cell for each reader.
 func readTimes(t *transfer, readers []string) []string {
 	columns := make([]string, len(readers))
 	for i, name := range readers {

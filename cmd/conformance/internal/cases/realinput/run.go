@@ -20,42 +20,39 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// Name is the name of the check of this file: a file of real lines goes
-// from each client to all others, with every codec, byte for byte.
+// Name is the value of -long that selects this check.
 const Name = "real-input"
 
 const (
-	// parallelism is how many clients run at a time, beside the broker.
+	// parallelism is the number of clients that run at a time.
 	parallelism = 2
-	// spaceFactor is how many times the file there must be room for: the file itself,
-	// the topics of all lanes, and as many that were deleted a moment ago.
+	// spaceFactor is the required free space, in multiples of the input size. It covers the input, the
+	// active topics and as many recently deleted ones.
 	spaceFactor = 2 + 2*parallelism
-	// killCount is how often the broker is killed while a file is written, at even
-	// distances.
+	// killCount is the number of evenly spaced broker kills during one write.
 	killCount = 3
-	// timeoutMin and transferRateMin bound how long a client may take for the
-	// file: one that hangs is a failure. The rate is far below what the slowest
-	// client does on a machine that is busy with others.
+	// timeoutMin and transferRateMin, in bytes per second, set the timeout that detects a hung client.
+	// The rate is far below that of the slowest client on a busy machine.
 	timeoutMin      = 2 * time.Minute
 	transferRateMin = 1 << 20
 )
 
-// transfer is one writer's file and what its readers got.
+// transfer is one write of the input, followed by a read with every other client.
 type transfer struct {
 	writer clients.Client
 	codec  string
-	// kills is how often the broker is killed under it.
+	// kills is the number of broker kills during the write.
 	kills   int
 	readers []clients.Client
 
-	// what came of it
+	// Results.
 	writeTime   time.Duration
 	storedBytes int64
 	reads       []transferRead
 	err         error
 }
 
-// transferRead is what one reader got.
+// transferRead is the result of one read.
 type transferRead struct {
 	reader string
 	took   time.Duration
@@ -70,7 +67,7 @@ func (t *transfer) name() string {
 	return name
 }
 
-// failure is the first thing that is wrong with it.
+// failure returns the transfer's first error, or nil.
 func (t *transfer) failure() error {
 	if t.err != nil {
 		return t.err
@@ -83,8 +80,8 @@ func (t *transfer) failure() error {
 	return nil
 }
 
-// participants are the clients that take part. kafka-python does not: it is slow
-// by nature, and its cases are elsewhere.
+// participants returns all clients except kafka-python, which is too slow and is covered by other
+// cases.
 func participants(s *suite.Suite) []clients.Client {
 	var all []clients.Client
 	for _, c := range s.Clients {
@@ -98,9 +95,8 @@ func participants(s *suite.Suite) []clients.Client {
 	return all
 }
 
-// transfers lists what is run: every writer with every codec, and once more those
-// writers whose retries are idempotent and outlive a broker, with a broker that
-// is killed.
+// transfers returns the selected transfers. plain has every writer with every codec. killed has the
+// writers that retry idempotently across a broker restart.
 func transfers(s *suite.Suite) (plain, killed []*transfer) {
 	all := participants(s)
 	add := func(to *[]*transfer, writer clients.Client, codec string, kills int) {
@@ -131,16 +127,16 @@ func transfers(s *suite.Suite) (plain, killed []*transfer) {
 	return plain, killed
 }
 
-// runner is a run of the check.
+// runner runs transfers.
 type runner struct {
 	suite  *suite.Suite
 	file   *inputFile
 	report *reporter
-	// topicLock gives each transfer one: making one is not for two at a time.
+	// topicLock serializes CreateTopic, which is not safe for concurrent use.
 	topicLock sync.Mutex
 }
 
-// Run runs the check.
+// Run runs the check with an input of the given size.
 func Run(ctx context.Context, s *suite.Suite, size ByteCount, asJSON bool) error {
 	plain, killed := transfers(s)
 	if len(plain)+len(killed) == 0 {
@@ -181,7 +177,7 @@ func Run(ctx context.Context, s *suite.Suite, size ByteCount, asJSON bool) error
 	return nil
 }
 
-// runAll runs transfers, some at a time.
+// runAll runs the transfers on workerCount goroutines.
 func (r *runner) runAll(ctx context.Context, transfers []*transfer, workerCount int) {
 	queue := make(chan *transfer)
 	var workers sync.WaitGroup
@@ -202,16 +198,15 @@ func (r *runner) runAll(ctx context.Context, transfers []*transfer, workerCount 
 	workers.Wait()
 }
 
-// timeout is how long a client may take for the file.
+// timeout returns how long a client may take to write or read the input.
 func (r *runner) timeout() time.Duration {
 	return max(timeoutMin, time.Duration(r.file.bytes/transferRateMin)*time.Second)
 }
 
-// runTransfer runs a transfer: it makes the topic, writes, reads with each reader and
-// drops the topic.
+// runTransfer creates a topic, writes the input, reads it with each reader and deletes the topic.
 func (r *runner) runTransfer(ctx context.Context, t *transfer) error {
 	r.topicLock.Lock()
-	topic, err := r.suite.CreateTopic(ctx, 1, "file.delete.delay.ms=1000") // its room is wanted soon
+	topic, err := r.suite.CreateTopic(ctx, 1, "file.delete.delay.ms=1000") // free space soon
 	r.topicLock.Unlock()
 	if err != nil {
 		return err
@@ -230,7 +225,7 @@ func (r *runner) runTransfer(ctx context.Context, t *transfer) error {
 	return err
 }
 
-// write writes the file, and kills the broker under it if that is wished.
+// write produces the input, and meanwhile kills the broker t.kills times.
 func (r *runner) write(ctx context.Context, t *transfer, topic string) (time.Duration, error) {
 	r.report.logf("%s: %s writes", t.name(), t.writer.Name())
 	ctx, cancel := context.WithTimeout(ctx, r.timeout())
@@ -240,7 +235,7 @@ func (r *runner) write(ctx context.Context, t *transfer, topic string) (time.Dur
 	go func() { done <- t.writer.Produce(ctx, topic, t.codec, r.file.path) }()
 	end := int64(0)
 	for i := range t.kills {
-		// Beyond the last kill, too: the writer is at work again.
+		// Also pass the offset of the previous kill, to be sure that the writer has resumed.
 		at := max(end, r.file.lines*int64(i+1)/int64(t.kills+1))
 		var err error
 		if end, err = crash.RestartAfter(ctx, r.suite, topic, at, done); err != nil {
@@ -253,7 +248,7 @@ func (r *runner) write(ctx context.Context, t *transfer, topic string) (time.Dur
 	return time.Since(begin), err
 }
 
-// read reads a topic with one client and compares what it got with the file.
+// read consumes a topic with one client and compares the output with the input.
 func (r *runner) read(ctx context.Context, reader clients.Client, topic string) transferRead {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout())
 	defer cancel()
@@ -266,7 +261,7 @@ func (r *runner) read(ctx context.Context, reader clients.Client, topic string) 
 	return transferRead{reader.Name(), time.Since(begin), err}
 }
 
-// digest takes in what a reader prints.
+// digest hashes and counts a reader's output.
 type digest struct {
 	hash  hash.Hash
 	bytes int64
@@ -274,27 +269,27 @@ type digest struct {
 }
 
 // Write implements io.Writer.
-func (c *digest) Write(p []byte) (int, error) {
-	c.bytes += int64(len(p))
-	c.lines += int64(bytes.Count(p, []byte("\n")))
-	return c.hash.Write(p)
+func (d *digest) Write(p []byte) (int, error) {
+	d.bytes += int64(len(p))
+	d.lines += int64(bytes.Count(p, []byte("\n")))
+	return d.hash.Write(p)
 }
 
 var _ io.Writer = (*digest)(nil)
 
-// compare compares it with a file.
-func (c *digest) compare(file *inputFile) error {
-	if c.bytes != file.bytes || c.lines != file.lines {
+// compare returns an error if the output differs from the file.
+func (d *digest) compare(file *inputFile) error {
+	if d.bytes != file.bytes || d.lines != file.lines {
 		return fmt.Errorf("%d lines of %d bytes in all, want %d of %d",
-			c.lines, c.bytes, file.lines, file.bytes)
+			d.lines, d.bytes, file.lines, file.bytes)
 	}
-	if sum := c.hash.Sum(nil); string(sum) != string(file.sum[:]) {
+	if sum := d.hash.Sum(nil); string(sum) != string(file.sum[:]) {
 		return fmt.Errorf("same size but different content: sha256 %x, want %x", sum, file.sum)
 	}
 	return nil
 }
 
-// storedBytes is how many bytes a topic takes on disk.
+// storedBytes returns the size of a topic on disk.
 func (r *runner) storedBytes(ctx context.Context, topic string) (int64, error) {
 	client, err := r.suite.Franz().Open()
 	if err != nil {

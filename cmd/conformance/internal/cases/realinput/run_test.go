@@ -22,8 +22,7 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// textSource makes a directory of text, of which every line that can be taken begins
-// with "take".
+// textSource creates a directory of files in which the usable lines begin with "take".
 func textSource(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -60,7 +59,7 @@ func TestInputHasOnlyPortableLines(t *testing.T) {
 	}
 	if int64(len(data)) != file.bytes || file.sum != sha256.Sum256(data) ||
 		int64(bytes.Count(data, []byte("\n"))) != file.lines {
-		t.Errorf("%d bytes, and it is said %+v", len(data), file)
+		t.Errorf("the file has %d bytes, but is described as %+v", len(data), file)
 	}
 	if file.bytes < 1000 || file.bytes > 1200 || file.files != 2 || file.repeats < 3 {
 		t.Errorf("%+v", file)
@@ -75,7 +74,7 @@ func TestInputHasOnlyPortableLines(t *testing.T) {
 func TestInputNeedsText(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "real")
 	if _, err := createInput(t.Context(), path, []string{t.TempDir()}, 10); err == nil {
-		t.Error("a file was made out of nothing")
+		t.Error("createInput succeeded without any text")
 	}
 }
 
@@ -96,7 +95,7 @@ func TestByteCounts(t *testing.T) {
 	}
 }
 
-// fakeClient reads what it is told to.
+// fakeClient returns a fixed output and error.
 type fakeClient struct {
 	id     string
 	output string
@@ -121,7 +120,7 @@ func inputOf(text string) *inputFile {
 		sum: sha256.Sum256([]byte(text))}
 }
 
-// TestReadsAreCompared: what is lost, twice, changed or in another order is seen.
+// TestReadsAreCompared checks that lost, duplicated, modified and reordered lines are detected.
 func TestReadsAreCompared(t *testing.T) {
 	r := &runner{file: inputOf("a\nb\n")}
 	for _, c := range []struct {
@@ -144,8 +143,8 @@ func TestReadsAreCompared(t *testing.T) {
 	}
 }
 
-// TestTransfers: every writer with every codec, each read by all others, and a kill
-// for those that outlive it.
+// TestTransfers checks that every writer uses every codec and is read by all other clients, and
+// that only idempotent writers face kills.
 func TestTransfers(t *testing.T) {
 	s := &suite.Suite{Only: regexp.MustCompile(""), Broker: &server.Broker{}}
 	s.Clients = []clients.Client{s.CLI(), s.Franz(), &clients.Kcat{}, &clients.Python{}}
@@ -164,7 +163,7 @@ func TestTransfers(t *testing.T) {
 	s.Broker = nil
 	s.Only = regexp.MustCompile("java/zstd")
 	if plain, killed = transfers(s); len(plain) != 1 || len(killed) != 0 {
-		t.Errorf("%d transfers, %d with kills of a broker that is not ours", len(plain), len(killed))
+		t.Errorf("%d transfers, %d with kills of an external broker", len(plain), len(killed))
 	}
 }
 
@@ -173,8 +172,7 @@ func TestReportListsFailures(t *testing.T) {
 	file := inputOf("a\n")
 	writer, reader := &fakeClient{id: "w"}, &fakeClient{id: "r"}
 	good := &transfer{writer: writer, codec: "none", readers: []clients.Client{reader},
-		writeTime: time.Second,
-		reads:     []transferRead{{"r", time.Second, nil}}}
+		writeTime: time.Second, reads: []transferRead{{"r", time.Second, nil}}}
 	bad := &transfer{writer: writer, codec: "zstd", readers: []clients.Client{reader},
 		reads: []transferRead{{"r", time.Second, errors.New("lost")}}}
 	r := newReporter(&out, &errs, true, 2)
@@ -185,7 +183,7 @@ func TestReportListsFailures(t *testing.T) {
 	}
 	if !strings.Contains(errs.String(), "FAIL  real-input/w/zstd: read with r: lost") ||
 		strings.Count(errs.String(), " NO\n") != 1 {
-		t.Errorf("told: %s", errs.String())
+		t.Errorf("stderr: %s", errs.String())
 	}
 	var lines []transferLine
 	for decoder := json.NewDecoder(&out); decoder.More(); {

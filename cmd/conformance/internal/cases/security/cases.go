@@ -21,22 +21,24 @@ import (
 	"odradek/internal/base/loopback"
 )
 
-// securedBroker is a broker that `odradek security try` has set up, with a listener for each
+// securedBroker is a broker configured by `odradek security try`, with a listener for each security
 // protocol.
 type securedBroker struct {
 	suite     *suite.Suite
 	broker    *server.Broker
 	addresses map[string]string
-	// valid is whom the broker knows; wrong has the same name, from another `security try`.
+	// The broker accepts valid. invalid has the same user name, but credentials from another run of
+	// `security try`.
 	valid, invalid identity
 }
 
-// identity is the user admin of a directory of `odradek security try`, with a bearer token.
+// identity holds the credentials of the user admin from one `odradek security try` directory, and a
+// bearer token.
 type identity struct{ dir, password, token string }
 
-// attempt is a client's try to write securedLine to a topic and to read it again.
+// attempt is one try by a client to write securedLine to a topic and read it back.
 type attempt struct {
-	// mechanism is empty with the protocol SSL.
+	// mechanism is empty if protocol is SSL.
 	address, protocol, mechanism, topic string
 	// authority and certificate are PEM files; secret is a password or a bearer token.
 	authority, certificate, secret string
@@ -46,24 +48,24 @@ type attempt struct {
 	err  error
 }
 
-// securedClient makes attempts in their order, and sets read or err of each.
+// securedClient runs the attempts in order, and sets read or err in each.
 type securedClient func(ctx context.Context, attempts []*attempt) error
 
-// securedLine is what each client writes: several TLS records.
+// securedLine is the value that each client writes. It spans several TLS records.
 var securedLine = []byte(strings.Repeat("secret ", 10_000) + "\n")
 
-// How clients report the TLS alert unknown_ca, and the error SASL_AUTHENTICATION_FAILED.
+// These match how clients report the TLS alert unknown_ca and SASL_AUTHENTICATION_FAILED.
 var (
 	certificateError = regexp.MustCompile(`unknown certificate authority|unknown[ _]ca`)
 	saslError        = regexp.MustCompile(
 		`(?i)rejected the credentials|SASL.?authentication.?(failed|error|exception)`)
-	// A token is refused by a challenge (RFC 7628). franz-go ends the login there. kafkajs does not
-	// look at it, and has its connection closed at its first request.
+	// The broker rejects a token with a challenge (RFC 7628). franz-go aborts the authentication at
+	// that point. kafkajs ignores the challenge, and is disconnected on its first request.
 	tokenError = regexp.MustCompile(
 		`invalid_token|unexpected data in oauth response|KafkaJS\w+: Closed connection`)
 )
 
-// Cases take clients through each protocol and mechanism. Our own commands are franz-go.
+// Cases returns the security/* cases. The odradek CLI represents franz-go.
 func Cases() (all []suite.Case) {
 	for _, name := range []string{
 		"odradek", "kcat", "confluent-kafka", "sarama", "kafka-go", "kafkajs", "java",
@@ -82,7 +84,7 @@ func Cases() (all []suite.Case) {
 					return err
 				}
 				defer b.broker.Kill()
-				return b.tryAll(ctx, client, name != "kcat") // which cannot be given a signed token
+				return b.tryAll(ctx, client, name != "kcat") // kcat cannot use a signed token
 			}})
 	}
 	return append(all, suite.Case{Name: "security/under-load", Run: securityUnderLoad})
@@ -100,7 +102,8 @@ func findClient(ctx context.Context, s *suite.Suite, name string) (securedClient
 	return withConfigFile(s, runKcat), nil
 }
 
-// tryAll gives each way to log in a topic, and tries wrong credentials on it, then right ones.
+// tryAll creates a topic for each protocol and mechanism, and accesses it first with invalid and
+// then with valid credentials.
 func (b *securedBroker) tryAll(ctx context.Context, client securedClient, withTokens bool) error {
 	mechanisms := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}
 	if withTokens {
@@ -144,7 +147,8 @@ func (b *securedBroker) attempts(protocol, mechanism string) (both []*attempt) {
 	return both
 }
 
-// check wants wrong credentials refused as such, and only the line of the right ones in the topic.
+// check verifies that invalid credentials caused the expected authentication error, and that the
+// topic holds only the line written with valid ones.
 func (b *securedBroker) check(ctx context.Context, a *attempt) error {
 	if a.invalid {
 		wantError := saslError
@@ -165,17 +169,18 @@ func (b *securedBroker) check(ctx context.Context, a *attempt) error {
 	return cmp.Or(err, suite.Equal(a.read, securedLine), suite.Equal(stored, securedLine))
 }
 
-// admin runs our own command line as the super user.
+// admin runs an odradek command as the super user.
 func (b *securedBroker) admin(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {
 	return command.Output(ctx, stdin, b.suite.Binary, append(args, "--bootstrap", b.addresses["SSL"],
 		"--command-config", b.valid.dir+"/client-cert.properties")...)
 }
 
-// withConfigFile is a client that is run for each attempt, with a file of librdkafka's settings.
-func withConfigFile(
-	s *suite.Suite, run func(ctx context.Context, s *suite.Suite, address, settings,
-		topic string) ([]byte, error),
-) securedClient {
+// runFunc writes securedLine to a topic and returns what it reads back.
+type runFunc func(ctx context.Context, s *suite.Suite, address, settings, topic string) (
+	[]byte, error)
+
+// withConfigFile returns a client that calls run for each attempt, with a librdkafka config file.
+func withConfigFile(s *suite.Suite, run runFunc) securedClient {
 	return func(ctx context.Context, attempts []*attempt) error {
 		for _, a := range attempts {
 			lines := []string{"security.protocol=" + a.protocol, "ssl.ca.location=" + a.authority}
@@ -207,7 +212,7 @@ func runCLI(ctx context.Context, s *suite.Suite, address, settings, topic string
 }
 
 func runKcat(ctx context.Context, _ *suite.Suite, address, settings, topic string) ([]byte, error) {
-	// With -q, kcat would not say why it was refused.
+	// Do not use -q, which would hide the authentication error.
 	args := []string{"-F", settings, "-b", address, "-t", topic, "-X", "log_level=0",
 		"-X", "fetch.wait.max.ms=10"}
 	if _, err := command.Output(ctx, securedLine, "kcat", append(args, "-P")...); err != nil {
@@ -216,7 +221,7 @@ func runKcat(ctx context.Context, _ *suite.Suite, address, settings, topic strin
 	return command.Output(ctx, nil, "kcat", append(args, "-C", "-e")...)
 }
 
-// newSecuredBroker makes the files of a broker, and does not start it.
+// newSecuredBroker creates a broker's files, but does not start it.
 func newSecuredBroker(ctx context.Context, s *suite.Suite) (b *securedBroker, err error) {
 	b = &securedBroker{suite: s, addresses: map[string]string{}}
 	for _, user := range []*identity{&b.valid, &b.invalid} {
@@ -233,7 +238,7 @@ func newSecuredBroker(ctx context.Context, s *suite.Suite) (b *securedBroker, er
 	}
 	b.broker, err = server.New([]string{s.Binary, "serve", "--config", "{dir}/server.properties",
 		"--listeners", listeners, "--advertised.listeners", listeners,
-		"--group.initial.rebalance.delay.ms", "0", // kafkajs reads only in a group
+		"--group.initial.rebalance.delay.ms", "0", // kafkajs can only consume in a group
 		"--sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
 		"--sasl.jaas.config", `PlainLoginModule required user_admin="` + b.valid.password + `";`,
 		"--sasl.oauthbearer.jwks.endpoint.url", "file://{dir}/jwks.json",
@@ -258,7 +263,8 @@ func newIdentity(ctx context.Context, s *suite.Suite) (user identity, err error)
 	return user, err
 }
 
-// signToken makes a bearer token for admin with a new key, whose public half it writes to a file.
+// signToken returns a bearer token for admin. It signs with a new key, and writes the public key to
+// keysFile.
 func signToken(keysFile string) (string, error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

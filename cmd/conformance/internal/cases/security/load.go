@@ -23,18 +23,18 @@ import (
 	"odradek/netio/certs"
 )
 
-// rejectionsMin is how often each revoked writer must have been refused before the case goes on.
+// rejectionsMin is the number of rejections that each revoked writer must see before the next step.
 const rejectionsMin = 5
 
-// underLoad replaces a broker's certificate and revokes credentials while producers write. What
-// becomes of open connections is as docs/security.md, docs/tls.md and docs/authorization.md say.
+// underLoad rotates a broker's certificate and revokes credentials while producers write.
+// docs/security.md, docs/tls.md and docs/authorization.md specify the effect on open connections.
 type underLoad struct {
 	*securedBroker
-	// authority is trusted to the end; partner, an authority of clients, is removed.
+	// authority stays trusted. partner is a client CA that the case removes from the trust store.
 	authority, partner *certs.Issued
-	// keyStore is the file that the broker has its certificate from.
+	// keyStore is the file from which the broker loads its certificate.
 	keyStore string
-	// serial is that of the broker's certificate; nil while it is being replaced.
+	// serial is the serial number of the broker's certificate, or nil during a rotation.
 	serial atomic.Pointer[string]
 
 	untrusted, deleted, changed, forbidden revocation
@@ -70,7 +70,8 @@ func securityUnderLoad(ctx context.Context, s *suite.Suite) error {
 	return u.checkWriters(ctx)
 }
 
-// writeCertificates replaces those of `security try` by some of authorities that can issue more.
+// writeCertificates replaces the certificates of `security try`, because the case needs CAs that
+// can issue more.
 func (u *underLoad) writeCertificates() (err error) {
 	expires := time.Now().Add(time.Hour)
 	if u.authority, err = certs.NewAuthority("authority", expires); err != nil {
@@ -84,7 +85,7 @@ func (u *underLoad) writeCertificates() (err error) {
 	return cmp.Or(serverErr, adminErr, u.trust(u.authority.Certificate+u.partner.Certificate))
 }
 
-// change starts the writers, and makes one change after the other.
+// change starts the writers and applies each change in turn.
 func (u *underLoad) change(ctx context.Context) error {
 	for i, step := range []func(context.Context) error{
 		u.startWriters,
@@ -106,7 +107,7 @@ func (u *underLoad) change(ctx context.Context) error {
 
 // startWriters gives each user one writer that keeps its connections and one that reconnects.
 func (u *underLoad) startWriters(ctx context.Context) error {
-	// With these rights, the loss of WRITE on a topic shows in Produce and not before it.
+	// With these ACLs, losing WRITE on a topic fails Produce itself rather than an earlier request.
 	_, describeErr := u.admin(ctx, nil, "acls", "allow", "*", "describe", "*")
 	_, idErr := u.admin(ctx, nil, "acls", "allow", "*", "idempotent-write", "--cluster")
 	if err := cmp.Or(describeErr, idErr); err != nil {
@@ -136,7 +137,7 @@ func (u *underLoad) startWriters(ctx context.Context) error {
 	return u.start(ctx, all...)
 }
 
-// topic is that of a writer, whose name begins with its user's.
+// topic returns a writer's topic. A writer's name starts with its user name.
 func (u *underLoad) topic(writer string) string {
 	return fmt.Sprintf("conformance-%d-%s", u.suite.RunID, writer)
 }
@@ -157,7 +158,8 @@ func (u *underLoad) start(ctx context.Context, writers ...*loadWriter) error {
 	return nil
 }
 
-// addUser lets a user write to its topics: with a certificate or, if issuer is nil, a password.
+// addUser allows a user to write to its topics, and returns its client options. The user
+// authenticates with a certificate or, if issuer is nil, a password.
 func (u *underLoad) addUser(
 	ctx context.Context, user string, issuer *certs.Issued,
 ) ([]kgo.Opt, error) {
@@ -171,18 +173,18 @@ func (u *underLoad) addUser(
 	return []kgo.Opt{kgo.SeedBrokers(u.addresses["SSL"]), u.dialer(u.clientTLS(pair))}, err
 }
 
-// withPassword adds a user, or gives one a new password.
+// withPassword creates a user or changes its password, and returns its client options.
 func (u *underLoad) withPassword(ctx context.Context, user, password string) ([]kgo.Opt, error) {
 	_, err := u.admin(ctx, []byte(password), "users", "add", user, "--password-stdin")
 	return []kgo.Opt{kgo.SeedBrokers(u.addresses["SASL_SSL"]), u.dialer(u.clientTLS()),
 		kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha256Mechanism())}, err
 }
 
-func (u *underLoad) clientTLS(shown ...tls.Certificate) *tls.Config {
+func (u *underLoad) clientTLS(presented ...tls.Certificate) *tls.Config {
 	config := &tls.Config{RootCAs: x509.NewCertPool()}
 	config.RootCAs.AppendCertsFromPEM([]byte(u.authority.Certificate))
-	for _, pair := range shown {
-		// Of Certificates, Go would hold back one whose authority the broker does not name.
+	for _, pair := range presented {
+		// With config.Certificates, Go would withhold a certificate whose CA the broker does not list.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &pair, nil
 		}
@@ -190,7 +192,8 @@ func (u *underLoad) clientTLS(shown ...tls.Certificate) *tls.Config {
 	return config
 }
 
-// dialer fails when a connection that is made between two renewals gets an earlier certificate.
+// dialer returns a dialer that fails if the broker presents an outdated certificate while no
+// rotation is in progress.
 func (u *underLoad) dialer(config *tls.Config) kgo.Opt {
 	return kgo.Dialer(func(ctx context.Context, _, address string) (net.Conn, error) {
 		want := u.serial.Load()
@@ -216,7 +219,8 @@ func (u *underLoad) renewByConfig(ctx context.Context) error {
 	})
 }
 
-// renew writes a new certificate to keyStore, calls announce, and waits for both listeners.
+// renew writes a new certificate to keyStore, calls announce, and waits until both TLS listeners
+// present it.
 func (u *underLoad) renew(ctx context.Context, announce func() error) error {
 	u.serial.Store(nil)
 	pair, err := issue(u.authority, u.keyStore, "broker", "127.0.0.1")
@@ -229,7 +233,7 @@ func (u *underLoad) renew(ctx context.Context, announce func() error) error {
 	want := pair.Leaf.SerialNumber.String()
 	for _, protocol := range []string{"SSL", "SASL_SSL"} {
 		if err := u.await(ctx, "the new certificate at "+protocol, func() bool {
-			serial, _ := u.handshake(ctx, protocol, pair) // after an error it is empty
+			serial, _ := u.handshake(ctx, protocol, pair) // empty after an error
 			return serial == want
 		}); err != nil {
 			return err
@@ -280,8 +284,8 @@ func (u *underLoad) removeACL(ctx context.Context) error {
 	})
 }
 
-// awaitWriters waits until each writer has been refused often enough or, if it still has its right,
-// has written for so long that one that reconnects has done so.
+// awaitWriters waits until each revoked writer has seen rejectionsMin rejections, and every other
+// writer has completed enough rounds to include a reconnection.
 func (u *underLoad) awaitWriters(ctx context.Context) error {
 	var before []int64
 	for _, w := range u.writers {
@@ -299,7 +303,7 @@ func (u *underLoad) awaitWriters(ctx context.Context) error {
 	return nil
 }
 
-// await waits for a condition, unless a writer has a fault.
+// await waits for a condition. It fails early if a writer has failed.
 func (u *underLoad) await(ctx context.Context, what string, met func() bool) error {
 	for !met() {
 		if ctx.Err() != nil {
@@ -336,12 +340,12 @@ func (u *underLoad) checkWriters(ctx context.Context) error {
 	return nil
 }
 
-// handshake returns a listener's serial number. It speaks TLS 1.2, in which a client hears within
-// the handshake that its certificate is refused.
+// handshake returns the serial number of a listener's certificate. It uses TLS 1.2, in which a
+// rejected client certificate fails the handshake itself.
 func (u *underLoad) handshake(
-	ctx context.Context, protocol string, shown tls.Certificate,
+	ctx context.Context, protocol string, presented tls.Certificate,
 ) (string, error) {
-	config := u.clientTLS(shown)
+	config := u.clientTLS(presented)
 	config.MaxVersion = tls.VersionTLS12
 	conn, serial, err := dialTLS(ctx, u.addresses[protocol], config)
 	if err != nil {

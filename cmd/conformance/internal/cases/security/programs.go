@@ -18,12 +18,12 @@ import (
 //go:embed programs
 var sources embed.FS
 
-// programClient returns a client that is one process for all attempts (programs/logins*). It reads
-// a line for each, with tabs between
+// programClient returns a client that runs all attempts in one process (programs/logins*). The
+// process reads one line per attempt, with these tab-separated fields:
 //
 //	ADDRESS PROTOCOL MECHANISM AUTHORITY_FILE CERTIFICATE_FILE SECRET TOPIC VALUE
 //
-// writes the value to the topic as the user admin, reads the topic's first record, and prints
+// It writes the value to the topic as the user admin, reads the topic's first record, and prints
 // "read VALUE" or "failed ERROR".
 func programClient(ctx context.Context, s *suite.Suite, name string) (securedClient, error) {
 	dir, err := os.MkdirTemp(s.Dir, "logins-")
@@ -60,7 +60,8 @@ func programClient(ctx context.Context, s *suite.Suite, name string) (securedCli
 	}, nil
 }
 
-// programCommand gets a client as the groups do; dir has a copy of programs.
+// programCommand installs a client and returns the command for its program. dir holds a copy of the
+// embedded programs.
 func programCommand(ctx context.Context, s *suite.Suite, name, dir string) ([]string, error) {
 	switch name {
 	case "java":

@@ -19,26 +19,27 @@ import (
 )
 
 const (
-	// roundRecords is how many records a loadWriter sends before it waits for their answers.
+	// roundRecords is the number of records that a loadWriter sends before it waits for the responses.
 	roundRecords = 10
-	// roundsPerClient is after how many rounds a loadWriter that reconnects does so.
+	// roundsPerClient is the number of rounds after which a reconnecting loadWriter reconnects.
 	roundsPerClient = 5
-	// roundPause and failurePause leave processor time to the commands that make the changes.
+	// roundPause and failurePause leave CPU time for the admin commands.
 	roundPause   = 5 * time.Millisecond
 	failurePause = 100 * time.Millisecond
 )
 
-// revocation is a change that takes a right away.
+// revocation is a change that removes a credential or a permission.
 type revocation struct {
-	// requested is set before the change is asked for, holds when the broker is known to have it.
+	// requested is set before the change is sent. applied is set once the broker is known to enforce
+	// it.
 	requested, applied atomic.Bool
-	// keepsConnections: connections from before the change go on.
+	// keepsConnections is set if existing connections keep working.
 	keepsConnections bool
-	// wantError matches the error that those get who have lost the right.
+	// wantError matches the error that a revoked client receives.
 	wantError *regexp.Regexp
 }
 
-// apply makes the change with a function that returns once the broker has it.
+// apply calls change, which must return only when the broker enforces the revocation.
 func (r *revocation) apply(change func() error) error {
 	r.requested.Store(true)
 	err := change()
@@ -46,36 +47,36 @@ func (r *revocation) apply(change func() error) error {
 	return err
 }
 
-// loadWriter is a producer of franz-go that writes 0, 1, 2 and so on to a topic of its own.
+// loadWriter is a franz-go producer that writes 0, 1, 2 and so on to its own topic.
 type loadWriter struct {
 	name, topic string
 	options     []kgo.Opt
 	reconnects  bool
-	// revoked is nil if the writer may write to the end.
+	// revoked is nil if the writer never loses access.
 	revoked *revocation
 
-	// rounds counts all that have ended; refusals the late ones that got revoked.refusal.
+	// rounds counts the completed rounds. rejections counts the late ones that failed with
+	// revoked.wantError.
 	rounds, rejections atomic.Int64
 	// failure is the first error that no revocation explains, or the first late acknowledgement.
 	failure clients.FirstError
 
-	// records, by their numbers, and clients belong to run until it returns.
+	// records is indexed by record number. Only run may access records and clients until it returns.
 	records []loadRecord
 	clients int
 }
 
-// loadRecord is late if it was begun when its writer must have been refused.
+// loadRecord is late if it was sent after the revocation took effect for its writer.
 type loadRecord struct{ acknowledged, late bool }
 
-// run writes until stop is set and its round has ended.
+// run writes until stop is set, and completes the current round.
 func (w *loadWriter) run(ctx context.Context, stop *atomic.Bool) {
 	for !stop.Load() && ctx.Err() == nil && w.failure.Get() == nil {
 		w.runClient(ctx, stop)
 	}
 }
 
-// runClient writes with a new client, until that has trouble with a connection or is due to
-// reconnect.
+// runClient writes with a new client until a connection fails or the writer is due to reconnect.
 func (w *loadWriter) runClient(ctx context.Context, stop *atomic.Bool) {
 	late := w.revoked != nil && w.revoked.applied.Load()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -110,7 +111,7 @@ func (w *loadWriter) runClient(ctx context.Context, stop *atomic.Bool) {
 	}
 }
 
-// write is one round.
+// write sends one round of records and waits for the responses.
 func (w *loadWriter) write(ctx context.Context, client *kgo.Client, late bool) (err error) {
 	type response struct {
 		number int
@@ -125,16 +126,16 @@ func (w *loadWriter) write(ctx context.Context, client *kgo.Client, late bool) (
 	}
 	for range roundRecords {
 		select {
-		case a := <-responses:
-			w.records[a.number].acknowledged = a.err == nil
-			err = cmp.Or(err, a.err)
+		case r := <-responses:
+			w.records[r.number].acknowledged = r.err == nil
+			err = cmp.Or(err, r.err)
 		case <-ctx.Done():
 		}
 	}
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// check compares the topic's values with what the writer was told.
+// check compares the topic's values with the acknowledgements that the writer received.
 func (w *loadWriter) check(values []string) error {
 	stored, last := make([]bool, len(w.records)), -1
 	for _, value := range values {
@@ -155,8 +156,7 @@ func (w *loadWriter) check(values []string) error {
 	return w.failure.Get()
 }
 
-// failureHook is told of a client's failed connections and requests, which its retries would
-// hide.
+// failureHook reports a client's failed connections and requests, which its retries would hide.
 type failureHook func(error)
 
 func (report failureHook) OnBrokerConnect(
@@ -173,7 +173,7 @@ func (report failureHook) OnBrokerE2E(_ kgo.BrokerMetadata, _ int16, e kgo.Broke
 	}
 }
 
-// dialTLS also returns the serial number of the broker's certificate.
+// dialTLS connects to a broker, and also returns the serial number of its certificate.
 func dialTLS(ctx context.Context, address string, config *tls.Config) (net.Conn, string, error) {
 	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
 	if err != nil {

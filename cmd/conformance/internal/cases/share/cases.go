@@ -24,7 +24,7 @@ var workerSource []byte
 // shareCase is a case that runs on a new queue.
 type shareCase = func(context.Context, *shareQueue) error
 
-// Cases run each share group client against the suite's broker and against three nodes.
+// Cases returns the share/* cases.
 func Cases() []suite.Case {
 	var all []suite.Case
 	add := func(name string, needsJava bool, run shareCase) {

@@ -12,18 +12,18 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// kafkaAuthorizer has Kafka know ACLs, and let everybody in all the same.
+// kafkaAuthorizer enables ACLs in Kafka, but still gives unauthenticated clients full access.
 const kafkaAuthorizer = "super.users=User:ANONYMOUS\n" +
 	"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
-// withAdmin asks a broker of Kafka's something.
-func withAdmin(address string, ask func(admin *kadm.Client) error) error {
+// withAdmin calls use with a temporary admin client.
+func withAdmin(address string, use func(admin *kadm.Client) error) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DisableClientMetrics())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	return ask(kadm.NewClient(client))
+	return use(kadm.NewClient(client))
 }
 
 // configureAccess sets a quota, an ACL and a password.
@@ -58,7 +58,7 @@ func configureAccess(ctx context.Context, _ *suite.Suite, k *server.Broker) erro
 	})
 }
 
-// describeAccess says what limitAccess has set, as Kafka knows it.
+// describeAccess returns the broker's quotas, SCRAM credentials and ACLs as text.
 func describeAccess(ctx context.Context, address string) (output string, err error) {
 	err = withAdmin(address, func(admin *kadm.Client) error {
 		quotas, err := admin.DescribeClientQuotas(ctx, false, nil)

@@ -13,34 +13,35 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// caseTimeout bounds a case: three starts of Apache Kafka, and what is read between.
+// caseTimeout allows for three starts of Apache Kafka and the checks between them.
 const caseTimeout = 15 * time.Minute
 
 // scenario is a state in which Apache Kafka can leave a log directory.
 type scenario struct {
 	name  string
 	setup server.KafkaOptions
-	// odradekArgs are the settings of this tree's broker, where Kafka's file has what it refuses.
-	// Otherwise it is given that file.
+	// odradekArgs, if not nil, replaces Kafka's properties file, for scenarios in which Odradek would
+	// reject that file.
 	odradekArgs []string
-	// killed has Kafka end as by kill -9.
+	// killed stops Kafka with SIGKILL.
 	killed bool
-	// classic: the cluster has only the classic protocol of groups.
+	// classic is set if the cluster supports only the classic group protocol.
 	classic bool
-	// prepare is done while Kafka still runs.
+	// prepare runs after the directory is filled, while Kafka is still up.
 	prepare func(ctx context.Context, s *suite.Suite, k *server.Broker) error
-	// checkOdradek is done each time that this tree's broker has the directory.
+	// checkOdradek runs each time Odradek has started on the directory.
 	checkOdradek func(ctx context.Context, s *suite.Suite, b *server.Broker) error
 	// resume runs on either broker after each migration, once its contents are verified.
 	resume func(ctx context.Context, address string) error
-	// describe says what this tree's broker keeps and does not tell: Kafka must find it again.
+	// describe returns state that is not part of a dump. Odradek must preserve it, so that Kafka
+	// reports the same afterwards.
 	describe func(ctx context.Context, address string) (string, error)
-	// toOdradek makes the directory ours, back makes it Kafka's again: people do both by hand.
+	// toOdradek and toKafka are the manual steps that an operator performs before each migration.
 	toOdradek, toKafka func(dir string) error
 }
 
-// snapshotBytes is how many bytes of metadata there are between two snapshots of them. What is
-// before a snapshot goes: who takes the directory over then begins with that.
+// snapshotBytes is the setting for the amount of metadata between snapshots. The log before a
+// snapshot is deleted, so the next broker must start from the snapshot.
 const snapshotBytes = "metadata.log.max.record.bytes.between.snapshots"
 
 func scenarios() []scenario {
@@ -63,8 +64,7 @@ func scenarios() []scenario {
 		{name: "access", prepare: configureAccess, describe: describeAccess, setup: with(kafkaAuthorizer),
 			odradekArgs: []string{"--" + snapshotBytes, "2000"}},
 		{name: "share-group", prepare: startSharing, resume: continueSharing,
-			describe:     describeShareGroup,
-			checkOdradek: checkShareGroupIDReserved,
+			describe: describeShareGroup, checkOdradek: checkShareGroupIDReserved,
 			setup: server.KafkaOptions{Standalone: true, Settings: []string{
 				"share.coordinator.state.topic.num.partitions=3",
 				"share.coordinator.state.topic.prune.interval.ms=500"}}},
@@ -72,166 +72,164 @@ func scenarios() []scenario {
 		{name: "metadata-directory", setup: with("metadata.log.dir={dir}/meta"), odradekArgs: []string{},
 			toOdradek: linkInto("meta"), toKafka: unlink},
 		{name: "several-directories", setup: with("log.dirs={dir}/data,{dir}/second"),
-			odradekArgs: []string{},
-			toOdradek:   linkInto("second"), toKafka: unlink},
+			odradekArgs: []string{}, toOdradek: linkInto("second"), toKafka: unlink},
 	}
 }
 
-// protocol is the newest that a group can have.
-func (k *scenario) protocol() string {
-	if k.classic {
+// protocol returns the newest group protocol that the cluster supports.
+func (sc *scenario) protocol() string {
+	if sc.classic {
 		return "classic"
 	}
 	return "consumer"
 }
 
-// Cases have this tree's broker take over log directories of Apache Kafka's, and
-// Kafka take them back.
+// Cases returns the kafka-directory/* cases.
 func Cases() []suite.Case {
 	all := []suite.Case{odradekFirstCase()}
-	for _, state := range scenarios() {
-		all = append(all, suite.Case{Name: "kafka-directory/" + state.name,
+	for _, sc := range scenarios() {
+		all = append(all, suite.Case{Name: "kafka-directory/" + sc.name,
 			Run: func(ctx context.Context, s *suite.Suite) error {
 				if s.Java == nil {
 					return fmt.Errorf("%w: no Kafka class path", suite.ErrSkip)
 				}
 				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), caseTimeout)
 				defer cancel()
-				return takeOver(ctx, s, state)
+				return takeOver(ctx, s, sc)
 			}})
 	}
 	return all
 }
 
-// takeOver has Kafka fill a directory, this tree's broker go on with it, then Kafka, then this
-// tree's again. Each must find what the one before has left.
-func takeOver(ctx context.Context, s *suite.Suite, state scenario) error {
-	dir := filepath.Join(s.Dir, "kafka-"+state.name)
+// takeOver fills a directory with Kafka, and then migrates it to Odradek and back twice. Each
+// broker must serve exactly what the previous one left.
+func takeOver(ctx context.Context, s *suite.Suite, sc scenario) error {
+	dir := filepath.Join(s.Dir, "kafka-"+sc.name)
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	k, err := server.NewKafka(ctx, s.Java, dir, state.setup)
+	k, err := server.NewKafka(ctx, s.Java, dir, sc.setup)
 	if err != nil {
 		return err
 	}
-	defer k.Kill() // if it still runs, the case has failed
+	defer k.Kill()
 	if err := k.Start(ctx); err != nil {
 		return err
 	}
-	if err := fillKafka(ctx, s, k.Address, state.protocol()); err != nil {
+	if err := fillKafka(ctx, s, k.Address, sc.protocol()); err != nil {
 		return fmt.Errorf("fill Kafka: %w", err)
 	}
-	if state.prepare != nil {
-		if err := state.prepare(ctx, s, k); err != nil {
+	if sc.prepare != nil {
+		if err := sc.prepare(ctx, s, k); err != nil {
 			return err
 		}
 	}
-	want, err := takeSnapshot(ctx, s, k.Address)
+	want, err := takeDump(ctx, s, k.Address)
 	if err != nil {
 		return err
 	}
-	kept := ""
-	if state.describe != nil {
-		if kept, err = state.describe(ctx, k.Address); err != nil {
+	described := ""
+	if sc.describe != nil {
+		if described, err = sc.describe(ctx, k.Address); err != nil {
 			return err
 		}
 	}
-	if state.killed {
+	if sc.killed {
 		k.Kill()
 	} else if err := k.StopJVM(); err != nil {
 		return err
 	}
 	for round := range 2 {
-		if want, err = serveWithOdradek(ctx, s, state, dir, want); err != nil {
+		if want, err = serveWithOdradek(ctx, s, sc, dir, want); err != nil {
 			return fmt.Errorf("migrate from Kafka, round %d: %w", round+1, err)
 		}
-		if want, err = serveWithKafka(ctx, s, k, state, want, kept); err != nil {
+		if want, err = serveWithKafka(ctx, s, k, sc, want, described); err != nil {
 			return fmt.Errorf("migrate back to Kafka, round %d: %w", round+1, err)
 		}
 	}
 	return nil
 }
 
-// serveWithOdradek has this tree's broker serve what Kafka has left, and write some more. It
-// returns what there is then.
-func serveWithOdradek(ctx context.Context, s *suite.Suite, state scenario, dir string,
-	want snapshot) (
-	snapshot, error) {
-	if state.toOdradek != nil {
-		if err := state.toOdradek(dir); err != nil {
+// serveWithOdradek starts Odradek on Kafka's directory, verifies the data and writes more. It
+// returns the resulting dump.
+func serveWithOdradek(
+	ctx context.Context, s *suite.Suite, sc scenario, dir string, want dump,
+) (dump, error) {
+	if sc.toOdradek != nil {
+		if err := sc.toOdradek(dir); err != nil {
 			return nil, err
 		}
 	}
 	serve := []string{s.Binary, "serve", "--config", "{dir}/kafka.properties",
 		"--listeners", "PLAINTEXT://{address}", "--advertised.listeners", "PLAINTEXT://{address}"}
-	if state.odradekArgs != nil {
-		serve = append(server.OdradekCommand(s.Binary), state.odradekArgs...)
+	if sc.odradekArgs != nil {
+		serve = append(server.OdradekCommand(s.Binary), sc.odradekArgs...)
 	}
 	b, err := server.New(serve, dir)
 	if err != nil {
 		return nil, err
 	}
-	defer b.Kill() // if it still runs, the case has failed
+	defer b.Kill()
 	if err := b.Start(ctx); err != nil {
 		return nil, err
 	}
-	if state.checkOdradek != nil {
-		if err := state.checkOdradek(ctx, s, b); err != nil {
+	if sc.checkOdradek != nil {
+		if err := sc.checkOdradek(ctx, s, b); err != nil {
 			return nil, err
 		}
 	}
-	after, err := verifyAndWrite(ctx, s, b.Address, state, want)
+	after, err := verifyAndWrite(ctx, s, b.Address, sc, want)
 	if err != nil {
 		return nil, fmt.Errorf("%w; broker output: %s", err, b.Output())
 	}
 	if err := b.Stop(); err != nil {
 		return nil, err
 	}
-	if state.toKafka != nil {
-		err = state.toKafka(dir)
+	if sc.toKafka != nil {
+		err = sc.toKafka(dir)
 	}
 	return after, err
 }
 
-func serveWithKafka(ctx context.Context, s *suite.Suite, k *server.Broker, state scenario,
-	want snapshot,
-	kept string) (snapshot, error) {
+func serveWithKafka(
+	ctx context.Context, s *suite.Suite, k *server.Broker, sc scenario, want dump, described string,
+) (dump, error) {
 	if err := k.Start(ctx); err != nil {
 		return nil, err
 	}
-	if state.describe != nil {
-		// Kafka answers before it has read all groups, and lists those that it has.
+	if sc.describe != nil {
+		// Retry, because Kafka lists groups before it has loaded all of them.
 		if err := wait.For(ctx, suite.PollInterval, k.Timeout, func() error {
-			got, err := state.describe(ctx, k.Address)
-			if err == nil && got != kept {
-				err = fmt.Errorf("after migrating back to Kafka: got %q, want %q", got, kept)
+			got, err := sc.describe(ctx, k.Address)
+			if err == nil && got != described {
+				err = fmt.Errorf("after migrating back to Kafka: got %q, want %q", got, described)
 			}
 			return err
 		}); err != nil {
 			return nil, err
 		}
 	}
-	after, err := verifyAndWrite(ctx, s, k.Address, state, want)
+	after, err := verifyAndWrite(ctx, s, k.Address, sc, want)
 	return after, errors.Join(err, k.StopJVM())
 }
 
-// verifyAndWrite compares what a broker serves with what it should, then has clients go on.
-func verifyAndWrite(ctx context.Context, s *suite.Suite, address string, state scenario,
-	want snapshot) (
-	snapshot, error) {
-	got, err := takeSnapshot(ctx, s, address)
+// verifyAndWrite compares a broker's data with want, writes more, and returns the new dump.
+func verifyAndWrite(
+	ctx context.Context, s *suite.Suite, address string, sc scenario, want dump,
+) (dump, error) {
+	got, err := takeDump(ctx, s, address)
 	if err == nil {
 		err = got.diff(want)
 	}
-	if err == nil && state.resume != nil {
-		err = state.resume(ctx, address)
+	if err == nil && sc.resume != nil {
+		err = sc.resume(ctx, address)
 	}
 	for _, step := range [][]string{
 		{"produce", "plain", "-k", ":", "-q"},
 		{"produce", keyedTopic, "-k", ":", "-q"},
 		{"consume", "plain", "--group", "old", "--max", "50"},
-		{"consume", "plain", "--group", "new", "--protocol", state.protocol(), "--max", "50"},
+		{"consume", "plain", "--group", "new", "--protocol", sc.protocol(), "--max", "50"},
 		{"topics", "create", s.TopicName()},
 	} {
 		if err == nil {
@@ -241,21 +239,21 @@ func verifyAndWrite(ctx context.Context, s *suite.Suite, address string, state s
 	if err != nil {
 		return nil, err
 	}
-	return takeSnapshot(ctx, s, address)
+	return takeDump(ctx, s, address)
 }
 
 func deleteTopic(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	return fillStep(ctx, s, k.Address, []string{"topics", "delete", "gone"})
 }
 
-// upgrade raises the cluster to what Kafka can do now, as after an upgrade.
+// upgrade raises the cluster's feature levels to those of Kafka 4.3.
 func upgrade(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	_, err := s.Java.Run(ctx, nil, "features", "--bootstrap-server", k.Address, "upgrade",
 		"--release-version", "4.3")
 	return err
 }
 
-// createStray has Kafka find the log of a topic that it does not know, and set it aside.
+// createStray restarts Kafka with the log of an unknown topic, which Kafka renames as a stray.
 func createStray(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	if err := k.StopJVM(); err != nil {
 		return err
@@ -278,7 +276,8 @@ func createStray(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	return err
 }
 
-// linkInto links each partition of another directory into the first.
+// linkInto returns a function that links each partition of another directory into the first log
+// directory.
 func linkInto(other string) func(dir string) error {
 	return func(dir string) error {
 		entries, err := filepath.Glob(filepath.Join(dir, other, "*-*"))
@@ -291,7 +290,7 @@ func linkInto(other string) func(dir string) error {
 	}
 }
 
-// unlink takes the links away.
+// unlink removes the links that linkInto created.
 func unlink(dir string) error {
 	entries, err := os.ReadDir(filepath.Join(dir, "data"))
 	for _, e := range entries {

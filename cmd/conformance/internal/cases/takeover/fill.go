@@ -16,9 +16,9 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// fillKafka gives a broker of Apache Kafka's some of everything that a log directory can have:
-// topics with several partitions and segments, with every codec, with settings, transactions
-// and compaction, one that was deleted, and groups, one of them of the given protocol.
+// fillKafka creates a sample of everything that a log directory can hold: multiple partitions and
+// segments, every codec, configs, transactions, a compacted topic, deleted records and two groups.
+// One group uses the given protocol.
 func fillKafka(ctx context.Context, s *suite.Suite, address, protocol string) error {
 	steps := [][]string{
 		{"topics", "create", "plain", "--partitions", "3", "--config", "retention.ms=-1"},
@@ -70,7 +70,7 @@ func keyedLines(n int) []byte {
 	return lines.Bytes()
 }
 
-// compact writes to the compacted topic until its first segments were compacted.
+// compact writes to the compacted topic until the cleaner has removed some records.
 func compact(ctx context.Context, s *suite.Suite, address string) error {
 	produce := []string{"produce", keyedTopic, "-k", ":", "-q"}
 	for written := 0; ; {
@@ -86,7 +86,7 @@ func compact(ctx context.Context, s *suite.Suite, address string) error {
 	}
 }
 
-// writeTwoTransactions writes two, of which one is aborted.
+// writeTwoTransactions commits one transaction and aborts another.
 func writeTwoTransactions(ctx context.Context, address string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.TransactionalID("conformance"),
 		kgo.DefaultProduceTopic("plain"), kgo.DisableClientMetrics())

@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// odradekFirstCase has Apache Kafka take over a log directory that this tree's broker has made,
-// and this tree's broker take it back: Kafka must have made nothing in it.
+// odradekFirstCase migrates a log directory that Odradek created to Apache Kafka and back. Kafka
+// must use the directory as it is.
 func odradekFirstCase() suite.Case {
 	return suite.Case{Name: "kafka-directory/made-here",
 		Run: func(ctx context.Context, s *suite.Suite) error {
@@ -34,7 +34,7 @@ func odradekFirstCase() suite.Case {
 			if err != nil {
 				return err
 			}
-			defer k.Kill() // if it still runs, the case has failed
+			defer k.Kill()
 			if want, err = serveWithKafka(ctx, s, k, scenario{}, want, ""); err != nil {
 				return fmt.Errorf("migrate to Kafka: %w", err)
 			}
@@ -45,15 +45,15 @@ func odradekFirstCase() suite.Case {
 		}}
 }
 
-// createDirectory has this tree's broker begin a log directory, with topics and with groups of
-// both protocols. It returns what there is when the broker has ended.
-func createDirectory(ctx context.Context, s *suite.Suite, dir string) (snapshot, error) {
+// createDirectory starts Odradek on a new log directory, creates topics and groups of both
+// protocols, and stops it. It returns a dump of the data.
+func createDirectory(ctx context.Context, s *suite.Suite, dir string) (dump, error) {
 	b, err := server.New(append(server.OdradekCommand(s.Binary), "--cluster-id",
 		server.KafkaClusterID), dir)
 	if err != nil {
 		return nil, err
 	}
-	defer b.Kill() // if it still runs, the case has failed
+	defer b.Kill()
 	if err := b.Start(ctx); err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func createDirectory(ctx context.Context, s *suite.Suite, dir string) (snapshot,
 			return nil, err
 		}
 	}
-	want, err := takeSnapshot(ctx, s, b.Address)
+	want, err := takeDump(ctx, s, b.Address)
 	if err != nil {
 		return nil, err
 	}

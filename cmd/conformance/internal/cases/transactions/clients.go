@@ -17,13 +17,14 @@ import (
 // Cases returns the transactions/* cases.
 func Cases() []suite.Case { return append(clientCases(), takeoverCases()...) }
 
-// clientCases have a client's own transactional producer write four transactions. Each
-// has one record, and an offset of a group whose name is the transactional id, too:
+// clientCases use each client's transactional producer for four transactions. Each writes one
+// record and commits an offset for a group that is named after the transactional ID:
 //
-//	"committed" 1   is committed
-//	"aborted"   2   is aborted
-//	"fenced"    3   is open when a second producer takes the id, and its commit must fail
-//	"last"      4   is committed by that one
+//	value        offset  outcome
+//	"committed"  1       committed
+//	"aborted"    2       aborted
+//	"fenced"     3       fenced by a second producer while open; its commit must fail
+//	"last"       4       committed by the second producer
 func clientCases() (all []suite.Case) {
 	for _, name := range []string{"sarama", "confluent-kafka"} {
 		all = append(all, suite.Case{Name: "transactions/" + name,
@@ -50,7 +51,7 @@ func clientCases() (all []suite.Case) {
 	return all
 }
 
-// checkCommitted reads what is committed of those four transactions.
+// checkCommitted checks that only the first and the last transaction took effect.
 func checkCommitted(ctx context.Context, s *suite.Suite, topic string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap), kgo.ConsumeTopics(topic),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()))

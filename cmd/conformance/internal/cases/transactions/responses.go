@@ -17,58 +17,57 @@ import (
 	"odradek/core/kafka"
 )
 
-// queryTransactions asks a broker all that transactions have to do with, and returns the answers
-// as lines: ends, batches one by one with what was aborted in them, contents, producers and
-// the offsets of groups.
+// queryTransactions returns a broker's transactional state as lines of text: offsets, each batch
+// with its aborted transactions, committed records, producer state and group offsets.
 func queryTransactions(ctx context.Context, broker string) ([]string, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DisableClientMetrics())
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	a := &collector{client: client, broker: broker}
+	c := &collector{client: client, broker: broker}
 	for _, topic := range transactionTopics() {
 		for partition := range transactionPartitions(topic) {
-			if err := a.partition(ctx, topic, partition); err != nil {
+			if err := c.partition(ctx, topic, partition); err != nil {
 				return nil, fmt.Errorf("%s-%d: %w", topic, partition, err)
 			}
 		}
 	}
 	for i := range transactionGroups {
 		for _, stable := range []bool{false, true} {
-			if err := a.group(ctx, fmt.Sprintf("group-%d", i), stable); err != nil {
+			if err := c.group(ctx, fmt.Sprintf("group-%d", i), stable); err != nil {
 				return nil, err
 			}
 		}
 	}
-	return a.lines, nil
+	return c.lines, nil
 }
 
-// transactionTopics are those that have transactions.
+// transactionTopics returns the topics that contain transactions.
 func transactionTopics() []string {
 	return []string{transactionsTopic, compactedTopic, kafka.ConsumerOffsetsTopic}
 }
 
-// transactionPartitions is how many partitions one of them has.
+// transactionPartitions returns the partition count of one of those topics.
 func transactionPartitions(topic string) int32 {
 	return map[string]int32{transactionsTopic: 2, compactedTopic: 1,
 		kafka.ConsumerOffsetsTopic: 3}[topic]
 }
 
-// collector collects answers.
+// collector formats a broker's responses as lines.
 type collector struct {
 	client *kgo.Client
 	broker string
 	lines  []string
 }
 
-func (a *collector) addf(format string, args ...any) {
-	a.lines = append(a.lines, fmt.Sprintf(format, args...))
+func (c *collector) addf(format string, args ...any) {
+	c.lines = append(c.lines, fmt.Sprintf(format, args...))
 }
 
-// partition asks for a partition's ends, batches, contents and producers.
-func (a *collector) partition(ctx context.Context, topic string, partition int32) error {
-	admin := kadm.NewClient(a.client)
+// partition collects a partition's offsets, batches, committed records and producers.
+func (c *collector) partition(ctx context.Context, topic string, partition int32) error {
+	admin := kadm.NewClient(c.client)
 	start, err := admin.ListStartOffsets(ctx, topic)
 	if err != nil {
 		return err
@@ -84,11 +83,11 @@ func (a *collector) partition(ctx context.Context, topic string, partition int32
 	from, _ := start.Lookup(topic, partition)
 	to, _ := end.Lookup(topic, partition)
 	committed, _ := stable.Lookup(topic, partition)
-	a.addf("%s-%d: from %d to %d, committed to %d", topic, partition,
+	c.addf("%s-%d: from %d to %d, committed to %d", topic, partition,
 		from.Offset, to.Offset, committed.Offset)
 	for _, isolation := range []int8{0, 1} {
 		for offset := from.Offset; offset < to.Offset; {
-			next, err := a.batch(ctx, topic, partition, offset, isolation)
+			next, err := c.batch(ctx, topic, partition, offset, isolation)
 			if err != nil {
 				return fmt.Errorf("batch at %d: %w", offset, err)
 			}
@@ -100,16 +99,16 @@ func (a *collector) partition(ctx context.Context, topic string, partition int32
 	}
 	if topic != kafka.ConsumerOffsetsTopic {
 		bounds := [2]int64{from.Offset, committed.Offset}
-		if err := a.contents(ctx, topic, partition, bounds); err != nil {
+		if err := c.contents(ctx, topic, partition, bounds); err != nil {
 			return err
 		}
 	}
-	return a.producers(ctx, topic, partition)
+	return c.producers(ctx, topic, partition)
 }
 
-// batch fetches one batch: where it ends, what is in it and what was aborted there. Kafka names
-// transactions beyond it, too, as far as the next entry of the offset index.
-func (a *collector) batch(ctx context.Context, topic string, partition int32, offset int64,
+// batch collects one batch and its aborted transactions, and returns the offset after it. It drops
+// transactions that start after the batch, which Kafka lists up to the next offset index entry.
+func (c *collector) batch(ctx context.Context, topic string, partition int32, offset int64,
 	isolation int8) (next int64, err error) {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.MaxBytes, q.MinBytes, q.MaxWaitMillis = 12, 1, 0, 0
@@ -119,7 +118,7 @@ func (a *collector) batch(ctx context.Context, topic string, partition int32, of
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.Partitions = topic, append(t.Partitions, p)
 	q.Topics = append(q.Topics, t)
-	shards := a.client.RequestSharded(ctx, fetchV12{q})
+	shards := c.client.RequestSharded(ctx, fetchV12{q})
 	if shards[0].Err != nil {
 		return 0, shards[0].Err
 	}
@@ -153,21 +152,21 @@ func (a *collector) batch(ctx context.Context, topic string, partition int32, of
 	for _, t := range aborted {
 		list = append(list, fmt.Sprintf("{%d from %d}", t.ProducerID, t.FirstOffset))
 	}
-	a.addf("%s-%d isolation %d at %d: %s, aborted %v, watermarks %d %d", topic, partition, isolation,
+	c.addf("%s-%d isolation %d at %d: %s, aborted %v, watermarks %d %d", topic, partition, isolation,
 		offset, text, list, found.HighWatermark, found.LastStableOffset)
 	return next, nil
 }
 
-// fetchV12 is a request whose version is fixed: topics are named, not numbered.
+// fetchV12 limits a Fetch request to the last version that identifies topics by name.
 type fetchV12 struct{ *kmsg.FetchRequest }
 
 // MaxVersion implements kmsg.Request.
 func (p fetchV12) MaxVersion() int16 { return 12 }
 
-// contents reads what a consumer of committed records is given.
-func (a *collector) contents(ctx context.Context, topic string, partition int32,
+// contents collects the records that a read_committed consumer receives.
+func (c *collector) contents(ctx context.Context, topic string, partition int32,
 	bounds [2]int64) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(a.broker), kgo.DisableClientMetrics(),
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.broker), kgo.DisableClientMetrics(),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
 			topic: {partition: kgo.NewOffset().At(bounds[0])}}))
@@ -184,20 +183,20 @@ func (a *collector) contents(ctx context.Context, topic string, partition int32,
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			last = r.Offset
-			a.addf("%s-%d committed %d: %s %x", topic, partition, r.Offset, r.Key,
+			c.addf("%s-%d committed %d: %s %x", topic, partition, r.Offset, r.Key,
 				crc32.ChecksumIEEE(r.Value))
 		})
 	}
 	return nil
 }
 
-// producers asks for what the partition remembers of its producers.
-func (a *collector) producers(ctx context.Context, topic string, partition int32) error {
+// producers collects the partition's producer state.
+func (c *collector) producers(ctx context.Context, topic string, partition int32) error {
 	q := kmsg.NewPtrDescribeProducersRequest()
 	t := kmsg.NewDescribeProducersRequestTopic()
 	t.Topic, t.Partitions = topic, []int32{partition}
 	q.Topics = append(q.Topics, t)
-	response, err := q.RequestWith(ctx, a.client)
+	response, err := q.RequestWith(ctx, c.client)
 	if err != nil {
 		return err
 	}
@@ -207,32 +206,32 @@ func (a *collector) producers(ctx context.Context, topic string, partition int32
 			return int(a.ProducerID - b.ProducerID)
 		})
 	for _, p := range producers {
-		a.addf("%s-%d producer %d: epoch %d, sequence %d, at %d, coordinator %d, transaction from %d",
+		c.addf("%s-%d producer %d: epoch %d, sequence %d, at %d, coordinator %d, transaction from %d",
 			topic, partition, p.ProducerID, p.ProducerEpoch, p.LastSequence, p.LastTimestamp,
 			p.CoordinatorEpoch, p.CurrentTxnStartOffset)
 	}
 	return nil
 }
 
-// group asks for a group's offsets, as they are or only when they are stable.
-func (a *collector) group(ctx context.Context, group string, stable bool) error {
+// group collects a group's offsets, with or without requiring them to be stable.
+func (c *collector) group(ctx context.Context, group string, stable bool) error {
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.RequireStable = stable
-	asked := kmsg.NewOffsetFetchRequestGroup()
-	asked.Group, asked.Topics = group, nil
-	q.Groups = append(q.Groups, asked)
-	response, err := q.RequestWith(ctx, a.client)
+	requested := kmsg.NewOffsetFetchRequestGroup()
+	requested.Group, requested.Topics = group, nil
+	q.Groups = append(q.Groups, requested)
+	response, err := q.RequestWith(ctx, c.client)
 	if err != nil {
 		return err
 	}
 	for _, g := range response.Groups {
-		a.addf("%s, stable %v: error %d", g.Group, stable, g.ErrorCode)
+		c.addf("%s, stable %v: error %d", g.Group, stable, g.ErrorCode)
 		for _, t := range g.Topics {
 			slices.SortFunc(t.Partitions, func(a, b kmsg.OffsetFetchResponseGroupTopicPartition) int {
 				return int(a.Partition - b.Partition)
 			})
 			for _, p := range t.Partitions {
-				a.addf("%s, stable %v: %s-%d at %d, epoch %d, metadata %q, error %d", g.Group, stable,
+				c.addf("%s, stable %v: %s-%d at %d, epoch %d, metadata %q, error %d", g.Group, stable,
 					t.Topic, p.Partition, p.Offset, p.LeaderEpoch, *p.Metadata, p.ErrorCode)
 			}
 		}

@@ -21,13 +21,12 @@ import (
 type kafkaDirectory struct {
 	dir   string
 	kafka *server.Broker
-	// want is what Kafka answered to transactionAnswers.
+	// want is the result of queryTransactions on Kafka.
 	want []string
 }
 
-// takeoverCases compare what a directory's logs and groups are to clients of Kafka, of this
-// broker, and of Kafka once more. They need Kafka itself, which is in the class path of its
-// tools.
+// takeoverCases check that Kafka, Odradek and then Kafka again report the same transactional state
+// from one directory. They start Kafka from the class path of its tools.
 func takeoverCases() []suite.Case {
 	var all []suite.Case
 	var written *kafkaDirectory // shared by the cases; the first one to run creates it
@@ -57,7 +56,8 @@ func takeoverCases() []suite.Case {
 	return all
 }
 
-// writeTransactions has Kafka write transactions to a new directory, and asks it about them.
+// writeTransactions starts Kafka on a new directory, writes transactions and records Kafka's
+// responses.
 func writeTransactions(ctx context.Context, s *suite.Suite) (*kafkaDirectory, error) {
 	w := &kafkaDirectory{dir: filepath.Join(s.Dir, "transactions")}
 	err := os.Mkdir(w.dir, 0o755)
@@ -85,7 +85,8 @@ func writeTransactions(ctx context.Context, s *suite.Suite) (*kafkaDirectory, er
 	return w, w.kafka.StopJVM()
 }
 
-// serveTwice serves the directory with this broker, ends that, and serves it again.
+// serveTwice checks Odradek's responses on the directory, stops it with end, restarts it and checks
+// again.
 func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 	end func(*server.Broker) error) error {
 	odradek, err := server.StartOdradek(ctx, s.Binary, w.dir)
@@ -105,8 +106,8 @@ func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 	return odradek.Stop()
 }
 
-// returnToKafka serves the directory with Kafka again, which wants none in there but
-// those of partitions.
+// returnToKafka checks Kafka's responses on the directory. It first removes the journal, because
+// Kafka accepts only partition directories.
 func returnToKafka(ctx context.Context, _ *suite.Suite, w *kafkaDirectory) error {
 	if err := os.RemoveAll(filepath.Join(w.dir, "data", "journal")); err != nil {
 		return err
@@ -121,7 +122,7 @@ func returnToKafka(ctx context.Context, _ *suite.Suite, w *kafkaDirectory) error
 	return w.kafka.StopJVM()
 }
 
-// checkResponses asks a broker and compares.
+// checkResponses compares the result of queryTransactions with want.
 func checkResponses(ctx context.Context, address string, want []string) error {
 	got, err := queryTransactions(ctx, address)
 	if err != nil {
@@ -139,8 +140,8 @@ func checkResponses(ctx context.Context, address string, want []string) error {
 	return nil
 }
 
-// abortOpenTransactions ends what Kafka has left open with Kafka's own tool: all that is in the
-// partitions is stable then.
+// abortOpenTransactions uses kafka-transactions to abort the transactions that were left open. No
+// transaction or offset commit may be pending afterwards.
 func abortOpenTransactions(ctx context.Context, s *suite.Suite, w *kafkaDirectory) error {
 	odradek, err := server.StartOdradek(ctx, s.Binary, w.dir)
 	if err != nil {
@@ -152,7 +153,7 @@ func abortOpenTransactions(ctx context.Context, s *suite.Suite, w *kafkaDirector
 		return err
 	}
 	defer client.Close()
-	ended := 0
+	aborted := 0
 	for _, topic := range transactionTopics() {
 		q := kmsg.NewPtrDescribeProducersRequest()
 		t := kmsg.NewDescribeProducersRequestTopic()
@@ -167,7 +168,7 @@ func abortOpenTransactions(ctx context.Context, s *suite.Suite, w *kafkaDirector
 				if producer.CurrentTxnStartOffset < 0 {
 					continue
 				}
-				ended++
+				aborted++
 				out, err := s.Java.Run(ctx, nil, "transactions", "--bootstrap-server", odradek.Address,
 					"abort", "--topic", topic, "--partition", fmt.Sprint(p.Partition),
 					"--start-offset", fmt.Sprint(producer.CurrentTxnStartOffset))
@@ -177,7 +178,7 @@ func abortOpenTransactions(ctx context.Context, s *suite.Suite, w *kafkaDirector
 			}
 		}
 	}
-	if ended == 0 {
+	if aborted == 0 {
 		return errors.New("no transaction was open")
 	}
 	lines, err := queryTransactions(ctx, odradek.Address)

@@ -15,7 +15,7 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// The topics of the transactions: one with several segments, and a compacted one.
+// The transactions write to a topic with several segments and to a compacted topic.
 const (
 	transactionsTopic = "in-transactions"
 	compactedTopic    = "in-transactions-compacted"
@@ -23,14 +23,14 @@ const (
 
 const (
 	transactionProducers = 4
-	// transactionSteps give some segments of a megabyte, the smallest that Kafka makes.
+	// transactionSteps is enough to fill several segments of 1 MiB, Kafka's minimum size.
 	transactionSteps = 160
-	// transactionGroups commit offsets within the transactions.
+	// transactionGroups is the number of groups whose offsets the transactions commit.
 	transactionGroups = 3
 )
 
-// transactionWriter writes transactions of several producers, interleaved, with records in two
-// topics and offsets of groups, and leaves some open.
+// transactionWriter interleaves the transactions of several producers, and leaves one open. They
+// contain records for two topics and group offsets.
 type transactionWriter struct {
 	broker  string
 	random  *rand.Rand
@@ -39,7 +39,7 @@ type transactionWriter struct {
 }
 
 func (w *transactionWriter) write(ctx context.Context) error {
-	w.random = rand.New(rand.NewPCG(3, 4)) // the same in each run
+	w.random = rand.New(rand.NewPCG(3, 4)) // fixed seed
 	admin, err := kgo.NewClient(kgo.SeedBrokers(w.broker))
 	if err != nil {
 		return err
@@ -68,20 +68,20 @@ func (w *transactionWriter) write(ctx context.Context) error {
 }
 
 func createTransactionTopics(ctx context.Context, admin *kadm.Client) error {
-	small, compact, soon := "1048576", "compact", "0.01"
-	now := "1"
-	_, err := admin.CreateTopic(ctx, 2, 1, map[string]*string{"segment.bytes": &small},
+	segmentBytes, compact, dirtyRatio := "1048576", "compact", "0.01"
+	retention := "1"
+	_, err := admin.CreateTopic(ctx, 2, 1, map[string]*string{"segment.bytes": &segmentBytes},
 		transactionsTopic)
 	if err != nil {
 		return err
 	}
-	_, err = admin.CreateTopic(ctx, 1, 1, map[string]*string{"segment.bytes": &small,
-		"cleanup.policy": &compact, "min.cleanable.dirty.ratio": &soon,
-		"delete.retention.ms": &now}, compactedTopic)
+	_, err = admin.CreateTopic(ctx, 1, 1, map[string]*string{"segment.bytes": &segmentBytes,
+		"cleanup.policy": &compact, "min.cleanable.dirty.ratio": &dirtyRatio,
+		"delete.retention.ms": &retention}, compactedTopic)
 	return err
 }
 
-// step goes on with one producer's transaction, or ends it.
+// step writes to a random producer's transaction, and sometimes commits or aborts it.
 func (w *transactionWriter) step(ctx context.Context, step int) error {
 	i := w.random.IntN(transactionProducers)
 	client := w.clients[i]
@@ -149,8 +149,8 @@ func (w *transactionWriter) commitOffset(ctx context.Context, client *kgo.Client
 	}
 }
 
-// leaveOpen ends all transactions but that of the first producer, which has a record in each
-// partition and an offset; behind those, others write and commit.
+// leaveOpen leaves the first producer's transaction open, with a record in each partition and a
+// group offset. The other producers each write and end another transaction after it.
 func (w *transactionWriter) leaveOpen(ctx context.Context) error {
 	for i, client := range w.clients {
 		if w.open[i] {

@@ -1,4 +1,4 @@
-# A member of a group with confluent-kafka, which is librdkafka:
+# A group member that uses confluent-kafka, the Python binding of librdkafka:
 # BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS
 import signal
 import sys
@@ -56,7 +56,7 @@ consumer = Consumer({
     "session.timeout.ms": int(session), "heartbeat.interval.ms": int(heartbeat)})
 consumer.subscribe([topic], on_assign=on_assign, on_revoke=on_revoke)
 while running:
-    # One by one: a batch would mix records from before and after a rebalance.
+    # Poll one record at a time: a batch could mix records from before and after a rebalance.
     wait = 0.1
     for _ in range(100):
         r = consumer.poll(wait)

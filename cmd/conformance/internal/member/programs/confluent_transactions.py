@@ -1,4 +1,4 @@
-# The transactions that cases/transactions/clients.go describes, with confluent-kafka:
+# Runs the transactions that cases/transactions/clients.go describes, with confluent-kafka:
 # BOOTSTRAP TOPIC GROUP
 import sys
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition

@@ -1,4 +1,4 @@
-# A member of a group with kafka-python: BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS
+# A group member that uses kafka-python: BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS
 import signal
 import sys
 import time

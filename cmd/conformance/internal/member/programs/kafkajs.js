@@ -1,4 +1,4 @@
-// A member of a group with kafkajs: BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS
+// A group member that uses kafkajs: BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS
 const { Kafka, AssignerProtocol, logLevel } = require('kafkajs')
 
 const [bootstrap, topic, group, session, heartbeat] = process.argv.slice(2)
@@ -7,8 +7,7 @@ function say(...words) {
   process.stdout.write([Date.now(), ...words].join(' ') + '\n')
 }
 
-// kafkajs has only an assigner of its own; this is the one called range that all
-// other clients know.
+// kafkajs lacks the range assignor that all the other clients support, so this implements it.
 function range({ cluster }) {
   return {
     name: 'range',

@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The attempts that ../programs.go describes, with Kafka's own clients. */
+/** Runs the attempts that ../programs.go describes, with Kafka's Java clients. */
 public class Logins {
     static final String SECURITY = "org.apache.kafka.common.security.";
 

@@ -1,4 +1,4 @@
-// The attempts that ../programs.go describes, with kafkajs.
+// Runs the attempts that ../programs.go describes, with kafkajs.
 const { readFileSync } = require('fs')
 const { Kafka, logLevel } = require('kafkajs')
 

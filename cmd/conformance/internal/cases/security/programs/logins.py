@@ -1,4 +1,4 @@
-# The attempts that ../programs.go describes, with confluent-kafka.
+# Runs the attempts that ../programs.go describes, with confluent-kafka.
 import sys
 import time
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition

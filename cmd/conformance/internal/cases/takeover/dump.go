@@ -13,25 +13,25 @@ import (
 	"odradek/cmd/conformance/internal/suite"
 )
 
-// snapshot is what clients can see of a broker's data, by what it is about: contents of topics,
-// settings, committed offsets. Our own command line looks, at Apache Kafka as at us.
-type snapshot map[string]string
+// dump describes the data that clients can see, keyed by subject: topic contents, configs and
+// committed offsets. The odradek CLI collects it from either broker.
+type dump map[string]string
 
-// snapshotGroups are the groups in a picture.
-var snapshotGroups = []string{"old", "new"}
+// dumpGroups lists the groups that a dump covers.
+var dumpGroups = []string{"old", "new"}
 
-// keyedTopic is the topic of which only the last record of each key is looked at: when
-// the others go is up to the broker.
+// keyedTopic is compacted. A dump covers only the latest record of each key, because the broker
+// decides when to remove the others.
 const keyedTopic = "keyed"
 
-func takeSnapshot(ctx context.Context, s *suite.Suite, address string) (snapshot, error) {
-	p := snapshot{}
+func takeDump(ctx context.Context, s *suite.Suite, address string) (dump, error) {
+	d := dump{}
 	query := func(subject string, args ...string) ([]string, error) {
 		out, err := command.Output(ctx, nil, s.Binary, append(args, "--bootstrap", address)...)
 		lines := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
 		slices.Sort(lines)
 		if subject != "" {
-			p[subject] = strings.Join(lines, "\n")
+			d[subject] = strings.Join(lines, "\n")
 		}
 		return lines, err
 	}
@@ -56,21 +56,21 @@ func takeSnapshot(ctx context.Context, s *suite.Suite, address string) (snapshot
 			if topic == keyedTopic {
 				records = newestOfEachKey(records)
 			}
-			p[fmt.Sprintf("records of %s %s", topic, isolation)] = fmt.Sprintf("%d records, SHA-256 %x",
+			d[fmt.Sprintf("records of %s %s", topic, isolation)] = fmt.Sprintf("%d records, SHA-256 %x",
 				len(records), sha256.Sum256([]byte(strings.Join(records, "\n"))))
 		}
 	}
-	_, err = query("groups", append([]string{"groups", "describe"}, snapshotGroups...)...)
-	return p, err
+	_, err = query("groups", append([]string{"groups", "describe"}, dumpGroups...)...)
+	return d, err
 }
 
-// newestOfEachKey keeps the record with the highest offset of each key, of lines that begin with
+// newestOfEachKey returns the line with the highest offset for each key. Each line starts with the
 // key, partition and offset.
 func newestOfEachKey(records []string) []string {
 	newest := map[string]string{}
 	offsetOf := func(line string) (offset int64) {
 		if fields := strings.Fields(line); len(fields) > 2 {
-			offset, _ = strconv.ParseInt(fields[2], 10, 64) // our own command line wrote it
+			offset, _ = strconv.ParseInt(fields[2], 10, 64) // the CLI printed a number
 		}
 		return offset
 	}
@@ -83,15 +83,15 @@ func newestOfEachKey(records []string) []string {
 	return slices.Sorted(maps.Values(newest))
 }
 
-// diff names what is not as in another picture.
-func (p snapshot) diff(want snapshot) error {
+// diff returns an error that lists the differences from want, or nil.
+func (d dump) diff(want dump) error {
 	var differences []string
 	for subject, text := range want {
-		if p[subject] != text {
-			differences = append(differences, fmt.Sprintf("%s: %q, want %q", subject, p[subject], text))
+		if d[subject] != text {
+			differences = append(differences, fmt.Sprintf("%s: %q, want %q", subject, d[subject], text))
 		}
 	}
-	for subject := range p {
+	for subject := range d {
 		if _, ok := want[subject]; !ok {
 			differences = append(differences, subject+" are new")
 		}

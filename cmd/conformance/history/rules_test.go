@@ -9,15 +9,14 @@ import (
 	"testing"
 )
 
-// readStory reads a history from a script: sections of members, the log, and what the
-// observer saw.
+// readScript returns the history in a test script, and the rules that it must violate:
 //
 //	log 0 a b c           the values of partition 0
-//	member NAME           what follows are the member's lines, as it printed them
-//	member NAME silent T  it does not say what it is assigned, and was started at T
+//	member NAME           starts a member; the following lines are its output
+//	member NAME silent T  starts a member that prints no assignments, at time T
 //	observed ASKED ANSWERED PARTITION=OFFSET ...
-//	fault RULE            what must be found; a script without any must be in order
-func readStory(t *testing.T, path string) (*History, []string) {
+//	fault RULE            an expected violation; a script without one must pass
+func readScript(t *testing.T, path string) (*History, []string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -74,8 +73,8 @@ func readObservation(t *testing.T, fields []string) Observation {
 	return o
 }
 
-// TestStories: each script's faults are found, all of them and no other.
-func TestStories(t *testing.T) {
+// TestScripts checks that each script violates exactly the rules that it lists.
+func TestScripts(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no scripts: %v", err)
@@ -83,7 +82,7 @@ func TestStories(t *testing.T) {
 	caught := map[string]bool{}
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
-			h, want := readStory(t, path)
+			h, want := readScript(t, path)
 			found := map[string]bool{}
 			text := ""
 			if err := h.Judge(); err != nil {
@@ -96,13 +95,13 @@ func TestStories(t *testing.T) {
 			}
 			for _, rule := range want {
 				if !found[rule] {
-					t.Errorf("%s is broken, and was not found", rule)
+					t.Errorf("the violation of %s was not found", rule)
 				}
 				delete(found, rule)
 				caught[rule] = true
 			}
 			if len(found) > 0 {
-				t.Errorf("what is in order was found broken:\n%s", text)
+				t.Errorf("unexpected violations:\n%s", text)
 			}
 		})
 	}
@@ -113,13 +112,13 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// TestManyFaultsAreCounted: a group that begins anew is told in a few lines.
-func TestManyFaultsAreCounted(t *testing.T) {
+// TestViolationsAreLimited checks that many violations produce a short report.
+func TestViolationsAreLimited(t *testing.T) {
 	h := &History{Log: [][]string{make([]string, 1000)},
 		Observations: []Observation{{Offsets: map[int32]Offset{0: 1000}}}}
 	text := h.Judge().Error()
-	if lines := strings.Count(text, "\n") + 1; lines != faultsMax+1 {
-		t.Errorf("%d lines, want %d", lines, faultsMax+1)
+	if lines := strings.Count(text, "\n") + 1; lines != violationsMax+1 {
+		t.Errorf("%d lines, want %d", lines, violationsMax+1)
 	}
 	if !strings.Contains(text, "and 997 more") {
 		t.Errorf("the rest is not counted: %s", text)
