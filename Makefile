@@ -33,7 +33,7 @@ THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gatewa
 	connect/worker connect/mirror connect/internal/bridge connect/internal/rest)
 
 # Packages whose tests have golden files and the flag -rewrite.
-GOLDEN := $(sort $(dir $(shell grep -rlE 'Bool."rewrite"|core/assert/golden"' --include=*_test.go .)))
+GOLDEN := $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: fmt-js lint-js browser screenshots console-bench

@@ -1,13 +1,10 @@
 package broker
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
@@ -15,9 +12,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/base/script"
 )
-
-var rewrite = flag.Bool("rewrite", false, "update the expected output in testdata")
 
 // apply commits records to the metadata log and waits until the shard has applied them.
 func (h *testNode) apply(records ...record.Record) {
@@ -56,38 +52,23 @@ func newTwoBrokerNode(t testing.TB) *testNode {
 //	leader 2              broker 2 becomes the leader of partition 0
 //	fetch 3               fetch with current leader epoch 3; -1 means no epoch
 func TestResponsesByLeader(t *testing.T) {
-	const file = "testdata/leaders.txt"
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	script.Run(t, "testdata/leaders.txt", script.Indented(), runLeaderScript)
+}
+
+func runLeaderScript(t *testing.T, commands script.Commands) {
 	h := newTwoBrokerNode(t)
-	var out strings.Builder
-	for line := range strings.Lines(string(want)) {
-		if strings.HasPrefix(line, " ") {
-			continue // expected output
+	for c := range commands {
+		if c.Name == "leader" {
+			h.commitLeader(0, kafka.BrokerID(c.Int(0)))
+			continue
 		}
-		out.WriteString(line)
-		var what string
 		epoch := int32(-1)
-		if n, _ := fmt.Sscan(line, &what, &epoch); n == 0 || what == "#" {
-			continue
+		if c.NArg() > 0 {
+			epoch = int32(c.Int(0))
 		}
-		if what == "leader" {
-			h.commitLeader(0, kafka.BrokerID(epoch))
-			continue
+		for _, result := range h.requestBoth(c.Name, epoch) {
+			c.Printf("%s", result)
 		}
-		for _, result := range h.requestBoth(what, epoch) {
-			fmt.Fprintf(&out, "    %s\n", result)
-		}
-	}
-	if *rewrite {
-		err = os.WriteFile(file, []byte(out.String()), 0o644)
-	} else if diff := cmp.Diff(string(want), out.String()); diff != "" {
-		t.Error(diff)
-	}
-	if err != nil {
-		t.Error(err)
 	}
 }
 

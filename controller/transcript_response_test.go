@@ -180,17 +180,19 @@ func askKafka(t *testing.T, blocks []block) {
 	defer client.Close()
 	cleanKafka(t, client)
 	ids := newIDs()
-	for i := range blocks {
-		request := parseRequest(t, ids, blocks[i].request)
+	for _, b := range blocks {
+		request := parseRequest(ids, b)
 		if request == nil {
 			continue
 		}
 		response, err := client.Broker(1).Request(context.Background(), pinned{request})
 		if err != nil {
-			t.Logf("%v: %v", blocks[i].request, err)
+			t.Logf("%v: %v", b[0], err)
 			response = nil
 		}
-		blocks[i].kafka = sayResponse(ids, response)
+		b.print(kafkaPrefix, sayResponse(ids, response)...)
+		b.print(oursPrefix, b.recorded(oursPrefix)...)
+		b.print(logPrefix, b.recorded(logPrefix)...)
 		settle()
 	}
 }

@@ -3,17 +3,17 @@ package controller_test
 import (
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller"
-	"odradek/core/assert/golden"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/script"
 )
 
 // A transcript in testdata is a conversation: blocks parted by blank lines, each
@@ -35,116 +35,96 @@ import (
 // its topics and dynamic settings first.
 var kafkaAddr = flag.String("kafka", "", "an Apache Kafka that writes its side of them")
 
-// block is one request and its answers.
-type block struct {
-	request []string
-	kafka   []string
-	ours    []string
-	records []string
-}
+// block is the lines of one request. Its output follows the last line.
+type block []*script.Command
 
-func parseBlocks(text string) []block {
-	var blocks []block
-	for _, part := range strings.Split(strings.TrimRight(text, "\n"), "\n\n") {
-		var b block
-		for _, line := range strings.Split(part, "\n") {
-			switch {
-			case strings.HasPrefix(line, "kafka: "):
-				b.kafka = append(b.kafka, line[len("kafka: "):])
-			case strings.HasPrefix(line, "ours:  "):
-				b.ours = append(b.ours, line[len("ours:  "):])
-			case strings.HasPrefix(line, "log:   "):
-				b.records = append(b.records, line[len("log:   "):])
-			default:
-				b.request = append(b.request, line)
-			}
+func parseBlocks(commands script.Commands) (blocks []block) {
+	for c := range commands {
+		if c.StartsBlock {
+			blocks = append(blocks, nil)
 		}
-		blocks = append(blocks, b)
+		blocks[len(blocks)-1] = append(blocks[len(blocks)-1], c)
 	}
 	return blocks
 }
 
-func (b *block) text() string {
-	var out strings.Builder
-	write := func(prefix string, lines []string) {
-		for _, line := range lines {
-			fmt.Fprintln(&out, prefix+line)
+const kafkaPrefix, oursPrefix, logPrefix = "kafka: ", "ours:  ", "log:   "
+
+// recorded returns the block's lines in the file that have the prefix, without it.
+func (b block) recorded(prefix string) (lines []string) {
+	for _, line := range b[len(b)-1].Expected {
+		if text, ok := strings.CutPrefix(line, prefix); ok {
+			lines = append(lines, text)
 		}
 	}
-	write("", b.request)
-	write("kafka: ", b.kafka)
-	write("ours:  ", b.ours)
-	write("log:   ", b.records)
-	return out.String()
+	return lines
+}
+
+func (b block) print(prefix string, lines ...string) {
+	for _, line := range lines {
+		b[len(b)-1].Printf("%s%s", prefix, line)
+	}
 }
 
 // saysWhy reports whether a comment explains a difference.
-func (b *block) saysWhy() bool {
-	for _, line := range b.request {
-		if strings.HasPrefix(line, "# differs:") {
-			return true
-		}
-	}
-	return false
+func (b block) saysWhy() bool {
+	return slices.ContainsFunc(b, func(c *script.Command) bool {
+		return slices.ContainsFunc(c.Comments, func(line string) bool {
+			return strings.HasPrefix(line, "# differs:")
+		})
+	})
 }
 
 func TestTranscripts(t *testing.T) {
-	golden.Scripts(t, "testdata/*.txt", playTranscript)
-}
-
-func playTranscript(t *testing.T, script string) string {
-	blocks := parseBlocks(script)
-	if *kafkaAddr != "" {
-		askKafka(t, blocks)
-	} else {
-		askOurselves(t, blocks)
-	}
-	var out strings.Builder
-	for i := range blocks {
-		if i > 0 {
-			out.WriteString("\n")
+	format := script.Format{Prefixes: []string{kafkaPrefix, oursPrefix, logPrefix}}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		blocks := parseBlocks(commands)
+		entries, brokers := settings(blocks[0])
+		if *kafkaAddr != "" {
+			askKafka(t, blocks)
+			return
 		}
-		out.WriteString(blocks[i].text())
-		if len(blocks[i].ours) > 0 && !blocks[i].saysWhy() && *kafkaAddr == "" {
-			t.Errorf("no reason is given:\n%s", blocks[i].text())
-		}
-	}
-	return out.String()
+		n := newNode(t, entries...)
+		n.addBrokers(t, brokers)
+		askOurselves(t, n, blocks)
+	})
 }
 
 // settings are the "node" lines of the first block.
 func settings(b block) (entries []config.Entry, brokers int) {
 	brokers = 1
-	for _, line := range b.request {
-		if rest, ok := strings.CutPrefix(line, "node "); ok {
-			name, value, _ := strings.Cut(rest, "=")
-			entries = append(entries, config.Entry{Name: name, Value: value})
+	for _, c := range b {
+		switch c.Name {
+		case "node":
+			for name, value := range c.Options() {
+				entries = append(entries, config.Entry{Name: name, Value: value})
+			}
+		case "brokers":
+			brokers = c.Int(0)
 		}
-		fmt.Sscanf(line, "brokers %d", &brokers)
 	}
 	return entries, brokers
 }
 
 // askOurselves fills in our side of every block.
-func askOurselves(t *testing.T, blocks []block) {
-	entries, brokers := settings(blocks[0])
-	n := newNode(t, entries...)
-	n.addBrokers(t, brokers)
+func askOurselves(t *testing.T, n *node, blocks []block) {
 	ids := newIDs()
-	for i := range blocks {
-		b := &blocks[i]
-		request := parseRequest(t, ids, b.request)
+	for _, b := range blocks {
+		request := parseRequest(ids, b)
 		if request == nil {
 			continue
 		}
 		records, response := n.decide(t, request)
-		answer := sayResponse(ids, overTheWire(t, response))
-		b.records = nil
-		for _, entry := range records {
-			b.records = append(b.records, sayRecord(ids, entry))
+		kafkas, ours := b.recorded(kafkaPrefix), sayResponse(ids, overTheWire(t, response))
+		b.print(kafkaPrefix, kafkas...)
+		if !slices.Equal(kafkas, ours) {
+			b.print(oursPrefix, ours...)
+			if len(ours) > 0 && !b.saysWhy() {
+				t.Errorf("%s: the response differs from Kafka's without a \"# differs:\" comment", b[0])
+			}
 		}
-		if b.ours = answer; cmp.Equal(b.kafka, answer) {
-			b.ours = nil
+		for _, entry := range records {
+			b.print(logPrefix, sayRecord(ids, entry))
 		}
 		n.apply(t, records)
 	}

@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/core/assert/golden"
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/script"
 )
 
 // TestAgainstBroker runs the scripts in testdata/broker against a real broker. The format is that
@@ -23,11 +23,17 @@ import (
 // replaced by placeholders such as ID, TIME, TOOK and DATA.
 func TestAgainstBroker(t *testing.T) {
 	t.Parallel()
-	golden.Scripts(t, "testdata/broker/*.txt", func(t *testing.T, script string) string {
+	script.Run(t, "testdata/broker/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {
 		b := startTestBroker(t)
 		defer b.stop(t)
-		return b.normalize(runScript(t, script, b.runLine))
+		b.runScript(t, cs)
 	})
+}
+
+func (b *testBroker) runScript(t *testing.T, commands script.Commands) {
+	for c := range commands {
+		c.Printf("%s", b.normalize(b.runLine(t, c.Text)))
+	}
 }
 
 // testBroker is `odradek serve`, run inside the test's process.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/core/assert/golden"
+	"odradek/internal/base/script"
 )
 
 // startConnect is startCommand for a connect command against b.
@@ -69,7 +69,7 @@ func TestConnectRunContinuesWhereItStopped(t *testing.T) {
 // API stands for the flags that reach it, and "await TEXT" repeats a command until it prints TEXT.
 func TestConnectWorker(t *testing.T) {
 	t.Parallel()
-	golden.Scripts(t, "testdata/connect/*.txt", func(t *testing.T, script string) string {
+	script.Run(t, "testdata/connect/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {
 		b, dir := startTestBroker(t), clitest.WriteCertificates(t)
 		defer b.stop(t)
 		appendText(t, dir, "password", "pw\n")
@@ -81,17 +81,18 @@ func TestConnectWorker(t *testing.T) {
 		defer stopConnect(t, w)
 		expand := strings.NewReplacer("DIR", dir, "WORKER", address)
 		abbreviate := strings.NewReplacer(dir, "DIR", address, "WORKER")
-		return runScript(t, script, func(t *testing.T, line string) (output string) {
+		for c := range cs {
 			const flags = "--url WORKER --tls-ca DIR/ca.pem --user ann --password-file DIR/password"
-			line, awaited := expand.Replace(strings.ReplaceAll(line, "API", flags)), ""
+			line, awaited := expand.Replace(strings.ReplaceAll(c.Text, "API", flags)), ""
 			if rest, ok := strings.CutPrefix(line, "await "); ok {
 				awaited, line, _ = strings.Cut(rest, " ")
 			}
 			for {
-				if output = abbreviate.Replace(b.runLine(t, line)); strings.Contains(output, awaited) {
-					return output
+				if output := abbreviate.Replace(b.runLine(t, line)); strings.Contains(output, awaited) {
+					c.Printf("%s", output)
+					break
 				}
 			}
-		})
+		}
 	})
 }

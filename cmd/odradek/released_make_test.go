@@ -34,7 +34,7 @@ func TestMakeReleasedDirectories(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "data")
 	b, process := startReleased(t, dir)
-	runScript(t, releasedScript, b.mustRunLine)
+	b.mustRunLines(t, releasedScript)
 	for i := range releasedStates[0].batches {
 		sendIdempotent(t, b.address, i)
 	}
@@ -45,7 +45,7 @@ func TestMakeReleasedDirectories(t *testing.T) {
 	flushed := logSizes(t, dir)
 
 	b, process = startReleased(t, dir)
-	runScript(t, releasedLateScript, b.mustRunLine)
+	b.mustRunLines(t, releasedLateScript)
 	for i := releasedStates[0].batches; i < releasedStates[1].batches; i++ {
 		sendIdempotent(t, b.address, i)
 	}
@@ -74,39 +74,39 @@ func TestMakeReleasedDirectories(t *testing.T) {
 // releasedScript fills the first directory, and releasedLateScript the second. They disable
 // time-based retention so that the data never expires.
 const releasedScript = `
-$ odradek topics create plain --partitions 3 --config retention.ms=-1
-$ odradek topics create cut --config retention.ms=-1 --config segment.bytes=1048576
-$ odradek topics create keyed --config cleanup.policy=compact --config segment.ms=100
-$ odradek configs alter topic keyed min.cleanable.dirty.ratio=0.01
-$ odradek topics create idempotent --config retention.ms=-1
-$ odradek configs alter topic idempotent message.timestamp.after.max.ms=9000000000000000000
-$ odradek topics create gone --partitions 2
-$ odradek configs alter broker 1 log.retention.ms=-1
-$ printf 'a:1\nb:2\nc:3\nd:NULL\nNULL:5\n' | odradek produce plain -k : --null NULL
-$ printf 'a:gzip\nb:gzip\nc:gzip\n' | odradek produce plain -k : --codec gzip -H codec=gzip
-$ printf 'a:snappy\nb:snappy\nc:snappy\n' | odradek produce plain -k : --codec snappy
-$ printf 'a:lz4\nb:lz4\nc:lz4\n' | odradek produce plain -k : --codec lz4 -H codec=lz4 -H x=y
-$ printf 'a:zstd\nb:zstd\nc:zstd\n' | odradek produce plain -k : --codec zstd
-$ printf '1\n2\n3\n4\n5\n6\n7\n8\n9\n' | odradek produce cut
-$ printf '1\n2\n3\n' | odradek produce gone
-$ odradek delete-records cut --before 4
-$ odradek consume plain --group readers --max 7
-$ odradek consume cut --group others
-$ odradek topics delete gone
+odradek topics create plain --partitions 3 --config retention.ms=-1
+odradek topics create cut --config retention.ms=-1 --config segment.bytes=1048576
+odradek topics create keyed --config cleanup.policy=compact --config segment.ms=100
+odradek configs alter topic keyed min.cleanable.dirty.ratio=0.01
+odradek topics create idempotent --config retention.ms=-1
+odradek configs alter topic idempotent message.timestamp.after.max.ms=9000000000000000000
+odradek topics create gone --partitions 2
+odradek configs alter broker 1 log.retention.ms=-1
+printf 'a:1\nb:2\nc:3\nd:NULL\nNULL:5\n' | odradek produce plain -k : --null NULL
+printf 'a:gzip\nb:gzip\nc:gzip\n' | odradek produce plain -k : --codec gzip -H codec=gzip
+printf 'a:snappy\nb:snappy\nc:snappy\n' | odradek produce plain -k : --codec snappy
+printf 'a:lz4\nb:lz4\nc:lz4\n' | odradek produce plain -k : --codec lz4 -H codec=lz4 -H x=y
+printf 'a:zstd\nb:zstd\nc:zstd\n' | odradek produce plain -k : --codec zstd
+printf '1\n2\n3\n4\n5\n6\n7\n8\n9\n' | odradek produce cut
+printf '1\n2\n3\n' | odradek produce gone
+odradek delete-records cut --before 4
+odradek consume plain --group readers --max 7
+odradek consume cut --group others
+odradek topics delete gone
 `
 
 const releasedLateScript = `
-$ odradek topics create late --partitions 2 --config retention.ms=-1
-$ odradek topics create gone
-$ printf '1\n2\n3\n' | odradek produce gone
-$ printf 'late 1\nlate 2\n' | odradek produce late -p 1
-$ printf 'a:late\nb:late\nc:late\n' | odradek produce plain -k : --codec zstd
-$ printf '10\n11\n12\n' | odradek produce cut
-$ odradek delete-records cut --before 6
-$ odradek consume plain --group readers --max 3
-$ odradek consume late --group late-readers
-$ odradek configs alter topic cut max.message.bytes=2000000
-$ odradek topics delete gone
+odradek topics create late --partitions 2 --config retention.ms=-1
+odradek topics create gone
+printf '1\n2\n3\n' | odradek produce gone
+printf 'late 1\nlate 2\n' | odradek produce late -p 1
+printf 'a:late\nb:late\nc:late\n' | odradek produce plain -k : --codec zstd
+printf '10\n11\n12\n' | odradek produce cut
+odradek delete-records cut --before 6
+odradek consume plain --group readers --max 3
+odradek consume late --group late-readers
+odradek configs alter topic cut max.message.bytes=2000000
+odradek topics delete gone
 `
 
 // compactKeyed writes to the topic until it has been compacted, then disables further compaction. A
@@ -120,13 +120,13 @@ func (b *testBroker) compactKeyed(t *testing.T) {
 	b.mustRun(t, "", "configs", "alter", "topic", "keyed", "min.compaction.lag.ms=9000000000000000000")
 }
 
-// mustRunLine runs a line of a script that must succeed.
-func (b *testBroker) mustRunLine(t *testing.T, line string) string {
-	out := b.runLine(t, line)
-	if strings.Contains(out, "exit status") {
-		t.Fatalf("%s: %s", line, out)
+// mustRunLines runs one command per line. All must succeed.
+func (b *testBroker) mustRunLines(t *testing.T, text string) {
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
+		if out := b.runLine(t, line); strings.Contains(out, "exit status") {
+			t.Fatalf("%s: %s", line, out)
+		}
 	}
-	return out
 }
 
 // startReleased starts a broker with the released binary.

@@ -10,44 +10,21 @@ import (
 
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/core/assert/golden"
+	"odradek/internal/base/script"
 )
 
 // TestScripts runs the commands in testdata/*.txt and compares their output. "$ odradek ARGS" runs
 // a command in a pipe, and "$ tty odradek ARGS" on a terminal. The expected output follows: stdout,
 // stderr prefixed with "! ", and the exit status unless it is 0.
 func TestScripts(t *testing.T) {
-	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, script string) string {
-		return runScript(t, script, runLine)
+	script.Run(t, "testdata/*.txt", shellFormat, func(t *testing.T, commands script.Commands) {
+		for c := range commands {
+			c.Printf("%s", runLine(t, c.Text))
+		}
 	})
 }
 
-// runScript returns the script with the actual output of each command.
-func runScript(
-	t *testing.T, script string, runLine func(t *testing.T, line string) string,
-) string {
-	var out strings.Builder
-	for _, line := range strings.Split(strings.TrimSuffix(script, "\n"), "\n") {
-		switch {
-		case strings.HasPrefix(line, "# "):
-			if out.Len() > 0 {
-				out.WriteString("\n")
-			}
-			fmt.Fprintf(&out, "%s\n", line)
-		case strings.HasPrefix(line, "$ "):
-			if out.Len() > 0 && !strings.HasPrefix(lastLine(out.String()), "# ") {
-				out.WriteString("\n")
-			}
-			fmt.Fprintf(&out, "%s\n%s", line, runLine(t, strings.TrimPrefix(line, "$ ")))
-		}
-	}
-	return out.String()
-}
-
-func lastLine(text string) string {
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	return lines[len(lines)-1]
-}
+var shellFormat = script.Format{Prompt: "$ "}
 
 func runLine(t *testing.T, line string) string {
 	words := splitWords(line)

@@ -19,19 +19,19 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/core/assert/golden"
 	"odradek/core/metadata/config"
+	"odradek/internal/base/script"
 )
 
 const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"
 
 // TestWithAuthorizer runs golden scripts against a broker with an authorizer.
 func TestWithAuthorizer(t *testing.T) {
-	golden.Scripts(t, "testdata/authorizer/*.txt", func(t *testing.T, script string) string {
+	script.Run(t, "testdata/authorizer/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {
 		b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 			"--"+config.SuperUsers, "User:ANONYMOUS")
 		defer b.stop(t)
-		return b.normalize(runScript(t, script, b.runLine))
+		b.runScript(t, cs)
 	})
 }
 

@@ -80,17 +80,18 @@ const importOrder = `
 	internal/base/loopback < jepsen/live;
 	internal/base/truncation < connect, jepsen/live;
 	core/env < core/env/envtest;
-	core/assert < core/assert/golden;
+	core/assert, internal/base/script < core/assert/golden;
 `
 
 // testOrder is what tests may import beyond importOrder.
 const testOrder = `
-	core/assert/golden < core/compact, core/journal, core/log, core/coordinator,
-		core/sharepartition, core/metadata/record, replica, controller, jepsen, cmd;
+	core/assert/golden < core/journal, core/log, jepsen, cmd;
+	internal/base/script < core/compact, core/coordinator, core/sharepartition,
+		core/metadata/record, replica, controller, controller/raft, broker,
+		internal/app/admin/migration, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	diskio, netio/certs < netio;
 	internal/base/loopback < node;
-	core/assert/golden < internal/app/admin/migration;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	jepsen/live < streams;
 	node < internal/base/truncation, internal/app/console;
@@ -117,7 +118,7 @@ const moduleOrder = `
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
-		< sim, core/env/envtest, core/assert/golden, tests;
+		< sim, core/env/envtest, internal/base/script, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3;
 	github.com/tidwall/btree, github.com/gofrs/flock < streams;
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;

@@ -3,14 +3,13 @@ package compact_test
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
-	"odradek/core/assert/golden"
 	"odradek/core/batch"
 	"odradek/core/compact"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
 // A script in testdata makes a log and compacts it. Its commands, with the log
@@ -22,29 +21,17 @@ import (
 //	marker commit|abort pid:N  appends a marker
 //	pass OPTIONS               compacts: from:OFFSET end:OFFSET now:TIME keep:MS
 //	                           keys:N bounds the map, stays:OFFSET keeps that batch
-func TestScripts(t *testing.T) { golden.Scripts(t, "testdata/*.txt", playScript) }
-
-func playScript(t *testing.T, script string) string {
-	var out []string
-	l := &scriptedLog{t: t}
-	for _, line := range strings.Split(strings.TrimRight(script, "\n"), "\n") {
-		if strings.HasPrefix(line, "\t") {
-			continue // the last run's output
+func TestScripts(t *testing.T) {
+	format := script.Format{Indent: "\t", Assign: ":"}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		l := &scriptedLog{}
+		for c := range commands {
+			l.run(c)
 		}
-		out = append(out, line)
-		words := strings.Fields(line)
-		if len(words) == 0 || words[0] == "#" {
-			continue
-		}
-		for _, printed := range l.run(words[0], words[1:]) {
-			out = append(out, "\t"+printed)
-		}
-	}
-	return strings.Join(out, "\n") + "\n"
+	})
 }
 
 type scriptedLog struct {
-	t       *testing.T
 	batches []batch.Batch
 	// aborted is the log's index of aborted transactions.
 	aborted []compact.Aborted
@@ -57,45 +44,24 @@ func (l *scriptedLog) end() kafka.Offset {
 	return l.batches[len(l.batches)-1].NextOffset()
 }
 
-func (l *scriptedLog) run(command string, words []string) []string {
-	options := map[string]string{}
-	var rest []string
-	for _, word := range words {
-		if name, value, ok := strings.Cut(word, ":"); ok {
-			options[name] = value
-		} else {
-			rest = append(rest, word)
-		}
-	}
-	number := func(name string, otherwise int64) int64 {
-		text, ok := options[name]
-		if !ok {
-			return otherwise
-		}
-		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil {
-			l.t.Fatal(err)
-		}
-		return n
-	}
-	switch command {
+func (l *scriptedLog) run(c *script.Command) {
+	switch c.Name {
 	case "batch":
-		l.append(options, rest, number)
+		l.append(c)
 	case "marker":
-		kind := map[string]batch.ControlType{"commit": batch.Commit, "abort": batch.Abort}[rest[0]]
+		kind := map[string]batch.ControlType{"commit": batch.Commit, "abort": batch.Abort}[c.Arg(0)]
 		b := batch.BuildEndMarker(kind, batch.EndMarker{CoordinatorEpoch: 7},
-			kafka.ProducerID(number("pid", 0)), 0, kafka.Timestamp(number("at", 0)))
+			kafka.ProducerID(c.IntOption("pid", 0)), 0, kafka.Timestamp(c.IntOption("at", 0)))
 		b.SetBaseOffset(l.end())
 		if kind == batch.Abort {
 			l.noteAborted(b)
 		}
 		l.batches = append(l.batches, b)
 	case "pass":
-		return l.pass(number)
+		l.pass(c)
 	default:
-		l.t.Fatalf("unknown command %q", command)
+		c.Fatalf("unknown command")
 	}
-	return nil
 }
 
 // noteAborted has the index name the transaction that a marker ends, if there is one.
@@ -115,21 +81,20 @@ func (l *scriptedLog) noteAborted(marker batch.Batch) {
 	}
 }
 
-func (l *scriptedLog) append(options map[string]string, records []string,
-	number func(string, int64) int64) {
+func (l *scriptedLog) append(c *script.Command) {
 	b := batch.NewBuilder().At(l.end(), 3)
-	if _, ok := options["pid"]; ok {
-		b.Producer(kafka.ProducerID(number("pid", 0)), 0, kafka.Sequence(number("seq", 0)))
+	if pid, ok := c.Lookup("pid"); ok {
+		b.Producer(kafka.ProducerID(c.ParseInt(pid)), 0, kafka.Sequence(c.IntOption("seq", 0)))
 	}
-	if codec, ok := options["codec"]; ok {
+	if codec, ok := c.Lookup("codec"); ok {
 		parsed, err := batch.ParseCodec(codec)
 		if err != nil {
-			l.t.Fatal(err)
+			c.Fatalf("%v", err)
 		}
 		b.Compress(parsed, batch.DefaultLevel)
 	}
-	at := number("at", 0)
-	for _, record := range records {
+	at, appended := c.IntOption("at", 0), c.IntOption("appended", -1)
+	for _, record := range c.Rest() {
 		if record == "txn" {
 			b.Transactional()
 			continue
@@ -146,15 +111,16 @@ func (l *scriptedLog) append(options map[string]string, records []string,
 		at++
 	}
 	built := b.Build()
-	if appended := number("appended", -1); appended >= 0 {
+	if appended >= 0 {
 		built.SetMaxTimestamp(batch.LogAppendTime, kafka.Timestamp(appended))
 	}
 	l.batches = append(l.batches, built)
 }
 
-func (l *scriptedLog) pass(number func(string, int64) int64) (out []string) {
-	from, end := kafka.Offset(number("from", 0)), kafka.Offset(number("end", int64(l.end())))
-	keys := compact.NewKeyMap(number("keys", 100)*16*2, 500_000)
+func (l *scriptedLog) pass(c *script.Command) {
+	from := kafka.Offset(c.IntOption("from", 0))
+	end := kafka.Offset(c.IntOption("end", int(l.end())))
+	keys := compact.NewKeyMap(int64(c.IntOption("keys", 100))*16*2, 500_000)
 	keys.Reset(compact.Secret{Low: 1, High: 2}, from, end)
 	work := new(compact.Work)
 	var mapped compact.Transactions
@@ -172,39 +138,38 @@ func (l *scriptedLog) pass(number func(string, int64) int64) (out []string) {
 		}
 		noted, err := keys.Note(b, from, end, work)
 		if err != nil {
-			l.t.Fatal(err)
+			c.Fatalf("%v", err)
 		}
 		if noted < min(b.NextOffset(), end) {
 			end = noted
-			out = append(out, fmt.Sprintf("the map is full: as far as %d", end))
+			c.Printf("the map is full: as far as %d", end)
 			break
 		}
 	}
-	thin := compact.Thinning{Keys: keys, End: end, Now: kafka.Timestamp(number("now", 0)),
-		DeleteRetentionMs: number("keep", 0), Work: work}
+	thin := compact.Thinning{Keys: keys, End: end, Now: kafka.Timestamp(c.IntOption("now", 0)),
+		DeleteRetentionMs: int64(c.IntOption("keep", 0)), Work: work}
 	thin.Transactions.Expect(l.aborted)
 	var left []batch.Batch
 	for _, b := range l.batches {
-		thinned, err := thin.Batch(b, int64(b.BaseOffset()) == number("stays", -1))
+		thinned, err := thin.Batch(b, int(b.BaseOffset()) == c.IntOption("stays", -1))
 		if err != nil {
-			l.t.Fatal(err)
+			c.Fatalf("%v", err)
 		}
 		if thinned == nil {
 			continue
 		}
 		if err := thinned.Check(); err != nil {
-			l.t.Fatal(err)
+			c.Fatalf("%v", err)
 		}
 		left = append(left, slices.Clone(thinned))
-		out = append(out, printed(thinned))
+		c.Printf("%s", printed(thinned))
 	}
 	l.batches, l.aborted = left, thin.Left
 	for _, a := range l.aborted {
-		out = append(out, fmt.Sprintf("aborted: pid %d %d..%d", a.Producer, a.First, a.Last))
+		c.Printf("aborted: pid %d %d..%d", a.Producer, a.First, a.Last)
 	}
 	s := thin.Stats
-	return append(out, fmt.Sprintf("%d of %d records kept, %d without a key",
-		s.RecordsKept, s.RecordsRead, s.Keyless))
+	c.Printf("%d of %d records kept, %d without a key", s.RecordsKept, s.RecordsRead, s.Keyless)
 }
 
 // printed is a batch as one line.

@@ -3,92 +3,84 @@ package sharepartition
 import (
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"odradek/core/assert/golden"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
 // TestScripts runs one command per line, and writes its result after "=>". Offset ranges are
 // inclusive, times are in seconds, and acknowledgement types are letters of "garjn": gap, accept,
 // release, reject and renew.
 func TestScripts(t *testing.T) {
-	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, script string) string {
-		f, lines := newFixture(), strings.Split(script, "\n")
-		for i, line := range lines {
-			line, _, _ = strings.Cut(line, " => ")
-			if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
-				if result := f.run(t, words[0], words[1:]); result != nil {
-					line += fmt.Sprint(" => ", result)
-				}
+	format := script.Format{Separator: " => "}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		f := newFixture()
+		for c := range commands {
+			if result := f.run(c); result != nil {
+				c.Printf("%v", result)
 			}
-			lines[i] = line
 		}
-		return strings.Join(lines, "\n")
 	})
 }
 
-func (f *fixture) run(t *testing.T, command string, args []string) any {
-	var n int64 // the last argument, if it is a number
-	if len(args) > 0 {
-		n, _ = strconv.ParseInt(args[len(args)-1], 10, 64)
-	}
-	switch command {
+func (f *fixture) run(c *script.Command) any {
+	switch c.Name {
 	case "limit":
-		f.config.DeliveryLimit = int16(n)
+		f.config.DeliveryLimit = int16(c.Int(0))
 	case "locks":
-		f.config.LocksMax = n
+		f.config.LocksMax = int64(c.Int(0))
 	case "ranges":
-		f.config.RangesMax = n
+		f.config.RangesMax = int64(c.Int(0))
 	case "backoff":
-		f.config.Backoff = time.Duration(n) * time.Second
+		f.config.Backoff = time.Duration(c.Int(0)) * time.Second
 	case "dead-letters":
 		f.config.DeadLetters = true
 	case "no-renew":
 		f.config.Renew = false
 	case "log-start":
-		f.logStart = kafka.Offset(n)
+		f.logStart = kafka.Offset(c.Int(0))
 	case "append", "append-aborted":
-		for _, arg := range args {
-			f.log = append(f.log, Batch{parseOffsets(t, arg), command != "append"})
+		for _, arg := range c.Rest() {
+			f.log = append(f.log, Batch{parseOffsets(c, arg), c.Name != "append"})
 		}
 	case "fetch", "fetch-strict":
-		return f.fetch(Fetch{&Holder{Member: args[0]}, n, command != "fetch", 20})
+		return f.fetch(Fetch{&Holder{Member: c.Arg(0)}, int64(c.Int(1)), c.Name != "fetch", 20})
 	case "ack":
-		return f.ack(t, args[0], args[1:])
+		return f.ack(c)
 	case "close":
-		return f.p.EndSession(f.now, &Holder{Member: args[0]}, false)
+		return f.p.EndSession(f.now, &Holder{Member: c.Arg(0)}, false)
 	case "store":
 		w := f.p.BeginWrite()
 		f.apply(*w)
 		f.p.EndWrite()
 		return fmt.Sprintf("start %d, %d finished %v", w.Start, w.Finished, w.Ranges)
 	case "archive":
-		due := f.p.DeadLetters(n)
+		due := f.p.DeadLetters(int64(c.Int(0)))
 		f.p.Archive(due)
 		return due
 	case "wait":
-		f.now = f.now.Plus(time.Duration(n) * time.Second)
+		f.now = f.now.Plus(time.Duration(c.Int(0)) * time.Second)
 		f.p.Expire(f.now)
 		return f.describe()
 	case "reload":
 		f.reload()
 		return f.describe()
 	default:
-		t.Fatalf("unknown command %q", command)
+		c.Fatalf("unknown command")
 	}
 	return nil
 }
 
-func (f *fixture) ack(t *testing.T, member string, args []string) string {
+func (f *fixture) ack(c *script.Command) string {
+	member := c.Arg(0)
 	var acks []Acknowledgement
-	for ; len(args) > 0; args = args[2:] {
-		o := parseOffsets(t, args[0])
+	for i := 1; i < c.NArg(); i += 2 {
+		o := parseOffsets(c, c.Arg(i))
 		a := Acknowledgement{First: o.First, Last: o.End - 1}
-		for _, letter := range args[1] {
+		for _, letter := range c.Arg(i + 1) {
 			a.Types = append(a.Types, int8(strings.IndexRune("garjn", letter)))
 		}
 		acks = append(acks, a)
@@ -102,9 +94,9 @@ func (f *fixture) ack(t *testing.T, member string, args []string) string {
 	return "ok"
 }
 
-func parseOffsets(t *testing.T, text string) (o Offsets) {
+func parseOffsets(c *script.Command, text string) (o Offsets) {
 	if _, err := fmt.Sscanf(text, "%d-%d", &o.First, &o.End); err != nil {
-		t.Fatalf("%q: %v", text, err)
+		c.Fatalf("%q: %v", text, err)
 	}
 	o.End++
 	return o

@@ -1,37 +1,20 @@
 package golden
 
 import (
-	"flag"
 	"os" //tidy:allow banned-import only tests import this package
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	"odradek/internal/base/script"
 )
 
-//tidy:allow package-variable a flag of tests
-var rewrite = flag.Bool("rewrite", false, "update the golden files; review the diff afterwards")
-
 // Rewriting reports whether the golden files are to be written anew.
-func Rewriting() bool { return *rewrite }
+func Rewriting() bool { return script.Rewriting() }
 
 // Check compares what a test got with a file, or writes the file.
 func Check(t testing.TB, file, got string) {
 	t.Helper()
-	if *rewrite {
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got; run with -rewrite to update):\n%s", file, diff)
-	}
+	script.Check(t, file, got)
 }
 
 // Scripts runs a test for each file that a pattern matches, as testdata/*.txt. play gets what
@@ -41,19 +24,7 @@ func Scripts(
 	t *testing.T, pattern string, play func(t *testing.T, script string) string,
 ) {
 	t.Helper()
-	files, err := filepath.Glob(pattern)
-	if err != nil || len(files) == 0 {
-		t.Fatalf("%s matches no script: %v", pattern, err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			script, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			Check(t, file, play(t, string(script)))
-		})
-	}
+	script.EachFile(t, pattern, func(t *testing.T, _, text string) string { return play(t, text) })
 }
 
 // Cases runs the cases of one file, each of which is a title, a script, and what comes of it:

@@ -11,11 +11,12 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
 func (a asked) beat() kmsg.Request {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	q.Version, q.Group, q.MemberID = a.version(1), a.subject, a.s.ids.real(a.text("member", ""))
+	q.Version, q.Group, q.MemberID = a.version(1), a.subject, a.s.ids.real(a.Option("member", ""))
 	q.MemberEpoch, q.InstanceID = a.number("epoch", 0), a.nullable("instance")
 	q.ServerAssignor, q.SubscribedTopicRegex = a.nullable("assignor"), a.nullable("regex")
 	q.RebalanceTimeoutMillis = -1
@@ -33,7 +34,7 @@ func (a asked) beat() kmsg.Request {
 		for _, words := range strings.FieldsFunc(*owned, func(r rune) bool { return r == ',' }) {
 			name, partition, _ := strings.Cut(words, "/")
 			topic := kmsg.NewConsumerGroupHeartbeatRequestTopic()
-			topic.TopicID, topic.Partitions = a.id(name), []int32{number(a.t, partition)}
+			topic.TopicID, topic.Partitions = a.id(name), []int32{int32(a.ParseInt(partition))}
 			q.Topics = append(q.Topics, topic)
 		}
 	}
@@ -43,7 +44,7 @@ func (a asked) beat() kmsg.Request {
 func (a asked) describeConsumer() kmsg.Request {
 	q := kmsg.NewPtrConsumerGroupDescribeRequest()
 	q.Version, q.Groups = a.version(1), strings.Split(a.subject, ",")
-	q.IncludeAuthorizedOperations = a.nullable("operations") != nil
+	q.IncludeAuthorizedOperations = a.Has("operations")
 	return q
 }
 
@@ -95,7 +96,7 @@ func sayAssignment(raw []byte) string {
 	return fmt.Sprint(held)
 }
 
-func (s *script) sayBeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
+func (s *scenario) sayBeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
 	line := code(r.ErrorCode).String()
 	if r.ErrorMessage != nil {
 		line += " (" + *r.ErrorMessage + ")"
@@ -116,7 +117,7 @@ func (s *script) sayBeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
 	return line + fmt.Sprintf(" has=%v", held)
 }
 
-func (s *script) sayConsumers(r *kmsg.ConsumerGroupDescribeResponse) []string {
+func (s *scenario) sayConsumers(r *kmsg.ConsumerGroupDescribeResponse) []string {
 	var lines []string
 	for _, g := range r.Groups {
 		line := fmt.Sprintf("describe-consumer %s %v", g.Group, code(g.ErrorCode))
@@ -152,7 +153,7 @@ func saySet(a kmsg.Assignment) (held []string) {
 }
 
 // sayConsumerRecord says a record of KIP-848 in words.
-func (s *script) sayConsumerRecord(t *testing.T, r record.Record) string {
+func (s *scenario) sayConsumerRecord(t *testing.T, r record.Record) string {
 	t.Helper()
 	if r.AppendValue(nil) == nil {
 		switch r := r.(type) {
@@ -214,7 +215,7 @@ func (s *script) sayConsumerRecord(t *testing.T, r record.Record) string {
 	return ""
 }
 
-func (s *script) partitions(id kafka.TopicID, partitions []kafka.Partition) (held []string) {
+func (s *scenario) partitions(id kafka.TopicID, partitions []kafka.Partition) (held []string) {
 	for _, p := range partitions {
 		held = append(held, fmt.Sprintf("%s/%d", s.topic("", id), p))
 	}
@@ -222,7 +223,7 @@ func (s *script) partitions(id kafka.TopicID, partitions []kafka.Partition) (hel
 }
 
 // heldByTopic reads t/0+t/1.
-func heldByTopic(t *testing.T, words string) []kmsg.ConsumerMemberAssignmentTopic {
+func heldByTopic(c *script.Command, words string) []kmsg.ConsumerMemberAssignmentTopic {
 	var held []kmsg.ConsumerMemberAssignmentTopic
 	for _, word := range strings.FieldsFunc(words, func(r rune) bool { return r == '+' }) {
 		name, text, _ := strings.Cut(word, "/")
@@ -234,15 +235,15 @@ func heldByTopic(t *testing.T, words string) []kmsg.ConsumerMemberAssignmentTopi
 			topic.Topic = name
 			i, held = len(held), append(held, topic)
 		}
-		held[i].Partitions = append(held[i].Partitions, number(t, text))
+		held[i].Partitions = append(held[i].Partitions, int32(c.ParseInt(text)))
 	}
 	return held
 }
 
 // assignment is what a leader's assignor writes.
-func assignment(t *testing.T, words string) []byte {
+func assignment(c *script.Command, words string) []byte {
 	a := kmsg.NewConsumerMemberAssignment()
-	a.Topics = heldByTopic(t, words)
+	a.Topics = heldByTopic(c, words)
 	return a.AppendTo(nil)
 }
 
@@ -256,15 +257,15 @@ func assigned(topic string, partition int32) []byte {
 }
 
 // withOwned adds to a subscription what the member owns.
-func withOwned(t *testing.T, raw []byte, words string) []byte {
+func withOwned(c *script.Command, raw []byte, words string) []byte {
 	if words == "" {
 		return raw
 	}
 	m := kmsg.NewConsumerMemberMetadata()
 	if err := m.ReadFrom(raw); err != nil {
-		t.Fatal(err)
+		c.Fatalf("%v", err)
 	}
-	for _, held := range heldByTopic(t, words) {
+	for _, held := range heldByTopic(c, words) {
 		m.OwnedPartitions = append(m.OwnedPartitions, kmsg.ConsumerMemberMetadataOwnedPartition(held))
 	}
 	return m.AppendTo(nil)

@@ -11,7 +11,7 @@ import (
 )
 
 // sayAnswer says an answer in words, one line or more.
-func (s *script) sayAnswer(t *testing.T, q kmsg.Request, answer kmsg.Response) []string {
+func (s *scenario) sayAnswer(t *testing.T, q kmsg.Request, answer kmsg.Response) []string {
 	t.Helper()
 	switch r := answer.(type) {
 	case *kmsg.JoinGroupResponse:
@@ -84,7 +84,7 @@ func text(value *string) string {
 }
 
 // topic is a topic's name, which the newest versions leave out.
-func (s *script) topic(name string, id [16]byte) string {
+func (s *scenario) topic(name string, id [16]byte) string {
 	if known, ok := s.topics.TopicName(id); name == "" && ok {
 		return known
 	}
@@ -94,7 +94,7 @@ func (s *script) topic(name string, id [16]byte) string {
 	return name
 }
 
-func (s *script) sayJoin(r *kmsg.JoinGroupResponse) string {
+func (s *scenario) sayJoin(r *kmsg.JoinGroupResponse) string {
 	var members []string
 	for _, m := range r.Members {
 		member := s.ids.of(m.MemberID)
@@ -117,7 +117,7 @@ func (s *script) sayJoin(r *kmsg.JoinGroupResponse) string {
 	return line
 }
 
-func (s *script) sayFetch(r *kmsg.OffsetFetchResponse) []string {
+func (s *scenario) sayFetch(r *kmsg.OffsetFetchResponse) []string {
 	groups := r.Groups
 	if r.Version < 8 {
 		group := kmsg.NewOffsetFetchResponseGroup()
@@ -154,7 +154,7 @@ func (s *script) sayFetch(r *kmsg.OffsetFetchResponse) []string {
 	return lines
 }
 
-func (s *script) sayDescribe(r *kmsg.DescribeGroupsResponse) []string {
+func (s *scenario) sayDescribe(r *kmsg.DescribeGroupsResponse) []string {
 	var lines []string
 	for _, g := range r.Groups {
 		line := fmt.Sprintf("describe %s %v", g.Group, code(g.ErrorCode))
@@ -182,7 +182,7 @@ func (s *script) sayDescribe(r *kmsg.DescribeGroupsResponse) []string {
 }
 
 // sayRecord says a record in words.
-func (s *script) sayRecord(t *testing.T, r record.Record) string {
+func (s *scenario) sayRecord(t *testing.T, r record.Record) string {
 	t.Helper()
 	switch r := r.(type) {
 	case *record.OffsetCommit:

@@ -4,30 +4,27 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/assert/golden"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
-// A script in testdata is a story: blocks parted by blank lines, each one step as words
-// and then, line by line, what it came to:
+// TestScripts runs the scripts in testdata. The output lines are:
 //
 //	log:    the records that were written
 //	answer: what was answered, to the step's request or to one that has waited
 //	next:   in how many milliseconds the coordinator wants to be woken, if that changed
 //
-// Lines beginning # are the storyteller's. A step is "CLIENT: REQUEST ..." (see
-// words_test.go), or what befalls the coordinator:
+// A command is "CLIENT: REQUEST ..." (see parse), or one of:
 //
 //	settings NAME=VALUE ...     initial-delay, max-size, metadata, retention-minutes,
 //	                            interval (of targets, ms), consumers (the most of a group),
@@ -45,47 +42,32 @@ import (
 //	refuse CODE                 who waits, and who comes before the restart, is refused
 //
 // Members are called after their client (or instance) and how many it had: a1, a2.
-//
-//	go test ./core/coordinator/group -run Scripts -rewrite      writes what the steps came to
-func TestScripts(t *testing.T) { golden.Scripts(t, "testdata/*.txt", playScript) }
-
-func playScript(t *testing.T, text string) string {
-	var out strings.Builder
-	s := &script{world: newWorld(), ids: newLabels(), next: kafka.Never}
-	for i, block := range strings.Split(strings.TrimRight(text, "\n"), "\n\n") {
-		if i > 0 {
-			out.WriteString("\n")
+func TestScripts(t *testing.T) {
+	format := script.Format{Prefixes: []string{"log:", "answer:", "next:"}}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		s := &scenario{world: newWorld(), ids: newLabels(), next: kafka.Never}
+		for s.command = range commands {
+			s.step(t)
 		}
-		for _, line := range strings.Split(block, "\n") {
-			word, _, _ := strings.Cut(line, " ")
-			if word == "answer:" || word == "log:" || word == "next:" {
-				continue
-			}
-			fmt.Fprintln(&out, line)
-			if !strings.HasPrefix(line, "#") {
-				out.WriteString(s.step(t, line))
-			}
-		}
-	}
-	return out.String()
+	})
 }
 
-// script plays a story.
-type script struct {
+// scenario is the state of a running script.
+type scenario struct {
 	*world
 	ids  *labels
 	next kafka.Instant
 	// refusal is set while there is no coordinator.
 	refusal kafka.ErrorCode
-	out     strings.Builder
+	// command is the one being executed.
+	command *script.Command
 }
 
-// step plays one line and returns what it came to.
-func (s *script) step(t *testing.T, line string) string {
+// step executes the current command.
+func (s *scenario) step(t *testing.T) {
 	t.Helper()
-	s.out.Reset()
-	if client, request, ok := strings.Cut(line, ": "); ok {
-		from, q := coordinator.Client{ID: client, Host: "/" + client}, s.parse(t, request)
+	if client, ok := strings.CutSuffix(s.command.Name, ":"); ok {
+		from, q := coordinator.Client{ID: client, Host: "/" + client}, s.parse(s.command)
 		if s.refusal == kafka.None {
 			_, d := s.ask(t, from, q)
 			s.settle(t, d)
@@ -94,24 +76,21 @@ func (s *script) step(t *testing.T, line string) string {
 			s.refuseAll(t)
 		}
 	} else {
-		s.happen(t, strings.Fields(line))
+		s.happen(t, s.command)
 	}
 	s.coordinator.Verify()
 	if next := s.coordinator.NextDeadline(); next != s.next {
 		s.next = next
 		if next == kafka.Never {
-			s.say("next:   never")
+			s.command.Printf("next:   never")
 		} else {
-			s.say("next:   in %d ms", next.Since(s.now).Milliseconds())
+			s.command.Printf("next:   in %d ms", next.Since(s.now).Milliseconds())
 		}
 	}
-	return s.out.String()
 }
 
-func (s *script) say(format string, args ...any) { fmt.Fprintf(&s.out, format+"\n", args...) }
-
 // settle writes and answers what was decided.
-func (s *script) settle(t *testing.T, d coordinator.Decision) {
+func (s *scenario) settle(t *testing.T, d coordinator.Decision) {
 	t.Helper()
 	requests := map[coordinator.Ticket]kmsg.Request{}
 	for _, a := range d.Answers {
@@ -119,36 +98,36 @@ func (s *script) settle(t *testing.T, d coordinator.Decision) {
 	}
 	records, answers := s.write(t, d)
 	for _, r := range records {
-		s.say("log:    %s", s.sayRecord(t, r))
+		s.command.Printf("log:    %s", s.sayRecord(t, r))
 	}
 	for _, a := range answers {
 		for _, words := range s.sayAnswer(t, requests[a.Ticket], a.Response) {
-			s.say("answer: #%d %s", a.Ticket, words)
+			s.command.Printf("answer: #%d %s", a.Ticket, words)
 		}
 	}
 }
 
 // happen plays what befalls the coordinator.
-func (s *script) happen(t *testing.T, words []string) {
+func (s *scenario) happen(t *testing.T, c *script.Command) {
 	t.Helper()
-	switch words[0] {
+	switch c.Name {
 	case "settings":
-		for name, value := range arguments(t, words[1:]) {
-			s.set(t, name, number(t, value))
+		for name, value := range c.Options() {
+			s.set(t, name, int32(c.ParseInt(value)))
 		}
 	case "topic":
-		s.topics.make(words[1], number(t, words[2]))
+		s.topics.make(c.Arg(0), int32(c.Int(1)))
 	case "drop":
-		s.topics.drop(words[1])
+		s.topics.drop(c.Arg(0))
 	case "hear":
-		deleted := group.Deletion{Topics: words[1:]}
+		deleted := group.Deletion{Topics: c.Rest()}
 		for more := true; more; {
 			d := s.coordinator.TopicsDeleted(s.moment(), &deleted)
 			more = d.More
 			s.settle(t, d)
 		}
 	case "advance":
-		end := s.now.Plus(time.Duration(number(t, words[1])) * time.Millisecond)
+		end := s.now.Plus(time.Duration(c.Int(0)) * time.Millisecond)
 		for next := s.coordinator.NextDeadline(); next <= end; next = s.coordinator.NextDeadline() {
 			s.pass(max(next.Since(s.now), 0))
 			s.settle(t, s.coordinator.Expire(s.moment()))
@@ -161,26 +140,26 @@ func (s *script) happen(t *testing.T, words []string) {
 			s.settle(t, d)
 		}
 	case "open":
-		s.commitOpen(t, words[1:])
+		s.commitOpen(c)
 	case "end":
-		s.log = append(s.log, entry{producer: kafka.ProducerID(number(t, words[1])),
-			committed: words[2] == "commit"})
+		s.log = append(s.log, entry{producer: kafka.ProducerID(c.Int(0)),
+			committed: c.Arg(1) == "commit"})
 		s.apply(s.log[len(s.log)-1])
 	case "restart":
 		s.refusal = kafka.None
 		clear(s.asked)
 		s.settle(t, s.load(s.log))
 	case "compact":
-		s.log = compact(s.log, len(words) > 1)
+		s.log = compact(s.log, c.Has("all"))
 	case "refuse":
-		s.refuse(t, words[1])
+		s.refuse(t, c.Arg(0))
 	default:
-		t.Fatalf("what is %q?", words[0])
+		c.Fatalf("unknown command")
 	}
 }
 
 // refuse has the coordinator be away, as it is for its clients while none is loaded.
-func (s *script) refuse(t *testing.T, code string) {
+func (s *scenario) refuse(t *testing.T, code string) {
 	s.refusal = kafka.ErrNotCoordinator
 	if code != s.refusal.String() {
 		s.refusal = kafka.ErrCoordinatorLoadInProgress
@@ -191,7 +170,7 @@ func (s *script) refuse(t *testing.T, code string) {
 	s.refuseAll(t)
 }
 
-func (s *script) refuseAll(t *testing.T) {
+func (s *scenario) refuseAll(t *testing.T) {
 	var d coordinator.Decision
 	for _, ticket := range slices.Sorted(maps.Keys(s.asked)) {
 		d.Answer(ticket, group.Refuse(s.asked[ticket], s.refusal))
@@ -200,20 +179,20 @@ func (s *script) refuseAll(t *testing.T) {
 }
 
 // commitOpen has the log get an offset of a transaction, as Kafka's TxnOffsetCommit writes it.
-func (s *script) commitOpen(t *testing.T, words []string) {
-	place, offset, _ := strings.Cut(words[2], ":")
+func (s *scenario) commitOpen(c *script.Command) {
+	place, offset, _ := strings.Cut(c.Arg(2), ":")
 	topic, partition, _ := strings.Cut(place, "/")
-	r := &record.OffsetCommit{Group: words[1], Topic: topic,
-		Partition: kafka.Partition(number(t, partition)), Value: &record.OffsetCommitValue{
-			Offset: kafka.Offset(number(t, offset)), LeaderEpoch: kafka.NoLeaderEpoch,
+	r := &record.OffsetCommit{Group: c.Arg(1), Topic: topic,
+		Partition: kafka.Partition(c.ParseInt(partition)), Value: &record.OffsetCommitValue{
+			Offset: kafka.Offset(c.ParseInt(offset)), LeaderEpoch: kafka.NoLeaderEpoch,
 			CommitTimestamp: s.wall, ExpireTimestamp: kafka.NoTimestamp}}
 	e := entry{key: r.AppendKey(nil), value: r.AppendValue(nil), record: r,
-		producer: kafka.ProducerID(number(t, words[0]))}
+		producer: kafka.ProducerID(c.Int(0))}
 	s.log = append(s.log, e)
 	s.apply(e)
 }
 
-func (s *script) set(t *testing.T, name string, value int32) {
+func (s *scenario) set(t *testing.T, name string, value int32) {
 	switch name {
 	case "initial-delay":
 		s.settings.Classic.GroupInitialRebalanceDelayMs = value
@@ -235,29 +214,6 @@ func (s *script) set(t *testing.T, name string, value int32) {
 	default:
 		t.Fatalf("no setting %q", name)
 	}
-}
-
-// arguments are the words NAME=VALUE; a word without = is a name with the value "".
-func arguments(t *testing.T, words []string) map[string]string {
-	t.Helper()
-	named := map[string]string{}
-	for _, word := range words {
-		name, value, _ := strings.Cut(word, "=")
-		if _, twice := named[name]; twice {
-			t.Fatalf("%s twice in %q", name, words)
-		}
-		named[name] = value
-	}
-	return named
-}
-
-func number(t *testing.T, text string) int32 {
-	t.Helper()
-	n, err := strconv.ParseInt(text, 10, 32)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return int32(n)
 }
 
 // labels gives the ids of members short names, and back.

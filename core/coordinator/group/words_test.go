@@ -4,9 +4,10 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
-	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/script"
 )
 
 // parse reads a request:
@@ -31,73 +32,46 @@ import (
 //
 // The group "unnamed" is that with the empty name. What is left out is what a client of
 // the newest version would say.
-func (s *script) parse(t *testing.T, text string) kmsg.Request {
-	t.Helper()
-	words := strings.Fields(text)
-	subject := ""
-	if words[0] != "list" {
-		subject = words[1]
-		words = slices.Delete(words, 1, 2)
-		if subject == "unnamed" {
-			subject = ""
-		}
+func (s *scenario) parse(c *script.Command) kmsg.Request {
+	a := asked{Command: c, s: s}
+	if c.Arg(0) != "list" && c.Arg(1) != "unnamed" {
+		a.subject = c.Arg(1)
 	}
-	a := asked{t, s, subject, arguments(t, words[1:])}
 	read, ok := map[string]func(asked) kmsg.Request{
 		"join": asked.join, "sync": asked.sync, "heartbeat": asked.heartbeat, "leave": asked.leave,
 		"commit": asked.commit, "fetch": asked.fetch, "describe": asked.describe, "list": asked.list,
 		"delete": asked.delete, "offset-delete": asked.offsetDelete,
 		"beat": asked.beat, "describe-consumer": asked.describeConsumer,
 		"describe-share": asked.describeShare, "describe-streams": asked.describeStreams,
-	}[words[0]]
+	}[c.Arg(0)]
 	if !ok {
-		t.Fatalf("what is %q?", words[0])
+		c.Fatalf("unknown request")
 	}
-	q := read(a)
-	for name := range a.named {
-		t.Fatalf("%s: what is %s?", text, name)
-	}
-	return q
+	return read(a)
 }
 
-// asked is the words of one request; what was understood is taken out.
+// asked builds a request from a command.
 type asked struct {
-	t       *testing.T
-	s       *script
+	*script.Command
+	s       *scenario
 	subject string
-	named   map[string]string
-}
-
-func (a asked) text(name, otherwise string) string {
-	value, ok := a.named[name]
-	delete(a.named, name)
-	if !ok {
-		return otherwise
-	}
-	return value
 }
 
 func (a asked) nullable(name string) *string {
-	value, ok := a.named[name]
-	delete(a.named, name)
-	if !ok {
-		return nil
+	if value, ok := a.Lookup(name); ok {
+		return &value
 	}
-	return &value
+	return nil
 }
 
 func (a asked) number(name string, otherwise int32) int32 {
-	if value, ok := a.named[name]; ok {
-		delete(a.named, name)
-		return number(a.t, value)
-	}
-	return otherwise
+	return int32(a.IntOption(name, int(otherwise)))
 }
 
 func (a asked) version(newest int16) int16 { return int16(a.number("v", int32(newest))) }
 
 func (a asked) texts(name string) []string {
-	text := a.text(name, "")
+	text := a.Option(name, "")
 	if text == "" {
 		return nil
 	}
@@ -107,18 +81,18 @@ func (a asked) texts(name string) []string {
 func (a asked) join() kmsg.Request {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group = a.version(9), a.subject
-	q.MemberID, q.InstanceID = a.s.ids.real(a.text("member", "")), a.nullable("instance")
+	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
 	q.SessionTimeoutMillis = a.number("session", 10000)
 	q.RebalanceTimeoutMillis = a.number("rebalance", 60000)
-	q.ProtocolType = a.text("type", "consumer")
-	owns := a.text("owns", "")
-	for _, protocol := range strings.Split(a.text("protocols", "range:t"), ",") {
+	q.ProtocolType = a.Option("type", "consumer")
+	owns := a.Option("owns", "")
+	for _, protocol := range strings.Split(a.Option("protocols", "range:t"), ",") {
 		name, topics, _ := strings.Cut(protocol, ":")
 		if name == "" {
 			continue
 		}
 		p := kmsg.NewJoinGroupRequestProtocol()
-		p.Name, p.Metadata = name, withOwned(a.t, subscription(topics), owns)
+		p.Name, p.Metadata = name, withOwned(a.Command, subscription(topics), owns)
 		q.Protocols = append(q.Protocols, p)
 	}
 	return q
@@ -157,7 +131,7 @@ func topicsOf(raw []byte) string {
 func (a asked) sync() kmsg.Request {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group = a.version(5), a.subject
-	q.MemberID, q.InstanceID = a.s.ids.real(a.text("member", "")), a.nullable("instance")
+	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
 	q.Generation = a.number("generation", -1)
 	q.ProtocolType, q.Protocol = a.nullable("type"), a.nullable("protocol")
 	if q.Version >= 5 && q.ProtocolType == nil && q.Protocol == nil {
@@ -167,7 +141,7 @@ func (a asked) sync() kmsg.Request {
 	for _, words := range a.texts("owns") {
 		member, held, _ := strings.Cut(words, ":")
 		g := kmsg.NewSyncGroupRequestGroupAssignment()
-		g.MemberID, g.MemberAssignment = a.s.ids.real(member), assignment(a.t, held)
+		g.MemberID, g.MemberAssignment = a.s.ids.real(member), assignment(a.Command, held)
 		q.GroupAssignment = append(q.GroupAssignment, g)
 	}
 	for _, words := range a.texts("assign") {
@@ -182,7 +156,7 @@ func (a asked) sync() kmsg.Request {
 func (a asked) heartbeat() kmsg.Request {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.Version, q.Group = a.version(4), a.subject
-	q.MemberID, q.InstanceID = a.s.ids.real(a.text("member", "")), a.nullable("instance")
+	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
 	q.Generation = a.number("generation", -1)
 	return q
 }
@@ -206,14 +180,14 @@ func (a asked) leave() kmsg.Request {
 func (a asked) commit() kmsg.Request {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group = a.version(10), a.subject
-	q.MemberID, q.InstanceID = a.s.ids.real(a.text("member", "")), a.nullable("instance")
+	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
 	q.Generation = a.number("generation", -1)
 	q.RetentionTimeMillis = int64(a.number("retention", -1))
 	for _, words := range a.texts("offsets") {
 		parts := strings.SplitN(words, ":", 3)
 		name, partition, _ := strings.Cut(parts[0], "/")
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = number(a.t, partition), int64(number(a.t, parts[1]))
+		p.Partition, p.Offset = int32(a.ParseInt(partition)), int64(a.ParseInt(parts[1]))
 		p.LeaderEpoch = 3
 		if len(parts) > 2 {
 			p.Metadata = &parts[2]
@@ -242,7 +216,7 @@ func (a asked) id(name string) [16]byte {
 func (a asked) fetch() kmsg.Request {
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.Version, q.Group = a.version(10), a.subject
-	q.RequireStable = a.text("stable", "") == "yes"
+	q.RequireStable = a.Option("stable", "") == "yes"
 	member := a.nullable("member")
 	for _, id := range strings.Split(a.subject, ",") {
 		group := kmsg.NewOffsetFetchRequestGroup()
@@ -251,7 +225,7 @@ func (a asked) fetch() kmsg.Request {
 	}
 	for _, words := range a.texts("topics") {
 		name, text, _ := strings.Cut(words, "/")
-		partition := number(a.t, text)
+		partition := int32(a.ParseInt(text))
 		i := slices.IndexFunc(q.Topics, func(t kmsg.OffsetFetchRequestTopic) bool {
 			return t.Topic == name
 		})
@@ -275,7 +249,7 @@ func (a asked) fetch() kmsg.Request {
 func (a asked) describe() kmsg.Request {
 	q := kmsg.NewPtrDescribeGroupsRequest()
 	q.Version, q.Groups = a.version(6), strings.Split(a.subject, ",")
-	q.IncludeAuthorizedOperations = a.nullable("operations") != nil
+	q.IncludeAuthorizedOperations = a.Has("operations")
 	return q
 }
 
@@ -297,7 +271,7 @@ func (a asked) offsetDelete() kmsg.Request {
 	for _, words := range a.texts("topics") {
 		name, partition, _ := strings.Cut(words, "/")
 		topic, p := kmsg.NewOffsetDeleteRequestTopic(), kmsg.NewOffsetDeleteRequestTopicPartition()
-		topic.Topic, p.Partition = name, number(a.t, partition)
+		topic.Topic, p.Partition = name, int32(a.ParseInt(partition))
 		topic.Partitions = append(topic.Partitions, p)
 		q.Topics = append(q.Topics, topic)
 	}

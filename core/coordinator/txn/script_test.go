@@ -1,26 +1,20 @@
 package txn_test
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/txn"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"pgregory.net/rapid"
 )
 
-// A script in testdata is a story: blocks parted by blank lines, each one step and, line by line,
-// what it came to. Lines beginning # are the storyteller's. A producer is id/epoch. The steps:
+// TestScripts runs the scripts in testdata. A producer is written as id/epoch. The commands are:
 //
 //	init ID [PRODUCER]               whoever has the id from now on, or the one who had it
 //	add ID PRODUCER PARTITION...     the transaction writes to partitions; verify only asks
@@ -31,85 +25,52 @@ import (
 //	reload                           another coordinator reads the log, of which compaction has
 //	                                 left the last record of each id
 //	version N                        transaction.version is finalized
-//
-//	go test ./core/coordinator/txn -run Scripts -rewrite      writes what the steps came to
-var rewrite = flag.Bool("rewrite", false, "write what the steps of the scripts came to")
-
 func TestScripts(t *testing.T) {
-	paths, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(paths) == 0 {
-		t.Fatal(paths, err)
-	}
-	for _, path := range paths {
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
-			raw, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			w := newWorld(t)
-			for i, block := range strings.Split(strings.TrimRight(string(raw), "\n"), "\n\n") {
-				if i > 0 {
-					w.say("")
-				}
-				for _, line := range strings.Split(block, "\n") {
-					w.say("%s", line)
-					if !strings.HasPrefix(line, "#") {
-						w.play(strings.Fields(line))
-						break // the rest is what it came to
-					}
-				}
-			}
-			if *rewrite {
-				if err := os.WriteFile(path, []byte(w.story.String()), 0o644); err != nil {
-					t.Fatal(err)
-				}
-				return
-			}
-			if diff := cmp.Diff(string(raw), w.story.String()); diff != "" {
-				t.Error(diff)
-			}
-		})
-	}
+	format := script.Format{Prefixes: []string{"log:", "answer:", "marker:"}}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		w := newWorld(t)
+		for c := range commands {
+			w.play(c)
+			c.Printf("%s", &w.story)
+			w.story.Reset()
+		}
+	})
 }
 
-func (w *world) play(words []string) {
-	switch verb := words[0]; verb {
+func (w *world) play(c *script.Command) {
+	switch c.Name {
 	case "pass":
-		d, err := time.ParseDuration(words[1])
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		w.pass(d)
+		w.pass(c.Duration(0))
 	case "reload":
 		w.reload()
 	case "version":
-		w.settings.Version = int16(number(w.t, words[1]))
+		w.settings.Version = int16(c.Int(0))
 	case "tell":
-		w.tell(words[1:])
+		w.tell(c.Rest())
 	case "clean":
 		w.step(w.machine.CleanUp(w.moment()))
 	default:
-		w.ask(w.request(verb, words[1:]))
+		w.ask(request(c))
 	}
 }
 
-func (w *world) request(verb string, words []string) kmsg.Request {
-	switch strings.TrimRight(verb, "4") {
+func request(c *script.Command) kmsg.Request {
+	switch strings.TrimRight(c.Name, "4") {
 	case "init":
 		q := kmsg.NewPtrInitProducerIDRequest()
-		q.Version, q.TransactionalID, q.TransactionTimeoutMillis = 5, &words[0], 60_000
-		if len(words) > 1 {
-			q.ProducerID, q.ProducerEpoch = producer(w.t, words[1])
+		q.Version, q.TransactionalID, q.TransactionTimeoutMillis = 5, new(c.Arg(0)), 60_000
+		if c.NArg() > 1 {
+			q.ProducerID, q.ProducerEpoch = producer(c)
 		}
 		return q
 	case "add", "verify":
 		q := kmsg.NewPtrAddPartitionsToTxnRequest()
 		q.Version = 5
 		one := kmsg.NewAddPartitionsToTxnRequestTransaction()
-		one.TransactionalID, one.VerifyOnly = words[0], verb == "verify"
-		one.ProducerID, one.ProducerEpoch = producer(w.t, words[1])
-		for _, name := range words[2:] {
-			p := partition(w.t, name)
+		one.TransactionalID, one.VerifyOnly = c.Arg(0), c.Name == "verify"
+		one.ProducerID, one.ProducerEpoch = producer(c)
+		for _, name := range c.Rest() {
+			p := partition(c, name)
 			one.Topics = append(one.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic{
 				Topic: p.Topic, Partitions: []int32{int32(p.Partition)}})
 		}
@@ -117,22 +78,22 @@ func (w *world) request(verb string, words []string) kmsg.Request {
 		return q
 	case "commit", "abort":
 		q := kmsg.NewPtrEndTxnRequest()
-		q.Version, q.TransactionalID, q.Commit = 5, words[0], strings.HasPrefix(verb, "commit")
-		if strings.HasSuffix(verb, "4") {
+		q.Version, q.TransactionalID, q.Commit = 5, c.Arg(0), strings.HasPrefix(c.Name, "commit")
+		if strings.HasSuffix(c.Name, "4") {
 			q.Version = 4
 		}
-		q.ProducerID, q.ProducerEpoch = producer(w.t, words[1])
+		q.ProducerID, q.ProducerEpoch = producer(c)
 		return q
 	case "describe":
 		q := kmsg.NewPtrDescribeTransactionsRequest()
-		q.TransactionalIDs = words
+		q.TransactionalIDs = c.Rest()
 		return q
 	case "list":
 		q := kmsg.NewPtrListTransactionsRequest()
-		q.Version, q.StateFilters = 1, words
+		q.Version, q.StateFilters = 1, c.Rest()
 		return q
 	}
-	w.t.Fatalf("there is no step %q", verb)
+	c.Fatalf("unknown command")
 	return nil
 }
 
@@ -172,23 +133,14 @@ func answered(response kmsg.Response) string {
 	return fmt.Sprintf("%T", response)
 }
 
-func producer(t rapid.TB, text string) (id int64, epoch int16) {
-	left, right, _ := strings.Cut(text, "/")
-	return number(t, left), int16(number(t, right))
+func producer(c *script.Command) (id int64, epoch int16) {
+	left, right, _ := strings.Cut(c.Arg(1), "/")
+	return int64(c.ParseInt(left)), int16(c.ParseInt(right))
 }
 
-func partition(t rapid.TB, text string) record.Partition {
+func partition(c *script.Command, text string) record.Partition {
 	at := strings.LastIndexByte(text, '-')
-	return record.Partition{Topic: text[:at], Partition: kafka.Partition(number(t, text[at+1:]))}
-}
-
-func number(t rapid.TB, text string) int64 {
-	t.Helper()
-	n := int64(0)
-	if _, err := fmt.Sscan(text, &n); err != nil {
-		t.Fatal(err)
-	}
-	return n
+	return record.Partition{Topic: text[:at], Partition: kafka.Partition(c.ParseInt(text[at+1:]))}
 }
 
 var _ coordinator.Machine = (*txn.Coordinator)(nil)

@@ -1,56 +1,31 @@
 package record_test
 
 import (
-	"bufio"
 	"encoding/hex"
 	"encoding/json"
-	"flag"
 	"fmt"
-	"os"
-	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"odradek/core/metadata/record"
+	"odradek/internal/base/script"
 )
-
-var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
 // TestKafkasBytes reads records that Apache Kafka 4.3 wrote, prints what they
 // say beside their bytes, and writes the same bytes again.
 func TestKafkasBytes(t *testing.T) {
-	const path = "testdata/kafka-4.3.txt"
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	scanner := bufio.NewScanner(strings.NewReader(string(raw)))
-	scanner.Buffer(nil, 1<<20)
-	for scanner.Scan() {
-		line := scanner.Text()
-		fields := strings.Fields(line)
-		switch {
-		case strings.HasPrefix(line, "record "):
-			fmt.Fprintln(&out, line)
-			fmt.Fprintln(&out, "  "+reencode(t, fields[1]))
-		case strings.HasPrefix(line, "control "):
-			fmt.Fprintln(&out, line)
-			fmt.Fprintln(&out, "  "+reencodeControl(t, fields[1], fields[2]))
-		case strings.HasPrefix(line, "  "):
-		default:
-			fmt.Fprintln(&out, line)
+	format := script.Format{Indent: "  "}
+	script.Run(t, "testdata/kafka-4.3.txt", format, func(t *testing.T, commands script.Commands) {
+		for c := range commands {
+			switch c.Name {
+			case "record":
+				c.Printf("%s", reencode(t, c.Arg(0)))
+			case "control":
+				c.Printf("%s", reencodeControl(t, c.Arg(0), c.Arg(1)))
+			default:
+				c.Fatalf("unknown command")
+			}
 		}
-	}
-	if *rewrite {
-		if err := os.WriteFile(path, []byte(out.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if diff := cmp.Diff(string(raw), out.String()); diff != "" {
-		t.Fatal(diff)
-	}
+	})
 }
 
 func unhex(t *testing.T, text string) []byte {

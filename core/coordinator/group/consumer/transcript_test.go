@@ -3,22 +3,18 @@ package consumer_test
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/assert/golden"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
-// A transcript in testdata is a story: blocks parted by blank lines, each what somebody
-// does, as words, and then what comes of it: an answer (->) and records (log:). Lines
-// that begin with # tell the story. What can be done:
+// TestTranscripts runs the scripts in testdata. The output is responses (->) and records (log:).
 //
 //	topics a=3 b=0              a has 3 partitions now, b is gone
 //	set session=10s interval=1s size=2 assignors=range,uniform
@@ -31,62 +27,41 @@ import (
 //	wait 10s                    time passes, and what is due happens
 //	describe
 //	reload                      the broker starts anew, from the compacted log
-//
-//	go test ./core/coordinator/group/consumer -run Transcripts -rewrite
-func TestTranscripts(t *testing.T) { golden.Scripts(t, "testdata/*.txt", tell) }
-
-// tell does what a transcript says, and writes it with what came of it.
-func tell(t *testing.T, story string) string {
-	w := newWorld()
-	var out []string
-	for _, block := range strings.Split(strings.TrimSpace(story), "\n\n") {
-		var lines []string
-		for _, line := range strings.Split(block, "\n") {
-			if strings.HasPrefix(line, "->") || strings.HasPrefix(line, "log:") {
-				continue
-			}
-			lines = append(lines, line)
-			if !strings.HasPrefix(line, "#") {
-				lines = append(lines, w.do(t, strings.Fields(line))...)
-			}
+func TestTranscripts(t *testing.T) {
+	format := script.Format{Prefixes: []string{"->", "log:"}}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		w := newWorld()
+		for c := range commands {
+			c.Printf("%s", strings.Join(w.do(c), "\n"))
 		}
-		out = append(out, strings.Join(lines, "\n"))
-	}
-	return strings.Join(out, "\n\n") + "\n"
+	})
 }
 
 // do does one thing and returns what came of it.
-func (w *world) do(t *testing.T, words []string) (lines []string) {
-	t.Helper()
-	options := optionsOf(words[1:])
-	switch words[0] {
+func (w *world) do(c *script.Command) (lines []string) {
+	switch c.Name {
 	case "topics":
 		sizes := map[string]int32{}
-		for name, value := range options {
-			sizes[name] = int32(number(t, value))
+		for name, value := range c.Options() {
+			sizes[name] = int32(c.ParseInt(value))
 		}
 		w.topics = w.topics.with(sizes)
 	case "set":
-		w.set(t, options)
+		w.set(c)
 	case "join", "beat":
-		q := w.heartbeat(t, words[0] == "join", words[1], options)
-		return w.outcome(w.send(q))
+		return w.outcome(w.send(w.heartbeat(c)))
 	case "commit":
-		return []string{"-> " + w.commit(t, words[1], options, words[len(words)-1])}
+		return []string{"-> " + w.commit(c)}
 	case "fetch":
-		id := &words[1]
+		id := new(c.Arg(0))
 		if *id == "nobody" {
 			id = nil
 		}
 		return []string{"-> " + w.group.CheckFetch(id,
-			kafka.MemberEpoch(number(t, options["epoch"]))).String()}
+			kafka.MemberEpoch(c.ParseInt(c.Option("epoch", "")))).String()}
 	case "wait":
-		d, err := time.ParseDuration(words[1])
-		if err != nil {
-			t.Fatal(err)
-		}
 		start := w.now
-		w.pass(w.now.Plus(d), func(at kafka.Instant, d coordinator.Decision) {
+		w.pass(w.now.Plus(c.Duration(0)), func(at kafka.Instant, d coordinator.Decision) {
 			if due := w.outcome(d); len(due) > 0 {
 				lines = append(lines, fmt.Sprintf("-> after %v", at.Since(start)))
 				lines = append(lines, due...)
@@ -99,66 +74,45 @@ func (w *world) do(t *testing.T, words []string) (lines []string) {
 		w.group = loaded(w.log)
 		w.group.Resume(w.call())
 	default:
-		t.Fatalf("%q is nothing one can do", words)
+		c.Fatalf("unknown command")
 	}
 	return lines
 }
 
-func optionsOf(words []string) map[string]string {
-	options := map[string]string{}
-	for _, word := range words {
-		if name, value, found := strings.Cut(word, "="); found {
-			options[name] = value
-		}
-	}
-	return options
-}
-
-func number(t *testing.T, text string) int {
-	t.Helper()
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return n
-}
-
-func (w *world) set(t *testing.T, options map[string]string) {
-	for name, value := range options {
-		d, _ := time.ParseDuration(value)
+func (w *world) set(c *script.Command) {
+	for name, value := range c.Options() {
 		switch name {
 		case "session":
-			w.settings.SessionTimeout = d
+			w.settings.SessionTimeout = c.ParseDuration(value)
 		case "interval":
-			w.settings.AssignmentInterval = d
+			w.settings.AssignmentInterval = c.ParseDuration(value)
 		case "size":
-			w.settings.MaxSize = number(t, value)
+			w.settings.MaxSize = c.ParseInt(value)
 		case "assignors":
 			w.settings.Assignors = strings.Split(value, ",")
 		default:
-			t.Fatalf("%q cannot be set", name)
+			c.Fatalf("unknown setting %s", name)
 		}
 	}
 }
 
 // heartbeat makes a request of words.
-func (w *world) heartbeat(t *testing.T, joins bool, name string,
-	options map[string]string) *kmsg.ConsumerGroupHeartbeatRequest {
+func (w *world) heartbeat(c *script.Command) *kmsg.ConsumerGroupHeartbeatRequest {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	q.Version, q.Group, q.MemberID = 1, "g", name
-	if name == "none" {
+	q.Version, q.Group, q.MemberID = 1, "g", c.Arg(0)
+	if q.MemberID == "none" {
 		q.MemberID = ""
 	}
-	if joins {
+	if c.Name == "join" {
 		q.MemberEpoch, q.RebalanceTimeoutMillis = 0, 60_000
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	}
-	for option, value := range options {
+	for option, value := range c.Options() {
 		switch option {
 		case "v":
-			q.Version = int16(number(t, value))
+			q.Version = int16(c.ParseInt(value))
 		case "epoch":
-			q.MemberEpoch = int32(number(t, value))
+			q.MemberEpoch = int32(c.ParseInt(value))
 		case "instance":
 			q.InstanceID = &value
 		case "rack":
@@ -168,17 +122,13 @@ func (w *world) heartbeat(t *testing.T, joins bool, name string,
 		case "regex":
 			q.SubscribedTopicRegex = &value
 		case "timeout":
-			d, err := time.ParseDuration(value)
-			if err != nil {
-				t.Fatal(err)
-			}
-			q.RebalanceTimeoutMillis = int32(d.Milliseconds())
+			q.RebalanceTimeoutMillis = int32(c.ParseDuration(value).Milliseconds())
 		case "names":
 			q.SubscribedTopicNames = listOf(value, ",")
 		case "owned":
-			q.Topics = w.owned(t, value)
+			q.Topics = w.owned(c, value)
 		default:
-			t.Fatalf("%q is not in a heartbeat", option)
+			c.Fatalf("unknown option %s", option)
 		}
 	}
 	return q
@@ -192,14 +142,14 @@ func listOf(text, separator string) []string {
 }
 
 // owned reads a:0,1+b:2.
-func (w *world) owned(t *testing.T, text string) []kmsg.ConsumerGroupHeartbeatRequestTopic {
+func (w *world) owned(c *script.Command, text string) []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	owned := []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	for _, part := range listOf(text, "+") {
 		name, numbers, _ := strings.Cut(part, ":")
 		topic := kmsg.NewConsumerGroupHeartbeatRequestTopic()
 		topic.TopicID = w.topics.ids[name]
 		for _, n := range listOf(numbers, ",") {
-			topic.Partitions = append(topic.Partitions, int32(number(t, n)))
+			topic.Partitions = append(topic.Partitions, int32(c.ParseInt(n)))
 		}
 		owned = append(owned, topic)
 	}
@@ -254,21 +204,19 @@ func kafkaPartitions(plain []int32) []kafka.Partition {
 	return partitions
 }
 
-func (w *world) commit(t *testing.T, id string, options map[string]string, at string) string {
-	by := consumer.Committer{MemberID: id, Version: 9,
-		Epoch: kafka.MemberEpoch(number(t, options["epoch"]))}
+func (w *world) commit(c *script.Command) string {
+	id, at := c.Arg(0), c.Arg(c.NArg()-1)
+	by := consumer.Committer{MemberID: id, Version: int16(c.IntOption("v", 9)),
+		Epoch: kafka.MemberEpoch(c.ParseInt(c.Option("epoch", "")))}
 	if id == "nobody" {
 		by.MemberID = ""
-	}
-	if v := options["v"]; v != "" {
-		by.Version = int16(number(t, v))
 	}
 	check, code := w.group.CheckCommit(by)
 	if code != kafka.None {
 		return code.String()
 	}
 	name, partition, _ := strings.Cut(at, ":")
-	return check.Partition(w.topics.ids[name], kafka.Partition(number(t, partition))).String()
+	return check.Partition(w.topics.ids[name], kafka.Partition(c.ParseInt(partition))).String()
 }
 
 func (w *world) describe() []string { return w.describeOf(w.group.Describe(w.call())) }

@@ -4,60 +4,42 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"odradek/core/coordinator/group/record"
+	"odradek/internal/base/script"
 )
-
-var rewrite = flag.Bool("rewrite", false, "update the golden files")
 
 // TestKafkasBytes reads the records in testdata, prints what they say beside their
 // bytes, and writes them again. A line beginning "says" or "ours" is ours; the others
 // are Kafka's.
 func TestKafkasBytes(t *testing.T) {
-	const path = "testdata/kafka-4.3.txt"
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	var key []byte
-	var remark string
-	records := 0
-	for line := range strings.Lines(string(raw)) {
-		line = strings.TrimSuffix(line, "\n")
-		word, rest, _ := strings.Cut(line, " ")
-		if word == "says" || word == "ours" {
-			continue
+	format := script.Format{Prefixes: []string{"says ", "ours "}}
+	script.Run(t, "testdata/kafka-4.3.txt", format, func(t *testing.T, commands script.Commands) {
+		var key []byte
+		old, records := false, 0
+		for c := range commands {
+			if n := len(c.Comments); n > 0 {
+				old = strings.HasPrefix(c.Comments[n-1], "# old: ")
+			}
+			switch c.Name {
+			case "key":
+				key = unhex(t, c.Arg(0))
+			case "value":
+				records++
+				c.Printf("%s", again(t, key, unhex(t, c.Arg(0)), old))
+			default:
+				c.Fatalf("unknown command")
+			}
 		}
-		fmt.Fprintln(&out, line)
-		switch word {
-		case "#":
-			remark = rest
-		case "key":
-			key = unhex(t, rest)
-		case "value":
-			records++
-			out.WriteString(again(t, key, unhex(t, rest), strings.HasPrefix(remark, "old: ")))
+		if records < 30 {
+			t.Fatalf("only %d records", records)
 		}
-	}
-	if records < 30 {
-		t.Fatalf("only %d records in %s", records, path)
-	}
-	if *rewrite {
-		if err := os.WriteFile(path, []byte(out.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if diff := cmp.Diff(string(raw), out.String()); diff != "" && !*rewrite {
-		t.Fatal(diff)
-	}
+	})
 }
 
 // again reads a record and writes it. What is old may be written otherwise in the same

@@ -2,19 +2,16 @@ package share_test
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/assert/golden"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
-// A script has one command per line, followed by its indented output. Records are shown by key
-// type, negative for tombstones. Run with -rewrite to update the output.
+// TestScripts runs the scripts in testdata. Records are shown by key type, negative for tombstones.
 //
 //	topic NAME PARTITIONS     create or grow a topic; 0 deletes it
 //	join MEMBER TOPIC...      heartbeat with epoch 0
@@ -26,45 +23,43 @@ import (
 //	commit TOPIC              OffsetCommit
 //	advance MS, max-size N, delete-group, list, clean-up, failover
 func TestScripts(t *testing.T) {
-	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, text string) string {
+	format := script.Format{Indent: "  "}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
 		w := newWorld(t)
-		for line := range strings.Lines(text) {
-			if line[0] == ' ' {
-				continue
-			}
-			if w.out.WriteString(line); line[0] != '#' && line[0] != '\n' {
-				w.run(line)
-			}
+		for c := range commands {
+			w.execute(c)
+			c.Printf("%s", &w.out)
+			w.out.Reset()
 		}
-		return w.out.String()
 	})
 }
 
-func (w *world) run(line string) {
-	words := strings.Fields(line)
-	number, _ := strconv.Atoi(words[len(words)-1]) // not every command has one
-	switch words[0] {
+func (w *world) run(line string) { w.execute(script.Parse(w.t, line)) }
+
+func (w *world) execute(c *script.Command) {
+	switch c.Name {
 	case "topic":
-		w.topics.set(words[1], int32(number))
+		w.topics.set(c.Arg(0), int32(c.Int(1)))
 	case "join":
-		w.heartbeat(words[1], 0, words[2:])
+		w.heartbeat(c.Arg(0), 0, append([]string{}, c.Rest()...))
 	case "beat":
-		w.heartbeat(words[1], w.epochs[words[1]], append([]string(nil), words[2:]...))
+		w.heartbeat(c.Arg(0), w.epochs[c.Arg(0)], c.Rest())
 	case "epoch":
-		w.heartbeat(words[1], int32(number), nil)
+		w.heartbeat(c.Arg(0), int32(c.Int(1)), nil)
 	case "work":
-		w.work(len(words) > 1)
+		w.work(c.Has("lost"))
 	case "reset":
-		w.reset(words[1], kafka.Offset(number))
+		w.reset(c.Arg(0), kafka.Offset(c.Int(1)))
 	case "delete":
+		topic := c.Arg(0)
 		w.update(func(g *share.Group, c *share.Call) *share.Rejection {
 			_, rejected := g.BeginDelete(c,
-				func(id kafka.TopicID) bool { return w.topics.name(id) == words[1] })
+				func(id kafka.TopicID) bool { return w.topics.name(id) == topic })
 			return rejected
 		})
 	case "commit":
 		r := w.send(&kmsg.OffsetCommitRequest{Version: 8, Group: "g", Generation: -1,
-			Topics: []kmsg.OffsetCommitRequestTopic{{Topic: words[1],
+			Topics: []kmsg.OffsetCommitRequestTopic{{Topic: c.Arg(0),
 				Partitions: []kmsg.OffsetCommitRequestTopicPartition{{}}}}})
 		w.print(kafka.ErrorCode(r.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode))
 	case "delete-group":
@@ -75,15 +70,15 @@ func (w *world) run(line string) {
 			w.print(g.Group, g.GroupType, g.GroupState)
 		}
 	case "advance":
-		w.advance(number)
+		w.advance(c.Int(0))
 	case "max-size":
-		w.settings.MaxSize = number
+		w.settings.MaxSize = c.Int(0)
 	case "clean-up":
 		w.write(w.CleanUp(w.moment))
 	case "failover":
 		w.Coordinator = w.load(w.compacted(len(w.log), true))
 	default:
-		w.t.Fatalf("unknown command %q", line)
+		c.Fatalf("unknown command")
 	}
 	w.advance(0)
 }

@@ -90,7 +90,7 @@ func (w *world) write(d coordinator.Decision) {
 	w.Verify()
 }
 
-func (w *world) print(values ...any) { w.out.WriteString("  " + fmt.Sprintln(values...)) }
+func (w *world) print(values ...any) { fmt.Fprintln(&w.out, values...) }
 
 func (w *world) send(q kmsg.Request) kmsg.Response {
 	d, _ := w.Handle(w.moment, []coordinator.Request{{Body: q}})

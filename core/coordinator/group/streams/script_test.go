@@ -3,9 +3,6 @@ package streams_test
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,66 +10,41 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/assert/golden"
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
-// TestScripts runs the files in testdata. A line is a command, an indented line is its output, and
-// a heading (#) starts with a new coordinator.
+// TestScripts runs the scripts in testdata. Each comment starts a scenario with a new coordinator.
 func TestScripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("no scripts: %v", err)
-	}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s := &script{}
-		for line := range strings.Lines(string(text)) {
-			if line[0] == ' ' {
-				continue
+	script.Run(t, "testdata/*.txt", script.Indented(), func(t *testing.T, commands script.Commands) {
+		var s scenario
+		for c := range commands {
+			if len(c.Comments) > 0 {
+				s = scenario{world: newWorld(t), clients: map[string]*client{}}
 			}
-			s.out.WriteString(line)
-			if words := strings.Fields(line); line[0] == '#' {
-				s.world, s.clients = newWorld(t), map[string]*client{}
-			} else if len(words) > 0 {
-				s.run(words[0], words[1:])
-			}
+			s.run(c)
 		}
-		golden.Check(t, file, s.out.String())
-	}
+	})
 }
 
-type script struct {
+type scenario struct {
 	*world
 	clients map[string]*client
-	out     strings.Builder
 }
 
-func (s *script) print(format string, arguments ...any) {
-	s.out.WriteString("    " + strings.TrimSpace(fmt.Sprintf(format, arguments...)) + "\n")
-}
-
-func number(text string) int32 {
-	n, _ := strconv.Atoi(text) // an omitted number is 0
-	return int32(n)
-}
-
-func (s *script) run(command string, args []string) {
-	seconds := func() time.Duration { return time.Duration(number(args[0])) * time.Second }
-	switch command {
+func (s *scenario) run(c *script.Command) {
+	seconds := func() time.Duration { return time.Duration(c.Int(0)) * time.Second }
+	switch c.Name {
 	case "topic":
-		s.setTopic(args[0], number(args[1]))
+		s.setTopic(c.Arg(0), int32(c.Int(1)))
 	case "topology":
-		s.topology.Subtopologies = parseTopology(args...)
+		s.topology.Subtopologies = parseTopology(c.Rest()...)
 	case "standbys":
-		s.settings.StandbyReplicas = int(number(args[0]))
+		s.settings.StandbyReplicas = c.Int(0)
 	case "max-size":
-		s.settings.MaxSize = int(number(args[0]))
+		s.settings.MaxSize = c.Int(0)
 	case "initial-delay":
 		s.settings.InitialRebalanceDelay = seconds()
 	case "interval":
@@ -85,33 +57,33 @@ func (s *script) run(command string, args []string) {
 	case "failover":
 		s.failOver(len(s.log), true)
 	case "beat":
-		s.beat(args[0], args[1:])
+		s.beat(c)
 	case "commit", "txn-commit": // MEMBER EPOCH TOPIC PARTITION
-		s.print("%v", s.commit(strings.Trim(args[0], "-"), number(args[1]), args[2], number(args[3]),
-			command != "commit"))
+		c.Printf("%v", s.commit(strings.Trim(c.Arg(0), "-"), int32(c.Int(1)), c.Arg(2),
+			int32(c.Int(3)), c.Name != "commit"))
 	case "describe":
 		d := s.describe()
-		s.print("%s, epoch %d, assignment epoch %d", d.State, d.Epoch, d.AssignmentEpoch)
+		c.Printf("%s, epoch %d, assignment epoch %d", d.State, d.Epoch, d.AssignmentEpoch)
 		for _, m := range d.Members {
-			s.print("%s: epoch %d, target %s", m.MemberID, m.MemberEpoch,
+			c.Printf("%s: epoch %d, target %s", m.MemberID, m.MemberEpoch,
 				formatTasks(m.TargetAssignment.ActiveTasks, m.TargetAssignment.StandbyTasks))
 		}
 	case "list":
-		r := s.call(&kmsg.ListGroupsRequest{StatesFilter: args}).(*kmsg.ListGroupsResponse)
+		r := s.call(&kmsg.ListGroupsRequest{StatesFilter: c.Rest()}).(*kmsg.ListGroupsResponse)
 		for _, g := range r.Groups {
-			s.print("%s %s", g.GroupType, g.GroupState)
+			c.Printf("%s %s", g.GroupType, g.GroupState)
 		}
 	case "stored":
 		for r := range s.machine.Stored() {
-			s.print("%T", r)
+			c.Printf("%T", r)
 		}
 	default:
-		s.print("%v", kafka.ErrorCode(s.otherAPI(command)))
+		c.Printf("%v", kafka.ErrorCode(s.otherAPI(c)))
 	}
 }
 
-func (s *script) otherAPI(command string) int16 {
-	switch command {
+func (s *scenario) otherAPI(c *script.Command) int16 {
+	switch c.Name {
 	case "delete":
 		r := s.call(&kmsg.DeleteGroupsRequest{Groups: []string{"g"}})
 		return r.(*kmsg.DeleteGroupsResponse).Groups[0].ErrorCode
@@ -128,71 +100,76 @@ func (s *script) otherAPI(command string) int16 {
 			SubscribedTopicNames: []string{"in"}})
 		return r.(*kmsg.ShareGroupHeartbeatResponse).ErrorCode
 	}
-	s.t.Fatalf("unknown command %s", command)
+	c.Fatalf("unknown command")
 	return 0
 }
 
 // beat sends a heartbeat. The client first switches to its assigned tasks unless it is "busy", and
 // then processes the response unless that is "lost".
-func (s *script) beat(id string, options []string) {
-	c := cmp.Or(s.clients[id], &client{id: id})
-	s.clients[id] = c
-	if !slices.Contains(options, "busy") {
-		c.owned = c.assigned
+func (s *scenario) beat(c *script.Command) {
+	id := c.Arg(0)
+	member := cmp.Or(s.clients[id], &client{id: id})
+	s.clients[id] = member
+	if !c.Has("busy") {
+		member.owned = member.assigned
 	}
-	q := s.request(c)
-	for _, option := range options {
-		applyOption(q, option)
-	}
+	q := s.request(member)
+	applyOptions(q, c)
 	written := len(s.log)
 	r := s.call(q).(*kmsg.StreamsGroupHeartbeatResponse)
-	if !slices.Contains(options, "lost") {
-		c.receive(r)
+	if !c.Has("lost") {
+		member.receive(r)
 	}
 	if r.ErrorCode != 0 {
-		s.print("%v: %s", kafka.ErrorCode(r.ErrorCode), *r.ErrorMessage)
+		c.Printf("%v: %s", kafka.ErrorCode(r.ErrorCode), *r.ErrorMessage)
 		if len(s.log) > written {
 			s.t.Errorf("a rejected heartbeat wrote records: %s", *r.ErrorMessage)
 		}
 		return
 	}
 	if r.ActiveTasks == nil {
-		s.print("epoch %d", r.MemberEpoch)
+		c.Printf("epoch %d", r.MemberEpoch)
 	} else {
-		s.print("epoch %d, %s", r.MemberEpoch, formatTasks(r.ActiveTasks, r.StandbyTasks))
+		c.Printf("epoch %d, %s", r.MemberEpoch, formatTasks(r.ActiveTasks, r.StandbyTasks))
 	}
 	for _, status := range r.Status {
-		s.print("status %d: %s", status.StatusCode, status.StatusDetail)
+		c.Printf("status %d: %s", status.StatusCode, status.StatusDetail)
 	}
 	for _, topic := range s.missing {
-		s.print("needs %s with %d partitions", topic.Topic, topic.NumPartitions)
+		c.Printf("needs %s with %d partitions", topic.Topic, topic.NumPartitions)
 	}
 	for _, e := range r.PartitionsByUserEndpoint {
 		for _, p := range e.ActivePartitions {
-			s.print("%s serves %s %v", e.UserEndpoint.Host, p.Topic, p.Partitions)
+			c.Printf("%s serves %s %v", e.UserEndpoint.Host, p.Topic, p.Partitions)
 		}
 	}
 }
 
-func applyOption(q *heartbeat, option string) {
-	switch name, value, _ := strings.Cut(option, "="); name {
-	case "leave":
+func applyOptions(q *heartbeat, c *script.Command) {
+	if c.Has("leave") {
 		q.MemberEpoch, q.Topology = -1, nil
-	case "epoch":
-		q.MemberEpoch, q.Topology = number(value), nil
-	case "topology-epoch":
-		q.Topology.Epoch = number(value)
-	case "shutdown":
+	}
+	if c.Has("shutdown") {
 		q.ShutdownApplication = true
-	case "host":
-		q.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: value}
-	case "instance":
-		q.InstanceID = &value
-	case "tag":
-		q.ClientTags = append(q.ClientTags, kmsg.StreamsGroupHeartbeatRequestClientTag{Key: value})
-	case "owns":
-		id, partition, _ := strings.Cut(value, "_")
-		q.ActiveTasks = tasks.Set{{Subtopology: id, Partition: number(partition)}}.Wire()
+	}
+	for name, value := range c.Options() {
+		switch name {
+		case "epoch":
+			q.MemberEpoch, q.Topology = int32(c.ParseInt(value)), nil
+		case "topology-epoch":
+			q.Topology.Epoch = int32(c.ParseInt(value))
+		case "host":
+			q.UserEndpoint = &kmsg.StreamsGroupHeartbeatRequestUserEndpoint{Host: value}
+		case "instance":
+			q.InstanceID = &value
+		case "tag":
+			q.ClientTags = append(q.ClientTags, kmsg.StreamsGroupHeartbeatRequestClientTag{Key: value})
+		case "owns":
+			id, partition, _ := strings.Cut(value, "_")
+			q.ActiveTasks = tasks.Set{{Subtopology: id, Partition: int32(c.ParseInt(partition))}}.Wire()
+		default:
+			c.Fatalf("unknown option %s", name)
+		}
 	}
 }
 
@@ -215,7 +192,8 @@ func parseTopology(words ...string) (list []topology.Subtopology) {
 		var join kmsg.StreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup
 		for part := range strings.SplitSeq(word, ",") {
 			name, count, _ := strings.Cut(part[1:], ":")
-			info := kmsg.TopicInfo{Topic: name, NumPartitions: number(count)}
+			partitions, _ := strconv.Atoi(count) // 0 if omitted
+			info := kmsg.TopicInfo{Topic: name, NumPartitions: int32(partitions)}
 			switch part[0] {
 			case '>':
 				s.RepartitionSinkTopics = append(s.RepartitionSinkTopics, name)

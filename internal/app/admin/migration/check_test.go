@@ -2,7 +2,6 @@ package migration
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -14,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker"
-	"odradek/core/assert/golden"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/admin"
+	"odradek/internal/base/script"
 )
 
 const nodeSettings = `node.id=1
@@ -99,25 +98,19 @@ func (f fixture) write(name, text string) {
 
 // TestFindings applies the changes on each "$" line, and prints the findings that are not ok.
 func TestFindings(t *testing.T) {
-	golden.Scripts(t, "testdata/*.txt", func(t *testing.T, script string) string {
-		var out strings.Builder
-		for line := range strings.Lines(script) {
-			changes, ok := strings.CutPrefix(strings.TrimSpace(line), "$ ")
-			if !ok {
-				continue
-			}
+	format := script.Format{Prompt: "$ "}
+	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
+		for c := range commands {
 			f := newFixture(t)
-			for change := range strings.SplitSeq(changes, " & ") {
+			for change := range strings.SplitSeq(c.Text, " & ") {
 				f.apply(change)
 			}
-			out.WriteString(line)
 			for _, found := range f.evaluate() {
 				if found.Status != OK {
-					fmt.Fprintf(&out, "  %s: %s\n", found.Status, strings.ReplaceAll(found.Summary, f.dir, "DIR"))
+					c.Printf("  %s: %s", found.Status, strings.ReplaceAll(found.Summary, f.dir, "DIR"))
 				}
 			}
 		}
-		return out.String()
 	})
 }
 
