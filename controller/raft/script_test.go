@@ -1,149 +1,134 @@
 package raft
 
 import (
-	"fmt"
-	"strconv"
-	"strings"
+	"slices"
 	"testing"
-	"time"
 
-	"odradek/core/assert/golden"
 	"odradek/core/kafka"
+	"odradek/internal/base/script"
 )
 
-// TestScripts plays stories. A line is a command:
+// TestScripts runs the scripts in testdata, which are transcripts of the protocol.
+// transcript_test.go explains their output. Disk writes and messages take no time. The commands are:
 //
-//	nodes 3 [observers 1]   begin with new nodes
-//	only 1 2                these hear each other, and nobody else anybody
-//	all                     everybody hears everybody
-//	cut 1 3                 what node 1 sends to node 3 is lost
-//	await 3 2               everything happens until node 3 has two records
-//	wait 2s                 let time pass, and everything happen that does
-//	elect 2 with 1 3        node 2 wins an election among these, who hear nobody else then
-//	propose 1 a             a record is appended, if node 1 leads
-//	crash 1, start 1        what is not on disk is gone
-//	resign 1                node 1 is asked to give up
-//	add 1 4, remove 1 4     node 1 is asked to make node 4 a voter, or take that back
-//	snapshot 1              node 1 replaces what is committed by a snapshot
-//	records 1               how many records an answer has at most
-//
-// What has happened, and how the nodes are then, is below it.
-func TestScripts(t *testing.T) { golden.Scripts(t, "testdata/*.txt", playScript) }
-
-func playScript(t *testing.T, script string) string {
-	p := &player{}
-	var out strings.Builder
-	for _, line := range strings.Split(strings.TrimSuffix(script, "\n"), "\n") {
-		switch {
-		case strings.HasPrefix(line, "    "):
-			continue // what came last time
-		case line == "" || strings.HasPrefix(line, "#"):
-			out.WriteString(line + "\n")
-			continue
+//	cluster voters=3 [observers=1]   start a new cluster; node IDs start at 1
+//	elect 2 with 1 3                 partition 2 1 3, then skip the nodes' own clocks ahead until
+//	                                 node 2 wins; meanwhile the other nodes' requests are dropped
+//	append 1 a                       the leader, node 1, appends the record "a"
+//	resign 1                         ask node 1 to resign, as a controlled shutdown does
+//	add-voter 1 4, remove-voter 1 4  ask node 1 to add or remove voter 4
+//	snapshot 1                       node 1 replaces its committed records with a snapshot
+//	crash 1, restart 1               a crash loses all unflushed state
+//	partition 1 2                    drop all messages except those among these nodes
+//	drop 1 3                         also drop the messages from node 1 to node 3
+//	heal                             deliver all messages again
+//	advance 2s                       let time pass
+//	advance-until 3 log-end=2        let time pass until node 3 has flushed two records
+//	fetch-max-records 1              limit the size of Fetch responses
+//	messages off, messages on        hide messages, for a setup that another script shows
+func TestScripts(t *testing.T) {
+	script.Run(t, "testdata/*.txt", script.Indented(), func(t *testing.T, commands script.Commands) {
+		var p player
+		for c := range commands {
+			p.play(c)
+			c.Printf("%s", p.w.transcript.flush())
+			if table := p.w.table(); table != p.shown {
+				c.Printf("%s", table)
+				p.shown = table
+			}
+			if p.w.broken != "" {
+				c.Fatalf("%s", p.w.broken)
+			}
 		}
-		out.WriteString(line + "\n")
-		p.play(t, strings.Fields(line))
-		for _, told := range p.w.story[p.told:] {
-			out.WriteString("    " + told + "\n")
-		}
-		p.told = len(p.w.story)
-		if now := p.w.table(); now != p.shown {
-			out.WriteString(now)
-			p.shown = now
-		}
-		if p.w.broken != "" {
-			t.Errorf("%s: %s", line, p.w.broken)
-		}
-	}
-	return out.String()
+	})
 }
 
-// player is a script that is being played.
+// player executes a script.
 type player struct {
 	w      *world
 	voters int
-	told   int
-	shown  string
+	// shown is the last table printed.
+	shown string
 }
 
-func (p *player) play(t *testing.T, words []string) {
-	number := func(i int) int {
-		if i >= len(words) {
-			return 0
-		}
-		n, err := strconv.Atoi(words[i])
-		if err != nil {
-			t.Fatalf("%v: %v", words, err)
-		}
-		return n
+// play executes a command that applies to the cluster or its network, and passes on any other.
+func (p *player) play(c *script.Command) {
+	switch w := p.w; c.Name {
+	case "cluster":
+		p.voters, p.shown = c.IntOption("voters", 3), ""
+		p.w = newWorld(p.voters, c.IntOption("observers", 0), 1)
+		p.w.transcript = &transcript{world: p.w, last: map[stream]string{}, printed: map[int]bool{}}
+	case "partition":
+		w.only(nodeIDs(c))
+	case "heal":
+		clear(w.cut)
+	case "advance":
+		w.settle(c.Duration(0))
+	case "fetch-max-records":
+		w.most = c.Int(0)
+	case "messages":
+		w.transcript.hidden = !c.Has("on") && c.Has("off")
+	default:
+		p.playOn(w.machine(kafka.BrokerID(c.Int(0))), c)
 	}
-	if words[0] == "nodes" {
-		p.voters, p.told, p.shown = number(1), 0, ""
-		p.w = newWorld(p.voters, number(3), 1)
+}
+
+// playOn executes a command whose first argument is a node.
+func (p *player) playOn(m *machine, c *script.Command) {
+	switch c.Name {
+	case "elect":
+		if !c.Has("with") {
+			c.Fatalf("want: elect ID with ID...")
+		}
+		p.w.elect(m, nodeIDs(c))
+	case "append":
+		if !m.propose(c.Arg(1)) {
+			c.Fatalf("the node is not the leader")
+		}
+	case "resign":
+		m.step(Resign{})
+	case "add-voter":
+		m.step(&Change{Tag: -1, Add: Voter{ID: kafka.BrokerID(c.Int(1))}})
+	case "remove-voter":
+		m.step(&Change{Tag: -1, Remove: Voter{ID: kafka.BrokerID(c.Int(1))}})
+	case "restart":
+		m.start(p.voters)
+	case "drop":
+		p.w.cut[[2]kafka.BrokerID{m.self.ID, kafka.BrokerID(c.Int(1))}] = true
+	case "snapshot":
+		m.takeSnapshot()
 		return
-	}
-	var m *machine
-	if words[0] != "only" && words[0] != "records" && words[0] != "wait" && len(words) > 1 {
-		m = p.w.machine(kafka.BrokerID(number(1)))
-	}
-	switch words[0] {
-	case "only":
-		p.w.only(words[1:])
-	case "all":
-		clear(p.w.cut)
-	case "cut":
-		p.w.cut[[2]kafka.BrokerID{m.self.ID, kafka.BrokerID(number(2))}] = true
-		p.w.quiet()
-	case "await":
-		for range 10_000 {
-			if m.log.flushed >= number(2) {
-				return
+	case "crash":
+		m.crash()
+		return
+	case "advance-until":
+		for steps := 0; m.log.flushed < c.IntOption("log-end", 0); steps++ {
+			if steps == 10_000 {
+				c.Fatalf("the log does not reach that offset")
 			}
 			p.w.once(kafka.Never - 1)
 		}
-		t.Fatalf("%v: it does not come", words)
-	case "wait":
-		lasts, err := time.ParseDuration(words[1])
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.w.settle(lasts)
-	case "elect":
-		p.w.elect(m, words[3:])
-	case "propose":
-		m.propose(words[2])
-		p.w.quiet()
-	case "crash":
-		m.crash()
-	case "start":
-		m.start(p.voters)
-		p.w.quiet()
-	case "resign":
-		m.step(Resign{})
-		p.w.quiet()
-	case "add":
-		m.step(&Change{Tag: -1, Add: Voter{ID: kafka.BrokerID(number(2))}})
-		p.w.quiet()
-	case "remove":
-		m.step(&Change{Tag: -1, Remove: Voter{ID: kafka.BrokerID(number(2))}})
-		p.w.quiet()
-	case "snapshot":
-		m.takeSnapshot()
-	case "records":
-		p.w.most = number(1)
+		return
 	default:
-		t.Fatalf("no command is called %s", words[0])
+		c.Fatalf("unknown command")
 	}
+	p.w.quiet()
+}
+
+// nodeIDs parses the remaining arguments.
+func nodeIDs(c *script.Command) (ids []kafka.BrokerID) {
+	for _, word := range c.Rest() {
+		ids = append(ids, kafka.BrokerID(c.ParseInt(word)))
+	}
+	return ids
 }
 
 // only cuts all links but those among some nodes.
-func (w *world) only(names []string) {
+func (w *world) only(ids []kafka.BrokerID) {
 	clear(w.cut)
-	among := strings.Join(names, " ")
 	for _, a := range w.machines {
 		for _, b := range w.machines {
-			if !strings.Contains(among, fmt.Sprint(a.self.ID)) ||
-				!strings.Contains(among, fmt.Sprint(b.self.ID)) {
+			if !slices.Contains(ids, a.self.ID) || !slices.Contains(ids, b.self.ID) {
 				w.cut[[2]kafka.BrokerID{a.self.ID, b.self.ID}] = true
 			}
 		}
@@ -166,8 +151,8 @@ func (w *world) quiet() {
 
 // elect has a node win an election with the votes of others, which hear nobody else from then on.
 // Their clocks go ahead until they have given up on a leader.
-func (w *world) elect(m *machine, names []string) {
-	w.only(append(names, fmt.Sprint(m.self.ID)))
+func (w *world) elect(m *machine, ids []kafka.BrokerID) {
+	w.only(append(ids, m.self.ID))
 	w.speaker = m.self.ID
 	defer func() { w.speaker = 0; w.quiet() }()
 	for range 1000 {
@@ -182,36 +167,4 @@ func (w *world) elect(m *machine, names []string) {
 			}
 		}
 	}
-}
-
-// table shows the nodes, each with its log: the epoch of each record, and a | behind what is
-// committed as far as the node knows.
-func (w *world) table() string {
-	var b strings.Builder
-	for _, m := range w.machines {
-		if m.node == nil {
-			fmt.Fprintf(&b, "    %d down         log %s\n", m.self.ID, m.logText(-1))
-			continue
-		}
-		fmt.Fprintf(&b, "    %d %-11s epoch %d, log %s\n", m.self.ID, m.node.Role(),
-			m.node.State().Epoch, m.logText(int(m.node.HighWatermark())))
-	}
-	return b.String()
-}
-
-func (m *machine) logText(highWatermark int) string {
-	var items []string
-	if m.log.start > 0 {
-		items = append(items, fmt.Sprintf("[%d]", m.log.start))
-	}
-	for i, e := range m.log.entries {
-		if i < m.log.start {
-			continue
-		}
-		items = append(items, fmt.Sprintf("%s@%d", e.Value, e.Epoch))
-		if i+1 == highWatermark {
-			items = append(items, "|")
-		}
-	}
-	return strings.Join(items, " ")
 }

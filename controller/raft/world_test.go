@@ -64,6 +64,8 @@ type machine struct {
 	events []Event
 	// incoming are the records of the answer that is being taken in.
 	incoming []entry
+	// role is the last role, epoch and leader added to the story.
+	role string
 }
 
 // counter is a Random that the seed of a test decides.
@@ -106,6 +108,8 @@ type world struct {
 	committed []entry
 	broken    string
 	story     []string
+	// transcript adds the messages to the story. It is nil except in scripts.
+	transcript *transcript
 }
 
 var testTiming = Timing{Election: time.Second, Fetch: 2 * time.Second, Backoff: time.Second,
@@ -121,13 +125,14 @@ func newWorld(voters, observers int, seed uint64) *world {
 	for _, m := range w.machines {
 		m.start(voters)
 	}
+	w.story = nil // every node starts unattached
 	return w
 }
 
 func (w *world) machine(id kafka.BrokerID) *machine { return w.machines[id-1] }
 
 func (w *world) tell(format string, args ...any) {
-	w.story = append(w.story, fmt.Sprintf(format, args...))
+	w.story = append(w.story, w.transcript.timestamp()+fmt.Sprintf(format, args...))
 }
 
 func (w *world) fail(format string, args ...any) {
@@ -168,7 +173,7 @@ func (m *machine) crash() {
 	if m.node != nil && len(m.saving) == 0 {
 		m.loss = m.node.Loss
 	}
-	m.node, m.saving, m.held, m.events = nil, nil, nil, nil
+	m.node, m.saving, m.held, m.events, m.role = nil, nil, nil, nil, ""
 	m.log.entries = m.log.entries[:m.log.flushed]
 	w := m.world
 	w.flight = slices.DeleteFunc(w.flight, func(p *packet) bool {
@@ -190,6 +195,7 @@ func (m *machine) step(event Event) {
 	}
 	for ; len(m.events) > 0 && m.node != nil; m.events = m.events[1:] {
 		m.carryOut(m.node.Step(m.now(), m.events[0]))
+		m.noteRole()
 	}
 	m.events = nil
 	if m.node != nil {
@@ -256,7 +262,7 @@ func (m *machine) takeSnapshot() {
 
 // install takes over the leader's snapshot, with the voters that it has.
 func (m *machine) install(from *memoryLog, end int) {
-	m.world.tell("%d gets a snapshot up to %d", m.self.ID, end)
+	m.world.tell("%d installs the snapshot that ends at offset %d", m.self.ID, end)
 	m.log = memoryLog{slices.Clone(from.entries[:end]), end, end, end}
 	for i := end - 1; i >= 0; i-- {
 		if voters := votersOf(m.log.entries[i]); voters != nil {
@@ -268,7 +274,7 @@ func (m *machine) install(from *memoryLog, end int) {
 }
 
 func (m *machine) truncate(to int) {
-	m.world.tell("%d truncates to %d", m.self.ID, to)
+	m.world.tell("%d truncates its log to offset %d", m.self.ID, to)
 	if to < len(m.log.entries) {
 		m.log.entries = slices.Clone(m.log.entries[:to])
 	}
@@ -286,7 +292,7 @@ func (m *machine) send(effect Effect) {
 		asked := w.asked[e.Tag]
 		delete(w.asked, e.Tag)
 		if asked == nil { // a change of voters
-			w.tell("%d answers %v", m.self.ID, e.Answer.Code)
+			w.tell("%d responds to the voter change: %v", m.self.ID, e.Answer.Code)
 			return
 		}
 		back := &packet{from: m.self.ID, to: asked.from, request: asked.request, tag: e.Tag,
@@ -307,11 +313,14 @@ func (w *world) deliver(p *packet) {
 	switch {
 	case w.cut[[2]kafka.BrokerID{p.from, p.to}] || to.node == nil ||
 		p.answer == nil && w.speaker != 0 && w.speaker != p.from:
+		w.transcript.add(p, false)
 		w.lose(p)
 	case p.answer == nil:
+		w.transcript.add(p, true)
 		w.asked[p.tag] = p
 		to.step(&Asked{Request: p.request, Tag: p.tag})
 	default:
+		w.transcript.add(p, true)
 		answer := *p.answer
 		answer.Batches = nil
 		if q, ok := p.request.(*Fetch); ok {
@@ -369,7 +378,6 @@ func votersOf(e entry) []Voter {
 
 func (m *machine) lead(epoch kafka.LeaderEpoch) {
 	w := m.world
-	w.tell("%d leads epoch %d", m.self.ID, epoch)
 	if other, led := w.leaders[epoch]; led && other != m.self.ID {
 		w.fail("R-ElectionSafety: %d and %d lead epoch %d", other, m.self.ID, epoch)
 	}
@@ -381,7 +389,7 @@ func (m *machine) lead(epoch kafka.LeaderEpoch) {
 			break
 		}
 	}
-	m.propose("leads")
+	m.propose("LeaderChange")
 }
 
 // propose appends a record if the machine leads.
@@ -417,7 +425,7 @@ func (m *machine) commit(to int) {
 		}
 	}
 	if to > len(w.committed) {
-		w.tell("%d commits up to %d", m.self.ID, to)
+		w.tell("%d advances the high watermark to %d", m.self.ID, to)
 		w.committed = slices.Clone(m.log.entries[:to])
 	}
 }
