@@ -8,8 +8,8 @@ import (
 	"odradek/internal/base/script"
 )
 
-// TestScripts runs the scripts in testdata, which are transcripts of the protocol.
-// transcript_test.go explains their output. Disk writes and messages take no time. The commands are:
+// TestScripts runs the scripts in testdata, which are transcripts of the protocol. See transcript
+// for their output. Disk writes and messages take no time. The commands are:
 //
 //	cluster voters=3 [observers=1]   start a new cluster; node IDs start at 1
 //	elect 2 with 1 3                 partition 2 1 3, then skip the nodes' own clocks ahead until
