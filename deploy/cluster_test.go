@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/process"
 	"odradek/internal/testserver"
 )
 
@@ -36,7 +37,7 @@ type container struct {
 	mounts []string
 	// live and ready are the URLs of the probes.
 	live, ready string
-	process     *testserver.Process
+	process     *process.Process
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -105,6 +106,9 @@ func (n *container) shell(script string) (out string) {
 
 func (n *container) start() { n.process = start(n.t, n.exec(n.command...)) }
 
+// stop requires a clean shutdown.
+func (n *container) stop() { check(n.t, n.process.Stop(syscall.SIGTERM, 2*time.Minute)) }
+
 // awaitProbe waits for a response whose status code and body begin with want.
 func (n *container) awaitProbe(url, want string) {
 	n.t.Helper()
@@ -119,15 +123,15 @@ func (n *container) awaitProbe(url, want string) {
 }
 
 // start runs a server until the test ends, and prints its log if the test fails.
-func start(t *testing.T, command *exec.Cmd) *testserver.Process {
-	process, err := testserver.Start(command, filepath.Join(t.TempDir(), "log"))
+func start(t *testing.T, command *exec.Cmd) *process.Process {
+	server, err := process.Start(command, process.Options{})
 	check(t, err)
 	t.Cleanup(func() {
-		if process.Stop(syscall.SIGKILL); t.Failed() {
-			t.Log(process.Err())
+		if server.Kill(); t.Failed() {
+			t.Logf("%s: %v; its log ends with: %s", command.Path, server.State(), server.Log())
 		}
 	})
-	return process
+	return server
 }
 
 func needTools(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"syscall"
 	"testing"
 )
 
@@ -25,7 +24,7 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 		alertname=~"Odradek(NodeDown|BrokerFenced|UnderReplicated)"}`
 	p.await("sum(odradek_ready) == 3 and on () absent(" + outage + ")")
 
-	last.process.Stop(syscall.SIGKILL)
+	last.process.Kill()
 	p.await("count(count by (alertname) (" + outage + ")) == 3")
 	first.shell("echo during | odradek produce orders -b 127.0.0.1:29092")
 

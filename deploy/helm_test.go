@@ -3,7 +3,6 @@ package deploy
 import (
 	"fmt"
 	"os/exec"
-	"syscall"
 	"testing"
 	"time"
 
@@ -81,14 +80,13 @@ func TestRollingRestartAndColdStart(t *testing.T) {
 	coldStart()
 	first.shell("odradek topics create orders --if-not-exists")
 	for i, n := range c.nodes {
-		n.process.Stop(syscall.SIGTERM)
-		expectText(t, n.process.Err().Error(), "exit status 0")
+		n.stop()
 		c.nodes[(i+1)%3].shell(fmt.Sprintf("echo without-%d | odradek produce orders", i))
 		n.start()
 		n.awaitProbe(n.ready, "200")
 	}
 	for _, n := range c.nodes {
-		n.process.Stop(syscall.SIGKILL)
+		n.process.Kill()
 	}
 	coldStart()
 	expectText(t, first.shell("odradek consume orders --until-end"),
@@ -106,7 +104,7 @@ func TestPodIsNotReadyUntilItHasCaughtUp(t *testing.T) {
 	first.shell("odradek topics create orders --if-not-exists " +
 		"-c 'follower.replication.throttled.replicas=*'")
 	first.shell("odradek configs alter broker 2 follower.replication.throttled.rate=1000")
-	last.process.Stop(syscall.SIGTERM)
+	last.stop()
 	first.shell(`yes "$(printf %01000d 0)" | head -n 30000 | odradek produce orders`)
 	last.start()
 	last.awaitProbe(last.ready, "503 replicas outside the ISR: 1")

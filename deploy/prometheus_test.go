@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"odradek/internal/testserver"
+	"odradek/internal/base/process"
 )
 
 func TestAlertRules(t *testing.T) {
@@ -47,7 +47,7 @@ scrape_configs: [{job_name: %q, static_configs: [{targets: [%s]}]}]`
 type prometheus struct {
 	t       *testing.T
 	address string
-	process *testserver.Process
+	process *process.Process
 }
 
 // startPrometheus shortens the intervals and the alerts' delays to a second.

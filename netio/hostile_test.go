@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"runtime"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
+	"odradek/internal/base/procfs"
 	"odradek/netio"
 )
 
@@ -67,15 +67,11 @@ func TestABadLengthClosesItsConnection(t *testing.T) {
 // residentBytes is the memory of this process.
 func residentBytes(t testing.TB) int {
 	t.Helper()
-	text, err := os.ReadFile("/proc/self/statm")
-	if err != nil {
+	memory, err := procfs.ReadMemory(os.Getpid())
+	if errors.Is(err, os.ErrNotExist) {
 		t.Skipf("no /proc: %v", err)
 	}
-	pages, err := strconv.Atoi(strings.Fields(string(text))[1])
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pages * os.Getpagesize()
+	return int(sure(memory, err).Resident)
 }
 
 func TestAnnouncedBytesCostNothing(t *testing.T) {

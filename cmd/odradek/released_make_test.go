@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"odradek/internal/base/process"
 )
 
 var releasedProgram = flag.String("released", "", "regenerate testdata/released with this "+
@@ -135,14 +137,12 @@ func startReleased(t *testing.T, dir string) (*testBroker, *os.Process) {
 	c := exec.Command(*releasedProgram, "serve", "--listeners", "PLAINTEXT://127.0.0.1:0",
 		"--log.dirs", dir, "--shards", "2")
 	c.Stdout, c.Stderr = b.log, b.log
-	if err := c.Start(); err != nil {
+	child, err := process.Start(c, process.Options{})
+	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = c.Process.Kill() }) // normally it has already exited
-	go func() {
-		_ = c.Wait() // reported through the exit status
-		b.status <- c.ProcessState.ExitCode()
-	}()
+	t.Cleanup(child.Kill) // normally it has already exited
+	go func() { b.status <- child.State().ExitCode() }()
 	b.address = b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)
 	return b, c.Process
 }

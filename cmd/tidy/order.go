@@ -90,12 +90,12 @@ const testOrder = `
 		core/metadata/record, replica, controller, controller/raft, broker,
 		internal/app/admin/migration, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
-	diskio, netio/certs < netio;
+	diskio, netio/certs, internal/base/procfs < netio;
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	jepsen/live < streams;
 	node < internal/base/truncation, internal/app/console;
-	core/assert/golden, internal/testserver, node < connect, examples;
+	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
 `
 
 // moduleOrder is where other modules may be used: "module < packages". A ^

@@ -2,7 +2,6 @@ package mirror_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -22,6 +21,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/mirror"
 	"odradek/connect/worker"
+	"odradek/internal/base/process"
 	"odradek/node/nodetest"
 )
 
@@ -235,8 +235,9 @@ func (s *site) spawn(settings []string) (kill func()) {
 	command := exec.Command(os.Args[0], append([]string{"worker", s.broker}, settings...)...)
 	command.Stderr = s.Output()
 	_, err := command.StdinPipe()
-	s.must(errors.Join(err, command.Start()))
-	kill = func() { _, _ = command.Process.Kill(), command.Wait() }
-	s.Cleanup(kill)
-	return kill
+	s.must(err)
+	worker, err := process.Start(command, process.Options{})
+	s.must(err)
+	s.Cleanup(worker.Kill)
+	return worker.Kill
 }

@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -17,7 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/testserver"
+	"odradek/internal/base/process"
 	"odradek/node/nodetest"
 )
 
@@ -66,30 +64,30 @@ func TestKilledWorkers(t *testing.T) {
 			}
 			return true
 		})
-		process := f.startWorker(broker, fmt.Sprintf("store.url=%s flush.size=%d %s", endpoint, 100+7*i,
+		worker := f.startWorker(broker, fmt.Sprintf("store.url=%s flush.size=%d %s", endpoint, 100+7*i,
 			formats[i%len(formats)]))
 		<-reached
-		process.Stop(syscall.SIGKILL)
+		worker.Kill()
 		close(killed)
 	}
-	process := f.startWorker(broker, "rotate.schedule.interval.ms=100")
-	defer process.Stop(syscall.SIGKILL)
+	worker := f.startWorker(broker, "rotate.schedule.interval.ms=100")
+	defer worker.Kill()
 	for sum := int64(0); sum < records; {
 		offsets, err := kadm.NewClient(client).FetchOffsets(t.Context(), "connect-archive")
-		check(t, cmp.Or(err, process.Err()))
+		check(t, cmp.Or(err, worker.Err()))
 		sum = 0
 		offsets.Each(func(o kadm.OffsetResponse) { sum += o.At })
 	}
 	f.expectEachOnce(records)
 }
 
-func (f *fixture) startWorker(broker, settings string) *testserver.Process {
+func (f *fixture) startWorker(broker, settings string) *process.Process {
 	encoded, err := json.Marshal(f.with(settings + " name=archive connector.class=s3-sink topics=t " +
 		`value.converter.schema.content={"type":"int64"}`))
 	check(f, err)
 	command := exec.Command(os.Args[0], broker)
 	command.Env = []string{workerVariable + "=" + string(encoded)}
-	process, err := testserver.Start(command, filepath.Join(f.TempDir(), "worker.log"))
+	worker, err := process.Start(command, process.Options{Name: "the worker"})
 	check(f, err)
-	return process
+	return worker
 }

@@ -14,10 +14,17 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"odradek/internal/base/process"
+	"odradek/internal/base/procfs"
+	"odradek/internal/base/wait"
 )
 
 // restartTimeout limits the wait for a killed server's backends to release their shared memory.
 const restartTimeout = 10 * time.Second
+
+// immediateShutdown stops the server at once. Unlike SIGKILL, it releases the shared memory.
+const immediateShutdown = syscall.SIGQUIT
 
 // PostgresServer is a PostgreSQL cluster on 127.0.0.1 with logical replication, password
 // authentication and the database "postgres".
@@ -29,7 +36,7 @@ type PostgresServer struct {
 	bin, dir string
 	settings []string
 	owner    *syscall.Credential // nil unless this process is root
-	process  *Process            // nil while killed
+	process  *process.Process    // nil while killed
 }
 
 // StartPostgres creates a cluster in a temporary directory and waits until it accepts connections.
@@ -169,25 +176,27 @@ func (s *PostgresServer) start() (err error) {
 		"fsync=off", "timezone=UTC", "dynamic_shared_memory_type=mmap"}, s.settings...) {
 		arguments = append(arguments, "-c", setting)
 	}
-	s.process, err = Start(s.asOwner("postgres", arguments...), filepath.Join(s.dir, "log"))
+	s.process, err = process.Start(s.asOwner("postgres", arguments...),
+		process.Options{LogPath: filepath.Join(s.dir, "log"), OrphanSignal: immediateShutdown})
 	if err != nil {
 		return err
 	}
-	return s.process.await(func(ctx context.Context) error {
+	ready := func(ctx context.Context) error {
 		_, err := s.Query(ctx, "postgres", "SELECT")
 		return err
-	})
+	}
+	return s.process.Await(context.Background(), pollInterval, startTimeout, ready)
 }
 
 // Kill sends SIGKILL to the server and its backends.
 func (s *PostgresServer) Kill() {
-	if s.process != nil && s.process.Err() == nil {
-		// A stopped parent reaps no children, so their process IDs cannot be reused.
-		s.process.Signal(syscall.SIGSTOP)
-		for _, pid := range children(s.process.command.Process.Pid) {
+	if s.process != nil && s.process.Signal(syscall.SIGSTOP) == nil {
+		// A stopped parent reaps no children, so their process IDs cannot be reused. Backends that
+		// the system does not list exit by themselves soon after their parent.
+		for _, pid := range procfs.Children(s.process.PID()) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
 		}
-		s.process.Stop(syscall.SIGKILL)
+		s.process.Kill()
 	}
 	s.process = nil
 }
@@ -197,17 +206,14 @@ func (s *PostgresServer) Kill() {
 func (s *PostgresServer) Restart(settings ...string) error {
 	s.Kill()
 	s.settings = append(s.settings, settings...)
-	for began := time.Now(); ; time.Sleep(pollInterval) {
-		if err := s.start(); !errors.Is(err, errExited) || time.Since(began) > restartTimeout {
-			return err
-		}
-	}
+	exited := func(err error) bool { return errors.Is(err, process.ErrExited) }
+	return wait.Retry(context.Background(), pollInterval, restartTimeout, exited, s.start)
 }
 
 // Close stops the server and deletes its data.
 func (s *PostgresServer) Close() error {
 	if s.process != nil {
-		s.process.Stop(syscall.SIGQUIT) // immediate shutdown, which releases shared memory
+		_ = s.process.Stop(immediateShutdown, startTimeout) // the data is discarded anyway
 		s.process = nil
 	}
 	return os.RemoveAll(s.dir)

@@ -9,10 +9,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"odradek/internal/base/process"
 )
 
 // S3Server is SeaweedFS's S3 gateway on 127.0.0.1. It checks request signatures.
@@ -25,7 +26,7 @@ type S3Server struct {
 	Client *minio.Client
 
 	dir     string
-	process *Process
+	process *process.Process
 }
 
 // StartS3 starts `weed` from PATH in a temporary directory and waits until it stores objects.
@@ -72,10 +73,11 @@ func (s *S3Server) start(weed string) error {
 	if err != nil {
 		return err
 	}
-	if s.process, err = Start(command, filepath.Join(s.dir, "log")); err != nil {
+	s.process, err = process.Start(command, process.Options{LogPath: filepath.Join(s.dir, "log")})
+	if err != nil {
 		return err
 	}
-	return s.process.await(s.probe)
+	return s.process.Await(context.Background(), pollInterval, startTimeout, s.probe)
 }
 
 // probe creates the bucket and checks that a volume accepts writes.
@@ -97,8 +99,6 @@ func (s *S3Server) probe(ctx context.Context) error {
 
 // Close stops the server and deletes its data.
 func (s *S3Server) Close() error {
-	if s.process != nil {
-		s.process.Stop(syscall.SIGKILL)
-	}
+	s.process.Kill()
 	return os.RemoveAll(s.dir)
 }

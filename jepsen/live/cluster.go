@@ -92,10 +92,19 @@ func (c *cluster) relay() (err error) {
 // replicated reports whether leadership can move to another broker.
 func (c *cluster) replicated() bool { return len(c.processes) > 1 }
 
+// pids maps node IDs to process IDs.
+func (c *cluster) pids() map[int]int {
+	pids := map[int]int{}
+	for _, p := range c.processes {
+		pids[p.Self.ID] = p.PID()
+	}
+	return pids
+}
+
 // start launches the brokers that are not running, and returns when all respond.
 func (c *cluster) start(ctx context.Context) error {
 	for _, p := range c.processes {
-		if p.command == nil {
+		if p.child == nil {
 			if err := p.Launch(); err != nil {
 				return err
 			}

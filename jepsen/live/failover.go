@@ -170,7 +170,7 @@ func (r *failoverRun) inject(ctx context.Context, p *Process) (heal func() error
 	case LeaderFrozen:
 		heal, err = p.Thaw, p.Freeze()
 	case LeaderCutOff:
-		r.cluster.relays.isolate(p, r.cluster.processes)
+		r.cluster.relays.isolate(p.Self.ID, r.cluster.pids())
 		heal = func() error { r.cluster.relays.heal(); return nil }
 	case Restarted:
 		if err = p.Stop(ctx); err == nil {

@@ -97,7 +97,7 @@ func (r *killRun) freeze(ctx context.Context, p *Process, round *Round) (err err
 // isolate partitions a broker from the others until its partitions have new leaders.
 func (r *killRun) isolate(ctx context.Context, p *Process, round *Round) (err error) {
 	round.Cut = true
-	r.cluster.relays.isolate(p, r.cluster.processes)
+	r.cluster.relays.isolate(p.Self.ID, r.cluster.pids())
 	defer r.cluster.relays.heal()
 	round.Takeover, err = r.probe.await(ctx, time.Now())
 	return err

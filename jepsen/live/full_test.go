@@ -177,9 +177,8 @@ func (d *fullDisk) startWithoutSpace(file string) {
 func (d *fullDisk) stop() {
 	d.Helper()
 	began := time.Now()
-	d.must(d.process.command.Process.Signal(syscall.SIGTERM))
-	d.must(<-d.process.exited)
-	d.process.command = nil
+	d.must(d.process.child.Stop(syscall.SIGTERM, stepTimeout))
+	d.process.child = nil
 	d.Logf("stopped in %v", time.Since(began).Round(time.Millisecond))
 }
 

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
+	"slices"
 	"syscall"
+
+	"odradek/internal/base/procfs"
 )
 
 // ownerOf returns the process among pids that holds the other end of a loopback connection, or 0.
@@ -18,11 +19,8 @@ func ownerOf(c net.Conn, pids []int) int {
 	}
 	socket := fmt.Sprintf("socket:[%d]", inode)
 	for _, pid := range pids {
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
-		for _, file := range files {
-			if target, err := os.Readlink(file); err == nil && target == socket {
-				return pid
-			}
+		if slices.Contains(procfs.OpenFiles(pid), socket) {
+			return pid
 		}
 	}
 	return 0

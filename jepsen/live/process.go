@@ -11,12 +11,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"syscall"
 	"time"
 
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/process"
 )
 
 const (
@@ -27,8 +26,6 @@ const (
 	readyPoll = time.Millisecond
 	// pingTimeout limits one request to a starting broker.
 	pingTimeout = 5 * time.Second
-	// logTailBytes is how much of the broker's log an error quotes.
-	logTailBytes = 2000
 )
 
 // Process is a broker process that listens on loopback. It can be started and killed repeatedly,
@@ -53,17 +50,20 @@ type Process struct {
 	// StartTimeout limits Await. The default is one minute.
 	StartTimeout time.Duration
 
-	command *exec.Cmd
-	exited  chan error
+	// child is nil while the broker is not running.
+	child *process.Process
 	// killed is set from a Kill to the next start.
 	killed bool
-	log    *os.File
+	// prepared is set once the port has been chosen and the log created.
+	prepared bool
 	// logStart is the position in the log at which the current process's output begins.
 	logStart int64
 }
 
 // DataDir returns the broker's log directory.
 func (p *Process) DataDir() string { return filepath.Join(p.Dir, "data") }
+
+func (p *Process) logPath() string { return filepath.Join(p.Dir, "broker.log") }
 
 // Launch starts the broker without waiting for it to respond.
 func (p *Process) Launch() error {
@@ -81,46 +81,27 @@ func (p *Process) Launch() error {
 	if arguments = append(arguments, p.Settings...); p.Arguments != nil {
 		arguments = p.Arguments
 	}
-	p.command = exec.Command(p.Binary, arguments...)
-	p.command.Stdout, p.command.Stderr = p.log, p.log
-	position, err := p.log.Seek(0, io.SeekEnd)
+	log, err := os.Stat(p.logPath())
 	if err != nil {
 		return err
 	}
-	p.logStart = position
-	p.exited = make(chan error, 1)
-	started := make(chan error)
-	go supervise(p.command, started, p.exited) // until the process exits
-	if err := <-started; err != nil {
-		p.command = nil
-		return fmt.Errorf("start %s: %w", p.Binary, err)
-	}
-	return nil
-}
-
-// supervise runs a command, and reports the results of its start and its exit.
-func supervise(c *exec.Cmd, started, exited chan<- error) {
-	// For killWithParent, the parent is the thread that starts the process.
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	c.SysProcAttr = killWithParent()
-	err := c.Start()
-	if started <- err; err == nil {
-		exited <- c.Wait()
-	}
+	p.logStart = log.Size()
+	p.child, err = process.Start(exec.Command(p.Binary, arguments...),
+		process.Options{Name: "the broker", LogPath: p.logPath()})
+	return err
 }
 
 // PID returns the broker's process ID, or 0 if it is not running.
 func (p *Process) PID() int {
-	if p.command == nil {
+	if p.child == nil {
 		return 0
 	}
-	return p.command.Process.Pid
+	return p.child.PID()
 }
 
-// prepare chooses a port and opens the log, once.
+// prepare chooses a port and creates the log, once.
 func (p *Process) prepare() (err error) {
-	if p.log != nil {
+	if p.prepared {
 		return nil
 	}
 	if p.Self.ID == 0 {
@@ -134,7 +115,8 @@ func (p *Process) prepare() (err error) {
 	if err := os.MkdirAll(p.Dir, 0o755); err != nil {
 		return err
 	}
-	p.log, err = os.Create(filepath.Join(p.Dir, "broker.log"))
+	err = os.WriteFile(p.logPath(), nil, 0o666)
+	p.prepared = err == nil
 	return err
 }
 
@@ -152,51 +134,37 @@ func (p *Process) Start(ctx context.Context) (time.Duration, error) {
 
 // Await waits until a launched broker responds.
 func (p *Process) Await(ctx context.Context) error {
-	timeout := cmp.Or(p.StartTimeout, readyTimeout)
-	deadline := time.After(timeout)
-	for {
-		err := ping(p.Self.Clients)
-		if err == nil {
-			return nil
-		}
-		select {
-		case ended := <-p.exited:
-			p.command = nil
-			return fmt.Errorf("the broker exited during startup (%v); its log ends with: %s",
-				ended, p.Said())
-		case <-deadline:
-			return fmt.Errorf("the broker did not respond within %v (%w); its log ends with: %s",
-				timeout, err, p.Said())
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(readyPoll):
-		}
+	if p.child == nil {
+		return errors.New("the broker is not running")
 	}
+	err := p.child.Await(ctx, readyPoll, cmp.Or(p.StartTimeout, readyTimeout),
+		func(context.Context) error { return ping(p.Self.Clients) })
+	if errors.Is(err, process.ErrExited) {
+		p.child = nil
+	}
+	return err
 }
 
 // Kill sends SIGKILL to the broker and waits for it to exit.
 func (p *Process) Kill() {
-	if p.command == nil {
-		return
+	if p.child != nil {
+		p.child.Kill()
+		p.child, p.killed = nil, true
 	}
-	// An error means that the process has already exited.
-	_ = p.command.Process.Kill()
-	<-p.exited
-	p.command, p.killed = nil, true
 }
 
 // Stop sends SIGTERM to the broker and waits for a clean shutdown.
 func (p *Process) Stop(ctx context.Context) error {
-	if err := p.command.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := p.child.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
 	select {
-	case err := <-p.exited:
-		code := p.command.ProcessState.ExitCode()
-		p.command = nil
-		if err != nil && code != 128+int(syscall.SIGTERM) { // the JVM's status after SIGTERM
+	case <-p.child.Exited():
+		state := p.child.State()
+		p.child = nil
+		if !state.Success() && state.ExitCode() != 128+int(syscall.SIGTERM) { // the JVM's status
 			return fmt.Errorf("the broker did not shut down cleanly (%w); its log ends with: %s",
-				err, p.Said())
+				&exec.ExitError{ProcessState: state}, p.Said())
 		}
 		return nil
 	case <-ctx.Done():
@@ -205,45 +173,31 @@ func (p *Process) Stop(ctx context.Context) error {
 }
 
 // Freeze pauses the broker with SIGSTOP.
-func (p *Process) Freeze() error { return p.command.Process.Signal(syscall.SIGSTOP) }
+func (p *Process) Freeze() error { return p.child.Signal(syscall.SIGSTOP) }
 
 // Thaw resumes the broker with SIGCONT.
-func (p *Process) Thaw() error { return p.command.Process.Signal(syscall.SIGCONT) }
+func (p *Process) Thaw() error { return p.child.Signal(syscall.SIGCONT) }
 
 // Ended returns an error if the broker has exited unexpectedly. It does not block.
 func (p *Process) Ended() error {
-	if p.command == nil {
+	if p.child == nil {
 		return nil
 	}
-	select {
-	case err := <-p.exited:
-		p.command = nil
-		return fmt.Errorf("the broker exited unexpectedly (%v); its log ends with: %s", err, p.Said())
-	default:
-		return nil
+	err := p.child.Err()
+	if err != nil {
+		p.child = nil
 	}
+	return err
 }
 
-// Close kills the broker and closes its log file.
+// Close kills the broker. It always returns nil.
 func (p *Process) Close() error {
 	p.Kill()
-	if p.log == nil {
-		return nil
-	}
-	return p.log.Close()
+	return nil
 }
 
 // Said returns the tail of the broker's output.
-func (p *Process) Said() string {
-	text, err := os.ReadFile(filepath.Join(p.Dir, "broker.log"))
-	if err != nil {
-		return err.Error()
-	}
-	if len(text) > logTailBytes {
-		text = text[len(text)-logTailBytes:]
-	}
-	return strings.TrimSpace(string(text))
-}
+func (p *Process) Said() string { return process.Tail(p.logPath()) }
 
 // ping sends an ApiVersions request and waits for the response.
 //

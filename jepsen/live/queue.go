@@ -17,6 +17,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/process"
 )
 
 const (
@@ -63,7 +65,7 @@ type queueRun struct {
 	Queue
 	cluster *cluster
 	client  *kgo.Client
-	workers []*workerProcess
+	workers []*process.Process
 	result  QueueResult
 }
 
@@ -83,7 +85,7 @@ func (q Queue) Run(ctx context.Context) (_ QueueResult, err error) {
 	defer r.client.Close()
 	defer func() {
 		for _, w := range r.workers {
-			_ = w.stop(syscall.SIGKILL) // only a failed run has workers left
+			w.Kill() // only a failed run has workers left
 		}
 	}()
 	if err := r.setUp(ctx); err != nil {
@@ -186,9 +188,10 @@ func (r *queueRun) round(ctx context.Context, random *rand.Rand) error {
 	pause := func() { sleep(ctx, time.Duration(random.Int64N(int64(r.Interval*2/3)+1))) }
 	pause()
 	victim := random.IntN(len(r.workers))
-	if err := r.workers[victim].stop(syscall.SIGKILL); err != nil {
+	if err := r.workers[victim].Err(); err != nil {
 		return err
 	}
+	r.workers[victim].Kill()
 	r.workers = slices.Delete(r.workers, victim, victim+1)
 	r.result.WorkerKills++
 	if err := r.startWorker(ctx); err != nil {
@@ -223,7 +226,7 @@ func (r *queueRun) drain(ctx context.Context) error {
 		err = fmt.Errorf("%w: %s", err, description)
 	}
 	for _, w := range r.workers {
-		err = errors.Join(err, w.stop(syscall.SIGTERM))
+		err = errors.Join(err, w.Stop(syscall.SIGTERM, stepTimeout))
 	}
 	return errors.Join(err, r.cluster.exitError())
 }

@@ -3,7 +3,6 @@ package live
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"time"
 )
@@ -34,7 +33,7 @@ const recoveryLineTimeout = 10 * time.Second
 func (p *Process) Recovery() (r Recovery, err error) {
 	for began := time.Now(); time.Since(began) < recoveryLineTimeout; time.Sleep(readyPoll) {
 		var text []byte
-		if text, err = os.ReadFile(filepath.Join(p.Dir, "broker.log")); err != nil {
+		if text, err = os.ReadFile(p.logPath()); err != nil {
 			return r, err
 		}
 		if r, err = parseRecovery(text[min(p.logStart, int64(len(text))):]); err == nil {

@@ -2,7 +2,9 @@ package live
 
 import (
 	"errors"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -143,14 +145,11 @@ func (r *relays) await(l *link) {
 	}
 }
 
-// isolate partitions one node from all others.
-func (r *relays) isolate(one *Process, all []*Process) {
+// isolate partitions one node from all others. pids maps node IDs to process IDs.
+func (r *relays) isolate(node int, pids map[int]int) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.isolated, r.pid, r.pids = one.Self.ID, one.command.Process.Pid, nil
-	for _, p := range all {
-		r.pids = append(r.pids, p.command.Process.Pid)
-	}
+	r.isolated, r.pid, r.pids = node, pids[node], slices.Collect(maps.Values(pids))
 	r.generation++
 }
 

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"testing"
 	"time"
 )
@@ -34,20 +33,17 @@ func TestRelayBlocksOnlyLinksBetweenNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	node := func(id, pid int) *Process {
-		return &Process{Self: Member{ID: id}, command: &exec.Cmd{Process: &os.Process{Pid: pid}}}
-	}
-	one, two, three := node(1, -1), node(2, os.Getpid()), node(3, -3)
+	all := map[int]int{1: -1, 2: os.Getpid(), 3: -3}
 	for _, step := range []struct {
 		name string
-		cut  *Process
-		all  []*Process
+		cut  int
+		all  map[int]int
 		held bool
 	}{
-		{"the destination is isolated", one, []*Process{one, two, three}, true},
-		{"the source is isolated", two, []*Process{one, two, three}, true},
-		{"a third node is isolated", three, []*Process{one, two, three}, false},
-		{"the source is a client", one, []*Process{one, three}, false},
+		{"the destination is isolated", 1, all, true},
+		{"the source is isolated", 2, all, true},
+		{"a third node is isolated", 3, all, false},
+		{"the source is a client", 1, map[int]int{1: -1, 3: -3}, false},
 	} {
 		r.isolate(step.cut, step.all)
 		_, _ = c.Write([]byte{7}) // a failure shows below

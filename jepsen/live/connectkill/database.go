@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -100,17 +99,14 @@ func (r *run) startLoad() (err error) {
 	if err := os.WriteFile(script, []byte(churnScript), 0o644); err != nil {
 		return err
 	}
-	r.pgbench, err = testserver.Start(r.source.Tool("pgbench", "--no-vacuum", "--client=4",
-		"--time=100000000", "--rate", fmt.Sprint(r.Rate), "--builtin=tpcb-like", "--file", script),
-		filepath.Join(r.Dir, "pgbench.log"))
+	r.pgbench, err = r.startProcess("pgbench", r.source.Tool("pgbench", "--no-vacuum", "--client=4",
+		"--time=100000000", "--rate", fmt.Sprint(r.Rate), "--builtin=tpcb-like", "--file", script))
 	return err
 }
 
 func (r *run) stopLoad() {
-	if r.pgbench != nil {
-		r.pgbench.Stop(syscall.SIGKILL)
-		r.pgbench = nil
-	}
+	r.pgbench.Kill()
+	r.pgbench = nil
 }
 
 // catchUp commits a probe with enough keys for all partitions, and waits until both sinks have

@@ -73,7 +73,7 @@ func (r *run) takeOver() error {
 // pauseWorker creates zombie tasks, which resume after their successors have made progress.
 func (r *run) pauseWorker() error {
 	p := r.victim().process
-	p.Signal(syscall.SIGSTOP)
+	_ = p.Signal(syscall.SIGSTOP) // catchUp reports an exit
 	defer p.Signal(syscall.SIGCONT)
 	r.sleep(sessionTimeout)
 	return r.catchUp()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/process"
 	"odradek/internal/testserver"
 	"odradek/jepsen/live"
 )
@@ -58,7 +59,7 @@ type run struct {
 	bootstrap      []string
 	workers        []*worker
 	source, target *testserver.PostgresServer
-	pgbench        *testserver.Process // nil while stopped
+	pgbench        *process.Process // nil while stopped
 	client         *kgo.Client
 	events         *events
 	round, probe   int

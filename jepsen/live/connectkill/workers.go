@@ -9,12 +9,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/process"
 	"odradek/internal/connectapi"
-	"odradek/internal/testserver"
 )
 
 const (
@@ -26,14 +25,12 @@ const (
 
 type worker struct {
 	id, address string
-	process     *testserver.Process // nil while killed
+	process     *process.Process // nil while killed
 }
 
 func (w *worker) kill() {
-	if w.process != nil {
-		w.process.Stop(syscall.SIGKILL)
-		w.process = nil
-	}
+	w.process.Kill()
+	w.process = nil
 }
 
 // startWorkers starts the workers that are not running.
@@ -51,11 +48,17 @@ func (r *run) startWorkers() (err error) {
 		command := exec.Command(r.Binary, "connect", "worker", "--id", w.id, "--listen", w.address,
 			"--bootstrap", strings.Join(r.bootstrap, ","), "--session-timeout", sessionTimeout.String(),
 			"--replication-factor", fmt.Sprint(brokerCount))
-		if w.process, err = testserver.Start(command, filepath.Join(r.Dir, w.id+".log")); err != nil {
+		if w.process, err = r.startProcess(w.id, command); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// startProcess starts a command whose log is NAME.log in the run's directory.
+func (r *run) startProcess(name string, command *exec.Cmd) (*process.Process, error) {
+	return process.Start(command,
+		process.Options{Name: name, LogPath: filepath.Join(r.Dir, name+".log")})
 }
 
 // victim returns the worker of the source task in every other round, and otherwise any worker.

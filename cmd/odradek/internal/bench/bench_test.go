@@ -2,6 +2,7 @@ package bench
 
 import (
 	"encoding/binary"
+	"math"
 	"os"
 	"runtime"
 	"strings"
@@ -106,11 +107,7 @@ func TestUsageOfAProcess(t *testing.T) {
 	if linux := runtime.GOOS == "linux"; (err == nil) != linux || linux && u.memory < 1<<20 {
 		t.Errorf("%+v, %v", u, err)
 	}
-	ticks, err := ticksOf("17 (a) b) S 1 2 3 4 5 6 7 8 9 10 230 45 0 0 20")
-	if err != nil || ticks != 275 {
-		t.Errorf("%d ticks, %v", ticks, err)
-	}
-	if _, err := ticksOf("17 (a) S 1"); err == nil {
-		t.Error("accepted a truncated line")
+	if _, err := usageOf(math.MaxInt32); err == nil {
+		t.Error("accepted a process that does not exist")
 	}
 }

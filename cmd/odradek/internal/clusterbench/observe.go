@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/internal/measure"
+	"odradek/internal/base/procfs"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )
@@ -33,7 +33,7 @@ func (c *cluster) cores(work func() error) (float64, error) {
 
 func (c *cluster) cpuTime() (total time.Duration, err error) {
 	err = c.eachNode(func(node *live.Process) error {
-		used, err := measure.CPUTime(node.PID())
+		used, err := procfs.CPUTime(node.PID())
 		total += used
 		return err
 	})
@@ -43,8 +43,8 @@ func (c *cluster) cpuTime() (total time.Duration, err error) {
 // memory returns the largest current and peak resident memory of any node.
 func (c *cluster) memory() (current, peak units.ByteSize, err error) {
 	err = c.eachNode(func(node *live.Process) error {
-		now, most, err := measure.RSS(node.PID())
-		current, peak = max(current, units.ByteSize(now)), max(peak, units.ByteSize(most))
+		m, err := procfs.ReadMemory(node.PID())
+		current, peak = max(current, units.ByteSize(m.Resident)), max(peak, units.ByteSize(m.Peak))
 		return err
 	})
 	return current, peak, err
