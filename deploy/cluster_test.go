@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,6 +18,7 @@ import (
 
 	"odradek/internal/base/loopback"
 	"odradek/internal/base/process"
+	"odradek/internal/base/wait"
 	"odradek/internal/testserver"
 )
 
@@ -46,7 +48,7 @@ func newCluster(t *testing.T) *cluster {
 
 func (c *cluster) add(host string, ports ...string) *container {
 	for _, port := range ports {
-		c.addresses[host+":"+port] = freeAddress(c.t)
+		c.addresses[host+":"+port] = loopback.MustFreeAddress(c.t)
 	}
 	n := &container{cluster: c, host: host}
 	c.nodes = append(c.nodes, n)
@@ -171,23 +173,11 @@ func get(url string) (status int, body []byte, _ error) {
 // eventually polls a condition. It fails shortly before the test binary would time out.
 func eventually(t *testing.T, condition func() error) {
 	t.Helper()
-	deadline, limited := t.Deadline()
-	//tidy:allow sleeping-test probes and Prometheus can only be polled
-	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if limited && time.Until(deadline) < 20*time.Second {
-			t.Fatal(err)
-		}
+	timeout := time.Duration(math.MaxInt64)
+	if deadline, limited := t.Deadline(); limited {
+		timeout = time.Until(deadline) - 20*time.Second
 	}
-}
-
-func freeAddress(t *testing.T) string {
-	address, err := loopback.FreeAddress()
-	check(t, err)
-	return address
+	check(t, wait.For(t.Context(), 100*time.Millisecond, timeout, condition))
 }
 
 func readFile(t *testing.T, path string) string {

@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"odradek/internal/base/loopback"
 	"odradek/internal/base/process"
 )
 
@@ -53,7 +54,7 @@ type prometheus struct {
 // startPrometheus shortens the intervals and the alerts' delays to a second.
 func startPrometheus(t *testing.T, config, rules string) *prometheus {
 	durations := regexp.MustCompile(`(_interval|for): \d+[sm]`)
-	dir, address := t.TempDir(), freeAddress(t)
+	dir, address := t.TempDir(), loopback.MustFreeAddress(t)
 	writeFile(t, dir, "alerts.yaml", durations.ReplaceAllString(rules, "$1: 1s"))
 	path := writeFile(t, dir, "prometheus.yaml", durations.ReplaceAllString(config, "$1: 1s"))
 	return &prometheus{t, address, start(t, exec.Command("prometheus", "--config.file", path,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
 )
@@ -46,8 +47,6 @@ func TestQueryWindowsAfterRestore(t *testing.T) {
 
 // runUntilSessions runs an instance until it has the wanted sessions: all those of key a, and those
 // of all keys at second 100.
-//
-//tidy:allow sleeping-test a query has no event to wait for, so the test polls
 func runUntilSessions(t *testing.T, bootstrap []string, want string) {
 	topology := streams.NewTopology("app")
 	in := streams.From(topology, "in", streams.String, streams.String).GroupByKey()
@@ -75,13 +74,14 @@ func runUntilSessions(t *testing.T, bootstrap []string, want string) {
 		}
 	}
 	got := ""
-	for poll := time.Tick(5 * time.Millisecond); got != want && ctx.Err() == nil; <-poll {
+	wait.Until(ctx, 5*time.Millisecond, func() bool {
 		var one, all []string
 		err = errors.Join(view.Fetch("a", time.Time{}, time.Time{}, into(&one)),
 			view.FetchAll(time.Unix(100, 0), time.Unix(100, 0), into(&all)))
 		slices.Sort(all)
 		got = fmt.Sprint(one, all)
-	}
+		return got == want
+	})
 	owner, ownerErr := view.Owner("a")
 	cancel()
 	if err := errors.Join(ownerErr, <-done); err != nil || !owner.Local {

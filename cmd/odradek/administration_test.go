@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -8,19 +9,20 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/internal/base/wait"
 )
 
 // eventually repeats a command until its output matches a pattern.
 func (b *testBroker) eventually(t *testing.T, line, want string) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
-		got := b.runLine(t, line)
-		if regexp.MustCompile(want).MatchString(got) {
-			return
+	err := wait.For(t.Context(), 0, time.Minute, func() error {
+		if got := b.runLine(t, line); !regexp.MustCompile(want).MatchString(got) {
+			return fmt.Errorf("%s: got %s, want %s", line, got, want)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: got %s, want %s", line, got, want)
-		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

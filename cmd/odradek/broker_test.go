@@ -47,17 +47,8 @@ type testBroker struct {
 
 func startTestBroker(t testing.TB, settings ...string) *testBroker {
 	t.Helper()
-	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), freeAddress(t), settings...)
-}
-
-// freeAddress returns an address that stays reserved for a minute, so that a broker can restart.
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	address, err := loopback.FreeAddress()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return address
+	address := loopback.MustFreeAddress(t) // stays reserved, so that the broker can restart
+	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), address, settings...)
 }
 
 // restartTestBroker starts a stopped broker again with the same directory and address.

@@ -11,6 +11,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/wait"
 )
 
 // groupConsumer runs `odradek consume --group` in the test process.
@@ -153,7 +154,7 @@ func linesModulo(text string, p int) string {
 // awaitAssignments polls until the members of group g have the given partition counts.
 func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; {
+	err := wait.For(t.Context(), 0, 30*time.Second, func() error {
 		var got []int
 		rows := b.mustRun(t, "", "groups", "describe", "g", "--members")
 		for _, row := range strings.Split(strings.TrimSpace(rows), "\n") {
@@ -162,12 +163,13 @@ func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 				got = append(got, n)
 			}
 		}
-		if slices.Equal(got, want) {
-			return
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("the members have %v partitions, want %v\n%s", got, want, rows)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the members have %v partitions, want %v\n%s", got, want, rows)
-		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

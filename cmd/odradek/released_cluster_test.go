@@ -10,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/loopback"
 )
 
 // A node with a data directory from the released binary can grow into a cluster, and the joining
@@ -67,7 +69,7 @@ func withoutBrokerConfigs(snapshot string) string {
 func withControllers(t *testing.T) []string {
 	t.Helper()
 	return []string{"--listeners",
-		"PLAINTEXT://" + freeAddress(t) + ",CONTROLLER://" + freeAddress(t)}
+		"PLAINTEXT://" + loopback.MustFreeAddress(t) + ",CONTROLLER://" + loopback.MustFreeAddress(t)}
 }
 
 // moveAll reassigns every partition to the given nodes and waits for completion.

@@ -16,6 +16,7 @@ import (
 
 	"odradek/connect"
 	"odradek/core/metadata/config"
+	"odradek/internal/base/wait"
 	"odradek/netio/certs"
 )
 
@@ -52,7 +53,7 @@ type client struct {
 	*options
 	task *connect.Task
 	http *http.Client
-	wait func(context.Context, time.Duration) error
+	wait func(context.Context, time.Duration) bool
 
 	tokenExpiry time.Time
 }
@@ -81,7 +82,7 @@ func newClient(task *connect.Task, o *options) (*client, error) {
 		t.RootCAs, t.InsecureSkipVerify, t.VerifyConnection = t.ClientCAs, false, nil
 		transport.TLSClientConfig = t
 	}
-	return &client{options: o, task: task, wait: wait, http: &http.Client{
+	return &client{options: o, task: task, wait: wait.Sleep, http: &http.Client{
 		Transport:     transport,
 		Timeout:       task.Config.Duration("http.request.timeout.ms"),
 		CheckRedirect: checkRedirect,
@@ -99,7 +100,7 @@ func checkRedirect(next *http.Request, via []*http.Request) error {
 
 // send delivers a request, with retries.
 func (c *client) send(ctx context.Context, r request) error {
-	backoff := c.task.Config.Duration("retry.backoff.ms")
+	first := c.task.Config.Duration("retry.backoff.ms")
 	for retries := 0; ; retries++ {
 		f := c.attempt(ctx, r)
 		switch {
@@ -110,27 +111,18 @@ func (c *client) send(ctx context.Context, r request) error {
 		case !f.retriable:
 			return f
 		case retries == c.task.Config.Int("max.retries"):
-			if err := c.wait(ctx, f.retryAfter); err != nil { // the task's restart is a retry too
-				return err
+			if !c.wait(ctx, f.retryAfter) { // the task's restart is a retry too
+				return ctx.Err()
 			}
 			return fmt.Errorf("%w (after %d retries)", f, retries)
 		}
+		backoff := wait.Backoff(retries+1, first, max(first, maxBackoff))
 		delay := max(backoff+rand.N(backoff/5+1), f.retryAfter)
 		c.task.Logger.Warn("request failed; retrying",
 			"error", f, "delay", delay.Round(time.Millisecond))
-		if err := c.wait(ctx, delay); err != nil {
-			return err
+		if !c.wait(ctx, delay) {
+			return ctx.Err()
 		}
-		backoff = max(backoff, min(2*backoff, maxBackoff))
-	}
-}
-
-func wait(ctx context.Context, delay time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(delay):
-		return nil
 	}
 }
 

@@ -145,9 +145,9 @@ func TestRetryDelays(t *testing.T) {
 	}), "retry.backoff.ms=20000")
 	checkError(t, err, "")
 	var seconds []float64
-	s.client.wait = func(_ context.Context, delay time.Duration) error {
+	s.client.wait = func(_ context.Context, delay time.Duration) bool {
 		seconds = append(seconds, delay.Truncate(20*time.Second).Seconds()) // removes the jitter
-		return nil
+		return true
 	}
 	checkError(t, s.Write(t.Context(), records(nil, "a")), "")
 	if !slices.Equal(seconds, []float64{20, 40, 120, 300, 3600, 60}) || len(keys) != 1 {

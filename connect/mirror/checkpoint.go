@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect"
+	"odradek/internal/base/wait"
 )
 
 // checkpointer is a task of the Checkpoint connector. It works in rounds, and handles one group in
@@ -75,10 +75,7 @@ func (c *checkpointer) Poll(ctx context.Context) (connect.Batch, error) {
 func (c *checkpointer) startRound(ctx context.Context) error {
 	listing := c.refreshGroups.due() || c.groups == nil
 	if c.emitting, c.syncing = c.emit.due(), c.sync.due(); !listing && !c.emitting && !c.syncing {
-		select {
-		case <-ctx.Done():
-		case <-time.After(pollTimeout):
-		}
+		wait.Sleep(ctx, pollTimeout)
 		return ctx.Err()
 	}
 	ctx, cancel := withAdminTimeout(ctx, c.task)

@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/mirror/internal/offsetmap"
+	"odradek/internal/base/wait"
 )
 
 // retryDelayMax bounds the backoff for partitions that cannot be started yet.
@@ -23,7 +24,7 @@ type discovery struct {
 	schedule schedule
 	// retryAt, unless zero, is the time of a refresh outside the schedule.
 	retryAt time.Time
-	delay   time.Duration
+	retries int
 	// missing holds the topics whose absence from the source has been logged.
 	missing map[string]bool
 }
@@ -33,7 +34,7 @@ func (d *discovery) due() bool {
 		return false
 	}
 	if d.retryAt.IsZero() {
-		d.delay = 0
+		d.retries = 0
 	}
 	d.retryAt = time.Time{}
 	return true
@@ -41,9 +42,13 @@ func (d *discovery) due() bool {
 
 func (d *discovery) retry() {
 	if d.retryAt.IsZero() {
-		d.delay = min(max(2*d.delay, pollTimeout), retryDelayMax)
-		d.retryAt = time.Now().Add(d.delay)
+		d.retries++
+		d.retryAt = time.Now().Add(d.delay())
 	}
+}
+
+func (d *discovery) delay() time.Duration {
+	return wait.Backoff(d.retries, pollTimeout, retryDelayMax)
 }
 
 // refresh checks the known partitions, creates missing target partitions, and starts the new ones.
@@ -83,7 +88,7 @@ func (s *source) refresh(ctx context.Context) error {
 }
 
 func (s *source) postpone(topic string, cause error) {
-	if s.discovery.retry(); s.discovery.delay == retryDelayMax {
+	if s.discovery.retry(); s.discovery.delay() == retryDelayMax {
 		s.task.Logger.Warn("cannot start mirroring a topic, retrying; check its leaders and ACLs in "+
 			"both clusters", "topic", topic, "error", cause)
 	}

@@ -22,6 +22,7 @@ import (
 	"odradek/connect/mirror"
 	"odradek/connect/worker"
 	"odradek/internal/base/process"
+	"odradek/internal/base/wait"
 	"odradek/node/nodetest"
 )
 
@@ -102,11 +103,8 @@ func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 // await polls for a state of the cluster, which sends no notifications.
 func (s *site) await(what string, condition func() bool) {
 	s.Helper()
-	for !condition() {
-		time.Sleep(20 * time.Millisecond) //tidy:allow sleeping-test polls the cluster's state
-		if s.ctx.Err() != nil {
-			s.Fatalf("%s: timed out waiting for %s", s.alias, what)
-		}
+	if !wait.Until(s.ctx, 20*time.Millisecond, condition) {
+		s.Fatalf("%s: timed out waiting for %s", s.alias, what)
 	}
 }
 

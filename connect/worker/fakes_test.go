@@ -11,6 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/base/wait"
 )
 
 const shards = 4
@@ -55,10 +56,7 @@ type counter struct {
 }
 
 func (c *counter) Poll(ctx context.Context) (b connect.Batch, err error) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(5 * time.Millisecond):
-	}
+	wait.Sleep(ctx, 5*time.Millisecond)
 	for shard := c.task.Index; shard < shards; shard += c.task.Count {
 		if c.next[shard] < c.limit.Load() {
 			value := fmt.Sprintf("%s/%d/%d", c.task.Connector, shard, c.next[shard])

@@ -18,6 +18,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway/franz"
 	"odradek/node/nodetest"
 )
@@ -122,14 +123,14 @@ func (f *fixture) equal(got, want any) {
 
 func (f *fixture) await(want any, get func() any) {
 	f.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	//tidy:allow sleeping-test the operations offer no event to wait for
-	for now := range time.Tick(10 * time.Millisecond) {
-		if got := get(); fmt.Sprint(got) == fmt.Sprint(want) || now.After(deadline) {
-			f.equal(got, want)
-			return
-		}
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
+	var got any
+	wait.Until(ctx, 10*time.Millisecond, func() bool {
+		got = get()
+		return fmt.Sprint(got) == fmt.Sprint(want)
+	})
+	f.equal(got, want)
 }
 
 // settings parses "class key=value ...".

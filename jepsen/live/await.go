@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // awaitFullISR waits until every node reports that all brokers are live and all ISRs are full.
@@ -37,10 +39,8 @@ func (c *cluster) awaitFullISR(ctx context.Context, admin *kgo.Client) error {
 func until(ctx context.Context, what string, holds func(context.Context) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	for !holds(ctx) {
-		if !sleep(ctx, retryBackoff) {
-			return waitError(ctx, what)
-		}
+	if !wait.Until(ctx, retryBackoff, func() bool { return holds(ctx) }) {
+		return waitError(ctx, what)
 	}
 	return nil
 }

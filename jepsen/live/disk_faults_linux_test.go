@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -192,14 +193,14 @@ func (c *diskCluster) degrade(ctx context.Context, p *Process, v *volume, report
 	var health string
 	reported := regexp.MustCompile(fmt.Sprintf(`(?m)^ .*broker %d\b.*%s`, p.Self.ID, report))
 	if err := until(ctx, "cluster health reports the fault", func(ctx context.Context) bool {
-		if sleep(ctx, time.Second) {
+		if wait.Sleep(ctx, time.Second) {
 			health, _ = c.odradek(ctx, "cluster", "health") // fails once it does
 		}
 		return reported.MatchString(health)
 	}); err != nil {
 		return fmt.Errorf("%w; it prints:\n%s", err, health)
 	}
-	sleep(ctx, faultDwell)
+	wait.Sleep(ctx, faultDwell)
 	return c.awaitProgress(ctx)
 }
 
@@ -291,7 +292,7 @@ func (c *diskCluster) bootWithoutDataDisks(ctx context.Context, _ *Process) erro
 		if err := c.cluster.start(ctx); err != nil {
 			return err
 		}
-		sleep(ctx, faultDwell)
+		wait.Sleep(ctx, faultDwell)
 	}
 	return nil
 }
@@ -326,7 +327,7 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 			p.Launch()); err != nil {
 			return err
 		}
-		sleep(ctx, faultDwell)
+		wait.Sleep(ctx, faultDwell)
 	}
 	for _, p := range all {
 		if err := p.Ended(); err != nil { // it has met the second cluster, and is started again

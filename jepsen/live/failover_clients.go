@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // Client names a client library and its settings.
@@ -88,7 +90,7 @@ func (r *failoverRun) compareRound(ctx context.Context, number int, clients []Cl
 			return result, fmt.Errorf("start %s: %w", client, err)
 		}
 	}
-	if !sleep(ctx, warmUp) {
+	if !wait.Sleep(ctx, warmUp) {
 		return result, ctx.Err()
 	}
 	victim, err := r.victim(ctx, number)

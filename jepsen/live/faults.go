@@ -3,6 +3,8 @@ package live
 import (
 	"context"
 	"time"
+
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -57,7 +59,7 @@ func (r *killRun) injectFault(ctx context.Context, round *Round) error {
 				return err
 			}
 		}
-		sleep(ctx, time.Duration(r.random.Int64N(int64(recoveryMax))))
+		wait.Sleep(ctx, time.Duration(r.random.Int64N(int64(recoveryMax))))
 		kill(victims)
 	}
 	starts := time.Now()

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -157,7 +158,7 @@ func (d *fullDisk) start() {
 func (d *fullDisk) startWithoutSpace(file string) {
 	d.Helper()
 	d.must(d.process.Launch())
-	for ctx := d.stepContext(); sleep(ctx, retryBackoff); {
+	for ctx := d.stepContext(); wait.Sleep(ctx, retryBackoff); {
 		if ping(d.process.Self.Clients) == nil {
 			d.Log("started without free space")
 			return
@@ -268,11 +269,9 @@ func (d *fullDisk) checkOtherRequests(topic string) {
 func (d *fullDisk) awaitWritable() {
 	d.Helper()
 	began := time.Now()
-	for d.produce("kept", smallBytes, 1) != nil {
-		if time.Since(began) > freeSpaceTimeout {
-			d.Fatal("records are rejected although there is free space")
-		}
-		sleep(context.Background(), retryBackoff)
+	produce := func() error { return d.produce("kept", smallBytes, 1) }
+	if err := wait.For(context.Background(), retryBackoff, freeSpaceTimeout, produce); err != nil {
+		d.Fatalf("records are rejected although there is free space: %v", err)
 	}
 	d.Logf("records are accepted again after %v", time.Since(began).Round(time.Millisecond))
 	d.must(d.produce("kept", largeBytes, 20))

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check/groups"
 )
 
@@ -95,7 +96,7 @@ func startGroups(ctx context.Context, of Groups, t *topic, r *recorder, admin *k
 
 // pollOffsets fetches a group's committed offsets repeatedly.
 func (c *groupWorkload) pollOffsets(ctx context.Context, group int) {
-	for sleep(ctx, max(committedPoll, c.bootstrap.pace)) {
+	for wait.Sleep(ctx, max(committedPoll, c.bootstrap.pace)) {
 		if _, err := c.committed(ctx, group); err != nil && isBrokerError(err) && !retriable(err) {
 			c.recorder.addViolation(fmt.Sprintf("%s: OffsetFetch failed: %v", groupName(group), err))
 		}
@@ -153,7 +154,7 @@ func (c *groupWorkload) settle(ctx context.Context) error {
 			}
 			if !left {
 				s.Settled, s.Finished = time.Since(began), time.Since(began)
-			} else if !sleep(ctx, committedPoll) {
+			} else if !wait.Sleep(ctx, committedPoll) {
 				return ctx.Err()
 			}
 		}
@@ -236,7 +237,7 @@ func (m *groupMember) runSession(ctx context.Context) {
 	m.client = client
 	for ctx.Err() == nil {
 		m.poll(ctx)
-		sleep(ctx, m.bootstrap.pace)
+		wait.Sleep(ctx, m.bootstrap.pace)
 	}
 	if m.random.IntN(2) == 0 {
 		m.disconnect()

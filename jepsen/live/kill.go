@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -339,19 +340,15 @@ func (r *killRun) settle(ctx context.Context) error {
 func (r *killRun) retry(ctx context.Context, do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	for {
-		err := do(ctx)
-		if err == nil || !r.cluster.replicated() || !kerr.IsRetriable(err) || !sleep(ctx, retryBackoff) {
-			return err
-		}
-	}
+	retriable := func(err error) bool { return r.cluster.replicated() && kerr.IsRetriable(err) }
+	return wait.Retry(ctx, retryBackoff, stepTimeout, retriable, func() error { return do(ctx) })
 }
 
 // rounds injects one fault per round and records the end offsets after each.
 func (r *killRun) rounds(ctx context.Context) error {
 	longest := cmp.Or(r.Load, LoadMax)
 	for number := 1; number <= r.Rounds; number++ {
-		if !sleep(ctx, loadMin+rand.N(max(1, longest-loadMin))) {
+		if !wait.Sleep(ctx, loadMin+rand.N(max(1, longest-loadMin))) {
 			return ctx.Err()
 		}
 		if err := r.cluster.exitError(); err != nil {
@@ -374,17 +371,4 @@ func (r *killRun) rounds(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// sleep waits for d. It returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d == 0 {
-		return ctx.Err() == nil
-	}
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

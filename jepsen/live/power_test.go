@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -76,14 +77,8 @@ func (d *imageDisk) lose() error {
 
 // detach retries the unmount, because the kernel closes a killed process's files asynchronously.
 func (d *imageDisk) detach() error {
-	ctx, cancel := context.WithTimeout(context.Background(), readyTimeout)
-	defer cancel()
-	for {
-		err := run("umount", d.mount)
-		if err == nil || !sleep(ctx, retryBackoff) {
-			return err
-		}
-	}
+	return wait.For(context.Background(), retryBackoff, readyTimeout,
+		func() error { return run("umount", d.mount) })
 }
 
 // A power loss under load loses no acknowledged record. The broker is built to get short reads, as

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -122,7 +124,7 @@ func startProbe(ctx context.Context, loops int, interval time.Duration,
 	for i := range p.loops {
 		p.loops[i].acknowledged = time.Now()
 		running.Go(func() { // exits with ctx
-			for err := error(nil); err == nil && sleep(ctx, interval); {
+			for err := error(nil); err == nil && wait.Sleep(ctx, interval); {
 				sent := time.Now()
 				err = request(ctx, i)
 				p.record(&p.loops[i], sent, err)

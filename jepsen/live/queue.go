@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/process"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -174,7 +175,7 @@ func (r *queueRun) underLoad(ctx context.Context) (map[jobID]string, error) {
 			}
 			jobs[id] = string(record.Value)
 		})
-		sleep(ctx, time.Duration(i)*time.Second/time.Duration(r.Rate)-time.Since(began))
+		wait.Sleep(ctx, time.Duration(i)*time.Second/time.Duration(r.Rate)-time.Since(began))
 	}
 	faults.Wait()
 	err := until(ctx, "all jobs are produced", func(ctx context.Context) bool {
@@ -185,7 +186,7 @@ func (r *queueRun) underLoad(ctx context.Context) (map[jobID]string, error) {
 
 // round replaces a worker, and then kills and restarts brokers.
 func (r *queueRun) round(ctx context.Context, random *rand.Rand) error {
-	pause := func() { sleep(ctx, time.Duration(random.Int64N(int64(r.Interval*2/3)+1))) }
+	pause := func() { wait.Sleep(ctx, time.Duration(random.Int64N(int64(r.Interval*2/3)+1))) }
 	pause()
 	victim := random.IntN(len(r.workers))
 	if err := r.workers[victim].Err(); err != nil {
@@ -215,7 +216,7 @@ func (r *queueRun) round(ctx context.Context, random *rand.Rand) error {
 func (r *queueRun) drain(ctx context.Context) error {
 	var description []byte
 	err := until(ctx, "the backlog is 0", func(ctx context.Context) bool {
-		sleep(ctx, backlogPoll)
+		wait.Sleep(ctx, backlogPoll)
 		if output, err := r.command(ctx, "describe", "--json").Output(); err == nil {
 			description = output
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -149,7 +150,7 @@ func (t *Traffic) Pause(ctx context.Context) (time.Duration, error) {
 func (t *Traffic) AwaitProgress(ctx context.Context) error {
 	stalled := t.progress()
 	for len(stalled) > 0 {
-		if !sleep(ctx, trafficBackoff) {
+		if !wait.Sleep(ctx, trafficBackoff) {
 			return fmt.Errorf("no progress: %s", strings.Join(slices.Sorted(maps.Keys(stalled)), ", "))
 		}
 		now := t.progress()

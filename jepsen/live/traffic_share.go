@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // shareName names both the share group and its topic.
@@ -56,7 +58,7 @@ func newShareWorkload(ctx context.Context, admin *kgo.Client, to target) (*share
 
 // produce writes jobs to the partitions in turn until stop is closed.
 func (s *shareWorkload) produce(ctx context.Context, stop <-chan struct{}) {
-	for n := int32(0); sleep(ctx, trafficPace/trafficPartitions); n++ {
+	for n := int32(0); wait.Sleep(ctx, trafficPace/trafficPartitions); n++ {
 		select {
 		case <-stop:
 			return

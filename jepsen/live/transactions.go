@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
 )
@@ -210,7 +211,7 @@ func (x *transactionWorkload) awaitStableOffsets(ctx context.Context,
 		if !open || time.Since(began) > openTransactionsTimeout {
 			return stable, ends, nil
 		}
-		if !sleep(ctx, committedPoll) {
+		if !wait.Sleep(ctx, committedPoll) {
 			return nil, nil, ctx.Err()
 		}
 	}
@@ -220,7 +221,7 @@ func (x *transactionWorkload) awaitStableOffsets(ctx context.Context,
 func retryRequest(ctx context.Context, request func() error) error {
 	for {
 		err := request()
-		if err == nil || isBrokerError(err) && !retriable(err) || !sleep(ctx, committedPoll) {
+		if err == nil || isBrokerError(err) && !retriable(err) || !wait.Sleep(ctx, committedPoll) {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -32,7 +33,7 @@ func (x *transactionWorkload) produceWithFencing(ctx context.Context, id string)
 	defer x.release(ctx, id)
 	var clients sync.WaitGroup
 	defer clients.Wait()
-	for !x.stopped() && sleep(ctx, retryBackoff) {
+	for !x.stopped() && wait.Sleep(ctx, retryBackoff) {
 		c, err := x.newTransactor(id)
 		if err != nil {
 			x.recorder.addViolation(err.Error())
@@ -54,7 +55,7 @@ func (x *transactionWorkload) produceWithFencing(ctx context.Context, id string)
 
 // produceExclusively runs one client at a time, each with a new transactional ID.
 func (x *transactionWorkload) produceExclusively(ctx context.Context, name string) {
-	for number := 1; !x.stopped() && sleep(ctx, retryBackoff); number++ {
+	for number := 1; !x.stopped() && wait.Sleep(ctx, retryBackoff); number++ {
 		c, err := x.newTransactor(fmt.Sprintf("%s-%d", name, number))
 		if err != nil {
 			x.recorder.addViolation(err.Error())
@@ -76,7 +77,7 @@ func (x *transactionWorkload) release(ctx context.Context, id string) {
 	}
 	defer client.Close()
 	for {
-		if _, _, err := client.ProducerID(ctx); err == nil || !sleep(ctx, retryBackoff) {
+		if _, _, err := client.ProducerID(ctx); err == nil || !wait.Sleep(ctx, retryBackoff) {
 			return
 		}
 	}
@@ -116,7 +117,7 @@ func (c *transactor) run(ctx context.Context, stopped func() bool) {
 	// An in-flight record ignores its context; only closing the client cancels it.
 	defer context.AfterFunc(ctx, c.client.Close)()
 	for !stopped() && ctx.Err() == nil && c.transact(ctx) {
-		sleep(ctx, c.pace)
+		wait.Sleep(ctx, c.pace)
 	}
 }
 
@@ -131,7 +132,7 @@ func (c *transactor) transact(ctx context.Context) bool {
 	if err != nil {
 		// The coordinator is unavailable, or the client is fenced, which the next BeginTransaction
 		// reports.
-		return c.abort(ctx) && sleep(ctx, retryBackoff)
+		return c.abort(ctx) && wait.Sleep(ctx, retryBackoff)
 	}
 	var records []*kgo.Record
 	for range 1 + c.random.IntN(transactionRecordsMax) {

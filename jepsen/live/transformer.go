@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/base/truncation"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -19,7 +20,7 @@ const transformsMax = 50
 // transform runs a succession of transformers with the same transactional ID.
 func (x *transactionWorkload) transform(ctx context.Context, id string) {
 	defer x.release(ctx, id)
-	for !x.stopped() && sleep(ctx, retryBackoff) {
+	for !x.stopped() && wait.Sleep(ctx, retryBackoff) {
 		f, err := x.newTransformer(id)
 		if err != nil {
 			x.recorder.addViolation(err.Error())
@@ -61,7 +62,7 @@ func (f *transformer) run(ctx context.Context, until time.Time, stopped func() b
 	defer f.session.Close()
 	defer context.AfterFunc(ctx, f.session.Close)()
 	for !stopped() && ctx.Err() == nil && time.Now().Before(until) && f.transform(ctx) {
-		sleep(ctx, f.pace)
+		wait.Sleep(ctx, f.pace)
 	}
 }
 

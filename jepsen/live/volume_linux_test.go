@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -57,7 +59,7 @@ func (v *volume) hog(take func(dir string)) (release func() error, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for sleep(ctx, hogInterval) {
+		for wait.Sleep(ctx, hogInterval) {
 			take(dir)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/check"
 )
 
@@ -145,7 +146,7 @@ func (p *producer) run(ctx context.Context, stop <-chan struct{}) {
 			return
 		default:
 			p.burst(ctx)
-			sleep(ctx, p.pace)
+			wait.Sleep(ctx, p.pace)
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // pollInterval is the pause between two checks of the metadata.
@@ -192,14 +194,13 @@ func (c *Cluster) poll(operation string, attempt func(context.Context, *majority
 	c.check(err)
 	defer client.Close()
 	m.brokers = client.SeedBrokers()
-	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
-		err := attempt(context.Background(), &m) // the client times out each request
-		if err == nil {
-			return
-		}
+	retriable := func(err error) bool {
 		code, isKafka := errors.AsType[*kerr.Error](err)
-		if isKafka && !code.Retriable || time.Now().After(deadline) {
-			c.t.Fatalf("nodetest: %s: %v", operation, err)
-		}
+		return !isKafka || code.Retriable
+	}
+	ctx := context.Background() // the client times out each request
+	err = wait.Retry(ctx, pollInterval, timeout, retriable, func() error { return attempt(ctx, &m) })
+	if err != nil {
+		c.t.Fatalf("nodetest: %s: %v", operation, err)
 	}
 }

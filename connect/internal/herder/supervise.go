@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/connect/internal/control"
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -163,7 +164,7 @@ func (o *ownedTask) fail(err error, now time.Time) {
 		o.failures = 0
 	}
 	o.failures++
-	delay := backoff(o.failures, restartDelayMin, restartDelayMax)
+	delay := wait.Backoff(o.failures, restartDelayMin, restartDelayMax)
 	o.run, o.restartAt = nil, now.Add(delay)
 	text, s := err.Error(), &o.status.Task
 	s.State, s.Error = control.Failed, strings.ToValidUTF8(text[:min(len(text), errorBytesMax)], "?")

@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -92,13 +93,8 @@ func (v *view) fence(c connector) error {
 	return nil
 }
 
-// backoff doubles with each failure after the first.
-func backoff(failures int, first, limit time.Duration) time.Duration {
-	return min(first<<min(failures-1, 16), limit)
-}
-
 // retryDelay takes its jitter from the clock, so that two writers stop fencing each other.
 func retryDelay(failures int, now time.Time) time.Duration {
-	d := backoff(failures, retryDelayMin, retryDelayMax)
+	d := wait.Backoff(failures, retryDelayMin, retryDelayMax)
 	return d + time.Duration(crc32.ChecksumIEEE(encode(now.UnixNano())))%d
 }

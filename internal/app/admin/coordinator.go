@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // AwaitCoordinator waits while a group has no coordinator, and fails if ctx ends meanwhile. Other
@@ -23,7 +25,7 @@ func AwaitCoordinator(ctx context.Context, client kmsg.Requestor, group string) 
 		if err != nil || !slices.ContainsFunc(response.Coordinators, unavailable) {
 			return nil
 		}
-		if !pause(ctx) {
+		if !wait.Sleep(ctx, pollInterval) {
 			return wrap("describe group "+group, kerr.CoordinatorNotAvailable)
 		}
 	}

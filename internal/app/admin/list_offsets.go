@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/wait"
 )
 
 // settleTimeout limits the retries of a partition that returns a retriable error. It covers the
@@ -75,7 +76,7 @@ func (q OffsetQuery) List(
 				failed.Add(o.Topic, o.Partition)
 			}
 		})
-		if len(failed) == 0 || !pause(ctx) {
+		if len(failed) == 0 || !wait.Sleep(ctx, pollInterval) {
 			break
 		}
 		for _, shard := range q.Client.RequestSharded(ctx, request(AssignmentOf(failed))) {

@@ -16,6 +16,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/base/dirstate"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -165,10 +166,8 @@ func probeQuorum(ctx context.Context, broker kmsg.Requestor) QuorumProbe {
 		if err == nil {
 			return QuorumProbe{State: &r.Topics[0].Partitions[0]}
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, quorumRetryInterval) { // an election may be in progress
 			return QuorumProbe{Lost: true}
-		case <-time.After(quorumRetryInterval): // an election may be in progress
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // partitionChangesMax is the number of partitions per request. A controller limits the number of
@@ -121,7 +123,7 @@ func (plan ReassignmentPlan) assignLogDirs(ctx context.Context, adm *kadm.Client
 	for id, request := range plan.logDirRequests() {
 		err := alterLogDirs(ctx, adm, id, request)
 		for (errors.Is(err, kerr.ReplicaNotAvailable) || errors.Is(err, kerr.NotLeaderForPartition)) &&
-			pause(ctx) {
+			wait.Sleep(ctx, pollInterval) {
 			err = alterLogDirs(ctx, adm, id, request)
 		}
 		if err != nil {

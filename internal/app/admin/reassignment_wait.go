@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // ReassignmentProgress is the remaining work of the reassignments.
@@ -55,7 +56,7 @@ func (w ReassignmentWait) Run(ctx context.Context, client *kgo.Client) error {
 			return fmt.Errorf("the plan was cancelled, replaced or never started for %s",
 				Abbreviate(p.Misplaced))
 		}
-		if w.Report(p); !pause(ctx) {
+		if w.Report(p); !wait.Sleep(ctx, pollInterval) {
 			return ctx.Err()
 		}
 	}

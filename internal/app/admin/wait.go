@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -20,16 +21,6 @@ const (
 	// updates a voter's last fetch time when it responds, even if the voter has since stopped.
 	parkedFetchMillis = 600
 )
-
-// pause waits for pollInterval, and returns false if ctx is done first.
-func pause(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(pollInterval):
-		return true
-	}
-}
 
 // HealthWait waits until a cluster has fully recovered, so that the next node can be stopped.
 type HealthWait struct {
@@ -65,7 +56,7 @@ func (w *HealthWait) Run(ctx context.Context) (*Health, error) {
 			return h, nil
 		}
 		w.Report(problems)
-		if !pause(ctx) {
+		if !wait.Sleep(ctx, pollInterval) {
 			return nil, ctx.Err()
 		}
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"html"
 	"net/http"
 	"net/http/httptest"
@@ -14,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/app/console/web"
+	"odradek/internal/base/wait"
 )
 
 // visitor sends requests to the pages as one session.
@@ -60,13 +62,14 @@ func (v *visitor) send(r *http.Request) response {
 // await reloads a page until it shows all texts.
 func (v *visitor) await(target string, texts ...string) response {
 	v.t.Helper()
-	deadline := time.Now().Add(time.Minute)
-	//tidy:allow sleeping-test a page can only be polled
-	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
-		if r := v.get(target); r.shows(http.StatusOK, texts) || time.Now().After(deadline) {
-			return r.expect(http.StatusOK, texts...)
-		}
-	}
+	ctx, cancel := context.WithTimeout(v.t.Context(), time.Minute)
+	defer cancel()
+	var r response
+	wait.Until(ctx, 50*time.Millisecond, func() bool {
+		r = v.get(target)
+		return r.shows(http.StatusOK, texts)
+	})
+	return r.expect(http.StatusOK, texts...)
 }
 
 type response struct {

@@ -15,6 +15,7 @@ import (
 	"odradek/internal/app/console/connectors"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/app/console/web"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -161,13 +162,8 @@ func (s *Server) serve(handler http.Handler, logger *slog.Logger) {
 		}
 	})
 	s.background.Go(func() {
-		for {
-			select {
-			case <-lifetime.Done():
-				return
-			case <-time.After(access.MaintenanceInterval):
-				s.gate.Maintain(lifetime)
-			}
+		for wait.Sleep(lifetime, access.MaintenanceInterval) {
+			s.gate.Maintain(lifetime)
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/core/journal"
 	"odradek/diskio"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // While startup waits for disk space, it checks and logs at these intervals.
@@ -64,10 +65,8 @@ func (w *SpaceWait) Await(ctx context.Context, before []int64, err error) bool {
 	}
 	for {
 		w.report(time.Now(), w.Available(), err)
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, spacePollInterval) {
 			return false
-		case <-time.After(spacePollInterval):
 		}
 		for i, bytes := range w.Available() {
 			if bytes > min(before[i], after[i]) {
@@ -84,12 +83,7 @@ func (w *SpaceWait) pause(ctx context.Context, cause error, remedy string, err e
 		w.Log.Error("startup is waiting", "cause", cause, "remedy",
 			remedy+"; the node keeps trying, and nothing is lost", "error", err)
 	}
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(spacePollInterval):
-		return true
-	}
+	return wait.Sleep(ctx, spacePollInterval)
 }
 
 // report logs the directory that lacks the most space.

@@ -22,3 +22,12 @@ func FreeAddress() (string, error) {
 	}
 	return free.Addr().String(), server.Close() // the side that closes first enters TIME_WAIT
 }
+
+// MustFreeAddress is FreeAddress for a test, which fails on an error.
+func MustFreeAddress(t interface{ Fatal(...any) }) string {
+	address, err := FreeAddress()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return address
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -84,7 +85,7 @@ func (g *Gateway) Now() time.Time { return time.Now() }
 
 // Sleep implements gateway.Clock.
 func (g *Gateway) Sleep(d time.Duration) error {
-	if !sleep(g.ctx, d) {
+	if !wait.Sleep(g.ctx, d) {
 		return gateway.ErrStopped
 	}
 	return nil
@@ -131,15 +132,6 @@ func conflictingOption(client *kgo.Client) string {
 
 // backoff doubles from 10 ms to about 0.4 s. kgo's default reaches 5 s, which delays failover.
 func backoff(failures int) time.Duration {
-	d := 5 * time.Millisecond << min(max(failures, 1), 6)
+	d := wait.Backoff(failures, 10*time.Millisecond, 320*time.Millisecond)
 	return d + rand.N(d/2)
-}
-
-// sleep waits for d, and reports whether ctx is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -160,7 +161,7 @@ func (m *member) stopHeartbeats() {
 
 // sendHeartbeats returns when ctx ends, the coordinator rejects the member or the owner hangs.
 func (m *member) sendHeartbeats(ctx context.Context, generation gateway.Generation) {
-	for lastPoll := time.Now(); sleep(ctx, m.config.HeartbeatInterval); {
+	for lastPoll := time.Now(); wait.Sleep(ctx, m.config.HeartbeatInterval); {
 		if m.polled.Swap(false) {
 			lastPoll = time.Now()
 		} else if time.Since(lastPoll) > m.config.RebalanceTimeout {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // quarantineMax ends the probing of an address that may have left the cluster.
@@ -122,7 +124,7 @@ func (q *quarantine) probe(address string) {
 	defer client.Close()
 	for {
 		_, err := client.SeedBrokers()[0].Request(ctx, kmsg.NewPtrApiVersionsRequest())
-		if !timedOut(err) || !sleep(ctx, metadataInterval) {
+		if !timedOut(err) || !wait.Sleep(ctx, metadataInterval) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -48,7 +49,7 @@ func (g *Gateway) connect(ctx context.Context) error {
 		switch err = classify(err); {
 		case err == nil:
 			g.connected = true
-		case !gateway.Retriable(err) || unreachable(err) || !sleep(ctx, backoff(rejections)):
+		case !gateway.Retriable(err) || unreachable(err) || !wait.Sleep(ctx, backoff(rejections)):
 			return err
 		case rejections == rejectionsMax:
 			return fmt.Errorf("%w: %w", gateway.ErrAuthentication, err)
@@ -66,7 +67,7 @@ func unreachable(err error) bool {
 func (g *Gateway) retry(ctx context.Context, attempt func(context.Context) error) error {
 	for failures := 1; ; failures++ {
 		err := g.checkDeleted(classify(attempt(ctx)))
-		if !transient(err, failures) || !sleep(ctx, backoff(failures)) {
+		if !transient(err, failures) || !wait.Sleep(ctx, backoff(failures)) {
 			return err
 		}
 	}
@@ -120,7 +121,7 @@ func (g *Gateway) checkDeleted(err error) error {
 		return err
 	}
 	p := failure.partition
-	for start := time.Now(); ; sleep(g.ctx, metadataInterval) {
+	for start := time.Now(); ; wait.Sleep(g.ctx, metadataInterval) {
 		expired := time.Since(start) >= g.deletedAfter
 		topics, lookupErr := g.DescribeTopics([]string{p.Topic})
 		if lookupErr != nil || p.Partition < topics[0].Partitions {

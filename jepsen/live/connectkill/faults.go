@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"syscall"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/connectapi"
 	"odradek/jepsen/live"
 )
@@ -75,7 +76,7 @@ func (r *run) pauseWorker() error {
 	p := r.victim().process
 	_ = p.Signal(syscall.SIGSTOP) // catchUp reports an exit
 	defer p.Signal(syscall.SIGCONT)
-	r.sleep(sessionTimeout)
+	wait.Sleep(r.ctx, sessionTimeout)
 	return r.catchUp()
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/process"
+	"odradek/internal/base/wait"
 	"odradek/internal/testserver"
 	"odradek/jepsen/live"
 )
@@ -147,7 +148,7 @@ func (r *run) injectFaults() error {
 			return fmt.Errorf("after round %d (%s): %w", r.round, f.name, err)
 		}
 		r.result.Recoveries[f.name] = append(r.result.Recoveries[f.name], r.recovered.Sub(injected))
-		r.sleep(rand.N(2*r.Interval + 1))
+		wait.Sleep(r.ctx, rand.N(2*r.Interval+1))
 	}
 	return nil
 }
@@ -207,7 +208,7 @@ func (r *run) close() (err error) {
 
 // await repeats a check until it passes, for at most stepTimeout.
 func (r *run) await(check func() error) error {
-	for began := time.Now(); r.ctx.Err() == nil; r.sleep(pollInterval) {
+	for began := time.Now(); r.ctx.Err() == nil; wait.Sleep(r.ctx, pollInterval) {
 		err := check()
 		if exited := r.exitError(); err == nil || exited != nil {
 			return exited
@@ -217,11 +218,4 @@ func (r *run) await(check func() error) error {
 		}
 	}
 	return r.ctx.Err()
-}
-
-func (r *run) sleep(d time.Duration) {
-	select {
-	case <-r.ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -63,7 +64,7 @@ func (r *run) stopInstance(i *instance) error {
 func (r *run) pauseInstance(i *instance) error {
 	i.signal(syscall.SIGSTOP)
 	defer i.signal(syscall.SIGCONT)
-	sleep(r.ctx, r.SessionTimeout+rand.N(time.Second))
+	wait.Sleep(r.ctx, r.SessionTimeout+rand.N(time.Second))
 	if rand.N(2) == 0 {
 		return nil
 	}
@@ -113,7 +114,7 @@ func (r *run) killAll(survivor *instance) error {
 func (r *run) overlap(*instance) error {
 	return r.withoutBrokers(r.oneBroker(), func() (err error) {
 		for range 4 {
-			sleep(r.ctx, rand.N(time.Second))
+			wait.Sleep(r.ctx, rand.N(time.Second))
 			err = errors.Join(err, r.killInstance(r.instances[rand.N(len(r.instances))]))
 		}
 		return err

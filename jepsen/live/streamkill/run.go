@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -142,7 +143,7 @@ func (r *run) underLoad() error {
 		if err != nil {
 			return fmt.Errorf("round %d (%s): %w", n+1, f.name, err)
 		}
-		sleep(ctx, rand.N(2*r.Interval+1))
+		wait.Sleep(ctx, rand.N(2*r.Interval+1))
 		r.result.Delays[f.name] = append(r.result.Delays[f.name], r.model.takeDelay())
 	}
 	return nil
@@ -150,7 +151,7 @@ func (r *run) underLoad() error {
 
 // catchUp waits for the results of all orders so far, and of enough new ones to reach every task.
 func (r *run) catchUp() error {
-	sleep(r.ctx, 2*pollInterval+10*partitions*time.Second/time.Duration(r.Rate))
+	wait.Sleep(r.ctx, 2*pollInterval+10*partitions*time.Second/time.Duration(r.Rate))
 	cutoff := time.Now()
 	return await(r.ctx, func() error { return r.model.complete(cutoff) })
 }
@@ -183,23 +184,9 @@ func (r *run) close() (err error) {
 
 // await repeats a check until it passes, for at most stepTimeout.
 func await(ctx context.Context, check func() error) error {
-	for began := time.Now(); sleep(ctx, pollInterval); {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		if time.Since(began) > stepTimeout {
-			return fmt.Errorf("after %v: %w", stepTimeout, err)
-		}
+	if !wait.Sleep(ctx, pollInterval) {
+		return ctx.Err()
 	}
-	return ctx.Err()
-}
-
-// sleep waits for d, and reports whether ctx is still active.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
+	err := wait.For(ctx, pollInterval, stepTimeout, check)
+	return cmp.Or(ctx.Err(), err)
 }

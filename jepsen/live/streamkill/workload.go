@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -47,7 +49,7 @@ func (r *run) createTopics(ctx context.Context) error {
 
 // produce sends orders and payments until ctx ends, and returns the number of orders.
 func (r *run) produce(ctx context.Context) (count int) {
-	for began := time.Now(); sleep(ctx, pollInterval); {
+	for began := time.Now(); wait.Sleep(ctx, pollInterval); {
 		for float64(count) < time.Since(began).Seconds()*float64(r.Rate) && ctx.Err() == nil {
 			count++
 			o := order{id: count, customer: rand.N(customers), shop: rand.N(shops),

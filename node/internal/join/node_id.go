@@ -10,13 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/broker"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"odradek/internal/base/wait"
 )
 
 // retryBackoff is the pause while the cluster to join is starting or electing a leader.
@@ -42,10 +43,8 @@ func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Nod
 			log.Warn("cannot join the cluster yet; retrying", "address", strings.Join(j.seeds, ","),
 				"error", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, retryBackoff) {
 			return "", ctx.Err()
-		case <-time.After(retryBackoff):
 		}
 	}
 }

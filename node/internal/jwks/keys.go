@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/sasl"
+	"odradek/internal/base/wait"
 )
 
 // reloadBackoff limits the reloads caused by unknown key IDs, which any client can send.
@@ -82,10 +83,8 @@ func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(
 			warn(k.withConsequence(err))
 			next = min(interval, time.Minute)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, min(interval, reloadBackoff)) {
 			return
-		case <-time.After(min(interval, reloadBackoff)):
 		}
 	}
 }

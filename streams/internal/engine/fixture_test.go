@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
 )
@@ -81,17 +82,12 @@ func (f *fixture) succeed(_ any, err error) {
 }
 
 // await polls until done returns true.
-//
-//tidy:allow sleeping-test metrics, logs and group lag have no event to wait for
 func (f *fixture) await(what string, done func() bool) {
 	f.Helper()
-	ticks, timeout := time.Tick(5*time.Millisecond), time.After(waitMax)
-	for !done() {
-		select {
-		case <-ticks:
-		case <-timeout:
-			f.Fatalf("timed out waiting for %s", what)
-		}
+	ctx, cancel := context.WithTimeout(context.Background(), waitMax)
+	defer cancel()
+	if !wait.Until(ctx, 5*time.Millisecond, done) {
+		f.Fatalf("timed out waiting for %s", what)
 	}
 }
 

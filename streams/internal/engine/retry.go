@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -14,12 +15,12 @@ const (
 	logInterval = 10 * time.Second
 )
 
-// backoff is a delay that doubles with each failure. The zero value has seen none.
-type backoff time.Duration
+// backoff counts failures, each of which doubles the delay.
+type backoff int
 
 func (b *backoff) next() time.Duration {
-	*b = backoff(min(max(2*time.Duration(*b), backoffMin), backoffMax))
-	return time.Duration(*b)
+	*b++
+	return wait.Backoff(int(*b), backoffMin, backoffMax)
 }
 
 // limitedLogger keeps an outage or a run of bad records from flooding the log.

@@ -18,6 +18,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // commitsTopic is the topic for which offsets are committed. It stays empty.
@@ -112,10 +113,8 @@ func (b *commitBench) coordinator(
 		if !errors.Is(err, kerr.CoordinatorNotAvailable) || time.Now().After(deadline) {
 			return "", err
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, coordinatorPoll) {
 			return "", clierr.ErrInterrupted
-		case <-time.After(coordinatorPoll):
 		}
 	}
 }

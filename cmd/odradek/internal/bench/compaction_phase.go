@@ -7,6 +7,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // phase holds the measurements before or during compaction.
@@ -36,10 +37,7 @@ func (b *compactionBench) phase(
 	begin := time.Now()
 	load := startSteady(ctx, b.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
 	for done := false; !done && err == nil; {
-		select {
-		case <-ctx.Done():
-			err = clierr.ErrInterrupted
-		case <-time.After(compactionPoll):
+		if err = clierr.ErrInterrupted; wait.Sleep(ctx, compactionPoll) {
 			done, err = over(time.Since(begin))
 		}
 		if p.hasUsage && err == nil {

@@ -11,6 +11,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/rawconn"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -56,10 +57,8 @@ func startSteady(
 func (s *steadyLoad) send(ctx context.Context, p *rawconn.Pipeline, topic string, partition int32,
 	at time.Time, interval time.Duration) (err error) {
 	for ; err == nil; at = at.Add(interval) {
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Until(at)) {
 			return p.Close()
-		case <-time.After(time.Until(at)):
 		}
 		records := batch.NewBuilder()
 		records.Append(kafka.Timestamp(time.Now().UnixMilli()), nil, make([]byte, steadyBytes))

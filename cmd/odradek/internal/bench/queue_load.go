@@ -18,6 +18,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/rawconn"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -184,12 +185,8 @@ func (l *queueLoad) consume(ctx context.Context, phase *queuePhase, limit time.D
 			}
 		})
 	}
-	for polling.Err() == nil {
-		select {
-		case <-polling.Done():
-		case <-time.After(memoryPoll):
-			sample()
-		}
+	for wait.Sleep(polling, memoryPoll) {
+		sample()
 	}
 	workers.Wait()
 	phase.records, phase.elapsed = l.accepted.Load()-accepted, time.Since(began)

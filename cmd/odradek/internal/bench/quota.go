@@ -19,6 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/quotas"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // greedyClientID is the client ID for which `odradek bench quota` sets a quota.
@@ -176,16 +177,10 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 			}
 		})
 	}
-	wait := func(span time.Duration) {
-		select {
-		case <-ctx.Done():
-		case <-time.After(span):
-		}
-	}
-	wait(b.greedy.time / 2) // exhaust the burst allowance
+	wait.Sleep(ctx, b.greedy.time/2) // exhaust the burst allowance
 	before, begin := done.bytes.Load(), time.Now()
 	other := startSteady(ctx, b.greedy.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
-	wait(b.greedy.time)
+	wait.Sleep(ctx, b.greedy.time)
 	p.bytes += done.bytes.Load() - before
 	p.elapsed += time.Since(begin)
 	latencies, err := other.stop()

@@ -16,6 +16,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/rawconn"
+	"odradek/internal/base/wait"
 )
 
 // transactionalProducer is one producer of `odradek bench transactions`.
@@ -120,13 +121,10 @@ func newRawProducer(ctx context.Context, k *connection.Connector, client *kgo.Cl
 
 // retry repeats attempt while it fails with a retriable error, until the timeout.
 func (p *rawProducer) retry(attempt func() error) error {
-	for until := time.Now().Add(p.timeout); ; time.Sleep(retryBackoff) {
-		err := attempt()
-		retriable := errors.Is(err, kerr.ConcurrentTransactions) || kerr.IsRetriable(err)
-		if !retriable || time.Now().After(until) {
-			return err
-		}
+	retriable := func(err error) bool {
+		return errors.Is(err, kerr.ConcurrentTransactions) || kerr.IsRetriable(err)
 	}
+	return wait.Retry(context.Background(), retryBackoff, p.timeout, retriable, attempt)
 }
 
 func (p *rawProducer) write(_ context.Context, records int, value []byte) error {

@@ -14,6 +14,7 @@ import (
 	"odradek/controller/balance"
 	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // reassignment executes a plan with a limited number of moves in flight.
@@ -63,10 +64,7 @@ func (m *reassignment) run(ctx context.Context) error {
 		})
 		m.refreshSizes(ctx)
 		m.report(progress, all)
-		select {
-		case <-ctx.Done():
-		case <-time.After(console.ProgressInterval):
-		}
+		wait.Sleep(ctx, console.ProgressInterval)
 	}
 	progress.Clear()
 	fmt.Fprintf(m.Console.Err, "%s moved\n", units.Plural(int64(all), "partition"))

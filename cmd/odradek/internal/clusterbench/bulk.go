@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -142,9 +143,10 @@ func (b *bulkBench) turn(ctx context.Context, r *run, c *contender) (result thro
 	if !c.paused {
 		return b.saturate(ctx, c.cluster)
 	}
-	err = cmp.Or(c.cluster.eachNode((*live.Process).Thaw), sleep(ctx, resumeTime),
-		c.cluster.awaitBrokers(ctx))
-	if err != nil {
+	if err := c.cluster.eachNode((*live.Process).Thaw); err != nil || !wait.Sleep(ctx, resumeTime) {
+		return result, cmp.Or(err, ctx.Err())
+	}
+	if err := c.cluster.awaitBrokers(ctx); err != nil {
 		return result, err
 	}
 	if result, err = b.saturate(ctx, c.cluster); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -120,7 +121,7 @@ func (c *cluster) await(ctx context.Context, operation string,
 		if _, ok := errors.AsType[permanentError](err); ok {
 			return fmt.Errorf("%s: %w", operation, err)
 		}
-		if sleep(ctx, pollInterval) != nil {
+		if !wait.Sleep(ctx, pollInterval) {
 			return fmt.Errorf("%s: exceeded --timeout of %v: %v", operation, c.run.timeout, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // rateMax bounds --rate, which one goroutine must sustain.
@@ -76,13 +77,16 @@ func (b *idleBench) measure(ctx context.Context, r *run) (*console.Table, error)
 			return rows, err
 		}
 		r.progress("measuring with %d idle partitions", count)
-		if err := cmp.Or(c.awaitFullISR(ctx, active), sleep(ctx, b.settle)); err != nil {
-			return rows, err
+		if err := c.awaitFullISR(ctx, active); err != nil || !wait.Sleep(ctx, b.settle) {
+			return rows, cmp.Or(err, ctx.Err())
 		}
 		var idle, loaded float64
 		var latencies []time.Duration
 		err := c.profiled(ctx, fmt.Sprint("idle-", count), func() (err error) {
-			idle, err = c.cores(func() error { return sleep(ctx, b.length) })
+			idle, err = c.cores(func() error {
+				wait.Sleep(ctx, b.length)
+				return ctx.Err()
+			})
 			return err
 		})
 		if err != nil {
@@ -127,8 +131,8 @@ func (b *idleBench) produce(ctx context.Context, c *cluster, t topic) ([]time.Du
 	began := time.Now()
 	for i := range latencies {
 		due := began.Add(time.Duration(i) * interval)
-		if err := sleep(ctx, time.Until(due)); err != nil {
-			return nil, err
+		if !wait.Sleep(ctx, time.Until(due)) {
+			return nil, ctx.Err()
 		}
 		p.Produce(ctx, &kgo.Record{Value: p.value}, func(record *kgo.Record, err error) {
 			latencies[i] = time.Since(due)

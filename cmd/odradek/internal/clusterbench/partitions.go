@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
@@ -99,8 +100,8 @@ func (b *partitionsBench) populate(ctx context.Context, c *cluster) error {
 			}
 		}
 	}
-	if err := sleep(ctx, b.settle); err != nil {
-		return err
+	if !wait.Sleep(ctx, b.settle) {
+		return ctx.Err()
 	}
 	_, epoch, err := c.quorum(ctx)
 	if err != nil {

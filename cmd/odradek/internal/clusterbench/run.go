@@ -142,15 +142,6 @@ func (r *run) progress(format string, args ...any) {
 		fmt.Sprintf(format, args...))
 }
 
-// sleep waits for d, or returns the error of ctx.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err()
-}
-
 // inParallel calls f for 0 to n-1 concurrently, and returns one of the errors.
 func inParallel(n int, f func(i int) error) error {
 	errs := make([]error, n)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -109,8 +111,8 @@ func (s *saturation) send(ctx context.Context, p *producer) {
 func (s *saturation) watch(ctx context.Context, c *cluster, length time.Duration) (bool, error) {
 	fullISR := true
 	for end := time.Now().Add(length); time.Now().Before(end); {
-		if err := sleep(ctx, min(sampleInterval, time.Until(end))); err != nil {
-			return false, err
+		if !wait.Sleep(ctx, min(sampleInterval, time.Until(end))) {
+			return false, ctx.Err()
 		}
 		fullISR = fullISR && c.checkISR(ctx, s.topic) == nil
 		records, err := c.committed(ctx, s.topic)

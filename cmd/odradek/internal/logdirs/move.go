@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // pollInterval is the pause between two progress checks.
@@ -149,9 +150,6 @@ func (m *mover) wait(ctx context.Context, adm *kadm.Client, moves []move) error 
 		}
 		status.Set(fmt.Sprintf("%d of %d replicas have moved, %s to copy",
 			len(moves)-p.running-len(p.failed), len(moves), units.ByteSize(p.bytesLeft)))
-		select {
-		case <-ctx.Done():
-		case <-time.After(pollInterval):
-		}
+		wait.Sleep(ctx, pollInterval)
 	}
 }

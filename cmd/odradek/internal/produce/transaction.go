@@ -16,6 +16,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/wait"
 )
 
 // markerPollInterval is the interval between checks that the transaction markers are written, which
@@ -171,10 +172,7 @@ func (t *transaction) awaitMarkers(ctx context.Context) {
 		if err != nil || !strings.HasPrefix(described[t.id].State, "Prepare") {
 			return // older brokers lack DescribeTransactions; the outcome is unaffected
 		}
-		select {
-		case <-time.After(markerPollInterval):
-		case <-ctx.Done():
-		}
+		wait.Sleep(ctx, markerPollInterval)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/app/admin/queue"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // lockRetryInterval is the pause between attempts to start while another redrive is running.
@@ -112,10 +113,8 @@ func (o *redriveOptions) redrive(
 		if first {
 			fmt.Fprintf(o.Console.Err, "waiting for another redrive of queue %s to end\n", request.Queue)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, lockRetryInterval) {
 			return ctx.Err()
-		case <-time.After(lockRetryInterval):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/internal/app/admin/queue"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -22,15 +23,8 @@ const (
 
 // poll calls step at intervals until it returns true or ctx is done.
 func poll(ctx context.Context, interval time.Duration, step func() (done bool)) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(interval):
-		}
-		if step() {
-			return
-		}
+	if wait.Sleep(ctx, interval) {
+		wait.Until(ctx, interval, step)
 	}
 }
 

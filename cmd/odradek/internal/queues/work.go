@@ -21,6 +21,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/app/admin/worker"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -195,14 +196,8 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 
 // awaitEmpty returns when the backlog is 0 or ctx is done. The worker reports outages.
 func (o *workOptions) awaitEmpty(ctx context.Context, c clients) {
-	for {
-		if empty, err := c.IsEmpty(ctx, o.config.Queue, o.config.Topics); err == nil && empty {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(emptyPoll):
-		}
-	}
+	wait.Until(ctx, emptyPoll, func() bool {
+		empty, err := c.IsEmpty(ctx, o.config.Queue, o.config.Topics)
+		return err == nil && empty
+	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file/internal/lines"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -106,10 +107,8 @@ func (s *Source) Poll(ctx context.Context) (connect.Batch, error) {
 		if batch := s.readBatch(ctx); len(batch.Offsets) > 0 {
 			return batch, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, s.nextScan.Sub(s.now())) {
 			return connect.Batch{}, ctx.Err()
-		case <-time.After(s.nextScan.Sub(s.now())):
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/base/wait"
 	"odradek/internal/testserver"
 )
 
@@ -143,8 +144,8 @@ func (h *harness) slotHas(condition string) bool {
 
 func (h *harness) awaitSlot(condition string) {
 	h.Helper()
-	for !h.slotHas(condition) {
-		h.check(sleep(h.ctx, releaseInterval))
+	if !wait.Until(h.ctx, releaseInterval, func() bool { return h.slotHas(condition) }) {
+		h.check(h.ctx.Err())
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/replication"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -44,8 +45,8 @@ func (s *source) freeSlot(ctx context.Context) (catalog.Slot, error) {
 			return slot, fmt.Errorf("replication slot %s is in use by process %d (%q); "+
 				"stop that client or set a unique slot.name", s.slot, slot.PID, slot.Application)
 		}
-		if err := sleep(ctx, releaseInterval); err != nil {
-			return slot, err
+		if !wait.Sleep(ctx, releaseInterval) {
+			return slot, ctx.Err()
 		}
 	}
 }

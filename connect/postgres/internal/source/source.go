@@ -12,6 +12,7 @@ import (
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
 	"odradek/connect/postgres/internal/source/replication"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -53,7 +54,7 @@ func (s *source) Poll(ctx context.Context) (_ connect.Batch, err error) {
 	case s.snapshotIsNext():
 		err = s.readSnapshot(ctx)
 	case s.finishedAt(s.position):
-		err = sleep(ctx, idleTimeout)
+		wait.Sleep(ctx, idleTimeout)
 	default:
 		err = s.readStream(ctx)
 	}
@@ -119,13 +120,4 @@ func (s *source) batchIsFull() bool {
 
 func (s *source) exec(ctx context.Context, sql string) error {
 	return s.conn.Exec(ctx, sql).Close()
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

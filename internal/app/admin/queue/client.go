@@ -14,6 +14,7 @@ import (
 
 	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // ErrNotFound means that there is no share group with the given name.
@@ -123,18 +124,7 @@ func (c *Client) offsets(topic kadm.TopicDetail) admin.OffsetQuery {
 func retry(ctx context.Context, step func() error) error { return retryIf(ctx, isTransient, step) }
 
 func retryIf(ctx context.Context, retriable func(error) bool, step func() error) error {
-	deadline := time.Now().Add(retryTimeout)
-	for {
-		err := step()
-		if err == nil || !retriable(err) || time.Now().After(deadline) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return err
-		case <-time.After(retryInterval):
-		}
-	}
+	return wait.Retry(ctx, retryInterval, retryTimeout, retriable, step)
 }
 
 func isTransient(err error) bool {

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
 )
 
 // ErrRedriveRunning means that another redrive of the queue is running, or was killed seconds ago.
@@ -115,12 +117,7 @@ func (c *Client) heartbeat(
 	sync.MemberID, sync.Generation = member.MemberID, member.Generation
 	sync.ProtocolType, sync.Protocol = member.ProtocolType, member.Protocol
 	_, _ = sync.RequestWith(ctx, c.kafka)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(lockHeartbeat):
-		}
+	for wait.Sleep(ctx, lockHeartbeat) {
 		request := kmsg.NewPtrHeartbeatRequest()
 		request.Group, request.InstanceID = group, &instance
 		request.MemberID, request.Generation = member.MemberID, member.Generation

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/app/admin"
+	"odradek/internal/base/wait"
 )
 
 // membership sends heartbeats, and routes the assigned partitions to the sessions of their leaders.
@@ -40,10 +41,7 @@ func (m *membership) run(ctx context.Context) {
 				m.handleError(err)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(retryInterval):
-		}
+		wait.Sleep(ctx, retryInterval)
 		select {
 		case <-ctx.Done():
 		case <-m.staleRoutes:

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // Request is an HTTP request with its form parsed, and the means to respond to it.
@@ -77,11 +78,5 @@ func (r *Request) Int(name string, fallback, least, most int64) (int64, error) {
 func (r *Request) Await(visible func(context.Context) bool) {
 	ctx, cancel := context.WithTimeout(r.Context(), 3*time.Second)
 	defer cancel()
-	for !visible(ctx) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(60 * time.Millisecond):
-		}
-	}
+	wait.Until(ctx, 60*time.Millisecond, func() bool { return visible(ctx) })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/app/admin"
+	"odradek/internal/base/wait"
 )
 
 const (
@@ -234,12 +235,7 @@ func (t *Topic) onLeaders(
 func (t *Topic) prepareRetry(ctx context.Context, attempt int) bool {
 	ctx, cancel := context.WithTimeout(ctx, t.cluster.lookupTimeout())
 	defer cancel()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(time.Duration(attempt) * retryBackoff):
-		return t.findLeaders(ctx) == nil
-	}
+	return wait.Sleep(ctx, time.Duration(attempt)*retryBackoff) && t.findLeaders(ctx) == nil
 }
 
 func transient(err error) bool {
