@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"time"
 
 	"odradek/cmd/internal/measure"
 )
@@ -45,8 +44,20 @@ type comparison struct {
 	Java     measure.Usage `json:"java,omitzero"`
 }
 
+type report []comparison
+
+// Markdown formats the table of docs/measurements.md.
+func (r report) Markdown() string {
+	table := measure.TableHeader("Workload", "Records")
+	for _, c := range r {
+		table += measure.TableRow(c.Records, c.Go, c.Java, c.Workload, fmt.Sprint(c.Records))
+	}
+	return table
+}
+
 // compareAll continues after a failed workload, and reports the others.
-func (b *bench) compareAll(ctx context.Context) (all []comparison, failures error) {
+func (b *bench) compareAll(ctx context.Context) (_ measure.Report, failures error) {
+	var all report
 	for _, name := range b.workloads {
 		if c, err := b.compare(ctx, name); err == nil {
 			all = append(all, c)
@@ -59,14 +70,14 @@ func (b *bench) compareAll(ctx context.Context) (all []comparison, failures erro
 
 // compare runs one side after the other against the same broker.
 func (b *bench) compare(ctx context.Context, name string) (comparison, error) {
-	c, dir := comparison{Workload: name}, filepath.Join(b.dir, name)
+	c, dir := comparison{Workload: name}, filepath.Join(b.Dir, name)
 	defer os.RemoveAll(dir)
 	broker, err := measure.StartBroker(ctx, filepath.Join(dir, "broker"))
 	if err != nil {
 		return c, err
 	}
 	defer broker.Close()
-	if !b.goOnly && name != transactionName {
+	if !b.GoOnly && name != transactionName {
 		java := &worker{side: javaSide, broker: broker.Addrs()[0], dir: dir}
 		if c.Java, err = b.runSide(ctx, &c, java); err != nil {
 			return c, err
@@ -95,17 +106,19 @@ func (b *bench) runSide(
 		if err := load.prepare(ctx, records, want); err != nil {
 			return u, fmt.Errorf("generate input: %w", err)
 		}
-		if u, err = w.round(ctx, want); err == nil {
-			fmt.Fprintf(b.progress, "%4.0f s  %s, %s, %s: %d records; %v\n",
-				time.Since(b.started).Seconds(), c.Workload, w.side, phase, records, u)
+		side := &measure.Contender[measure.Usage]{Name: w.side,
+			Turn: func(ctx context.Context) (measure.Usage, error) { return w.round(ctx, want) }}
+		label := fmt.Sprintf("%s, %s, %d records", c.Workload, phase, records)
+		if err := measure.Round(ctx, b.Progress, label, side); err != nil {
+			return u, err
 		}
-		return u, err
+		return side.Last(), nil
 	}
 	switch {
 	case c.Workload == transactionName:
 		c.Records = b.transactionRows
 	case c.Records == 0:
-		c.Records, err = measure.WarmUp(b.warmUpTime, b.measureTime, round)
+		c.Records, err = b.WarmUp(round)
 	default: // Go needs only to reach its steady heap size
 		_, err = round(c.Records)
 	}

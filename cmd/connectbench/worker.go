@@ -62,7 +62,7 @@ func (w *worker) start(ctx context.Context, b *bench) (err error) {
 		if err := os.WriteFile(path, properties, 0o600); err != nil {
 			return err
 		}
-		command, quit = measure.JavaCommand(b.javaOptions, "-cp", b.kafkaJars+":"+b.debeziumJars,
+		command, quit = b.JavaCommand("-cp", b.ClassPath+":"+b.debeziumJars,
 			"org.apache.kafka.connect.cli.ConnectDistributed", path), syscall.SIGKILL
 	}
 	w.output, err = kgo.NewClient(kgo.SeedBrokers(w.broker),
@@ -70,7 +70,7 @@ func (w *worker) start(ctx context.Context, b *bench) (err error) {
 	if err != nil {
 		return err
 	}
-	if w.process, err = measure.Start(w.side, command, quit); err != nil {
+	if w.process, err = measure.Start(command, quit); err != nil {
 		return err
 	}
 	return w.runUntil(ctx, func(ctx context.Context) (bool, error) {
@@ -89,8 +89,10 @@ func (w *worker) stop() {
 
 // runUntil resumes the worker for a step that is not measured.
 func (w *worker) runUntil(ctx context.Context, done func(context.Context) (bool, error)) error {
-	_, err := w.process.Round(ctx, done)
-	return err
+	if _, err := w.process.Round(ctx, done); err != nil {
+		return fmt.Errorf("%s: %w", w.side, err)
+	}
+	return nil
 }
 
 // createOutput creates and consumes a topic whose name is prefixed with the side.

@@ -2,11 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/internal/measure"
 )
@@ -25,74 +21,55 @@ type comparison struct {
 // compare runs both applications on the same input, in rounds.
 func (b *bench) compare(ctx context.Context, t *testbed) (comparison, error) {
 	c := comparison{Query: t.query.Name, Store: t.store}
-	ours, err := t.start(goID, b.goCommand(t.store))
+	ours, stop, err := t.start(goID, b.goCommand(t.store))
 	if err != nil {
 		return c, err
 	}
-	defer ours.Stop()
-	processes := []*measure.Process{ours}
-	if !b.goOnly {
-		java, err := t.start(javaID, b.javaCommand)
+	defer stop()
+	apps := []*application{ours}
+	if !b.GoOnly {
+		java, stop, err := t.start(javaID, b.javaCommand)
 		if err != nil {
 			return c, err
 		}
-		defer java.Stop()
-		processes = append(processes, java)
+		defer stop()
+		apps = append(apps, java)
 	}
-	records, err := b.warmUp(ctx, t, processes)
+	records, err := b.warmUp(ctx, t, apps)
 	if err != nil {
 		return c, err
 	}
 	c.WarmUpRecords, c.Records = t.produced, records
-	usages, err := b.round(ctx, t, "measured", records, processes...)
-	if err != nil {
+	if err := b.round(ctx, t, "measured", records, apps...); err != nil {
 		return c, err
 	}
-	if c.Go = usages[0]; !b.goOnly {
-		c.Java = usages[1]
+	if c.Go = ours.Last(); !b.GoOnly {
+		c.Java = apps[1].Last()
 		c.EqualResults, err = t.compareOutputs(ctx)
 	}
 	return c, err
 }
 
-// warmUp runs rounds until the last process, normally Java, has run for the
+// warmUp runs rounds until the last application, normally Java, has run for the
 // warm-up time. It returns the size of the measured round.
-func (b *bench) warmUp(
-	ctx context.Context, t *testbed, processes []*measure.Process,
-) (int64, error) {
-	return measure.WarmUp(b.warmUpTime, b.measureTime, func(records int64) (measure.Usage, error) {
-		usages, err := b.round(ctx, t, "warm-up", records, processes...)
-		if err != nil {
+func (b *bench) warmUp(ctx context.Context, t *testbed, apps []*application) (int64, error) {
+	return b.WarmUp(func(records int64) (measure.Usage, error) {
+		if err := b.round(ctx, t, "warm-up", records, apps...); err != nil {
 			return measure.Usage{}, err
 		}
-		return usages[len(usages)-1], nil
+		return apps[len(apps)-1].Last(), nil
 	})
 }
 
-// round produces records, and then lets one process after the other consume them.
+// round produces records, and then lets one application after the other consume them.
 func (b *bench) round(
-	ctx context.Context, t *testbed, phase string, records int64, processes ...*measure.Process,
-) (usages []measure.Usage, _ error) {
+	ctx context.Context, t *testbed, phase string, records int64, apps ...*application,
+) error {
 	if err := t.produce(ctx, records); err != nil {
-		return nil, err
+		return err
 	}
-	line := fmt.Sprintf("%s, %s, %s: %d records", t.query.Name, t.store, phase, records)
-	for _, p := range processes {
-		u, err := p.Round(ctx, func(ctx context.Context) (bool, error) {
-			done, err := t.caughtUp(ctx, p.Name)
-			if kerr.IsRetriable(err) || errors.Is(err, kerr.GroupIDNotFound) { // still starting
-				return false, nil
-			}
-			return done, err
-		})
-		if err != nil {
-			return nil, err
-		}
-		usages = append(usages, u)
-		line += fmt.Sprintf("; %s %v", p.Name, u)
-	}
-	fmt.Fprintf(b.progress, "%4.0f s  %s\n", time.Since(b.started).Seconds(), line)
-	return usages, nil
+	label := fmt.Sprintf("%s, %s, %s, %d records", t.query.Name, t.store, phase, records)
+	return measure.Round(ctx, b.Progress, label, apps...)
 }
 
 // growthStep is the round that has grown a Pebble store to Keys.
@@ -103,17 +80,16 @@ type growthStep struct {
 
 // grow adds the same number of new keys ten times.
 func (b *bench) grow(ctx context.Context, t *testbed) (steps []growthStep, _ error) {
-	ours, err := t.start(goID, b.goCommand(t.store))
+	ours, stop, err := t.start(goID, b.goCommand(t.store))
 	if err != nil {
 		return nil, err
 	}
-	defer ours.Stop()
+	defer stop()
 	for range 10 {
-		usages, err := b.round(ctx, t, "measured", b.growthKeys, ours)
-		if err != nil {
+		if err := b.round(ctx, t, "measured", b.growthKeys, ours); err != nil {
 			return nil, err
 		}
-		steps = append(steps, growthStep{t.produced, usages[0]})
+		steps = append(steps, growthStep{t.produced, ours.Last()})
 	}
 	output, err := t.readOutput(ctx, goID)
 	if err != nil {

@@ -16,8 +16,8 @@ func (b *bench) compileGo(ctx context.Context) error {
 	if b.appDir != "" {
 		return nil
 	}
-	b.appDir = b.dir
-	build := exec.CommandContext(ctx, "go", "build", "-o", b.dir,
+	b.appDir = b.Dir
+	build := exec.CommandContext(ctx, "go", "build", "-o", b.Dir,
 		"odradek/cmd/streamsbench/internal/...")
 	if output, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the Go applications; run in a checkout, or set --go-apps: %w\n%s",
@@ -36,20 +36,19 @@ func (b *bench) goCommand(store string) []string {
 
 // compileJava sets javaCommand. Compiling first keeps javac out of the measured JVM.
 func (b *bench) compileJava(ctx context.Context) error {
-	if b.classPath == "" {
+	if b.ClassPath == "" {
 		return fmt.Errorf("no class path for Kafka Streams: set --kafka-classpath or $%s, "+
 			"or pass --go-only", measure.ClassPathVariable)
 	}
-	source := filepath.Join(b.dir, "Queries.java")
+	source := filepath.Join(b.Dir, "Queries.java")
 	if err := os.WriteFile(source, workload.JavaSource, 0o600); err != nil {
 		return err
 	}
-	javac := exec.CommandContext(ctx, "javac", "-proc:none", "-cp", b.classPath, source)
+	javac := exec.CommandContext(ctx, "javac", "-proc:none", "-cp", b.ClassPath, source)
 	if output, err := javac.CombinedOutput(); err != nil {
 		return fmt.Errorf("compile Queries.java, which needs JDK 17 and the jars of Kafka 4 "+
 			"on the class path: %w\n%.1000s", err, output)
 	}
-	b.javaCommand = measure.JavaCommand(b.javaOptions,
-		"-Djava.io.tmpdir="+b.dir, "-cp", b.dir+":"+b.classPath, "Queries")
+	b.javaCommand = b.JavaCommand("-Djava.io.tmpdir="+b.Dir, "-cp", b.Dir+":"+b.ClassPath, "Queries")
 	return nil
 }

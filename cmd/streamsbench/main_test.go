@@ -93,7 +93,7 @@ func TestMarkdown(t *testing.T) {
 		Query: "q1", Store: workload.NoStore, Records: 8000,
 		Go:   measure.Usage{CPUSeconds: 1, PeakRSSBytes: 1 << 20},
 		Java: measure.Usage{CPUSeconds: 4, JITSeconds: 1, PeakRSSBytes: 5 << 20},
-	}}}.markdown()
+	}}}.Markdown()
 	const want = "| q1 | none | 8 | 1 | 2 | 5 | 25% | 4.0 | 3.0 | 0.20 |\n"
 	if !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%swant the row\n%s", got, want)

@@ -12,8 +12,8 @@ type report struct {
 	Growth      []growthStep `json:"growth"`
 }
 
-// markdown formats the tables of docs/measurements.md.
-func (r report) markdown() string {
+// Markdown formats the tables of docs/measurements.md.
+func (r report) Markdown() string {
 	var out strings.Builder
 	if len(r.Comparisons) > 0 {
 		out.WriteString(measure.TableHeader("Query", "Store"))

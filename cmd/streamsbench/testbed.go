@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/measure"
@@ -39,7 +40,7 @@ func (b *bench) withTestbed(
 	ctx context.Context, q workload.Query, store string, use func(*testbed) error,
 ) error {
 	t := &testbed{
-		query: q, store: store, dir: filepath.Join(b.dir, "run"), input: q.Input(b.seed),
+		query: q, store: store, dir: filepath.Join(b.Dir, "run"), input: q.Input(b.seed),
 	}
 	defer os.RemoveAll(t.dir)
 	broker, err := measure.StartBroker(ctx, filepath.Join(t.dir, "broker"))
@@ -66,10 +67,25 @@ func (b *bench) withTestbed(
 	return nil
 }
 
-// start runs an application, which exits when its standard input closes.
-func (t *testbed) start(id string, command []string) (*measure.Process, error) {
+// application is a contender that consumes the input.
+type application = measure.Contender[measure.Usage]
+
+// start runs an application until stop is called. Each of its turns lasts until it has caught up.
+func (t *testbed) start(id string, command []string) (_ *application, stop func(), _ error) {
 	arguments := []string{t.query.Name, t.store, t.address, filepath.Join(t.dir, id)}
-	return measure.Start(id, slices.Concat(command, arguments), 0)
+	p, err := measure.Start(slices.Concat(command, arguments), 0) // exits when its stdin closes
+	if err != nil {
+		return nil, nil, err
+	}
+	caughtUp := func(ctx context.Context) (bool, error) {
+		done, err := t.caughtUp(ctx, id)
+		if kerr.IsRetriable(err) || errors.Is(err, kerr.GroupIDNotFound) { // still starting
+			return false, nil
+		}
+		return done, err
+	}
+	turn := func(ctx context.Context) (measure.Usage, error) { return p.Round(ctx, caughtUp) }
+	return &application{Name: id, Turn: turn}, p.Stop, nil
 }
 
 // produce appends records to the input.

@@ -1,5 +1,9 @@
-// Package measure is what the comparisons with Java share: a broker, processes that work in
-// rounds, their CPU time and memory, the warm-up, and the columns of the results. It needs Linux.
+// Package measure is what the benchmarks that compare Odradek with other programs share. It needs
+// Linux.
 //
-// Read process.go first. The methods are in docs/measurements.md.
+// All of them alternate between their contenders with Round. The comparisons with Java also share
+// their flags and report (Bench), a broker, processes that are paused between turns, and the
+// warm-up.
+//
+// Read race.go first, then process.go. The methods are in docs/measurements.md.
 package measure

@@ -23,15 +23,14 @@ const (
 
 // Process is a measured program. It is paused between rounds.
 type Process struct {
-	Name  string
 	child *process.Process
 	stdin io.Closer
 	quit  syscall.Signal
 }
 
 // Start runs a program that exits on the signal quit or, if that is 0, when its stdin closes.
-func Start(name string, line []string, quit syscall.Signal) (_ *Process, err error) {
-	p, command := &Process{Name: name, quit: quit}, exec.Command(line[0], line[1:]...)
+func Start(line []string, quit syscall.Signal) (_ *Process, err error) {
+	p, command := &Process{quit: quit}, exec.Command(line[0], line[1:]...)
 	if p.stdin, err = command.StdinPipe(); err != nil {
 		return nil, err
 	}
@@ -60,7 +59,7 @@ func (p *Process) Round(
 	}
 	if err != nil {
 		p.Stop()
-		return Usage{}, fmt.Errorf("%s process: %w\n%s", p.Name, err, p.child.Log())
+		return Usage{}, fmt.Errorf("%w; the log ends with:\n%s", err, p.child.Log())
 	}
 	if err := p.child.Signal(syscall.SIGSTOP); err != nil {
 		return Usage{}, err

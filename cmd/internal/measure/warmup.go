@@ -8,16 +8,14 @@ const (
 	// warmUpRounds is the least number of warm-up rounds. Several let the JIT
 	// compiler see the transitions between idle and busy, too.
 	warmUpRounds = 5
-	// RoundTimeMax keeps the pause of a process below its clients' timeouts.
-	RoundTimeMax = 10 * time.Second
+	// roundTimeMax keeps the pause of a process below its clients' timeouts.
+	roundTimeMax = 10 * time.Second
 )
 
-// WarmUp runs rounds until they have taken warmUpTime, and at least one. It returns the number of
-// records for a round that takes about measureTime.
-func WarmUp(
-	warmUpTime, measureTime time.Duration, round func(records int64) (Usage, error),
-) (int64, error) {
-	records, left := int64(FirstRoundRecords), warmUpTime
+// WarmUp runs rounds until they have taken WarmUpTime, and at least one. It returns the number of
+// records for a round that takes about MeasureTime.
+func (b *Bench) WarmUp(round func(records int64) (Usage, error)) (int64, error) {
+	records, left := int64(FirstRoundRecords), b.WarmUpTime
 	for {
 		u, err := round(records)
 		if err != nil {
@@ -27,8 +25,8 @@ func WarmUp(
 			return max(int64(float64(records)*d.Seconds()/u.Seconds), FirstRoundRecords)
 		}
 		if left -= time.Duration(u.Seconds * float64(time.Second)); left <= 0 {
-			return recordsIn(measureTime), nil
+			return recordsIn(b.MeasureTime), nil
 		}
-		records = recordsIn(min(left+time.Second/2, warmUpTime/warmUpRounds, RoundTimeMax))
+		records = recordsIn(min(left+time.Second/2, b.WarmUpTime/warmUpRounds, roundTimeMax))
 	}
 }

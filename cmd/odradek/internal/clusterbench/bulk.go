@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
@@ -65,60 +66,71 @@ func (b *bulkBench) check() error {
 	return nil
 }
 
-// contender is a cluster or the disk, with its results so far.
-type contender struct {
-	name string
-	// cluster is nil for the disk.
-	cluster *cluster
-	// paused is set for a cluster that is stopped between its turns.
-	paused       bool
-	rates, cores []float64
-	shrankISR    bool
-}
+// contender is a cluster or the disk.
+type contender = measure.Contender[throughput]
 
 func (b *bulkBench) measure(ctx context.Context, r *run) (_ *console.Table, err error) {
-	first := &contender{name: filepath.Base(r.binary)}
-	contenders := []*contender{first, {name: "disk"}}
+	first, disk := &contender{Name: filepath.Base(r.binary)}, &contender{Name: "disk"}
+	contenders, clusters := []*contender{first, disk}, map[*contender]*cluster{}
+	first.Turn = func(ctx context.Context) (throughput, error) {
+		return b.saturate(ctx, clusters[first])
+	}
+	disk.Turn = func(ctx context.Context) (throughput, error) {
+		rate, err := flushRate(ctx, r.dir, b.length/2)
+		return throughput{mibPerSecond: rate}, err
+	}
 	if b.against != "" {
-		other, err := b.startOther(ctx, r)
+		c, err := b.startOther(ctx, r)
 		if err != nil {
 			return nil, err
 		}
-		contenders = append(contenders, other)
+		other := &contender{Name: filepath.Base(b.against),
+			Turn: func(ctx context.Context) (throughput, error) { return b.saturatePaused(ctx, c) }}
+		contenders, clusters[other] = append(contenders, other), c
 	}
-	if first.cluster, err = r.start(ctx, 0, promptDeletion); err != nil {
+	if clusters[first], err = r.start(ctx, 0, promptDeletion); err != nil {
 		return nil, err
 	}
 	for round := range b.rounds {
-		for _, c := range contenders {
-			result, err := b.turn(ctx, r, c)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", c.name, err)
-			}
-			r.progress("round %d of %d: %s: %.1f MiB/s", round+1, b.rounds, c.name, result.mibPerSecond)
-			c.rates, c.cores = append(c.rates, result.mibPerSecond), append(c.cores, result.cores)
-			c.shrankISR = c.shrankISR || !result.fullISR
+		label := fmt.Sprintf("round %d of %d", round+1, b.rounds)
+		if err := measure.Round(ctx, r.progress, label, contenders...); err != nil {
+			return nil, err
 		}
 	}
+	return bulkTable(contenders, clusters)
+}
+
+// bulkTable compares each contender with the first. The disk has no cluster.
+func bulkTable(contenders []*contender, clusters map[*contender]*cluster) (*console.Table, error) {
 	rows := &console.Table{Columns: []string{"measured", "mib per second", "slowest", "fastest",
 		"ratio", "cores", "peak memory", "full isr"}}
-	for _, c := range contenders {
-		var cores, peak, fullISR any
-		if c.cluster != nil {
-			cores, fullISR = rounded(median(c.cores), 2), !c.shrankISR
-			if _, peak, err = c.cluster.memory(); err != nil {
+	var baseline float64
+	for i, c := range contenders {
+		var rates, cores []float64
+		fullISR := true
+		for _, result := range c.Results {
+			rates, cores = append(rates, result.mibPerSecond), append(cores, result.cores)
+			fullISR = fullISR && result.fullISR
+		}
+		if i == 0 {
+			baseline = median(rates)
+		}
+		clusterCells := make([]any, 3)
+		if clusters[c] != nil {
+			_, peak, err := clusters[c].memory()
+			if err != nil {
 				return rows, err
 			}
+			clusterCells = []any{rounded(median(cores), 2), peak, fullISR}
 		}
-		rows.Add(c.name, rounded(median(c.rates), 1), rounded(slices.Min(c.rates), 1),
-			rounded(slices.Max(c.rates), 1), rounded(median(first.rates)/median(c.rates), 2),
-			cores, peak, fullISR)
+		rows.Add(append([]any{c.Name, rounded(median(rates), 1), rounded(slices.Min(rates), 1),
+			rounded(slices.Max(rates), 1), rounded(baseline/median(rates), 2)}, clusterCells...)...)
 	}
 	return rows, nil
 }
 
 // startOther starts, warms up and pauses the cluster of --against.
-func (b *bulkBench) startOther(ctx context.Context, r *run) (*contender, error) {
+func (b *bulkBench) startOther(ctx context.Context, r *run) (*cluster, error) {
 	c, err := r.startProgram(ctx, b.against, 0, []string{promptDeletion})
 	if err != nil {
 		return nil, err
@@ -128,31 +140,23 @@ func (b *bulkBench) startOther(ctx context.Context, r *run) (*contender, error) 
 		if err != nil {
 			return nil, err
 		}
-		r.progress("warming up: %.1f MiB/s", result.mibPerSecond)
+		r.progress("warming up: %v", result)
 	}
-	other := &contender{name: filepath.Base(b.against), cluster: c, paused: true}
-	return other, c.eachNode((*live.Process).Freeze)
+	return c, c.eachNode((*live.Process).Freeze)
 }
 
-// turn measures a contender once.
-func (b *bulkBench) turn(ctx context.Context, r *run, c *contender) (result throughput, err error) {
-	if c.cluster == nil {
-		result.mibPerSecond, err = flushRate(ctx, r.dir, b.length/2)
-		return result, err
-	}
-	if !c.paused {
-		return b.saturate(ctx, c.cluster)
-	}
-	if err := c.cluster.eachNode((*live.Process).Thaw); err != nil || !wait.Sleep(ctx, resumeTime) {
+// saturatePaused resumes a cluster, measures it once and pauses it again.
+func (b *bulkBench) saturatePaused(ctx context.Context, c *cluster) (result throughput, err error) {
+	if err := c.eachNode((*live.Process).Thaw); err != nil || !wait.Sleep(ctx, resumeTime) {
 		return result, cmp.Or(err, ctx.Err())
 	}
-	if err := c.cluster.awaitBrokers(ctx); err != nil {
+	if err := c.awaitBrokers(ctx); err != nil {
 		return result, err
 	}
-	if result, err = b.saturate(ctx, c.cluster); err != nil {
+	if result, err = b.saturate(ctx, c); err != nil {
 		return result, err
 	}
-	return result, c.cluster.eachNode((*live.Process).Freeze)
+	return result, c.eachNode((*live.Process).Freeze)
 }
 
 func (b *bulkBench) saturate(ctx context.Context, c *cluster) (throughput, error) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
@@ -49,7 +49,7 @@ type run struct {
 	// arguments are the overrides as arguments for odradek serve.
 	arguments []string
 	dir       string
-	began     time.Time
+	progress  measure.Progress
 	clusters  []*cluster
 }
 
@@ -114,7 +114,7 @@ func (r *run) execute(ctx context.Context, b benchmark) (err error) {
 	}
 	defer func() { err = cmp.Or(err, r.cleanUp()) }()
 	gctune.SetGCPercent(gctune.BenchGCPercent)
-	r.began = time.Now()
+	r.progress = measure.NewProgress(r.console.Err)
 	rows, err := b.measure(ctx, r)
 	for _, c := range r.clusters {
 		err = cmp.Or(c.exitError(), err) // a crash explains any other error
@@ -134,12 +134,6 @@ func (r *run) cleanUp() (err error) {
 		err = errors.Join(err, c.close())
 	}
 	return errors.Join(err, os.RemoveAll(r.dir))
-}
-
-// progress prints a line on stderr, with the time since the run began.
-func (r *run) progress(format string, args ...any) {
-	fmt.Fprintf(r.console.Err, "%6.1fs  %s\n", time.Since(r.began).Seconds(),
-		fmt.Sprintf(format, args...))
 }
 
 // inParallel calls f for 0 to n-1 concurrently, and returns one of the errors.

@@ -3,6 +3,7 @@ package clusterbench
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,6 +40,8 @@ type throughput struct {
 	// fullISR is set if every sample had all replicas in the ISRs.
 	fullISR bool
 }
+
+func (t throughput) String() string { return fmt.Sprintf("%.1f MiB/s", t.mibPerSecond) }
 
 // measure runs the load on a new topic, which it deletes afterwards.
 func (s *saturation) measure(ctx context.Context, c *cluster) (result throughput, err error) {

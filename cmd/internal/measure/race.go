@@ -1,0 +1,47 @@
+package measure
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+)
+
+// Contender is one side of a comparison, such as a cluster or an application.
+type Contender[Result fmt.Stringer] struct {
+	Name string
+	// Turn measures the contender once. Between its turns, a contender must be idle or paused.
+	Turn func(context.Context) (Result, error)
+	// Results has an entry for each completed turn.
+	Results []Result
+}
+
+// Last returns the result of the latest turn.
+func (c *Contender[Result]) Last() Result { return c.Results[len(c.Results)-1] }
+
+// Round gives the contenders one turn each, in order, and reports each result under the label.
+// Alternating in rounds exposes all of them to the same changes in the machine's speed.
+func Round[Result fmt.Stringer](
+	ctx context.Context, progress Progress, label string, contenders ...*Contender[Result],
+) error {
+	for _, c := range contenders {
+		result, err := c.Turn(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.Name, err)
+		}
+		c.Results = append(c.Results, result)
+		progress("%s: %s: %v", label, c.Name, result)
+	}
+	return nil
+}
+
+// Progress reports a step of a benchmark.
+type Progress func(format string, args ...any)
+
+// NewProgress prints each step on a line of its own, with the time since this call.
+func NewProgress(out io.Writer) Progress {
+	began := time.Now()
+	return func(format string, args ...any) {
+		fmt.Fprintf(out, "%6.1fs  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
+	}
+}
