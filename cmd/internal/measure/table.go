@@ -26,6 +26,8 @@ func TableRow(records int64, ours, java Usage, labels ...string) string {
 			100*java.JITSeconds/java.CPUSeconds, java.CPUSeconds/ours.CPUSeconds,
 			(java.CPUSeconds-java.JITSeconds)/ours.CPUSeconds,
 			float64(ours.PeakRSSBytes)/float64(java.PeakRSSBytes))
+	} else {
+		row += " not run | | | | | |"
 	}
 	return row + "\n"
 }
