@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/suite"
 )
 
 // setForGroups is a request that sets one setting for each group.
@@ -71,6 +72,7 @@ func TestGroupNamesThatCannotBeKept(t *testing.T) {
 // TestSoManyGroupsHaveSettings: one more than the limit is refused, and those
 // that have some may be changed.
 func TestSoManyGroupsHaveSettings(t *testing.T) {
+	suite.LongOnly(t)
 	n := newNode(t)
 	value := "50000"
 	delta := n.view.Image.Begin()

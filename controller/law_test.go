@@ -14,6 +14,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // TestAnySequenceOfRequestsKeepsTheInvariants sends good and bad requests in any

@@ -9,6 +9,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // TestTooMuchAtOnce: a request that would write too many records is refused as a
@@ -59,6 +60,7 @@ func TestTooMuchAtOnce(t *testing.T) {
 // TestTheLastTopicIsOneTooMany: the topic with which a request writes too many bytes has all of
 // them refused, also when none comes after it.
 func TestTheLastTopicIsOneTooMany(t *testing.T) {
+	suite.LongOnly(t)
 	n := newNode(t)
 	value := strings.Repeat(" ", 32_000) + "5"
 	creation := kmsg.NewPtrCreateTopicsRequest()

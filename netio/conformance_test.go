@@ -12,6 +12,7 @@ import (
 	"odradek/core/env/envtest"
 	"odradek/core/task"
 	"odradek/diskio"
+	"odradek/internal/base/suite"
 	"odradek/netio"
 )
 
@@ -107,12 +108,14 @@ func TestTheConformanceSuite(t *testing.T) {
 		envtest.Suite(t, harness{on: temporary})
 	})
 	t.Run("guarded, in memory", func(t *testing.T) {
+		suite.LongOnly(t)
 		t.Parallel()
 		guarded := new(atomic.Bool)
 		guarded.Store(true)
 		envtest.Suite(t, harness{on: inMemory, guarded: guarded})
 	})
 	t.Run("no direct access, in memory", func(t *testing.T) {
+		suite.LongOnly(t)
 		t.Parallel()
 		envtest.Suite(t, harness{way: diskio.WayCached, on: inMemory})
 	})

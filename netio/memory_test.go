@@ -5,11 +5,15 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // TestMemoryGivesEachByteOnce takes and gives buffers of random sizes; every
 // buffer is filled with its number, which must still be there when it is given.
 func TestMemoryGivesEachByteOnce(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(r *rapid.T) {
 		var m memory
 		type taken struct {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"odradek/internal/base/suite"
 )
 
 // TestIdleConnectionsAreCheap opens as many connections as it may, has each ask
@@ -20,10 +22,7 @@ func TestIdleConnectionsAreCheap(t *testing.T) {
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
-	count := min(10000, int(limit.Cur-200)/2)
-	if testing.Short() {
-		count = min(count, 1000)
-	}
+	count := min(suite.Size(1000, 10000), int(limit.Cur-200)/2)
 	host, port, _ := net.SplitHostPort(listening(t, 1, roomy(), newEcho))
 	number, _ := strconv.Atoi(port)
 	to := &unix.SockaddrInet4{Port: number, Addr: [4]byte(net.ParseIP(host).To4())}

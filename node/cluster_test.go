@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/netio/certs"
 	"odradek/node"
 	"odradek/node/nodetest"
@@ -19,6 +20,7 @@ import (
 
 // Six shards share one P, and are killed with requests and a TLS handshake in flight.
 func TestKillUnderLoadAtGOMAXPROCS1(t *testing.T) {
+	suite.LongOnly(t)
 	previous := runtime.GOMAXPROCS(1)
 	t.Cleanup(func() { runtime.GOMAXPROCS(previous) })
 	node.CheckLeaks(t)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/fault"
 )
@@ -23,7 +24,7 @@ const bugSeeds = 300
 // Each planted bug is found, and its failure shrinks to a few decisions that
 // still fail.
 func TestPlantedBugsAreFoundAndShrunk(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range suite.Sample([]struct {
 		name      string
 		bugs      bugs
 		faultsMax int
@@ -33,7 +34,7 @@ func TestPlantedBugsAreFoundAndShrunk(t *testing.T) {
 		{"leave the directory sync out", bugs{skipSyncDir: true}, 4},
 		{"trust the page cache", bugs{trustCache: true}, 6},
 		{"panic at a number", bugs{asserts: true}, 0},
-	} {
+	}, 1) {
 		t.Run(c.name, func(t *testing.T) {
 			o := usual()
 			o.bugs = c.bugs
@@ -68,7 +69,7 @@ func find(o toy) (sim.Config, *sim.Report) {
 }
 
 func TestToySurvivesEveryFault(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range suite.Size[uint64](5, 30) {
 		if r := usual().run(everything(seed)); r.Failure != nil {
 			t.Fatalf("%s", r)
 		}
@@ -84,6 +85,7 @@ func TestQuietWorldHasNoFaults(t *testing.T) {
 
 // Every kind of fault fires in some seed, or the switch is vain. Others that it needs are on, too.
 func TestEveryKindOfFaultFires(t *testing.T) {
+	suite.LongOnly(t)
 	for _, k := range fault.All() {
 		fired := false
 		for seed := uint64(0); seed < 40 && !fired; seed++ {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // TestAnythingInAnyOrder has requests, flushes, failures and changes of the leader come in any

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 func TestAQuantileIsAtMostAnEighthTooHigh(t *testing.T) {

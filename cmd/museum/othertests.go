@@ -68,7 +68,9 @@ var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)|^(panic: .*)`)
 // runTests returns the first test of a package that fails, or "".
 func runTests(ctx context.Context, path string, flags ...string) (string, error) {
 	args := append([]string{"test", "-failfast", "-timeout", testsLast}, flags...)
-	out, err := exec.CommandContext(ctx, "go", append(args, path)...).CombinedOutput()
+	command := exec.CommandContext(ctx, "go", append(args, path)...)
+	command.Env = append(command.Environ(), "LONG_TESTS=1") // see internal/base/suite
+	out, err := command.CombinedOutput()
 	var exited *exec.ExitError
 	switch {
 	case ctx.Err() != nil:

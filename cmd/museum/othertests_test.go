@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"odradek/cmd/museum/mutate"
+	"odradek/internal/base/suite"
 )
 
 // TestOtherTests breaks a search in core/order, which its own tests notice, and judges the
 // same place without a change, which they do not.
 func TestOtherTests(t *testing.T) {
+	suite.LongOnly(t)
 	t.Chdir("../..")
 	packages, err := mutate.Load(".", "./core/order")
 	if err != nil {

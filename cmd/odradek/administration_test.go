@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
 )
 
@@ -27,6 +28,7 @@ func (b *testBroker) eventually(t *testing.T, line, want string) {
 }
 
 func TestReassignToAStoppedBrokerAndCancel(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	first := startTestBroker(t, withControllers(t)...)
 	defer first.stop(t)

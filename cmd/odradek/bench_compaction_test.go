@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/base/suite"
 )
 
 // The benchmark finishes with one record per key and deletes its topics.
 func TestBenchCompaction(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t, "--log.cleaner.backoff.ms", "50")
 	defer b.stop(t)

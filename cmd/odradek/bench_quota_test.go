@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/base/suite"
 )
 
 // Each phase is measured, and neither topics nor the quota are left behind.
 func TestBenchQuota(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/internal/base/suite"
 )
 
 // Every transaction that the benchmark counts is committed with all its records.
 func TestBenchTransactions(t *testing.T) {
+	suite.LongOnly(t)
 	t.Run("franz-go", func(t *testing.T) { testBenchTransactions(t, "--light=false") })
 	t.Run("light", func(t *testing.T) { testBenchTransactions(t, "--light") })
 }
@@ -35,6 +37,7 @@ func testBenchTransactions(t *testing.T, client string) {
 
 // --rate limits the number of transactions regardless of the machine's speed.
 func TestBenchTransactionsAtARate(t *testing.T) {
+	suite.LongOnly(t)
 	b := startTestBroker(t)
 	defer b.stop(t)
 	runCommandAt(b.address, false, "", "bench", "transactions",

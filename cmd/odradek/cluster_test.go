@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/internal/base/suite"
 )
 
 func TestLeftoverThrottleIsReportedAndRemoved(t *testing.T) {
@@ -21,6 +22,7 @@ func TestLeftoverThrottleIsReportedAndRemoved(t *testing.T) {
 }
 
 func TestClusterShrinksToOneVoter(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	first := startTestBroker(t, withControllers(t)...)
 	defer first.stop(t)

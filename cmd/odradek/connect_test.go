@@ -10,6 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/base/script"
+	"odradek/internal/base/suite"
 )
 
 // startConnect is startCommand for a connect command against b.
@@ -39,6 +40,7 @@ func appendText(t *testing.T, dir, name, text string) string {
 }
 
 func TestConnectRunContinuesWhereItStopped(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, dir := startTestBroker(t), t.TempDir()
 	defer b.stop(t)

@@ -12,6 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 const sampleDir = "testdata/kafka/sample-0"

@@ -11,6 +11,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
 )
 
@@ -80,6 +81,7 @@ func (b *testBroker) mustRun(t *testing.T, stdin string, args ...string) string 
 // Two members share a topic. One is interrupted while records arrive, commits and leaves. The other
 // resumes from its offsets, and each record is consumed exactly once.
 func TestGroupSharesATopic(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	for _, protocol := range []string{"classic", "consumer"} {
 		t.Run(protocol, func(t *testing.T) { shareATopic(t, protocol) })

@@ -58,6 +58,7 @@ func parses(t *testing.T, of string, words []string) string {
 		t.Errorf("%s: example %q: %v", of, words, err)
 		return ""
 	}
+	command.InitDefaultVersionFlag()
 	if err := command.ParseFlags(rest); err != nil {
 		t.Errorf("%s: example %q: %v", of, words, err)
 	}

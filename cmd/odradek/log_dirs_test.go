@@ -8,9 +8,11 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
+	"odradek/internal/base/suite"
 )
 
 func TestMoveBetweenLogDirs(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	one, two := t.TempDir(), t.TempDir()
 	b := startTestBrokerAt(t, one+","+two, "127.0.0.1:0")

@@ -12,6 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/suite"
 )
 
 // One job blocks until the test writes to a FIFO. The other slot must finish the remaining jobs
@@ -59,6 +60,7 @@ func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 
 // --until-empty says why it is waiting, and exits after the suggested repair.
 func TestWorkExplainsStalledDeadLetters(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)

@@ -20,6 +20,7 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/admin/queue"
+	"odradek/internal/base/suite"
 )
 
 // redriveFixture is a broker with the queue q, whose topic jobs has two partitions.
@@ -131,6 +132,7 @@ func (f *redriveFixture) redrive(ctx context.Context, options ...kgo.Opt) error 
 }
 
 func TestRedriveSkipsOnlyJobsThatNoCodecFits(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	fits, tooLarge := hexJob(40_000), hexJob(100_000)
 	f.expect("odradek topics alter jobs --config max.message.bytes=30000")
@@ -151,6 +153,7 @@ func TestRedriveSkipsOnlyJobsThatNoCodecFits(t *testing.T) {
 }
 
 func TestConcurrentRedrivesAbortNothing(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t, "--group.initial.rebalance.delay.ms", "3000")
 	jobs := numbered("job", 250)
 	f.bury("jobs", jobs...)
@@ -204,6 +207,7 @@ func (f *redriveFixture) expireLock() {
 
 // Each round stops a redrive after one more of its requests, and lets another finish the work.
 func TestStoppedRedriveRepeatsNothing(t *testing.T) {
+	suite.LongOnly(t)
 	for _, how := range []string{"interrupt", "kill"} {
 		t.Run(how, func(t *testing.T) {
 			f := newRedriveFixture(t)
@@ -238,6 +242,7 @@ func TestStoppedRedriveRepeatsNothing(t *testing.T) {
 }
 
 func TestRedriveStopsAtAMissingACL(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 		"--allow.everyone.if.no.acl.found", "true")
 	f.expect("odradek topics create other")
@@ -255,6 +260,7 @@ func TestRedriveStopsAtAMissingACL(t *testing.T) {
 }
 
 func TestRedriveAfterTopicsAreRecreated(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	f.bury("jobs", "", "a")
 	f.expect("odradek topics delete jobs")
@@ -276,6 +282,7 @@ func TestRedriveAfterTopicsAreRecreated(t *testing.T) {
 }
 
 func TestRedriveWithTheOldTransactionProtocol(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	f.expect("odradek features downgrade transaction.version=1 --yes")
 	f.eventually(t, "odradek features describe", "transaction.version\t1")

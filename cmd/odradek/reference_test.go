@@ -40,7 +40,9 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			return err
 		}
 		name := entry.Name()
-		if entry.IsDir() && (name == "testdata" || strings.HasPrefix(name, ".") && len(name) > 2) {
+		// CI changes bin and node_modules while this test runs.
+		if entry.IsDir() && (name == "testdata" || name == "bin" || name == "node_modules" ||
+			strings.HasPrefix(name, ".") && len(name) > 2) {
 			return fs.SkipDir
 		}
 		if filepath.Ext(name) != ".md" || name == "commands.md" {

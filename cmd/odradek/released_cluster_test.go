@@ -12,11 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/suite"
 )
 
 // A node with a data directory from the released binary can grow into a cluster, and the joining
 // nodes replicate all its data.
 func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	path := filepath.Join(releasedDir, "lost-power")
 	text, err := os.ReadFile(path + ".txt")

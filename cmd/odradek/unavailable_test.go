@@ -12,6 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/suite"
 )
 
 // startDegradedCluster returns the running node of two, and a function that starts the other. In
@@ -60,6 +61,7 @@ func startDegradedCluster(t *testing.T) (first *testBroker, restartSecond func()
 }
 
 func TestCommandsDeliverWhatIsReadable(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b, restartSecond := startDegradedCluster(t)
 	const short, offline = "partition 1 is readable only before offset 2", "partition 2 is unavailable"

@@ -14,6 +14,7 @@ import (
 
 	"odradek/cmd/internal/measure"
 	"odradek/cmd/streamsbench/internal/workload"
+	"odradek/internal/base/suite"
 )
 
 // TestMain lets the test binary be the application process.
@@ -35,7 +36,7 @@ func TestEveryQueryRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, q := range workload.Queries {
+	for _, q := range suite.Sample(workload.Queries, 1) {
 		t.Run(q.Name, func(t *testing.T) {
 			t.Parallel()
 			args := "--go-only --json --warm-up 0 --measure 1ms --growth-keys 10 --stores memory"

@@ -79,7 +79,7 @@ const importOrder = `
 	core/quota, core/sasl < internal/app/admin;
 	internal/base/loopback < jepsen/live;
 	internal/base/truncation < connect, jepsen/live;
-	core/env < core/env/envtest;
+	core/env, internal/base/suite < core/env/envtest;
 	core/assert, internal/base/script < core/assert/golden;
 `
 
@@ -118,7 +118,7 @@ const moduleOrder = `
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
-		< sim, core/env/envtest, internal/base/script, tests;
+		< sim, core/env/envtest, internal/base/script, internal/base/suite, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3;
 	github.com/tidwall/btree, github.com/gofrs/flock < streams;
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
@@ -232,7 +232,7 @@ func checkImportOrder(t *tree) {
 			t.eachImport(f, func(spec *ast.ImportSpec, path string) {
 				to, inside := strings.CutPrefix(path, t.module+"/")
 				if !inside || to == p.dir || repo.allows(p.dir, to) ||
-					f.test && tests.allows(p.dir, to) {
+					f.test && (tests.allows(p.dir, to) || repo.nameOf(to) == suiteDir) {
 					return
 				}
 				t.reportAt(f, spec.Pos(), "import-order",

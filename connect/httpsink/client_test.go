@@ -17,6 +17,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // openSink opens a sink that may reach only server. URL in the settings stands for its address.

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/node/nodetest"
 )
 
@@ -105,6 +106,7 @@ func countBefore(records []*kgo.Record, offset int64) int {
 }
 
 func TestFailoverSkipsNoRecord(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	orders, west := startOrders(t), startSite(t, "west")
 	east := orders.site

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/internal/base/suite"
 	"odradek/node/nodetest"
 )
 
@@ -108,6 +109,7 @@ func TestActiveActiveWithIdentityNaming(t *testing.T) {
 }
 
 func TestDiscontinuityFailsTheTask(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	for want, change := range map[string]func(east, west *site){
 		"source topic was deleted and recreated": func(east, _ *site) { east.recreate("t") },

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -10,6 +10,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 )
 
 // keeper is a disk that keeps a long base as its two ends: what is between them is zeros.
@@ -66,9 +67,7 @@ func (f *keptFile) ReadAt(_ *task.Task, p []byte, position kafka.Position) (int,
 
 // What a node with very many producers writes, its next start reads.
 func TestABaseOfAnyLength(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes a gigabyte of memory")
-	}
+	suite.LongOnly(t) // takes a gigabyte of memory
 	disk := &keeper{Disk: disktest.New()}
 	states := []journal.Entry{
 		{Kind: journal.State, Log: logOf(0), Data: make([]byte, 1<<30)},

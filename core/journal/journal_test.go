@@ -14,6 +14,8 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
@@ -154,6 +156,7 @@ func TestEntriesComeBackInOrder(t *testing.T) {
 // The law of the journal: crash anywhere, and what comes back is everything
 // that was said to be committed, perhaps more, in order and without a gap.
 func TestCrashAnywhere(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		disk := disktest.New()
 		durable := make([]int, 3)

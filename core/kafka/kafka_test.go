@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -16,6 +16,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )
@@ -78,6 +80,7 @@ type compactionTest struct {
 // newest record, at its offset; nothing is made up, nothing above the highWatermark is
 // gone; and everything that is derived from the log agrees with it.
 func TestCrashAnywhereInACompaction(t *testing.T) {
+	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		for _, keep := range []bool{false, true} {
 			t.Run(fmt.Sprintf("policy %d, kill %v", policy, keep), func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 
 	"pgregory.net/rapid"
 )
@@ -46,6 +47,7 @@ func (m *committedModel) commit(list []versionedKey) {
 // opened since, a consumer of committed records finds the newest committed value of each key,
 // and never one that was aborted.
 func TestCommittedRecordsOfACompactedLog(t *testing.T) {
+	suite.QuickChecks(t, 15)
 	dropped := 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := &committedModel{committed: map[string]versioned{}, decided: map[kafka.Offset]string{},

@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 
 	"pgregory.net/rapid"
 )
@@ -69,6 +70,7 @@ type crashTest struct {
 // perhaps more, and never anything else; and everything that is derived from it
 // agrees with it.
 func TestCrashAnywhere(t *testing.T) {
+	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		for _, keep := range []bool{false, true} {
 			name := fmt.Sprintf("policy %d, kill %v", policy, keep)

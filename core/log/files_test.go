@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 )
 
 // filed is a log with two segments that has every kind of file. Its timestamps repeat and go back,
@@ -171,7 +172,7 @@ func eachHarm(t *testing.T, body func(f *filed, file string, h harm)) {
 	for _, file := range []string{secondSegment + ".txnindex", secondSegment + ".index",
 		secondSegment + ".timeindex", secondSegment + ".snapshot", "orders-0/partition.metadata",
 		"orders-0/leader-epoch-checkpoint"} {
-		for _, h := range harms(72, 5) {
+		for _, h := range suite.Sample(harms(72, 5), 2) {
 			body(&filed{T: t, name: file + ", " + h.name}, file, h)
 		}
 	}

@@ -9,11 +9,13 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 )
 
 // A record is found by its time in a batch that holds far more than it takes, by several at
 // once, and after a start that recovers the log without its indexes.
 func TestTimestampsAreFoundInLongBatches(t *testing.T) {
+	suite.QuickChecks(t, 15)
 	const records, valueBytes = 9, 1 << 20
 	disk := disktest.New()
 	visit := func(look func(tt *task.Task, n *node, l *log.Log)) {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 
 	"pgregory.net/rapid"
 )
@@ -15,6 +16,7 @@ import (
 // Looking a timestamp up is the same as looking at every record, however the
 // timestamps go up and down, and whatever codec hides them.
 func TestTimestampsAreFound(t *testing.T) {
+	suite.QuickChecks(t, 15)
 	rapid.Check(t, func(t *rapid.T) {
 		config := log.DefaultConfig()
 		config.SegmentBytes = 3000

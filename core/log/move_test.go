@@ -14,6 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 )
 
 // movingLog is a log that moves back and forth between two disks while it changes.
@@ -105,6 +106,7 @@ func (m *movingLog) check(t *task.Task, disks [2]*disktest.Disk) error {
 }
 
 func TestMoveSurvivesPowerLossAndDiskFailure(t *testing.T) {
+	suite.LongOnly(t)
 	const seeds = 150
 	switches := 0
 	for seed := range uint64(seeds) {

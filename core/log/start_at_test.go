@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 
 	"pgregory.net/rapid"
 )
@@ -103,6 +104,7 @@ func checkStart(t *rapid.T, tt *task.Task, l *log.Log, end kafka.Offset) {
 // A disk that is full from any moment on refuses the new beginning at most, which is made when
 // there is room again.
 func TestStartAtOnAFullDisk(t *testing.T) {
+	suite.QuickChecks(t, 15)
 	rapid.Check(t, func(t *rapid.T) {
 		config := tiny()
 		config.FlushPolicy = log.FlushPolicy(rapid.IntRange(0, 1).Draw(t, "policy"))

@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

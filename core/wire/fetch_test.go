@@ -12,6 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 func kafkaVersion(version int16) string { return fmt.Sprintf("v%d", version) }
@@ -81,6 +83,7 @@ func withoutLaterTags(request *kmsg.FetchRequest) {
 }
 
 func TestParseFetchAgainstKmsg(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	api, _ := Lookup(KeyFetch)
 	request := new(FetchRequest)
 	for version := api.ServedFrom; version <= api.Max; version++ {

@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
+
+	"odradek/internal/base/suite"
 )
 
 // forShaped runs body for every API that kmsg decodes, and every version of it.
@@ -34,6 +36,7 @@ func forShaped(t *testing.T, body func(t *testing.T, api API, version int16)) {
 // back the same but for its strings, which are UTF-8 then; a byte less is never
 // enough, a byte more is left alone.
 func TestParseKmsgReadsWhatKmsgWrites(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	forShaped(t, func(t *testing.T, api API, version int16) {
 		rapid.Check(t, func(t *rapid.T) {
 			request := kmsg.RequestForKey(api.Key)
@@ -70,6 +73,7 @@ func TestParseKmsgReadsWhatKmsgWrites(t *testing.T) {
 
 // Responses of all other APIs go through kmsg both ways; ours is the frame.
 func TestAppendKmsgResponse(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	forShaped(t, func(t *testing.T, api API, version int16) {
 		rapid.Check(t, func(t *rapid.T) {
 			request := kmsg.RequestForKey(api.Key)
@@ -149,7 +153,7 @@ const kmsgBytesPerElement = 100
 // What kmsg allocates for it must stay a fixed amount.
 func TestKmsgAllocatesLittle(t *testing.T) {
 	worst := 0.0
-	for _, api := range slices.Concat(Table(), PeerTable()) {
+	for _, api := range suite.Sample(slices.Concat(Table(), PeerTable()), 8) {
 		if api.Key == KeyProduce || api.Key == KeyFetch {
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // produceAsKmsg says in kmsg's words what we parsed.
@@ -59,6 +60,7 @@ func asKmsg() cmp.Options {
 }
 
 func TestParseProduceAgainstKmsg(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	api, _ := Lookup(KeyProduce)
 	request := new(ProduceRequest)
 	for version := api.ServedFrom; version <= api.Max; version++ {

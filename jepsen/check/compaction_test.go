@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // giveKey gives the batch's last record one of a few keys, and takes its value now and
@@ -219,7 +220,7 @@ func TestPlantedViolationsOfCompactionAreFound(t *testing.T) {
 				if !plant(c, h) {
 					continue
 				}
-				if tried++; tried > 300 {
+				if tried++; tried > suite.Size(10, 300) {
 					break
 				}
 				verdict := Run(h)
@@ -228,7 +229,7 @@ func TestPlantedViolationsOfCompactionAreFound(t *testing.T) {
 					t.Fatalf("seed %d: %v\n%s", seed, verdict, story(h))
 				}
 			}
-			if tried < 50 {
+			if tried < suite.Size(10, 50) {
 				t.Errorf("only %d histories could be spoiled", tried)
 			}
 		})

@@ -3,6 +3,8 @@ package check
 import (
 	"encoding/binary"
 	"testing"
+
+	"odradek/internal/base/suite"
 )
 
 // One bit makes another hash, wherever it is in a long value.
@@ -25,7 +27,7 @@ func TestHashTellsLongValuesApart(t *testing.T) {
 func TestHashTellsAlikeRecordsApart(t *testing.T) {
 	seen := map[Hash]uint64{}
 	value := make([]byte, 40)
-	for i := range uint64(2_000_000) {
+	for i := range suite.Size[uint64](100_000, 2_000_000) {
 		binary.BigEndian.PutUint32(value[8:], uint32(i%1000))
 		binary.BigEndian.PutUint64(value[12:], 1_767_225_600_000+i/1000+i%1000)
 		h := HashOf(nil, value)

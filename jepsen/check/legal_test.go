@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // No check may object to a history of a partition that kept its promises.
@@ -29,7 +32,7 @@ func TestLegalHistoriesPass(t *testing.T) {
 				}
 			})
 			undecided := 0
-			for seed := range uint64(3000) {
+			for seed := range suite.Size[uint64](100, 3000) {
 				h := legalHistory(newSeeded(seed), s)
 				switch verdict := Run(h); verdict.Result {
 				case Fail:
@@ -39,7 +42,7 @@ func TestLegalHistoriesPass(t *testing.T) {
 				}
 			}
 			if undecided > 0 {
-				t.Errorf("%d of 3000 were undecided", undecided)
+				t.Errorf("%d histories were undecided", undecided)
 			}
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // planted are ways to make a legal history impossible. Each returns false when
@@ -203,7 +204,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 	for name, plant := range planted() {
 		t.Run(name, func(t *testing.T) {
 			tried := 0
-			for seed := range uint64(2000) {
+			for seed := range suite.Size[uint64](200, 2000) {
 				c := newSeeded(seed)
 				h := legalHistory(c, everything())
 				if !plant(c, h) {
@@ -216,7 +217,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 					t.Fatalf("seed %d: %v\n%s", seed, verdict, story(h))
 				}
 			}
-			if tried < 50 {
+			if tried < suite.Size(1, 50) {
 				t.Errorf("only %d histories could be spoiled", tried)
 			}
 		})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 
 	"pgregory.net/rapid"
 )
@@ -55,7 +56,7 @@ func TestSearchAgrees(t *testing.T) {
 		c := drawn{t}
 		checkOpinion(t, searchable(c, c.choose(2) == 0), 1+c.choose(20), false)
 	})
-	const histories = 2000
+	histories := suite.Size(300, 2000)
 	windows, doubtful, failed := 0, 0, 0
 	for seed := range uint64(histories) {
 		c := newSeeded(seed)

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // asked and answered are what the search is told of an operation.
@@ -174,7 +175,7 @@ func TestSweepAgreesWithSearch(t *testing.T) {
 			t.Fatal(disagreement)
 		}
 	})
-	const histories = 4000
+	histories := suite.Size(800, 4000)
 	legal := 0
 	for seed := range uint64(histories) {
 		disagreement, possible := agree(newSeeded(seed))

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"odradek/internal/base/suite"
 )
 
 // brokerBinary builds the broker on its first call and returns the path.
@@ -25,12 +27,10 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// buildBroker returns a binary of this tree that all tests share. It skips the test under -short.
+// buildBroker returns a binary of this tree that all tests share. The quick suite skips the test.
 func buildBroker(t *testing.T) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("the test builds and starts a broker")
-	}
+	suite.LongOnly(t)
 	binary, err := brokerBinary()
 	if err != nil {
 		t.Fatal(err)

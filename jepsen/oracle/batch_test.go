@@ -8,6 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
+
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // build evaluates a script's batch(...).

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"odradek/internal/base/suite"
 )
 
 func TestKafkaAnswersAsKafka(t *testing.T) {
-	for _, name := range append(Names(), SecureNames()...) {
+	for _, name := range suite.Sample(append(Names(), SecureNames()...), 4) {
 		recorded, err := Recorded(name)
 		if err != nil {
 			t.Fatal(err)

@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/fault"
 )
 
 func TestClusterRunWithoutBitRot(t *testing.T) {
+	suite.LongOnly(t)
 	flips := func(seed uint64, faults fault.Set) bool {
 		result := Do(sim.Config{Seed: seed, Nodes: 3, Workload: "replication", Faults: faults,
 			Swarm: true})

@@ -4,12 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/fault"
 )
 
-// clusterSeeds is how many seeds every test run does with a cluster.
+// clusterSeeds is how many seeds the long suite runs with a cluster.
 const clusterSeeds = 12
 
 func cluster(seed uint64) sim.Config {
@@ -36,7 +37,7 @@ func TestClusters(t *testing.T) {
 	}
 	fired := map[fault.Kind]int64{}
 	var all campaign.Activity
-	runAll(t, runs, func(r *campaign.Result) {
+	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		all.Intervals += r.Activity.Intervals
 		all.BusyIntervals += r.Activity.BusyIntervals
 		all.Faults += r.Activity.Faults
@@ -45,6 +46,9 @@ func TestClusters(t *testing.T) {
 			fired[f.Kind] += f.Fired
 		}
 	})
+	if !suite.Long() {
+		return
+	}
 	// Without pacing both shares are about 25%.
 	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
 		t.Errorf("want acknowledged writes in 33%% of the intervals and at 50%% of the faults: %+v", all)
@@ -68,7 +72,7 @@ func TestTransactions(t *testing.T) {
 	for seed := range uint64(clusterSeeds) {
 		runs = append(runs, seedRun{withTransactions(seed + 1), "short"})
 	}
-	runAll(t, runs, func(r *campaign.Result) {
+	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		if !strings.Contains(r.Shape, "clients with transactions") {
 			t.Errorf("seed %d has no transactions: %s", r.Report.Seed, r.Shape)
 		}
@@ -86,7 +90,7 @@ func TestFailover(t *testing.T) {
 	for seed := range uint64(clusterSeeds) {
 		runs = append(runs, seedRun{failover(seed + 1), "short"})
 	}
-	runAll(t, runs, func(*campaign.Result) {})
+	runAll(t, suite.Sample(runs, quickRuns), func(*campaign.Result) {})
 }
 
 // Cluster runs are deterministic.

@@ -4,11 +4,13 @@ import (
 	"runtime"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim/campaign"
 )
 
 // A run must not leak goroutines or memory, because a campaign executes thousands in one process.
 func TestRunsDoNotLeak(t *testing.T) {
+	suite.LongOnly(t)
 	measure := func() (goroutines int, heap uint64) {
 		runtime.GC()
 		runtime.GC()

@@ -3,6 +3,7 @@ package campaign_test
 import (
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 )
@@ -14,5 +15,6 @@ func TestModelRegressions(t *testing.T) {
 		config.Workload = campaign.Model
 		return config
 	}
-	runAll(t, regressions(t, "model.txt", examined), func(*campaign.Result) {})
+	runs := regressions(t, "model.txt", examined)
+	runAll(t, suite.Sample(runs, quickRuns), func(*campaign.Result) {})
 }

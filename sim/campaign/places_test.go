@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/crashpoints"
@@ -15,6 +16,7 @@ import (
 // With crashes armed at every moment of every crash point, each frequently reached point is hit and
 // the broker recovers.
 func TestEveryCrashPointCanBeHit(t *testing.T) {
+	suite.LongOnly(t)
 	// This many operations suffice for three crashes, which occur one at a time.
 	const often = 12
 	s := shape.Draw(1, shape.Mixed)

@@ -3,6 +3,7 @@ package campaign_test
 import (
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/campaign/internal/coverage"
@@ -27,19 +28,20 @@ func TestQueues(t *testing.T) {
 func expectSites(t *testing.T, runs []seedRun, sites []string) {
 	t.Helper()
 	hits := map[string]uint64{}
-	runAll(t, runs, func(r *campaign.Result) {
+	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		for _, site := range r.Report.Sites {
 			hits[site.Name] += site.Hit
 		}
 	})
 	for _, name := range sites {
-		if hits[name] == 0 {
+		if hits[name] == 0 && suite.Long() {
 			t.Errorf("coverage site not reached: %s", name)
 		}
 	}
 }
 
 func TestQueuesAreDeterministic(t *testing.T) {
+	suite.LongOnly(t)
 	if _, d := sim.RunTwice(campaign.Runner, queuesRun(3, 1)); d != nil {
 		t.Fatal(d)
 	}

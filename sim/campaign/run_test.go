@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"
@@ -55,7 +56,11 @@ func runAll(t *testing.T, runs []seedRun, take func(*campaign.Result)) {
 	working.Wait()
 }
 
-// shortSeeds is how many seeds every test run does; long campaigns are commands.
+// quickRuns is how many of a test's runs the quick suite executes. That is too few for assertions
+// about coverage.
+const quickRuns = 1
+
+// shortSeeds is how many seeds the long suite runs; long campaigns are commands.
 const shortSeeds = 100
 
 // A short campaign passes and reaches the required coverage sites.
@@ -66,7 +71,7 @@ func TestShortSeeds(t *testing.T) {
 	}
 	hits := map[string]uint64{}
 	var places []disk.Reached
-	runAll(t, runs, func(r *campaign.Result) {
+	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		for _, site := range r.Report.Sites {
 			hits[site.Name] += site.Hit
 		}
@@ -74,6 +79,9 @@ func TestShortSeeds(t *testing.T) {
 	})
 	if h := campaign.CountPlaces(places); len(h.Unnamed) > 0 {
 		t.Errorf("crash points missing from internal/crashpoints: %q", h.Unnamed)
+	}
+	if !suite.Long() {
+		return
 	}
 	for _, name := range campaign.MustHappen() {
 		if hits[name] == 0 {
@@ -124,6 +132,7 @@ const childSeeds = "ODRADEK_TEST_CAMPAIGN_CHILD"
 
 // Runs are identical across processes and runtime settings.
 func TestSameSeedsInAnotherProcess(t *testing.T) {
+	suite.LongOnly(t)
 	const seeds = 6
 	var hashes strings.Builder
 	for seed := range uint64(seeds) {
@@ -147,7 +156,7 @@ func TestSameSeedsInAnotherProcess(t *testing.T) {
 
 // Two runs of a seed have identical events.
 func TestSameSeedSameRun(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range suite.Size[uint64](1, 4) {
 		if _, d := sim.RunTwice(campaign.Runner, usual(seed+500)); d != nil {
 			t.Fatalf("seed %d: %v", seed+500, d)
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/sim/chance"
 
 	"pgregory.net/rapid"

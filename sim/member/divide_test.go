@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/jepsen/check/groups"
 	"pgregory.net/rapid"
 )

@@ -1,6 +1,7 @@
 package member_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/groups"
 	"odradek/sim"
@@ -253,14 +255,15 @@ const seeds = 40
 //	go test ./sim/member -run TestMembers -from 40 -seeds 10000
 var (
 	firstSeed = flag.Uint64("from", 0, "the first seed of TestMembers")
-	moreSeeds = flag.Uint64("seeds", seeds, "how many seeds TestMembers runs")
+	moreSeeds = flag.Uint64("seeds", 0, "how many seeds TestMembers runs, instead of the default")
 )
 
 // Members and a coordinator that keeps its promises: whatever goes wrong around them, no
 // invariant is broken.
 func TestMembers(t *testing.T) {
 	seen := map[kafka.ErrorCode]int{}
-	for seed := *firstSeed; seed < *firstSeed+*moreSeeds; seed++ {
+	count := cmp.Or(*moreSeeds, suite.Size[uint64](4, seeds))
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		for kind := range member.Protocols + member.Consumer {
 			protocol := kind % member.Protocols
 			s := newScene(seed, protocol, 1+int(seed%4), faults())
@@ -280,7 +283,7 @@ func TestMembers(t *testing.T) {
 	for _, code := range []kafka.ErrorCode{kafka.ErrMemberIDRequired, kafka.ErrUnknownMemberID,
 		kafka.ErrRebalanceInProgress, kafka.ErrFencedInstanceID, kafka.ErrFencedMemberEpoch,
 		kafka.ErrUnreleasedInstanceID, kafka.ErrStaleMemberEpoch} {
-		if seen[code] == 0 {
+		if seen[code] == 0 && (suite.Long() || *moreSeeds > 0) {
 			t.Errorf("nobody is ever told %v: the clients have an easy life", code)
 		}
 	}

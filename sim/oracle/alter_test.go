@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim/model/frames"
 	"odradek/sim/oracle"
 )
@@ -61,6 +62,7 @@ const (
 // TestJudgeRefusesWhatIsWrong changes the fields of right answers one by one: the judge has to
 // notice each change, unless there is more than one right value.
 func TestJudgeRefusesWhatIsWrong(t *testing.T) {
+	suite.LongOnly(t)
 	altered := &frames.Altered{Tried: map[string]int{}, Missed: map[string]int{}}
 	names := slices.Concat(judgedTopics, []string{"produce", "fetch", "listoffsets", "deleterecords",
 		"offsetforleaderepoch", "producers", "consumergroupheartbeat", "consumergroupdescribe",

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim/oracle"
 )
 
@@ -32,6 +33,7 @@ var judgedGroups = []string{"findcoordinator", "offsetcommit", "offsetfetch", "o
 	"consumerstatic", "consumerregex", "groupconfigs"}
 
 func TestModelKnowsKafkasAnswers(t *testing.T) {
+	suite.LongOnly(t)
 	err := oracle.PlayJudged(1, 2, judged, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/base/suite"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim/oracle"
 )
@@ -14,7 +15,7 @@ import (
 // and connections are spread over shards. A fetch session belongs to the shard of
 // its connection, so the script that uses one on two connections needs one shard.
 func TestAnswersAreKafkas(t *testing.T) {
-	for _, shards := range []int{1, 3} {
+	for _, shards := range suite.Sample([]int{1, 3}, 1) {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {
 			comparison, err := scripts.NewComparison()
 			if err != nil {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/story"
@@ -11,6 +12,7 @@ import (
 )
 
 func TestSamplingObservesWithoutChangingTheRun(t *testing.T) {
+	suite.LongOnly(t)
 	kinds := map[story.StepKind]int{}
 	for _, c := range []sim.Config{
 		{Seed: 4, Nodes: 3, Workload: campaign.Failover},

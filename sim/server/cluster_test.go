@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -261,7 +262,7 @@ func (c *cluster) end() {
 // Three brokers make a cluster by themselves, or join the first of them, and keep what they have
 // acknowledged while one after the other is killed, whoever leads.
 func TestClusterOutlivesItsLeaders(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range suite.Size[uint64](1, 6) {
 		joins := seed >= 3
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newCluster(t, seed, joins)

@@ -17,6 +17,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -80,7 +81,7 @@ func (c historyCase) start(t *testing.T, voters []kafka.BrokerID, ids ...kafka.B
 }
 
 func eachHistoryCase(t *testing.T, test func(*testing.T, historyCase)) {
-	for i := range 8 {
+	for i := range suite.Size(1, 8) {
 		c := historyCase{i&1 != 0, i&2 != 0, i&4 != 0}
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) { test(t, c) })
 	}
@@ -255,6 +256,7 @@ func TestEmptyVotersElectNoLeader(t *testing.T) {
 
 // Two voters restart from old copies of their disks, and continue without a committed topic.
 func TestCommittedTailIsNotTruncated(t *testing.T) {
+	suite.LongOnly(t)
 	m := historyCase{}.start(t, nodeIDs(1, 2, 3), 1, 2, 3)
 	rollBack := m.unmount(1, 2)
 	rollBack()
@@ -301,6 +303,7 @@ func TestUncommittedFirstEpochIsNoHistory(t *testing.T) {
 
 // Node 3 has no partitions. If it registered, the two histories would share a directory ID.
 func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
+	suite.LongOnly(t)
 	m, ids := newMembers(t), nodeIDs(1, 2, 3)
 	m.add(false, ids, ids...)
 	for _, n := range m.node {

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/disk"
@@ -114,7 +115,7 @@ func TestPartitionChangesPassAHungDisk(t *testing.T) {
 
 // A change of several batches can be neither completed nor withdrawn while the disk hangs.
 func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
-	for spared := range 9 {
+	for spared := range suite.Size(2, 9) {
 		t.Run(fmt.Sprint(spared), func(t *testing.T) {
 			t.Parallel()
 			s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)

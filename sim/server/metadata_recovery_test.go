@@ -13,6 +13,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/base/suite"
 	"odradek/sim/disk"
 	"odradek/sim/server"
 )
@@ -103,6 +104,7 @@ func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
 
 // Voter 3 misses committed records. Voter 2 loses them, and must not elect it, restart or not.
 func TestACorruptVoterElectsNoIncompleteLog(t *testing.T) {
+	suite.LongOnly(t)
 	for _, kind := range []string{"flipped", "missing"} {
 		eachQuorum(t, func(m *members, _ bool) {
 			m.stop(3)

@@ -7,6 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/suite"
 	"odradek/sim/client"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -45,6 +46,7 @@ func remake(on *task.Task, of *client.Client, name string, times int) {
 // A topic is deleted and made again while a node is away. When that hears of it, the directories of
 // the new topic have the names of the old one's, and belong to other shards.
 func TestTopicIsMadeAgainWhileANodeIsAway(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)
 	away, rounds := c.nodes[2], 0

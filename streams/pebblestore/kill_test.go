@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/suite"
 	"odradek/jepsen/live/streamkill"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -27,6 +28,9 @@ func TestKill(t *testing.T) {
 			t.Fatal(err)
 		}
 		return
+	}
+	if *killTime == 0 {
+		suite.LongOnly(t)
 	}
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Setting("group.min.session.timeout.ms", "1000"))

@@ -11,6 +11,7 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/wire"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // fakeConn is a connection that keeps what was sent.

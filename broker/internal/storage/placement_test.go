@@ -6,6 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 func TestPlacementFollowsFreeSpace(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim/testbed"
 )
 
@@ -18,7 +19,7 @@ const seedsDefault = 12
 const coverageSeedsMin = 200
 
 func TestCampaign(t *testing.T) {
-	var first, last uint64 = 1, seedsDefault
+	var first, last uint64 = 1, suite.Size[uint64](1, seedsDefault)
 	seeds, explain := os.Getenv("ODRADEK_SEED"), os.Getenv("ODRADEK_EXPLAIN") == "1"
 	if n, _ := fmt.Sscanf(seeds, "%d-%d", &first, &last); n == 1 {
 		last = first
@@ -66,6 +67,7 @@ func checkCoverage(t *testing.T, events map[string]int) {
 }
 
 func TestSeedIsDeterministic(t *testing.T) {
+	suite.LongOnly(t)
 	if first, second := Run(2, false), Run(2, true); first.Hash != second.Hash {
 		t.Errorf("hash %s, then %s", first.Hash, second.Hash)
 	}

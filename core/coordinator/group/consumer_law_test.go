@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // playConsumer is a member of the consumer protocol as its client knows it.

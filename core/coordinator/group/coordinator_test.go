@@ -12,6 +12,7 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // TestAnyOrder applies records in orders that no coordinator has written them in, as a
@@ -224,6 +225,7 @@ func (c *crowd) expire(t *testing.T, d time.Duration) {
 // TestManyGroups loads ten thousand groups with ten offsets each, and lets them expire
 // in steps of bounded work.
 func TestManyGroups(t *testing.T) {
+	suite.LongOnly(t)
 	const groups, offsets = 10_000, 10
 	w := newWorld()
 	w.topics.make("t", offsets)

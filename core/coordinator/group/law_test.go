@@ -12,12 +12,14 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // TestLoadedIsLive does anything to a coordinator, in any order, and after each step
 // loads others from its log: as it is, compacted, and compacted without tombstones. They
 // are all to have stored what the live one has.
 func TestLoadedIsLive(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPlay(t)
 		t.Repeat(map[string]func(*rapid.T){

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/metadata/config"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // TestPropertiesAgainstJava reads a file full of corners and compares with what

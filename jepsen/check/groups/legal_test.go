@@ -5,12 +5,15 @@ import (
 
 	"pgregory.net/rapid"
 
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/jepsen/check"
 )
 
 // No invariant may object to a history of a group that kept its promises, and neither may
 // the search.
 func TestLegalHistoriesPass(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	for name, kind := range map[string]struct{ consumer, expires bool }{
 		"classic": {}, "consumer": {consumer: true}, "classic, expiring": {expires: true},
 		"consumer, expiring": {consumer: true, expires: true},
@@ -24,7 +27,7 @@ func TestLegalHistoriesPass(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				judge(legalHistory(drawn{t}, kind.consumer, kind.expires, 150))
 			})
-			for seed := range uint64(800) {
+			for seed := range suite.Size[uint64](20, 800) {
 				judge(legalHistory(newSeeded(seed), kind.consumer, kind.expires, 400))
 			}
 		})

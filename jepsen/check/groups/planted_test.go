@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 	"odradek/jepsen/check"
 )
 
@@ -43,7 +44,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 		for what, plant := range plants[invariant.Name] {
 			t.Run(invariant.Name+"/"+what, func(t *testing.T) {
 				tried := 0
-				for seed := range uint64(600) {
+				for seed := range suite.Size[uint64](40, 600) {
 					c := newSeeded(seed)
 					h := legalHistory(c, seed%2 == 0, seed%4 < 2, 400)
 					if !plant(c, h) {
@@ -62,7 +63,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 						t.Fatalf("seed %d: the search does not agree: %v", seed, verdict)
 					}
 				}
-				if tried < 10 {
+				if tried < suite.Size(1, 10) {
 					t.Errorf("only %d histories could be spoiled", tried)
 				}
 			})

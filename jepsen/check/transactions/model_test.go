@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 	"odradek/jepsen/check"
 )
 
@@ -199,7 +200,7 @@ func (m *model) scan(p int) {
 
 // No check may object to a history of a broker that kept its promises.
 func TestLegalHistoriesPass(t *testing.T) {
-	for seed := range uint64(1000) {
+	for seed := range suite.Size[uint64](100, 1000) {
 		if verdict := Run(legalHistory(seed)); verdict.Result != check.Pass {
 			t.Fatalf("seed %d: %v", seed, verdict)
 		}
@@ -216,7 +217,7 @@ func TestSpoiledHistoriesFail(t *testing.T) {
 		},
 	} {
 		t.Run(what, func(t *testing.T) {
-			for seed := range uint64(500) {
+			for seed := range suite.Size[uint64](50, 500) {
 				h := legalHistory(seed)
 				s := &h.Scans[seed%modelPartitions]
 				v := newView(h)

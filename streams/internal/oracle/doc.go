@@ -35,5 +35,5 @@
 // Without -Donly, this records all topologies. To compare on a corpus 30 times as large:
 //
 //	recorder/record.sh /tmp/corpus -Druns=120
-//	go test . -corpus /tmp/corpus
+//	LONG_TESTS=1 go test . -corpus /tmp/corpus
 package oracle

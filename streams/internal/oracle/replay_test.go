@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -46,7 +47,7 @@ func TestMatchesJava(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			runs := readTranscript(t, filepath.Join(*corpus, name+".txt"))
 			for _, schedule := range schedules {
-				for _, steps := range runs {
+				for _, steps := range suite.Sample(runs, 1) {
 					compare(t, name, schedule, steps, replay(t, all[name], steps, schedule))
 				}
 			}

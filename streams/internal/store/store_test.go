@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/streams/state"
 )
 

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )

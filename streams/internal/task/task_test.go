@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
 
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/gateway"
 	"odradek/streams/internal/graph"
 )

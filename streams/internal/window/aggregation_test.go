@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 type cell struct {

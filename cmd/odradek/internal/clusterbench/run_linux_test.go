@@ -11,6 +11,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/serve"
+	"odradek/internal/base/suite"
 )
 
 // TestMain lets the benchmarks run the test binary as their nodes.
@@ -42,6 +43,7 @@ func runLine(t *testing.T, line string) (row map[string]any, err error) {
 }
 
 func TestBenchmarksReportAndProfile(t *testing.T) {
+	suite.LongOnly(t)
 	for _, c := range []struct{ line, positive, profile string }{
 		{"idle --partitions 2 --time 10ms --settle 0s", "p50Us", "loaded-2-node1.cpu"},
 		{"partitions --partitions 3 --write --settle 0s", "fullIsrMs", "restart-node2.heap"},

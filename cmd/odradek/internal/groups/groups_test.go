@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/base/units"
 )
 

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // pieces is a reader that returns one slice per call.

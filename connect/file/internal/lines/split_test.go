@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"pgregory.net/rapid"
+
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 func encode(e Encoding, text string) []byte {

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect"
+	"odradek/internal/base/suite"
 )
 
 // run interprets commands that are separated by semicolons. In text, | is a newline.
@@ -174,6 +175,7 @@ func (f *fixture) rotate(generations int, copytruncate, compress bool, midway fu
 }
 
 func TestEveryLineArrivesOnceAndInOrder(outer *testing.T) {
+	suite.QuickChecks(outer, 20)
 	outer.Chdir(outer.TempDir())
 	rapid.Check(outer, func(t *rapid.T) {
 		f := newFixture(t, rapid.SampledFrom([]string{"a.log*", "a.log"}).Draw(t, "pattern"))

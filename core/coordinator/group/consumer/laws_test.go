@@ -14,6 +14,8 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // client is a member as a client is one: it takes what it is told to have, and gives up
@@ -307,6 +309,7 @@ func (s *cast) onePerInstance() {
 // things, come back under their instance ids, answers are lost, topics come and go, the
 // broker starts anew. And when all members do what they are told, the group settles.
 func TestLaws(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
 		w.topics = w.topics.with(map[string]int32{"a": 3, "ab": 2, "b": 4})

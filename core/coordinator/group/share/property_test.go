@@ -10,11 +10,13 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
 )
 
 // Under random commands and failed writes, a compacted log replays to the live state, no state is
 // leaked or initialized while in use, and the group finally converges.
 func TestRandomHistories(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	command := rapid.OneOf(
 		rapid.StringMatching(`(join|beat) [abc] (t|u|t u)`),
 		rapid.StringMatching(`beat [abc]|epoch [abc] (-1|3)|topic [tu] [0-4]`),

@@ -12,11 +12,14 @@ import (
 
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/kafka"
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // TestInvariants checks the group from its clients' side, under lost responses, failed writes,
 // timeouts, topic changes and failovers to compacted logs. The group must then converge.
 func TestInvariants(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{world: newWorld(t)}
 		m.topology.Subtopologies = parseTopology("in,>r", "<r,+c")

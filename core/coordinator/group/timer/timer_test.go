@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // TestQueueIsAListOfDeadlines plays with a queue and with the plainest thing that does

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 // A glob matches what path.Match does.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/base/suite"
 	"odradek/sim/testbed"
 	"odradek/streams/streamstest"
 )
@@ -19,7 +20,7 @@ const coverageSeedsMin = 200
 
 // TestCampaign gives the seeds to the operator families in turn.
 func TestCampaign(t *testing.T) {
-	first, last := 1, seedsDefault
+	first, last := 1, suite.Size(3, seedsDefault)
 	if n, _ := fmt.Sscanf(os.Getenv("ODRADEK_SEED"), "%d-%d", &first, &last); n == 1 {
 		last = first
 	}

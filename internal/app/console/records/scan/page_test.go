@@ -9,6 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
+
+	"odradek/internal/base/suite"
+	_ "odradek/internal/base/suite/fixedseed"
 )
 
 type item struct {
@@ -52,6 +55,7 @@ func drawLog(t *rapid.T, l *fakeLog) (visible []int64) {
 }
 
 func TestPagingHasNoGapsOrRepeats(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		c := &fakeCluster{logs: make([]fakeLog, rapid.IntRange(1, 5).Draw(t, "partitions"))}
 		every := rapid.Int64Range(1, 4).Draw(t, "match every")
