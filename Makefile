@@ -1,4 +1,5 @@
-# make            format, lint, test
+# make            format, lint and run the quick test suite
+# make long       the long test suite
 # make ci         all checks required before a merge
 #
 # SEEDS=1-200     simulator seeds for `make seeds`
@@ -28,17 +29,34 @@ ODRADEK := $(GO) run ./cmd/odradek
 # .ci/servers installs Node.js here if the system has none that is recent enough.
 NPM := PATH="$(CURDIR)/bin/_node/bin:$$PATH" npm -s
 
-# Packages that need the race detector. All others are single-threaded, which cmd/tidy enforces.
-THREADED := $(wildcard netio diskio node jepsen/live cmd/odradek internal/gateway internal/app/console \
-	connect/worker connect/mirror connect/internal/bridge connect/internal/rest)
+# Tests run at full size in every target but `test`. See internal/base/suite.
+export LONG_TESTS := 1
+
+# For commands that only compile or analyze: less garbage collection, for more memory.
+GO_BATCH := GOGC=300 $(GO)
+
+GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modules
+
+# Packages that need the race detector: those with a go statement or an import of sync, and the
+# packages below them. Simulations are exempt: each runs on one thread, and would take minutes.
+THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% %/internal/simulation, \
+	$(shell $(GO) list $(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) '$(CONCURRENT)' .))))))
+CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
+
+# The race detector needs cgo. Programs that the tests build keep the caller's setting.
+RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
 
 # Packages whose tests have golden files and the flag -rewrite.
-GOLDEN := $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
+GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: fmt-js lint-js browser screenshots console-bench
+.PHONY: binary long properties race-build portable-tests darwin lint-workflows ci-foreground ci-background
 
 all: fmt lint test
+
+binary:
+	@$(GO) build -o bin/odradek ./cmd/odradek
 
 fmt:
 	gofmt -l -w .
@@ -46,7 +64,7 @@ fmt:
 # gofmt, vet, staticcheck (pinned in tools.mod) and our own rules.
 lint:
 	@out=$$(gofmt -l .); test -z "$$out" || { echo "not gofmt-ed, run make fmt:"; echo "$$out"; exit 1; }
-	$(GO) vet ./...
+	$(GO_BATCH) vet ./...
 	$(GO) tool -modfile=tools.mod staticcheck ./...
 	$(GO) run ./cmd/tidy
 
@@ -57,6 +75,10 @@ fmt-js:
 
 lint-js:
 	$(NPM) run lint
+
+# Needs actionlint, which .ci/servers installs.
+lint-workflows:
+	PATH="$$PATH:$(CURDIR)/bin/_actionlint/bin" actionlint
 
 # Fails if the exported Go API has changed incompatibly since RELEASED, unless the change is listed
 # in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.
@@ -71,23 +93,40 @@ api:
 	@echo "the Go API is compatible with $(RELEASED)"
 
 test:
+	LONG_TESTS= $(GO) test ./...
+
+long:
 	$(GO) test ./...
 
-race:
-	$(GO) test -race $(addprefix ./,$(addsuffix /...,$(THREADED))) ./streams
+# Runs the packages that have property tests with new random cases. A failure prints its seed.
+properties:
+	RAPID_SEED=0 $(GO) test -count 1 $$($(GO) list -test \
+		-f '{{range .Deps}}{{if eq . "pgregory.net/rapid"}}{{println $$.ImportPath}}{{end}}{{end}}' \
+		./... | sed -n 's/[.]test$$//p')
 
-# The portable backend on this machine, with real clients in node's tests. Then the macOS build.
-portable:
+race:
+	$(RACE) $(THREADED)
+
+# Compiles what `make race` needs, so that CI can do it in the background.
+race-build:
+	@CGO_ENABLED=1 $(GO_BATCH) list -race -export -test $(THREADED) > /dev/null
+
+portable: portable-tests darwin
+
+# The portable backend on this machine, with real clients in node's tests.
+portable-tests:
 	$(GO) vet -tags portable ./netio ./diskio
 	$(GO) tool -modfile=tools.mod staticcheck -tags portable ./netio ./diskio
 	$(GO) test -tags portable ./netio ./diskio ./node ./node/nodetest
-	GOOS=darwin GOARCH=arm64 $(GO) build ./...
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
+
+# The macOS build. It is never run, so it is not optimized.
+darwin:
+	GOOS=darwin GOARCH=arm64 $(GO_BATCH) build -gcflags 'all=-N -l -dwarf=false' -ldflags=-w ./...
+	GOOS=darwin GOARCH=arm64 $(GO_BATCH) vet -gcflags 'all=-N -l -dwarf=false' ./...
 
 # Runs each seed twice with all faults, under different thread counts and GC settings. Every seed
 # must pass with the same trace hash both times. A failure prints its replay command.
-seeds:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+seeds: binary
 	GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-1.jsonl
 	GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-2.jsonl
 	for n in 1 2; do \
@@ -100,8 +139,7 @@ seeds:
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
 
 # Clusters with every fault, in rounds of 2,000 seeds. All fifty take some hours on two cores.
-cluster-seeds:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+cluster-seeds: binary
 	@for round in $$(seq $(subst -, ,$(ROUNDS))); do at=$$((round * 2000)); \
 		for part in "600 3 replication" "200 3 queues" "200 3 failover" "500 3 mixed" "100 3 transactions" \
 			"100 5 replication" "100 5 mixed" "200 3 disks"; do \
@@ -114,7 +152,8 @@ cluster-seeds:
 seed:
 	$(ODRADEK) sim run --seed $(SEED)
 
-soak:
+# Looks for new failures: new property test cases once, then new simulator seeds for MINUTES.
+soak: properties
 	@start=$$(date +%s); end=$$((start + 60 * $(MINUTES))); from=$$start; \
 	while [ $$(date +%s) -lt $$end ]; do \
 		echo "seeds $$from-$$((from + 199))"; \
@@ -161,28 +200,25 @@ museum:
 	$(GO) run ./cmd/museum --known
 
 # Runs real clients against a broker built from this tree.
-conformance:
-	$(GO) run ./cmd/conformance
+conformance: binary
+	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek"
 
-# Tests the connectors against real servers, and runs each fault of their kill test once. Needs
-# PostgreSQL and SeaweedFS, which .ci/servers installs.
-connectors:
+# Tests the connectors against real servers with the race detector, and runs each fault of their kill
+# test once. Needs PostgreSQL and SeaweedFS, which .ci/servers installs.
+connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
-		$(GO) test ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
-	@$(GO) build -o bin/odradek ./cmd/odradek
+		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
 	bin/odradek jepsen connect --time 1s --scale 2
 
 # Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.
 # Needs helm, docker-compose, prometheus and promtool, which .ci/servers installs.
-deploy:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+deploy: binary
 	PATH="$(CURDIR)/bin:$$PATH:$(CURDIR)/bin/_deploy/bin:$(CURDIR)/bin/_prometheus/usr/bin" \
 		ODRADEK_TEST_SERVERS=1 $(GO) test ./deploy -count 1 -parallel 2 -timeout 5m
 
 # Tests the console in a browser, against real nodes. Needs Chromium, Node.js and the npm packages,
 # which .ci/servers installs.
-browser:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+browser: binary
 	$(NPM) test -- '$(SPECS)'
 
 # Saves every console page in bin/screenshots: light, dark and narrow.
@@ -190,15 +226,13 @@ screenshots:
 	SCREENSHOTS="$(CURDIR)/bin/screenshots" $(MAKE) browser SPECS=tour.spec
 
 # Measures the console's lists with 10,000 topics and groups, and its memory use during a live tail.
-console-bench:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+console-bench: binary
 	$(NPM) run bench
 
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
-upgrade:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+upgrade: binary
 	@tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive $(RELEASED) | tar -xC "$$tree" && \
-		$(GO) build -C "$$tree" -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek
+		$(GO) build -C "$$tree" -trimpath -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from bin/odradek-released
 
@@ -212,8 +246,7 @@ real-input:
 	$(GO) run ./cmd/conformance -long real-input -bytes $(BYTES)
 # Measures recovery after kill -9 with 1,000 active partitions. The limit is 1 s plus 1 s per GiB
 # of journal. Data is written to the temporary directory, which should be on a disk.
-restart:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+restart: binary
 	bin/odradek jepsen kill --rounds 20 --load 3s --bulk-partitions 1000 \
 		--bulk-mib $$((1024 * $(GIB)))
 
@@ -229,8 +262,8 @@ docs:
 # Limits the download size of the stripped binary, which includes the simulator. Each API adds
 # about 50 kB, and security (TLS, key stores, bearer tokens) about 3 MB.
 size:
-	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-s -w" -o bin/odradek ./cmd/odradek
-	@bytes=$$(stat -c %s bin/odradek); echo "bin/odradek: $$bytes bytes"; \
+	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-s -w" -o bin/odradek-stripped ./cmd/odradek
+	@bytes=$$(stat -c %s bin/odradek-stripped); echo "bin/odradek-stripped: $$bytes bytes"; \
 	test $$bytes -le 60000000 || { echo "over 60 MB"; exit 1; }
 
 # Builds the release archives, Debian packages and container image in dist/.
@@ -241,4 +274,18 @@ dist:
 embedding:
 	$(GO) test ./node -count 1 -run '^TestDocumented.*Module$$' -external-module
 
-ci: lint lint-js api size test browser embedding race portable seeds museum conformance connectors deploy upgrade
+# CI runs two sequences of targets at once. The foreground has the tests that use real time, which
+# mostly wait. The CPU-bound background has a lower priority, so that it does not delay them. It
+# compiles the race detector's packages and the last release before the foreground needs them.
+FOREGROUND := long conformance browser deploy embedding portable-tests connectors race upgrade
+BACKGROUND := lint lint-js lint-workflows size race-build api darwin seeds museum
+
+ci:
+	@rm -rf bin/_ci && . .ci/env && $(MAKE) --no-print-directory binary && \
+		$(MAKE) --no-print-directory -j2 ci-foreground ci-background
+
+ci-foreground:
+	+@.ci/steps bin/_ci $(FOREGROUND)
+
+ci-background:
+	+@nice -n 10 .ci/steps bin/_ci $(BACKGROUND)
