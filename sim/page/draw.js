@@ -1,5 +1,5 @@
-// The canvas. Only what is in view is drawn; where there are more messages or operations of disks
-// than one could tell apart, each lane shows how many there are instead.
+// Draws the visible events on the canvas. When messages or disk operations are too dense to
+// distinguish, each lane shows a histogram instead.
 
 import { brokerName, cursor, epochColour, Kind } from "./history.js";
 import {
@@ -67,7 +67,7 @@ export function readColours() {
   }
 }
 
-/** redraw draws before the next frame, however often it is called. */
+/** Schedules drawing for the next frame. Repeated calls are coalesced. */
 export function redraw() {
   if (due) return;
   due = true;
@@ -192,7 +192,7 @@ function drawCross(x, y, size, colour) {
 }
 
 /**
- * drawMessages draws lines of one colour in one go. While one searches, others are pale.
+ * Draws messages in one path per colour. During a search, those that do not match are pale.
  * @param {number[]} list
  */
 function drawMessages(list) {
@@ -230,7 +230,7 @@ function drawMessages(list) {
 }
 
 /**
- * drawHead draws the end of a message: an arrow, or a cross for one that was lost.
+ * Draws a message's arrowhead, or a cross if the message was lost.
  * @param {number} i
  */
 function drawHead(i) {
@@ -260,8 +260,7 @@ function drawDisk(i) {
   pen.globalAlpha = 1;
 }
 
-// drawNames writes what messages and operations are, once there are so few that one can read it.
-// A text that would cover another is left out.
+// Labels messages and disk operations when few enough are visible. Overlapping labels are skipped.
 const NAMED = 60,
   NAMED_SPAN = 80e6;
 /** @param {number[]} messages @param {number[]} disk */
@@ -325,7 +324,7 @@ function drawNote(i) {
 }
 
 /**
- * drawCrowd draws, for each lane, a bar for every two pixels, as high as there are many events.
+ * Draws a histogram of each lane's events, with one bar for every two pixels.
  * @param {number[]} list
  * @param {string} colour
  * @param {typeof countDisk} add
@@ -387,7 +386,7 @@ function countDisk(counts, hits, i, column) {
 }
 
 /**
- * drawFaults draws bars and marks, with names where there is room before the next one.
+ * Draws faults as bars and marks, with a label if it fits before the next fault.
  * @param {number[]} list
  */
 function drawFaults(list) {
@@ -428,7 +427,7 @@ function drawFailure(i) {
   pen.stroke();
 }
 
-// drawStoryMarks numbers the events that the story tells, as the panel does.
+// Numbers the events in the failure's story, matching the list in the panel.
 function drawStoryMarks() {
   pen.font = "bold 11px system-ui, sans-serif";
   pen.textAlign = "center";
@@ -459,7 +458,7 @@ function drawLine(i, colour, width) {
 }
 
 /**
- * drawPicked marks the event whose details are shown; of a message also both ends, and its pair.
+ * Highlights the selected event. For a message, it also marks both ends and the paired message.
  * @param {number} i
  */
 function drawPicked(i) {

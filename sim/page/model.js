@@ -1,4 +1,4 @@
-// The events of the run. data.go says what is in the JSON.
+// The events of the run. data.go defines the JSON.
 
 import { find } from "./dom.js";
 
@@ -27,9 +27,9 @@ export const QUESTION = 0,
   FAILURE = 6;
 const kindNames = ["request", "response", "disk", "trace event", "fault", "process", "failure"];
 
-/** When each event begins. */
+/** The start time of each event. */
 export const from = new Float64Array(count);
-/** When each event ends. */
+/** The end time of each event. */
 export const until = new Float64Array(count);
 /** The kind of each event. */
 export const kind = Uint8Array.from(run.kind);
@@ -39,8 +39,8 @@ export const lost = new Uint8Array(count);
 export const failed = new Uint8Array(count);
 
 /**
- * An event that lasts longer than this is in the list "long", which is looked through whenever
- * something is drawn; others are found by the time at which they begin.
+ * Events that last longer than this go in the list "long", which is scanned for every frame.
+ * Shorter events are found by their start time.
  */
 export const SHORT = 100e6;
 /** @type {number[]} */
@@ -85,7 +85,7 @@ export function firstAt(time) {
 export const hidden = new Set();
 
 /**
- * each calls a function with every event of a kind that is shown and touches [begin, end].
+ * Calls a function for every event that overlaps [begin, end] and whose kind is shown.
  * @param {number} begin
  * @param {number} end
  * @param {(i: number) => void} visit
@@ -100,7 +100,7 @@ export function each(begin, end, visit) {
 }
 
 /**
- * groupOf is what the legend calls an event; processes and failures are always shown.
+ * Returns the legend entry that toggles an event. Processes and failures are always shown.
  * @param {number} i
  */
 export function groupOf(i) {
@@ -146,7 +146,7 @@ export function search(text) {
   }
 }
 
-/** The events that the story tells, with the number of their line. */
+/** The events in the failure's story, with their line numbers. */
 export const storyLine = new Map();
 if (run.story) {
   run.story.lines.forEach((line, n) => {
@@ -155,7 +155,7 @@ if (run.story) {
 }
 
 /**
- * timeText writes a time, or a difference of times, with the digits that matter.
+ * Formats a time or duration with only its significant digits.
  * @param {number} time
  */
 export function timeText(time, step = 1e3) {

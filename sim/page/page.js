@@ -1,4 +1,4 @@
-// The panel beside the canvas, and what one does with mouse, fingers and keys.
+// The side panel, and mouse, touch and keyboard input.
 
 import { element, find } from "./dom.js";
 import { crowded, picked, readColours, redraw, setPicked } from "./draw.js";
@@ -173,7 +173,7 @@ function tellLegend() {
 }
 
 /**
- * eventAt is the event next to a place of the canvas, or -1. Of equal ones the later drawn wins.
+ * Returns the event nearest to a point on the canvas, or -1. In a tie, the topmost event wins.
  * @param {number} x
  * @param {number} y
  */
@@ -206,7 +206,7 @@ function eventAt(x, y) {
 }
 
 /**
- * toLine is how far a place is from a line between two points.
+ * Returns the distance from a point to a line segment.
  * @param {number} x
  * @param {number} y
  * @param {number[]} ends
@@ -232,7 +232,7 @@ function hint(e) {
   box.style.top = `${room ? below : e.offsetY - box.offsetHeight - 10}px`;
 }
 
-// One pointer moves the run, two zoom it.
+// One pointer pans the timeline, and two zoom it.
 /** @type {Map<number, {x: number, y: number}>} */
 const pointers = new Map();
 let moved = false;
@@ -329,7 +329,7 @@ function key(e) {
 }
 
 /**
- * nextMatch goes to the match after the picked event, or the one before it, and round.
+ * Selects the next or previous search match, wrapping around at either end.
  * @param {number} by
  */
 function nextMatch(by) {
@@ -389,7 +389,7 @@ function listen() {
   });
 }
 
-// A failure is shown first: the part of the time that its story is about.
+// A failed run opens at the time range of its story.
 function showFirst() {
   const lines = run.story ? run.story.lines : [];
   if (lines.length === 0) {

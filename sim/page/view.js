@@ -1,8 +1,8 @@
-// What is seen of the run: the part [begin, end] of its time, and where lanes are. One lane is
+// The visible time range [begin, end] and the layout of the lanes. Each lane has three rows:
 //
-//	  ^ ^        faults: marks, or bars as long as they last
+//	  ^ ^        faults: marks, or bars that span their duration
 //	============ the process; messages begin and end here
-//	 ||  | ||    operations of the disk, on brokers
+//	 ||  | ||    disk operations, for brokers
 
 import { find } from "./dom.js";
 import { redraw } from "./draw.js";
@@ -27,7 +27,7 @@ const usesDisk = run.nodes.map((_, n) => n < run.brokers);
  */
 export const lanes = [];
 
-/** place lays the lanes out in the room there is; a stage that is too low scrolls. */
+/** Lays out the lanes in the available height. The stage scrolls if they do not fit. */
 export function place() {
   const room = stage.clientHeight - AXIS - 8;
   const weights = run.nodes.map((_, n) => (usesDisk[n] ? 2 : 1));
@@ -62,7 +62,7 @@ export const timeAt = (x) =>
   view.begin + ((x - GUTTER) / (view.width - GUTTER)) * (view.end - view.begin);
 
 /**
- * show has a part of the time seen, within the run and a little beyond.
+ * Sets the visible time range, limited to the run plus a small margin.
  * @param {number} begin
  * @param {number} end
  */
@@ -111,7 +111,7 @@ export function showEvent(i) {
 }
 
 /**
- * What can be pointed at: the ends of a message's line. A lost one ends on its way.
+ * Returns the endpoints of a message's line. The line of a lost message stops partway.
  * @param {number} i
  */
 export function endsOf(i) {
