@@ -30,7 +30,7 @@ const importOrder = `
 	replica, controller < broker;
 	internal/base/opaque < core/coordinator;
 	internal/base/textsum < core/journal;
-	core/batch < internal/logholes < core/log;
+	internal/base/logholes < core/log;
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;

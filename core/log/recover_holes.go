@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"odradek/core/kafka"
-	"odradek/internal/logholes"
+	"odradek/internal/base/logholes"
 )
 
 // checkComplete fails if the other files show that a log without a State has lost records.
@@ -18,7 +18,7 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 		return nil // one of the entries belongs to a deleted topic whose log was missing
 	}
 	evidence := logholes.Log{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
-		RecoveryPoint: l.kafkaLeft.recoveryPoint, Start: l.kafkaLeft.logStartOffset}
+		RecoveryPoint: int64(l.kafkaLeft.recoveryPoint), Start: int64(l.kafkaLeft.logStartOffset)}
 	for _, e := range list {
 		evidence.Files = append(evidence.Files, e.Name)
 	}

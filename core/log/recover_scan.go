@@ -10,7 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/logholes"
+	"odradek/internal/base/logholes"
 )
 
 // readDirectories finds out which directory is whose.
@@ -355,7 +355,8 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 		if more {
 			s.seal()
 		}
-		scanned = append(scanned, logholes.Segment{Base: base, Next: s.next, Keyless: keyless})
+		scanned = append(scanned,
+			logholes.Segment{Base: int64(base), Next: int64(s.next), Keyless: keyless})
 	}
 	return scanned, nil
 }
@@ -414,7 +415,8 @@ func (r *recovery) scanSegmentKeeping(
 			return keyless, s.file.Truncate(s.size)
 		}
 		if s.size == 0 {
-			keyless = logholes.IsKeyless(b)
+			records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
+			keyless = records.Next() && records.Record().Key == nil
 		}
 		l.live.note(b, s.next)
 		s.note(b, DefaultConfig().IndexIntervalBytes)

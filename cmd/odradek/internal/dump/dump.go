@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/kafka"
+	"odradek/internal/base/logholes"
 	"odradek/internal/base/units"
-	"odradek/internal/logholes"
 )
 
 // Command returns `odradek dump-log`.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
-	"odradek/internal/logholes"
+	"odradek/internal/base/logholes"
 )
 
 // checkComplete reports records that are missing from a partition directory whose segments have
@@ -20,8 +20,8 @@ func (d *dump) checkComplete(dir string, files []string) {
 	parent, name := filepath.Split(path)
 	marker, err := os.ReadFile(parent + ".kafka_cleanshutdown")
 	evidence := logholes.Log{Segments: d.segments, Clean: err == nil, Marker: string(marker),
-		RecoveryPoint: d.checkpointed(parent+"recovery-point-offset-checkpoint", name),
-		Start:         d.checkpointed(parent+"log-start-offset-checkpoint", name),
+		RecoveryPoint: int64(d.checkpointed(parent+"recovery-point-offset-checkpoint", name)),
+		Start:         int64(d.checkpointed(parent+"log-start-offset-checkpoint", name)),
 		Epochs: func() string {
 			text, _ := os.ReadFile(filepath.Join(dir, "leader-epoch-checkpoint"))
 			return string(text)

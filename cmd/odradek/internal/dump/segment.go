@@ -13,8 +13,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/base/logholes"
 	"odradek/internal/base/units"
-	"odradek/internal/logholes"
 )
 
 // batchBytesMax limits the allocation for one batch. It is well above the default request size
@@ -51,7 +51,7 @@ func (d *dump) segment(in *os.File, size int64) error {
 	}
 	if filepath.Ext(in.Name()) == ".log" {
 		d.segments = append(d.segments,
-			logholes.Segment{Base: baseOffsetOf(in.Name()), Next: w.next, Keyless: w.keyless})
+			logholes.Segment{Base: int64(baseOffsetOf(in.Name())), Next: int64(w.next), Keyless: w.keyless})
 	}
 	if w.batches == 0 {
 		d.summary("no batches")
@@ -165,7 +165,8 @@ func (d *dump) batch(w *segmentWalk, b batch.Batch) {
 		d.showRecords(w, b)
 	}
 	if w.batches == 0 {
-		w.first, w.keyless = b.BaseOffset(), logholes.IsKeyless(b)
+		records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
+		w.first, w.keyless = b.BaseOffset(), records.Next() && records.Record().Key == nil
 	}
 	w.batches++
 	w.records += int64(b.RecordCount())

@@ -5,16 +5,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"odradek/core/batch"
-	"odradek/core/kafka"
 )
 
 // Segment describes the batches of a .log file.
 type Segment struct {
 	// Next is the offset after the last batch, or Base if there is none.
-	Base, Next kafka.Offset
-	// Keyless is the result of IsKeyless for the first batch.
+	Base, Next int64
+	// Keyless is set if the first record has no key. Compaction removes such records, and a
+	// compacted topic rejects them.
 	Keyless bool
 }
 
@@ -25,7 +23,7 @@ type Log struct {
 	// Files are the names in the partition's directory.
 	Files []string
 	// RecoveryPoint and Start are from the checkpoints, and negative without an entry.
-	RecoveryPoint, Start kafka.Offset
+	RecoveryPoint, Start int64
 	// Clean is set if there is a clean shutdown marker, and Marker is its text.
 	Clean  bool
 	Marker string
@@ -39,7 +37,7 @@ func (l *Log) Check() error {
 	if l.RecoveryPoint <= 0 || !l.Clean && !l.has(l.RecoveryPoint, ".snapshot") {
 		return nil
 	}
-	var end kafka.Offset
+	var end int64
 	for i, s := range l.Segments {
 		from, to := max(end, l.Start), min(s.Base, l.RecoveryPoint)
 		if from < to {
@@ -57,14 +55,13 @@ func (l *Log) Check() error {
 }
 
 // explainGap returns the evidence that the gap before segment i had records, or "".
-func (l *Log) explainGap(i int, from, to kafka.Offset) string {
+func (l *Log) explainGap(i int, from, to int64) string {
 	if i == 0 && !l.Clean {
 		return "" // retention may have advanced since the checkpoint
 	}
 	for _, name := range l.Files {
 		digits, suffix, _ := strings.Cut(name, ".")
-		n, err := strconv.ParseInt(digits, 10, 64)
-		base := kafka.Offset(n)
+		base, err := strconv.ParseInt(digits, 10, 64)
 		if err == nil && (suffix == "index" || suffix == "timeindex") && from <= base && base < to &&
 			!l.has(base, ".log") && !l.has(base, ".log.deleted") {
 			return name + " has no segment"
@@ -94,7 +91,7 @@ func (l *Log) startIsExact() bool {
 	return len(words) >= 4 && words[3] == "0"
 }
 
-func (l *Log) has(base kafka.Offset, suffix string) bool {
+func (l *Log) has(base int64, suffix string) bool {
 	return slices.Contains(l.Files, fmt.Sprintf("%020d%s", base, suffix))
 }
 
@@ -102,11 +99,4 @@ func (l *Log) has(base kafka.Offset, suffix string) bool {
 func beginsKeyless(segments []Segment) bool {
 	i := slices.IndexFunc(segments, func(s Segment) bool { return s.Next > s.Base })
 	return i >= 0 && segments[i].Keyless
-}
-
-// IsKeyless reports whether a valid batch begins with a record that has no key. Compaction removes
-// such records, and a compacted topic rejects them.
-func IsKeyless(b batch.Batch) bool {
-	records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
-	return records.Next() && records.Record().Key == nil
 }
