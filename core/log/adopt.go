@@ -7,6 +7,9 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
 
@@ -30,7 +33,8 @@ func AdoptFormatted(t *task.Task, disk env.Disk) error {
 	if !slices.Equal(names, []string{first + "-0000000000.checkpoint"}) {
 		return nil
 	}
-	err = replaceFile(t, disk, dir+"/"+metadataName, encodeMetadata(kafka.MetadataTopicID()))
+	err = fileio.Replace(t, disk, dir+"/"+filename.PartitionMetadata,
+		textfile.EncodeMetadata(kafka.MetadataTopicID()))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 )
 
 // Appended is where a batch went. With a fifth field it would be returned through memory, which
@@ -40,14 +42,14 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 		return Appended{}, kafka.None, err
 	}
 	if b.ProducerID() >= 0 && !b.IsControl() {
-		known, code := l.producers.check(b)
+		known, code := l.producers.Check(b)
 		if code != kafka.None {
 			return Appended{}, code, nil
 		}
 		if known != nil {
 			return Appended{
-				BaseOffset: known.baseOffset(), LastOffset: known.lastOffset, Duplicate: true,
-				LogAppendTime: known.timestamp,
+				BaseOffset: known.BaseOffset(), LastOffset: known.LastOffset, Duplicate: true,
+				LogAppendTime: known.Timestamp,
 			}, kafka.None, nil
 		}
 	}
@@ -83,7 +85,7 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 	}
 	if b.BaseOffset() < l.logEndOffset {
 		return fmt.Errorf("append %s at %d: batch with base offset %d: %w",
-			l.chain.dir, l.logEndOffset, b.BaseOffset(), ErrBadFollow)
+			l.chain.Dir, l.logEndOffset, b.BaseOffset(), ErrBadFollow)
 	}
 	gap, err := l.LeavesGap(b), l.put(b)
 	if gap && err == nil {
@@ -105,7 +107,7 @@ func (l *Log) put(b batch.Batch) error {
 			return err
 		}
 	}
-	if l.chain.status == dirAbsent && !b.IsControl() {
+	if l.chain.Status == segment.DirAbsent && !b.IsControl() {
 		if err := l.checkInodes(); err != nil {
 			return l.writeFailed(err)
 		}
@@ -116,26 +118,26 @@ func (l *Log) put(b batch.Batch) error {
 	if err := l.rollIfDue(b); err != nil {
 		return l.writeFailed(err)
 	}
-	s := l.chain.active()
-	position := s.size
-	if err := s.append(b, l.config.IndexIntervalBytes, &l.home.gathering); err != nil {
+	s := l.chain.Active()
+	position := s.Size
+	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.gathering); err != nil {
 		return l.writeFailed(err)
 	}
-	l.epochs.extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())
-	if aborted, ok := l.producers.apply(b); ok {
+	l.epochs.Extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())
+	if aborted, ok := l.producers.Apply(b); ok {
 		l.noteAborted(s, aborted)
 	}
 	if b.BaseOffset() > l.logEndOffset {
-		l.tail.clear() // the leader's compaction has left a gap
+		l.tail.Clear() // the leader's compaction has left a gap
 	}
-	l.tail.add(mark{b.BaseOffset(), position}, l.flushedEndOffset)
+	l.tail.Add(index.Boundary{Base: b.BaseOffset(), Position: position}, l.flushedEndOffset)
 	l.logEndOffset = b.NextOffset()
 	l.notifyChange()
 	l.markDirty()
-	assert.That(l.logEndOffset == s.next, "the log ends where its active segment does")
+	assert.That(l.logEndOffset == s.Next, "the log ends where its active segment does")
 	if durable {
 		l.journalBatch(s, kafka.Position(position), b)
-		l.home.writeback.advance(s, len(b), l.home.Loop.Now())
+		l.home.writeback.Advance(s, len(b), l.home.Loop.Now())
 	} else {
 		l.movesAtTurnEnd()
 	}
@@ -145,7 +147,7 @@ func (l *Log) put(b batch.Batch) error {
 // writeFailed decides what an error of the page cache means. A full disk is
 // the client's bad luck; anything else means that the device is going.
 func (l *Log) writeFailed(err error) error {
-	err = fmt.Errorf("append %s at %d: %w", l.chain.dir, l.logEndOffset, err)
+	err = fmt.Errorf("append %s at %d: %w", l.chain.Dir, l.logEndOffset, err)
 	if !errors.Is(err, env.ErrNoSpace) {
 		l.home.Journal.Fail(err)
 	}
@@ -160,15 +162,11 @@ func (l *Log) TakeRoom(bytes int64) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)
 	}
-	s := l.chain.active()
-	if err := s.open(); err != nil {
+	s := l.chain.Active()
+	if err := s.Open(); err != nil {
 		return err
 	}
-	s.reserveAt = 0 // a disk that was full may have room again
-	if s.reserve(bytes) {
-		return nil
-	}
-	if err := s.probeRoom(bytes); err != nil {
+	if err := s.EnsureSpace(bytes); err != nil {
 		return l.writeFailed(err)
 	}
 	return nil

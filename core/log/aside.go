@@ -3,11 +3,12 @@ package log
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -16,7 +17,7 @@ import (
 // a partition's again. It returns the new name, durably. A deferred log without a directory is
 // removed, and the name is empty.
 func (l *Log) SetAside(t *task.Task) (dir string, err error) {
-	if l.chain.status == dirAbsent {
+	if l.chain.Status == segment.DirAbsent {
 		return "", l.Remove(t)
 	}
 	l.forbidSwaps(t)
@@ -26,23 +27,23 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 		err = l.home.Journal.Await(t, deletion, kafka.Never)
 	}
 	if err != nil {
-		return "", fmt.Errorf("move %s aside: %w", l.chain.dir, err)
+		return "", fmt.Errorf("move %s aside: %w", l.chain.Dir, err)
 	}
 	for _, one := range l.doomed {
-		_ = one.segment.retire() // its records are deleted
+		_ = one.segment.Retire() // its records are deleted
 	}
-	return dir, l.chain.close()
+	return dir, l.chain.Close()
 }
 
 // renameAndDelete takes the log offline, renames its directory and appends its deletion.
 func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err error) {
-	l.maintenance.acquire(t)
-	defer l.maintenance.release()
+	l.maintenance.Acquire(t)
+	defer l.maintenance.Release()
 	err = l.home.Journal.Failed()
 	if err == nil && l.failed == nil {
-		l.goOffline(fmt.Errorf("%s was set aside: %w", l.chain.dir, ErrClosed))
+		l.goOffline(fmt.Errorf("%s was set aside: %w", l.chain.Dir, ErrClosed))
 		// The journal will not restore what the files lack. A full disk must not block the rename.
-		if err = l.chain.sync(t); errors.Is(err, env.ErrNoSpace) {
+		if err = l.chain.Sync(t); errors.Is(err, env.ErrNoSpace) {
 			err = nil
 		}
 	}
@@ -50,7 +51,7 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 		dir, err = l.renameToStray(l.home.Disk)
 	}
 	if err == nil {
-		l.chain.leaving = true // a task that still works on the log must not use its old name
+		l.chain.Deleting = true // a task that still works on the log must not use its old name
 		err = l.home.Disk.SyncDir(t, "")
 	}
 	if err != nil {
@@ -65,21 +66,9 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 // first name that it tries: unique numbers restart when the journal and the states are lost.
 func (l *Log) renameToStray(disk env.Disk) (dir string, err error) {
 	for {
-		dir = l.uniqueName(straySuffix)
-		if err = disk.Rename(l.chain.dir, dir); !errors.Is(err, env.ErrExist) {
+		dir = l.uniqueName(filename.StraySuffix)
+		if err = disk.Rename(l.chain.Dir, dir); !errors.Is(err, env.ErrExist) {
 			return dir, err
 		}
 	}
-}
-
-// isDeletedName reports whether a directory is that of a deleted partition, which has the name
-// <topic>-<partition>.<id>-delete. Any other that ends so is somebody's.
-func isDeletedName(name string) bool {
-	name, ok := strings.CutSuffix(name, deleteSuffix)
-	dot := strings.LastIndexByte(name, '.')
-	if !ok || dot < 0 || dot == len(name)-1 {
-		return false
-	}
-	_, _, ok = parseDirName(name[:dot])
-	return ok
 }

@@ -6,6 +6,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/journal"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
 	"odradek/core/task"
 )
 
@@ -18,7 +20,7 @@ func (r *Recovered) Begin(
 	previous.Served = !r.FromKafka
 	run, err := journal.Begin(t, disk, previous, salt, shards, r.states())
 	if err == nil {
-		err = removeIfThere(disk, shutdownName)
+		err = fileio.RemoveIfExists(disk, filename.CleanShutdown)
 	}
 	return run, err
 }
@@ -32,8 +34,8 @@ func (r *Recovered) states() iter.Seq[journal.Entry] {
 				continue // there is nothing to say but what the files say
 			}
 			s := *l.state
-			s.syncedSequence, s.truncated = 0, false
-			e := journal.Entry{Kind: journal.State, Log: l.Partition, Data: s.encode(nil)}
+			s.SyncedSequence, s.Truncated = 0, false
+			e := journal.Entry{Kind: journal.State, Log: l.Partition, Data: s.Encode(nil)}
 			l.stateBytes = len(e.Data)
 			if !yield(e) {
 				return

@@ -1,14 +1,13 @@
 package log
 
 import (
-	"encoding/binary"
 	"fmt"
 
-	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/task"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/segment"
 )
 
 // A batch in the journal reaches the device twice. For a large one that costs more than a sync of
@@ -37,46 +36,25 @@ type bypass struct {
 }
 
 // journalBatch appends the entry of a batch that was written to the active segment.
-func (l *Log) journalBatch(s *segment, position kafka.Position, b batch.Batch) {
+func (l *Log) journalBatch(s *segment.Segment, position kafka.Position, b batch.Batch) {
 	// Recovery needs the record of a control batch, too.
-	if len(b) >= l.home.limits.bypassedBytes && s.waiting == 0 && !b.IsControl() {
-		if s.base == l.bypass.base {
-			l.bypass.last = l.writer.AppendHeader(s.bypassed(position, b), l.logEndOffset)
+	if len(b) >= l.home.limits.bypassedBytes && s.BufferedBytes == 0 && !b.IsControl() {
+		if s.Base == l.bypass.base {
+			l.bypass.last = l.writer.AppendHeader(s.Bypassed(position, b), l.logEndOffset)
 			return
 		}
-		if l.syncedSequence < l.bypass.cut || l.chain.status != dirDurable {
+		if l.syncedSequence < l.bypass.cut || l.chain.Status != segment.DirDurable {
 			l.writer.RequestCheckpoint()
 		}
 	}
-	l.writer.Append(journal.Data, s.base, position, b, l.logEndOffset)
-}
-
-// bypassed describes a batch of the segment for the journal.
-func (s *segment) bypassed(position kafka.Position, b batch.Batch) journal.Bypassed {
-	header := b[:batch.HeaderSize:batch.HeaderSize]
-	if s.blankTail {
-		header = binary.LittleEndian.AppendUint32(header, blankSectors(b, position))
-	}
-	return journal.Bypassed{
-		Segment: s, Base: s.base, Position: position,
-		Header: header, Bytes: len(b), Unsynced: s.blankTail,
-	}
+	l.writer.Append(journal.Data, s.Base, position, b, l.logEndOffset)
 }
 
 // allowBypass is called when the journal has a State with the log's durable point.
 func (l *Log) allowBypass() {
-	if l.syncedSequence >= l.bypass.cut && l.chain.status == dirDurable {
-		l.bypass.base = l.durable.base
+	if l.syncedSequence >= l.bypass.cut && l.chain.Status == segment.DirDurable {
+		l.bypass.base = l.durable.Base
 	}
-}
-
-// Sync implements journal.Syncer.
-func (s *segment) Sync(t *task.Task) error {
-	assert.That(!s.retired, "a segment is retired only after its entries are committed")
-	s.acquire()
-	defer s.release()
-	s.blankTail = true // later batches go into later frames, which are written after this sync
-	return s.syncBatches(t)
 }
 
 // headerOf checks the data of a Header or UnsyncedHeader entry, and returns its batch's length.
@@ -97,20 +75,20 @@ func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
 
 // applyHeader takes in a batch that is in its segment already. Like all that is durable there,
 // it is not read.
-func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, at place) error {
+func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, at logstate.Location) error {
 	c, err := r.open(l)
 	if err != nil {
 		return err
 	}
-	s := c.active()
-	if err := s.mustEndAt(l.Dir, at); err != nil {
+	s := c.Active()
+	if err := mustEndAt(s, l.Dir, at); err != nil {
 		return err
 	}
-	if end := at.position + header.SizeInHeader(); s.file.Size() < end {
+	if end := at.Position + header.SizeInHeader(); s.File.Size() < end {
 		return fmt.Errorf("%w: %s has %d bytes, but %d were durably written",
-			ErrCorrupt, s.name, s.file.Size(), end)
+			ErrCorrupt, s.Name, s.File.Size(), end)
 	}
 	l.touched = true
-	s.note(header, DefaultConfig().IndexIntervalBytes)
+	s.Track(header, DefaultConfig().IndexIntervalBytes)
 	return nil
 }

@@ -12,6 +12,10 @@ import (
 	"odradek/core/compact"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -101,9 +105,9 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 	if err == nil {
 		return cleaned, nil
 	}
-	err = fmt.Errorf("compact %s from %d: %w", l.chain.dir, d.from, err)
+	err = fmt.Errorf("compact %s from %d: %w", l.chain.Dir, d.from, err)
 	switch {
-	case l.chain.leaving && !errors.Is(err, env.ErrIO):
+	case l.chain.Deleting && !errors.Is(err, env.ErrIO):
 		return cleaned, ErrInterrupted // its files may have lost their names
 	case errors.Is(err, errUnreadable):
 		l.compaction.uncleanable = fmt.Errorf("%w: %w", ErrUncleanable, err)
@@ -129,7 +133,7 @@ var errFull = errors.New("the key map is full")
 
 // unreadOr tells the two apart.
 func unreadOr(err error) error {
-	if isTransient(err) {
+	if fileio.IsTransient(err) {
 		return err
 	}
 	if errors.Is(err, env.ErrIO) {
@@ -176,14 +180,14 @@ func (p *pass) run() error {
 		c.keys = compact.NewKeyMap(c.config.KeyMapBytes, c.config.LoadFactor)
 	}
 	p.keys = c.keys
-	if p.end > l.durable.base {
+	if p.end > l.durable.Base {
 		// Only what is durable in the files is replaced: recovery puts what the journal
 		// has behind that.
 		if err := l.Checkpoint(p.task); err != nil {
 			return err
 		}
 	}
-	p.end = min(p.end, l.durable.base)
+	p.end = min(p.end, l.durable.Base)
 	if p.from >= p.end {
 		return p.check()
 	}
@@ -209,7 +213,7 @@ func (p *pass) mapKeys() error {
 	for _, s := range p.segments(p.from, p.end) {
 		position, err := p.begin(s)
 		if err == nil {
-			err = p.expectAborted(&p.mapped, max(s.base, p.from), s.next)
+			err = p.expectAborted(&p.mapped, max(s.Base, p.from), s.Next)
 		}
 		if err != nil {
 			return err
@@ -234,7 +238,7 @@ func (p *pass) mapKeys() error {
 		if err != nil && !errors.Is(err, errFull) {
 			return err
 		}
-		p.lastOffset = s.next - 1
+		p.lastOffset = s.Next - 1
 		if full {
 			p.end = end
 			return nil
@@ -244,25 +248,25 @@ func (p *pass) mapKeys() error {
 }
 
 // segments are those that have something in a range of offsets.
-func (p *pass) segments(from, end kafka.Offset) []*segment {
-	chain := p.log.chain.segments
-	first := p.log.chain.find(from)
+func (p *pass) segments(from, end kafka.Offset) []*segment.Segment {
+	chain := p.log.chain.Segments
+	first := p.log.chain.Find(from)
 	last := first
-	for last < len(chain)-1 && chain[last].base < end {
+	for last < len(chain)-1 && chain[last].Base < end {
 		last++
 	}
 	return slices.Clone(chain[first:last])
 }
 
 // begin is where the first batch of a segment is that is of interest.
-func (p *pass) begin(s *segment) (int64, error) {
-	if p.from <= s.base || s.retired {
+func (p *pass) begin(s *segment.Segment) (int64, error) {
+	if p.from <= s.Base || s.Retired {
 		return 0, nil
 	}
-	s.acquire()
-	defer s.release()
-	w := walker{segment: s, task: p.task, scratch: make([]byte, scratchBytes)}
-	position, err := s.positionBefore(&w, p.from)
+	s.Acquire()
+	defer s.Release()
+	w := s.NewWalker(p.task)
+	position, err := s.PositionBefore(&w, p.from)
 	if err != nil {
 		return 0, unreadOr(err)
 	}
@@ -272,27 +276,27 @@ func (p *pass) begin(s *segment) (int64, error) {
 // scan reads a segment from a position on, and visits all that it has read at a time:
 // the batches that are whole, from at on. They were not checked.
 func (p *pass) scan(
-	s *segment, position int64, visit func(at int64, lot []byte) error,
+	s *segment.Segment, position int64, visit func(at int64, lot []byte) error,
 ) error {
-	if err := p.check(); err != nil || s.retired {
-		return errors.Join(err, interruptedIf(s.retired))
+	if err := p.check(); err != nil || s.Retired {
+		return errors.Join(err, interruptedIf(s.Retired))
 	}
-	s.acquire()
-	defer s.release()
-	s.disk.pace(p.task)
-	if err := s.open(); err != nil {
+	s.Acquire()
+	defer s.Release()
+	s.Pool.Pace(p.task)
+	if err := s.Open(); err != nil {
 		return err
 	}
-	r := batchReader{file: s.file, end: s.size, task: p.task, buf: p.cleaner.buffer,
-		step: max(p.cleaner.config.ReadBytes, cleanReadBytesMin)}
-	defer func() { p.cleaner.buffer = r.buf }()
-	for at, next := position, s.base; at < r.end; {
-		if _, err := r.at(at); err != nil {
-			return unreadOr(scanError(s.name, at, err))
+	r := batchfile.Reader{File: s.File, End: s.Size, Task: p.task, Buffer: p.cleaner.buffer,
+		Step: max(p.cleaner.config.ReadBytes, cleanReadBytesMin)}
+	defer func() { p.cleaner.buffer = r.Buffer }()
+	for at, next := position, s.Base; at < r.End; {
+		if _, err := r.At(at); err != nil {
+			return unreadOr(batchfile.WrapError(s.Name, at, err))
 		}
-		lot := wholeBatches(r.have(at))
+		lot := batchfile.CompletePrefix(r.Buffered(at))
 		var err error
-		if next, err = p.log.checkPlaces(s, mark{next, at}, lot); err != nil {
+		if next, err = p.log.checkPlaces(s, index.Boundary{Base: next, Position: at}, lot); err != nil {
 			return cmp.Or(p.check(), unreadOr(err))
 		}
 		if err := visit(at, lot); err != nil {
@@ -306,22 +310,10 @@ func (p *pass) scan(
 	return nil
 }
 
-// wholeBatches is what b begins with: as many batches as are whole.
-func wholeBatches(b []byte) []byte {
-	rest := b
-	for {
-		_, behind, err := batch.Next(rest)
-		if err != nil {
-			return b[:len(b)-len(rest)]
-		}
-		rest = behind
-	}
-}
-
 // beside checks and visits each batch of a lot beside the shard: the visitor may use the
 // pass's own memory, and nothing of the log.
 func (p *pass) beside(
-	s *segment, at int64, lot []byte, visit func(batch.Batch) error,
+	s *segment.Segment, at int64, lot []byte, visit func(batch.Batch) error,
 ) error {
 	var err error
 	p.log.home.Beside(p.task, func() {
@@ -342,7 +334,7 @@ func (p *pass) beside(
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", errUnreadable, scanError(s.name, at, err))
+		return fmt.Errorf("%w: %w", errUnreadable, batchfile.WrapError(s.Name, at, err))
 	}
 	return p.check()
 }

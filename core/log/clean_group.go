@@ -9,6 +9,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 )
 
 const (
@@ -53,21 +55,21 @@ func (p *pass) rewrite() error {
 
 // group is the next run of segments that become one, and the offset behind them. They
 // are of a size together that one may have. Source: Kafka, Cleaner.groupSegmentsBySize.
-func (p *pass) group(from kafka.Offset) (group []*segment, behind kafka.Offset) {
-	chain, config := p.log.chain.segments, &p.log.config
+func (p *pass) group(from kafka.Offset) (group []*segment.Segment, behind kafka.Offset) {
+	chain, config := p.log.chain.Segments, &p.log.config
 	size, offsetEntries, timeEntries := int64(0), int64(0), int64(0)
 	for i, s := range chain[:len(chain)-1] {
-		if s.base < from {
+		if s.Base < from {
 			continue
 		}
-		size += s.size
-		offsetEntries += int64(s.offsets.count())
-		timeEntries += int64(s.times.count())
-		next := chain[i+1].base
+		size += s.Size
+		offsetEntries += int64(s.Offsets.Count())
+		timeEntries += int64(s.Times.Count())
+		next := chain[i+1].Base
 		fits := size <= config.SegmentBytes && len(group) < p.log.home.limits.grouped &&
-			offsetEntries*offsetEntrySize <= config.SegmentIndexBytes &&
-			timeEntries*timeEntrySize <= config.SegmentIndexBytes
-		if s.base >= p.end || len(group) > 0 && (!fits || next-group[0].base > math.MaxInt32) {
+			offsetEntries*index.OffsetEntrySize <= config.SegmentIndexBytes &&
+			timeEntries*index.TimeEntrySize <= config.SegmentIndexBytes
+		if s.Base >= p.end || len(group) > 0 && (!fits || next-group[0].Base > math.MaxInt32) {
 			return group, behind
 		}
 		group, behind = append(group, s), next
@@ -77,15 +79,15 @@ func (p *pass) group(from kafka.Offset) (group []*segment, behind kafka.Offset) 
 
 // thinGroup writes what stays of a group's segments to new ones, and makes them
 // durable under names of their own. It reports whether anything is other than it was.
-func (p *pass) thinGroup(group []*segment) (changed bool, err error) {
+func (p *pass) thinGroup(group []*segment.Segment) (changed bool, err error) {
 	l := p.log
 	l.compaction.swaps++
-	if err := p.make(group[0].base); err != nil {
+	if err := p.make(group[0].Base); err != nil {
 		return false, err
 	}
 	changed = len(group) > 1
 	for _, s := range group {
-		if err := p.expectAborted(&p.thin.Transactions, s.base, s.next); err != nil {
+		if err := p.expectAborted(&p.thin.Transactions, s.Base, s.Next); err != nil {
 			return false, err
 		}
 		err := p.scan(s, 0, func(at int64, lot []byte) error {
@@ -98,13 +100,13 @@ func (p *pass) thinGroup(group []*segment) (changed bool, err error) {
 		}
 	}
 	made := l.compaction.made
-	made[len(made)-1].created = group[len(group)-1].created
+	made[len(made)-1].Created = group[len(group)-1].Created
 	return changed, p.finishMade()
 }
 
 // thinLot writes what stays of some batches, and reports whether anything is other than it
 // was.
-func (p *pass) thinLot(s *segment, at int64, lot []byte) (changed bool, err error) {
+func (p *pass) thinLot(s *segment.Segment, at int64, lot []byte) (changed bool, err error) {
 	// Whose last batch is whose is the log's to know, so it is asked before.
 	places := p.places[:0]
 	for b, rest := batch.Batch(nil), lot; len(rest) > 0; {
@@ -145,14 +147,7 @@ func (p *pass) stays(b batch.Batch) bool {
 	if p.log.config.Replicated && p.beginsEpoch(b) {
 		return true
 	}
-	known := p.log.producers.byID[b.ProducerID()]
-	if known == nil {
-		return false
-	}
-	if known.last() != nil {
-		return !b.IsControl() && p.isLastCommitted(known, b)
-	}
-	return b.IsControl() && b.ProducerEpoch() == known.epoch
+	return p.log.producers.DependsOn(b, p.upTo, p.lastMapped[b.ProducerID()])
 }
 
 // beginsEpoch reports whether a batch is the first of its leader epoch. A replica that is filled
@@ -163,46 +158,21 @@ func (p *pass) beginsEpoch(b batch.Batch) bool {
 	return b.LeaderEpoch() > 0 && p.log.EpochAt(b.BaseOffset()-1) != b.LeaderEpoch()
 }
 
-// isLastCommitted reports whether a batch may be the last of its producer's that is committed.
-// Later ones do not count: a new leader may cut them off.
-func (p *pass) isLastCommitted(of *producer, b batch.Batch) bool {
-	for i := of.count - 1; i >= 0; i-- {
-		if last := of.batch(i).lastOffset; last < p.upTo {
-			return last == b.LastOffset()
-		}
-	}
-	return b.LastOffset() >= p.lastMapped[of.id]
-}
-
 // make begins another segment for what stays.
 func (p *pass) make(base kafka.Offset) error {
 	if err := p.check(); err != nil {
 		return err
 	}
 	l := p.log
-	s := newSegment(l.home.files, l.chain.dir, base)
-	s.created, s.compacting = l.home.Clock.Wall(), true
-	s.rename(l.compaction.swaps)
+	s := segment.New(l.home.files, l.chain.Dir, base)
+	s.Created, s.Compacting = l.home.Clock.Wall(), true
+	s.UseCleanedNames(l.compaction.swaps)
 	l.compaction.made = append(l.compaction.made, s)
-	err := s.create()
-	if errors.Is(err, env.ErrExist) {
-		// Of a pass that a crash has cut short, before a State spoke of it.
-		if err = errors.Join(s.closeFiles(), s.remove()); err == nil {
-			err = s.create()
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("create %s: %w", s.name, err)
+	// A crash may have left the files of a pass that no State refers to.
+	if err := s.CreateReplacing(); err != nil {
+		return fmt.Errorf("create %s: %w", s.Name, err)
 	}
 	return nil
-}
-
-// rename gives the segment the names of files that a swap is to bring.
-func (s *segment) rename(swap int64) {
-	s.name = cleanedName(s.name, swap)
-	s.offsets.name = cleanedName(s.offsets.name, swap)
-	s.times.name = cleanedName(s.times.name, swap)
-	s.aborted.name = cleanedName(s.aborted.name, swap)
 }
 
 // put appends a batch to the last segment being made, or to another one when that is
@@ -210,7 +180,7 @@ func (s *segment) rename(swap int64) {
 func (p *pass) put(b batch.Batch) error {
 	l := p.log
 	s := l.compaction.made[len(l.compaction.made)-1]
-	if s.size > 0 && l.config.fills(s, b) {
+	if s.Size > 0 && l.config.fills(s, b) {
 		if err := p.flush(s); err != nil {
 			return err
 		}
@@ -219,7 +189,7 @@ func (p *pass) put(b batch.Batch) error {
 		}
 		s = l.compaction.made[len(l.compaction.made)-1]
 	}
-	s.note(b, l.config.IndexIntervalBytes)
+	s.Track(b, l.config.IndexIntervalBytes)
 	p.keepAborted(s, b)
 	p.out = append(p.out, b...)
 	if len(p.out) < l.home.limits.cleanWriteBytes {
@@ -229,30 +199,30 @@ func (p *pass) put(b batch.Batch) error {
 }
 
 // fills reports whether a batch has no room any more in a segment being made.
-func (c *Config) fills(s *segment, b batch.Batch) bool {
-	return s.size+int64(len(b)) > positionMax || b.LastOffset()-s.base > math.MaxInt32 ||
-		int64(s.offsets.count()+1)*offsetEntrySize > max(c.SegmentIndexBytes, offsetEntrySize)
+func (c *Config) fills(s *segment.Segment, b batch.Batch) bool {
+	return s.Size+int64(len(b)) > positionMax || b.LastOffset()-s.Base > math.MaxInt32 ||
+		int64(s.Offsets.Count()+1)*index.OffsetEntrySize > max(c.SegmentIndexBytes, index.OffsetEntrySize)
 }
 
 // flush writes what waits for the segment being made.
-func (p *pass) flush(s *segment) error {
+func (p *pass) flush(s *segment.Segment) error {
 	if len(p.out) == 0 {
 		return nil
 	}
-	if err := s.open(); err != nil {
+	if err := s.Open(); err != nil {
 		return err
 	}
-	at := s.size - int64(len(p.out))
-	if err := s.file.WriteAt(p.out, kafka.Position(at)); err != nil {
-		return fmt.Errorf("write %s at %d: %w", s.name, at, err)
+	at := s.Size - int64(len(p.out))
+	if err := s.File.WriteAt(p.out, kafka.Position(at)); err != nil {
+		return fmt.Errorf("write %s at %d: %w", s.Name, at, err)
 	}
 	written := int64(len(p.out))
 	p.out = p.out[:0]
-	if s.size-s.synced >= int64(p.log.home.limits.cleanedBytes) {
+	if s.UnsyncedBytes() >= int64(p.log.home.limits.cleanedBytes) {
 		// To go on before the device has it would have commits wait behind all of it.
-		s.acquire()
-		err := s.syncBatches(p.task)
-		s.release()
+		s.Acquire()
+		err := s.SyncBatches(p.task)
+		s.Release()
 		if err = errors.Join(err, p.check()); err != nil {
 			return err
 		}
@@ -269,22 +239,22 @@ func (p *pass) finishMade() error {
 				return err
 			}
 		}
-		s.seal()
-		s.acquire()
-		err := s.sync(p.task)
-		s.release()
+		s.Seal()
+		s.Acquire()
+		err := s.SyncAll(p.task)
+		s.Release()
 		if err != nil {
 			return err
 		}
 		if err := p.check(); err != nil {
 			return err
 		}
-		if len(s.aborted.pending) > 0 {
-			return fmt.Errorf("write %s: %w", s.aborted.name, env.ErrNoSpace)
+		if len(s.Aborted.PendingBytes()) > 0 {
+			return fmt.Errorf("write %s: %w", s.Aborted.Name, env.ErrNoSpace)
 		}
 	}
-	if err := l.home.Disk.SyncDir(p.task, l.chain.dir); err != nil {
-		return fmt.Errorf("sync directory %s: %w", l.chain.dir, err)
+	if err := l.home.Disk.SyncDir(p.task, l.chain.Dir); err != nil {
+		return fmt.Errorf("sync directory %s: %w", l.chain.Dir, err)
 	}
 	return p.check()
 }
@@ -294,9 +264,9 @@ func (p *pass) finishMade() error {
 func (l *Log) dropMade() {
 	for _, s := range l.compaction.made {
 		// Best effort: recovery removes what is left, and a later pass of that number.
-		_ = s.retire()
-		if !l.chain.leaving {
-			_ = s.remove()
+		_ = s.Retire()
+		if !l.chain.Deleting {
+			_ = s.Remove()
 		}
 	}
 	l.compaction.made = nil

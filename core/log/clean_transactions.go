@@ -6,6 +6,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/compact"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 )
 
 // A pass goes no further than the lastStableOffset, so each transaction that it meets is decided.
@@ -21,7 +22,7 @@ func (p *pass) expectAborted(follower *compact.Transactions, from, end kafka.Off
 	list := make([]compact.Aborted, len(found))
 	for i, a := range found {
 		list[i] = compact.Aborted{Producer: a.ProducerID, First: a.FirstOffset, Last: a.LastOffset,
-			Stable: a.lastStableOffset}
+			Stable: a.LastStableOffset}
 	}
 	follower.Expect(list)
 	return errors.Join(err, p.check())
@@ -38,12 +39,12 @@ func (p *pass) passesOver(b batch.Batch) bool {
 
 // keepAborted has the segment that gets an end marker name the transaction, if something of it
 // is left.
-func (p *pass) keepAborted(s *segment, b batch.Batch) {
+func (p *pass) keepAborted(s *segment.Segment, b batch.Batch) {
 	left := p.thin.Left
 	if len(left) == 0 || left[0].Last != b.LastOffset() {
 		return
 	}
-	s.aborted.add(AbortedTransaction{ProducerID: left[0].Producer, FirstOffset: left[0].First,
-		LastOffset: left[0].Last, lastStableOffset: left[0].Stable})
+	s.Aborted.Add(AbortedTransaction{ProducerID: left[0].Producer, FirstOffset: left[0].First,
+		LastOffset: left[0].Last, LastStableOffset: left[0].Stable})
 	p.thin.Left = left[1:]
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -17,9 +18,6 @@ var (
 	// ErrPutOff: the disk could not read a part of the log, which may pass. The log is as
 	// it was, and has no Dirt for putOffFor: others come first.
 	ErrPutOff = errors.New("compaction deferred: part of the log is currently unreadable")
-	// ErrInterrupted: the log was closed, removed, cut or let go of while it was being
-	// compacted. It is as whole as before; another pass begins anew.
-	ErrInterrupted = errors.New("the compaction was interrupted")
 )
 
 // putOffFor is after how long a log is tried again that could not be read: often enough
@@ -43,7 +41,7 @@ type compaction struct {
 	swapping []kafka.Offset
 	swapped  task.Signal
 	// made are segments that a pass is writing: no part of the log yet.
-	made []*segment
+	made []*segment.Segment
 	// forbidden counts those who keep swaps from beginning: they change the log as a
 	// whole.
 	forbidden int
@@ -118,21 +116,21 @@ func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 		d.from, d.overdue = max(d.from-1, l.logStartOffset), true
 	}
 	d.end = d.from
-	for i, s := range l.chain.segments[:len(l.chain.segments)-1] {
-		next := l.chain.segments[i+1].base
+	for i, s := range l.chain.Segments[:len(l.chain.Segments)-1] {
+		next := l.chain.Segments[i+1].Base
 		if next > d.from {
 			tooYoung := l.config.MinCompactionLagMs > 0 &&
-				int64(now-s.maxTimestamp) < l.config.MinCompactionLagMs
+				int64(now-s.MaxTimestamp) < l.config.MinCompactionLagMs
 			if next > upTo || tooYoung {
 				break
 			}
 			d.end = next
-			d.dirty += s.size
-			d.overdue = d.overdue || s.firstTimestamp > 0 &&
-				int64(now-s.firstTimestamp) > l.config.MaxCompactionLagMs
+			d.dirty += s.Size
+			d.overdue = d.overdue || s.FirstTimestamp > 0 &&
+				int64(now-s.FirstTimestamp) > l.config.MaxCompactionLagMs
 		}
-		if s.base < d.from {
-			d.clean += s.size
+		if s.Base < d.from {
+			d.clean += s.Size
 		}
 	}
 	return d
@@ -145,9 +143,9 @@ func (l *Log) RollForCompaction(now kafka.Timestamp) error {
 	if l.failed != nil || !l.config.Compact || l.truncating {
 		return nil
 	}
-	s := l.chain.active()
-	if s.size == 0 || s.firstTimestamp <= 0 ||
-		int64(now-s.firstTimestamp) <= l.config.MaxCompactionLagMs {
+	s := l.chain.Active()
+	if s.Size == 0 || s.FirstTimestamp <= 0 ||
+		int64(now-s.FirstTimestamp) <= l.config.MaxCompactionLagMs {
 		return nil
 	}
 	return l.Roll()

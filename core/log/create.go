@@ -7,6 +7,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
 
@@ -34,7 +38,7 @@ func Create(
 		return l, nil
 	}
 	err = fmt.Errorf("create log %s: %w", dir, err)
-	_ = l.chain.close() // the files are empty
+	_ = l.chain.Close() // the files are empty
 	if !errors.Is(err, env.ErrNoSpace) {
 		home.Journal.Fail(err)
 		return nil, err
@@ -45,7 +49,7 @@ func Create(
 
 // makeDirectory creates the log's directory, after moving aside any other of that name.
 func (l *Log) makeDirectory() error {
-	disk, dir := l.home.Disk, l.chain.dir
+	disk, dir := l.home.Disk, l.chain.Dir
 	err := disk.MakeDir(dir)
 	if errors.Is(err, env.ErrExist) {
 		if _, err = l.renameToStray(disk); err == nil {
@@ -58,10 +62,10 @@ func (l *Log) makeDirectory() error {
 // discardDirectory removes an incomplete directory.
 func (l *Log) discardDirectory() {
 	// Best effort: what remains has no data, and recovery handles it.
-	disk, dir := l.home.Disk, l.chain.dir
-	if err := removeFiles(disk, dir); errors.Is(err, env.ErrHung) { // it cannot list them
-		_ = newSegment(l.home.files, dir, 0).remove()
-		_ = disk.Remove(dir + "/" + metadataName)
+	disk, dir := l.home.Disk, l.chain.Dir
+	if err := fileio.RemoveFiles(disk, dir); errors.Is(err, env.ErrHung) { // it cannot list them
+		_ = segment.New(l.home.files, dir, 0).Remove()
+		_ = disk.Remove(dir + "/" + filename.PartitionMetadata)
 	}
 	_ = disk.Remove(dir)
 }
@@ -74,20 +78,21 @@ func (l *Log) create(t *task.Task) error {
 }
 
 func (l *Log) createFiles(t *task.Task) error {
-	l.home.files.beginSync(t)
-	defer l.home.files.endSync()
+	l.home.files.BeginSync(t)
+	defer l.home.files.EndSync()
 	if err := l.home.Journal.Failed(); err != nil {
 		return err // nothing closes idle files any more
 	}
-	disk, dir := l.home.Disk, l.chain.dir
-	err := replaceFile(t, disk, dir+"/"+metadataName, encodeMetadata(l.partition.Topic))
+	disk, dir := l.home.Disk, l.chain.Dir
+	err := fileio.Replace(t, disk, dir+"/"+filename.PartitionMetadata,
+		textfile.EncodeMetadata(l.partition.Topic))
 	if err != nil {
 		return err
 	}
-	if _, err := l.chain.add(0); err != nil {
+	if _, err := l.chain.Add(0); err != nil {
 		return err
 	}
-	if err := l.chain.sync(t); err != nil {
+	if err := l.chain.Sync(t); err != nil {
 		return err
 	}
 	return disk.SyncDir(t, "")
@@ -95,8 +100,8 @@ func (l *Log) createFiles(t *task.Task) error {
 
 // journalCreation commits the first State of a log.
 func (l *Log) journalCreation(t *task.Task) error {
-	s := l.chain.active()
-	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
+	s := l.chain.Active()
+	s.Created, s.Jitter = l.home.Clock.Wall(), l.drawJitter()
 	// A log of the same name and id that was deleted before has nothing to do
 	// with this one.
 	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.pointNow()
@@ -108,7 +113,7 @@ func newLog(
 ) *Log {
 	l := &Log{
 		home: home, topic: topic, partition: partition, config: config,
-		chain: newChain(home.files, dir),
+		chain: segment.NewChain(home.files, dir),
 	}
 	l.compaction.firstDirty, l.bypass.base = kafka.NoOffset, kafka.NoOffset
 	l.writer = home.Journal.NewWriter(partition, l)
@@ -121,7 +126,7 @@ func newLog(
 func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, error) {
 	l := newLog(home, found.Dir, found.Topic, found.Partition, config)
 	known := found.state
-	l.logStartOffset, l.logEndOffset = known.logStartOffset, known.end.offset
+	l.logStartOffset, l.logEndOffset = known.LogStartOffset, known.End.Offset
 	l.flushedEndOffset, l.flushedStartOffset = l.logEndOffset, l.logStartOffset
 	if l.snapshotAt = kafka.NoOffset; found.hasSnapshot || l.logEndOffset == 0 {
 		l.snapshotAt = l.logEndOffset
@@ -131,41 +136,41 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 		l.failed, l.foundOffline = found.Err, &left
 		return l, nil
 	}
-	l.incarnation = known.incarnation
-	l.epochs.entries, l.producers = known.epochs, known.producers
+	l.incarnation = known.Incarnation
+	l.epochs.Entries, l.producers = known.Epochs, known.Producers
 	l.hasEpochs = found.hasEpochs
-	l.compaction.firstDirty, l.compaction.swaps = known.firstDirty, known.swaps
+	l.compaction.firstDirty, l.compaction.swaps = known.FirstDirty, known.Swaps
 	l.compaction.expiredEnd = l.logEndOffset
-	if known.firstDirty <= l.logEndOffset {
-		l.compaction.compactedEnd = known.firstDirty
+	if known.FirstDirty <= l.logEndOffset {
+		l.compaction.compactedEnd = known.FirstDirty
 	}
-	for i := range known.segments {
-		s := newSegment(home.files, l.chain.dir, known.segments[i].base)
-		s.restore(known.segments[i])
-		l.chain.segments = append(l.chain.segments, s)
+	for i := range known.Segments {
+		s := segment.New(home.files, l.chain.Dir, known.Segments[i].Base)
+		s.Restore(known.Segments[i])
+		l.chain.Segments = append(l.chain.Segments, s)
 	}
 	for _, base := range found.passed {
-		l.doomed = append(l.doomed, doomedSegment{segment: newSegment(home.files, l.chain.dir, base)})
+		l.doomed = append(l.doomed, doomedSegment{segment: segment.New(home.files, l.chain.Dir, base)})
 	}
 	l.sweepSoon()
-	l.restoreAborted(known.aborted)
-	active := l.chain.active()
+	l.restoreAborted(known.Aborted)
+	active := l.chain.Active()
 	if found.absent {
-		l.chain.status = dirAbsent
-	} else if home.files.hasRoom() { // otherwise its first use opens it
-		if err := active.open(); err != nil && !errors.Is(err, env.ErrNoDescriptors) {
-			return nil, fmt.Errorf("open log %s: %w", l.chain.dir, err)
+		l.chain.Status = segment.DirAbsent
+	} else if home.files.UnderLimit() { // otherwise its first use opens it
+		if err := active.Open(); err != nil && !errors.Is(err, env.ErrNoDescriptors) {
+			return nil, fmt.Errorf("open log %s: %w", l.chain.Dir, err)
 		}
 	}
-	active.jitter = l.drawJitter()
+	active.Jitter = l.drawJitter()
 	l.durable = l.pointNow()
 	l.allowBypass() // the run's base has the State
 	l.writer.Expect(found.stateBytes)
 	l.takeOverRebuilds(found)
-	if known.policy != config.FlushPolicy || found.renamed {
+	if FlushPolicy(known.Policy) != config.FlushPolicy || found.renamed {
 		// Recovery must know the log's ID, and whether the journal has its entries.
 		if err := home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
-			return nil, fmt.Errorf("open log %s: %w", l.chain.dir, err)
+			return nil, fmt.Errorf("open log %s: %w", l.chain.Dir, err)
 		}
 	}
 	return l, nil
@@ -179,10 +184,10 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 func (l *Log) Remove(t *task.Task) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	l.chain.leaving = true
+	l.chain.Deleting = true
 	deletion, err := l.journalDeletion(t)
 	if err != nil || deletion == 0 {
-		l.chain.leaving = false
+		l.chain.Deleting = false
 		return err
 	}
 	// The lock is free: the commit may have to wait for a file that is given up
@@ -190,18 +195,18 @@ func (l *Log) Remove(t *task.Task) error {
 	if err := l.home.Journal.Await(t, deletion, kafka.Never); err != nil {
 		return err
 	}
-	if l.chain.status == dirAbsent {
+	if l.chain.Status == segment.DirAbsent {
 		return nil
 	}
 	l.abandonFiles()
-	doomed := l.uniqueName(deleteSuffix)
-	err = l.home.Disk.Rename(l.chain.dir, doomed)
+	doomed := l.uniqueName(filename.DeleteSuffix)
+	err = l.home.Disk.Rename(l.chain.Dir, doomed)
 	if err == nil {
 		err = l.home.Disk.SyncDir(t, "")
 	}
 	if err != nil {
 		l.home.Journal.Fail(err)
-		return fmt.Errorf("remove log %s: %w", l.chain.dir, err)
+		return fmt.Errorf("remove log %s: %w", l.chain.Dir, err)
 	}
 	l.home.Loop.Spawn("remove "+doomed, func(t *task.Task) { l.removeLater(t, doomed) })
 	return nil
@@ -210,8 +215,8 @@ func (l *Log) Remove(t *task.Task) error {
 // journalDeletion takes the log offline and appends its deletion. The sequence is
 // 0 for a log that was closed before.
 func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
-	l.maintenance.acquire(t)
-	defer l.maintenance.release()
+	l.maintenance.Acquire(t)
+	defer l.maintenance.Release()
 	if l.closed {
 		return 0, nil
 	}
@@ -219,11 +224,12 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	// Recovery identifies the directory of a deleted log by its partition.metadata.
-	if err := retry(t, func() error { return l.chain.syncCreation(t) }); errors.Is(err, env.ErrIO) {
+	if err := fileio.Retry(t, func() error { return l.chain.SyncCreation(t) }); errors.Is(err,
+		env.ErrIO) {
 		l.home.Journal.Fail(err)
 		return 0, err
 	}
-	l.goOffline(fmt.Errorf("%s was deleted: %w", l.chain.dir, ErrClosed))
+	l.goOffline(fmt.Errorf("%s was deleted: %w", l.chain.Dir, ErrClosed))
 	return l.appendDeletion(), nil
 }
 
@@ -240,16 +246,16 @@ func (l *Log) appendDeletion() journal.Sequence {
 // uniqueName is a name that the log's directory never had, for one that is no longer a
 // partition's: Kafka's for directories of deleted logs, and for those that it cannot place.
 func (l *Log) uniqueName(end string) string {
-	return extendedDirName(l.topic, l.partition.Partition,
+	return filename.ExtendedDir(l.topic, l.partition.Partition,
 		fmt.Sprintf(".%032x%s", l.home.Journal.Unique(), end))
 }
 
 func (l *Log) removeLater(t *task.Task, dir string) {
 	t.Sleep(kafka.Milliseconds(l.config.FileDeleteDelayMs))
 	for _, one := range l.doomed {
-		_ = one.segment.retire() // the files are about to go
+		_ = one.segment.Retire() // the files are about to go
 	}
-	_ = l.chain.close() // the same
+	_ = l.chain.Close() // the same
 	l.dropMade()
 	if err := RemoveLeftover(t, l.home.Disk, dir); err != nil {
 		l.home.Journal.Fail(err)
@@ -259,7 +265,7 @@ func (l *Log) removeLater(t *task.Task, dir string) {
 // RemoveLeftover removes a directory that Recover has listed among the
 // leftovers, file by file, with other work in between.
 func RemoveLeftover(t *task.Task, disk env.Disk, dir string) error {
-	entries, err := awaitList(t, disk, dir)
+	entries, err := fileio.List(t, disk, dir)
 	if err != nil {
 		return fmt.Errorf("remove %s: %w", dir, err)
 	}
@@ -271,22 +277,6 @@ func RemoveLeftover(t *task.Task, disk env.Disk, dir string) error {
 	}
 	if err := disk.Remove(dir); err != nil {
 		return fmt.Errorf("remove %s: %w", dir, err)
-	}
-	return nil
-}
-
-// removeFiles removes all files of a directory.
-func removeFiles(disk env.Disk, dir string) error {
-	entries, err := disk.List(dir)
-	for _, entry := range entries {
-		err = errors.Join(err, disk.Remove(dir+"/"+entry.Name))
-	}
-	return err
-}
-
-func removeIfThere(disk env.Disk, name string) error {
-	if err := disk.Remove(name); err != nil && !errors.Is(err, env.ErrNotExist) {
-		return fmt.Errorf("remove %s: %w", name, err)
 	}
 	return nil
 }

@@ -20,36 +20,34 @@ func (l *Log) RetentionDeadline(highWatermark kafka.Offset) kafka.Timestamp {
 	if l.failed != nil {
 		return NeverDue
 	}
-	if l.producers.len() > l.home.limits.producersPerStep {
+	if l.producers.Len() > l.home.limits.producersPerStep {
 		return AlwaysDue // too many to scan in one step
 	}
 	deadline := l.oldestSegmentDeadline(highWatermark)
-	for p := l.producers.oldest; p != nil; p = p.next {
-		if p.transactionStart < 0 {
-			deadline = min(deadline, deadlineAfter(p.lastTimestamp, l.config.ProducerExpirationMs))
-		}
+	if oldest, ok := l.producers.OldestExpirable(); ok {
+		deadline = min(deadline, deadlineAfter(oldest, l.config.ProducerExpirationMs))
 	}
 	return deadline
 }
 
 func (l *Log) oldestSegmentDeadline(highWatermark kafka.Offset) kafka.Timestamp {
-	s, c := l.chain.segments[0], &l.config
-	end, active := s.next, len(l.chain.segments) == 1
+	s, c := l.chain.Segments[0], &l.config
+	end, active := s.Next, len(l.chain.Segments) == 1
 	if !active {
-		end = l.chain.segments[1].base
+		end = l.chain.Segments[1].Base
 	}
 	switch {
-	case end > highWatermark || active && s.size == 0:
+	case end > highWatermark || active && s.Size == 0:
 		return NeverDue
 	case !active && end <= l.logStartOffset,
-		c.Delete && c.RetentionBytes >= 0 && l.chain.sizeBytes()-c.RetentionBytes >= s.size:
+		c.Delete && c.RetentionBytes >= 0 && l.chain.SizeBytes()-c.RetentionBytes >= s.Size:
 		return AlwaysDue
 	case !c.Delete || c.RetentionMs < 0:
 		return NeverDue
-	case s.maxTimestamp < 0:
-		return deadlineAfter(s.created, c.RetentionMs)
+	case s.MaxTimestamp < 0:
+		return deadlineAfter(s.Created, c.RetentionMs)
 	}
-	return deadlineAfter(s.maxTimestamp, c.RetentionMs)
+	return deadlineAfter(s.MaxTimestamp, c.RetentionMs)
 }
 
 // CompactionDeadline returns a wall time before which Dirt is not due and RollForCompaction does
@@ -63,16 +61,16 @@ func (l *Log) CompactionDeadline(now kafka.Timestamp, upTo kafka.Offset) kafka.T
 		return AlwaysDue
 	}
 	deadline := NeverDue
-	if s := l.chain.active(); s.size > 0 && s.firstTimestamp > 0 {
-		deadline = deadlineAfter(s.firstTimestamp, l.config.MaxCompactionLagMs)
+	if s := l.chain.Active(); s.Size > 0 && s.FirstTimestamp > 0 {
+		deadline = deadlineAfter(s.FirstTimestamp, l.config.MaxCompactionLagMs)
 	}
-	for i, s := range l.chain.segments[:len(l.chain.segments)-1] {
-		if l.chain.segments[i+1].base <= dirt.from {
+	for i, s := range l.chain.Segments[:len(l.chain.Segments)-1] {
+		if l.chain.Segments[i+1].Base <= dirt.from {
 			continue
 		}
 		for _, at := range [...]kafka.Timestamp{
-			deadlineAfter(s.maxTimestamp, l.config.MinCompactionLagMs),
-			deadlineAfter(s.firstTimestamp, l.config.MaxCompactionLagMs),
+			deadlineAfter(s.MaxTimestamp, l.config.MinCompactionLagMs),
+			deadlineAfter(s.FirstTimestamp, l.config.MaxCompactionLagMs),
 		} {
 			if at >= now { // dirt reflects the earlier ones
 				deadline = min(deadline, at)

@@ -6,6 +6,8 @@ import (
 	"odradek/core/assert"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/task"
 )
 
@@ -36,8 +38,8 @@ func (r *RecoveredLog) CompareProgress(other *RecoveredLog) int {
 
 // LastLeaderEpoch returns the leader epoch of the last batch, or kafka.NoLeaderEpoch.
 func (r *RecoveredLog) LastLeaderEpoch() kafka.LeaderEpoch {
-	e := epochs{entries: r.state.epochs}
-	return e.at(r.LogEndOffset() - 1)
+	e := leaderepoch.Cache{Entries: r.state.Epochs}
+	return e.At(r.LogEndOffset() - 1)
 }
 
 // IncompleteMove returns a log that an operator has moved from this directory to another one
@@ -88,7 +90,7 @@ func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) er
 		home := l.home
 		err := home.Journal.AwaitReady(t, dataBytes, deadline)
 		if err == nil && l.home == home && !l.mayAppend() {
-			if err = home.files.await(t, l.chain.active(), deadline); err == nil {
+			if err = home.files.Await(t, l.chain.Active(), deadline); err == nil {
 				continue // the journal may have filled up meanwhile
 			}
 		}
@@ -96,4 +98,15 @@ func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) er
 			return err
 		}
 	}
+}
+
+// DirName returns the name of a partition's directory.
+func DirName(topic string, partition kafka.Partition) string {
+	return filename.Dir(topic, partition)
+}
+
+// IsDirName reports whether a name has the form of a partition's directory.
+func IsDirName(name string) bool {
+	_, _, ok := filename.ParseDir(name)
+	return ok
 }

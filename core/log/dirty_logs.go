@@ -50,12 +50,12 @@ func (l *Log) markDirty() {
 	if !d.running && len(d.logs) > d.kept {
 		d.running = true
 		h.Loop.Spawn("checkpoint idle logs", h.checkpointDirty)
-	} else if len(d.logs) == h.files.most+1 {
+	} else if len(d.logs) == h.files.Limit()+1 {
 		d.overLimit.Notify()
 	}
 }
 
-func (l *Log) isDirty() bool { return l.failed == nil && l.durable.offset < l.logEndOffset }
+func (l *Log) isDirty() bool { return l.failed == nil && l.durable.Offset < l.logEndOffset }
 
 // checkpointDirty runs until few dirty logs remain.
 func (h *Home) checkpointDirty(t *task.Task) {
@@ -80,7 +80,7 @@ func (h *Home) checkpointDirty(t *task.Task) {
 func (h *Home) dueLogs(now kafka.Instant) (due []*Log, width int) {
 	d := &h.dirty
 	count, width := len(d.logs)-d.kept, idleCheckpointsMax
-	urgent := h.files.most > 0 && len(d.logs) > h.files.most
+	urgent := h.files.Limit() > 0 && len(d.logs) > h.files.Limit()
 	if urgent {
 		width = urgentCheckpointsMax
 	}

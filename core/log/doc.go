@@ -3,7 +3,7 @@
 //
 // An append is written to the active segment's page cache, where it is readable immediately,
 // and to the shard's journal (package journal), which makes it durable in a group commit. Small
-// appends within one loop turn share a write (gather.go). Segments are synced lazily, and a
+// appends within one loop turn share a write. Segments are synced lazily, and a
 // State entry in the journal records how far; Recover restores the rest at startup. A large
 // batch is instead synced directly in its segment (bypass.go).
 //
@@ -54,6 +54,19 @@
 //   - Data below the durable point is durable in the segments. Later data is in journal entries
 //     after syncedSequence, or was synced before its Header entry was committed.
 //   - A failed append leaves the log unchanged.
+//
+// # Internal packages
+//
+//	segment      segment files, buffered appends and the limit of open files
+//	index        offset, time and transaction indexes
+//	producer     producer state and its snapshots
+//	leaderepoch  the leader epoch cache
+//	logstate     the State entry and its encoding
+//	batchfile    reading batches from a .log file
+//	textfile     Kafka's checkpoints, partition.metadata and the clean shutdown marker
+//	filename     the names of files and directories
+//	fileio       whole-file I/O, reads that must not block, and retries
+//	tasklock     mutual exclusion among tasks
 //
 // Read log.go first, then append.go, read.go, checkpoint.go and recover.go. See
 // docs/storage.md.

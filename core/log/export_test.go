@@ -2,6 +2,7 @@ package log
 
 import (
 	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
 	"odradek/core/task"
 )
 
@@ -18,19 +19,20 @@ func (h *Home) BypassFrom(bytes int) { h.limits.bypassedBytes = bytes }
 
 // CloseIdleFiles closes what the home would close if it had too many files open.
 func (l *Log) CloseIdleFiles() {
-	for _, s := range l.chain.segments {
-		s.rest()
+	for _, s := range l.chain.Segments {
+		s.CloseIfIdle()
 	}
 }
 
 // SyncFiles makes the segments durable, after which they can be closed.
 func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }
 
-// DropChecksums makes the transaction indexes like those of a version without checksums.
+// DropChecksums makes the transaction indexes like those of a version without checksums. They
+// must have been synced.
 func (l *Log) DropChecksums() {
-	for _, s := range l.chain.segments {
-		if s.aborted.count() > 0 {
-			s.aborted.trust = unverified
+	for _, s := range l.chain.Segments {
+		if s.Aborted.Count() > 0 {
+			s.Aborted.Restore(index.TransactionsState{Entries: s.Aborted.Count()})
 		}
 	}
 }

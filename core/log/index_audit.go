@@ -1,12 +1,12 @@
 package log
 
 import (
-	"bytes"
 	"errors"
-	"math"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -16,7 +16,7 @@ import (
 type indexAudit struct {
 	cursor
 	log            *Log
-	offsets, times auditedIndex
+	offsets, times index.Audit
 	// size is the length of the segment that the audited entries refer to.
 	size int64
 	// rewrites is that of the segment when the indexes were read.
@@ -29,64 +29,37 @@ type indexAudit struct {
 	indexed kafka.Timestamp
 }
 
-type auditedIndex struct {
-	// unmatched are the entries from the first one that no batch has matched.
-	unmatched []byte
-	// short is set if the file is missing or incomplete.
-	short   bool
-	rebuilt []byte
-}
-
-func newIndexAudit(t *task.Task, l *Log, s *segment) (*indexAudit, error) {
+func newIndexAudit(t *task.Task, l *Log, s *segment.Segment) (*indexAudit, error) {
 	a := &indexAudit{cursor: *l.cursorAt(s), log: l, newest: kafka.NoTimestamp,
-		indexed: kafka.NoTimestamp, rewrites: s.rewrites}
-	s.offsets.suspect, s.times.suspect = false, false
-	err := errors.Join(a.offsets.load(t, &s.offsets.index), a.times.load(t, &s.times.index))
-	a.size = s.size
+		indexed: kafka.NoTimestamp, rewrites: s.Rewrites}
+	s.Offsets.Suspect, s.Times.Suspect = false, false
+	err := errors.Join(a.offsets.Load(t, &s.Offsets.Index), a.times.Load(t, &s.Times.Index))
+	a.size = s.Size
 	return a, err
 }
 
-func (x *auditedIndex) load(t *task.Task, of *index) error {
-	size, pending := of.stored*of.entrySize, bytes.Clone(of.pending)
-	entries, err := readWhole(t, of.disk, of.name, math.MaxInt32)
-	if x.short = err != nil || len(entries) < size; !x.short {
-		x.unmatched = append(entries[:size], pending...)
-	}
-	if errors.Is(err, env.ErrNotExist) {
-		return nil
-	}
-	return err
-}
-
-// match accepts the next entry if it is the given one.
-func (x *auditedIndex) match(entry []byte) {
-	x.unmatched, _ = bytes.CutPrefix(x.unmatched, entry)
-}
-
-func (x *auditedIndex) isWrong() bool { return x.short || len(x.unmatched) > 0 }
-
 // visit takes the next batch. It places new entries as segment.note does.
-func (a *indexAudit) visit(position int64, h header) {
+func (a *indexAudit) visit(position int64, h batchfile.Header) {
 	s := a.segment
-	entry := s.offsets.encode(h.next-1, position)
-	a.offsets.match(entry[:])
-	if h.timestamp > a.newest {
-		a.newest, a.newestOffset = h.timestamp, h.next-1
-		entry := s.times.encode(a.newest, a.newestOffset)
-		a.times.match(entry[:])
+	entry := s.Offsets.Encode(h.Next-1, position)
+	a.offsets.Match(entry[:])
+	if h.Timestamp > a.newest {
+		a.newest, a.newestOffset = h.Timestamp, h.Next-1
+		entry := s.Times.Encode(a.newest, a.newestOffset)
+		a.times.Match(entry[:])
 	}
 	if a.sinceEntry > a.log.config.IndexIntervalBytes {
-		a.offsets.rebuilt, a.sinceEntry = append(a.offsets.rebuilt, entry[:]...), 0
+		a.offsets.Rebuilt, a.sinceEntry = append(a.offsets.Rebuilt, entry[:]...), 0
 		a.indexNewest()
 	}
-	a.sinceEntry += h.size
-	a.position = position + h.size
+	a.sinceEntry += h.Size
+	a.Position = position + h.Size
 }
 
 func (a *indexAudit) indexNewest() {
 	if a.newest > a.indexed {
-		entry := a.segment.times.encode(a.newest, a.newestOffset)
-		a.times.rebuilt, a.indexed = append(a.times.rebuilt, entry[:]...), a.newest
+		entry := a.segment.Times.Encode(a.newest, a.newestOffset)
+		a.times.Rebuilt, a.indexed = append(a.times.Rebuilt, entry[:]...), a.newest
 	}
 }
 
@@ -94,34 +67,34 @@ func (a *indexAudit) indexNewest() {
 // since the last visit get no entries, which only makes their lookup slower.
 func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	l, s := a.log, a.segment
-	if a.position < a.size || len(s.corrupt) > 0 || !a.offsets.isWrong() && !a.times.isWrong() {
+	if a.Position < a.size || s.IsCorrupt() || !a.offsets.IsWrong() && !a.times.IsWrong() {
 		return nil, nil
 	}
 	if err := l.acquireQuiet(t, &a.cursor); err != nil {
 		return nil, err
 	}
-	defer l.maintenance.release()
-	if s.rewrites != a.rewrites {
+	defer l.maintenance.Release()
+	if s.Rewrites != a.rewrites {
 		return nil, ErrInterrupted // another task may have rebuilt them
 	}
-	s.rewrites++
+	s.Rewrites++
 	l.writer.RequestCheckpoint()
-	if a.offsets.isWrong() {
-		if err := s.offsets.replace(a.offsets.rebuilt); err != nil {
-			return names, l.rebuildFailed(s.offsets.name, err)
+	if a.offsets.IsWrong() {
+		if err := s.Offsets.Replace(a.offsets.Rebuilt); err != nil {
+			return names, l.rebuildFailed(s.Offsets.Name, err)
 		}
-		names = append(names, s.offsets.name)
-		l.home.noteRebuilt(s.offsets.name)
+		names = append(names, s.Offsets.Name)
+		l.home.noteRebuilt(s.Offsets.Name)
 	}
-	if a.times.isWrong() {
-		if err := s.times.replace(a.times.rebuilt); err != nil {
-			return names, l.rebuildFailed(s.times.name, err)
+	if a.times.IsWrong() {
+		if err := s.Times.Replace(a.times.Rebuilt); err != nil {
+			return names, l.rebuildFailed(s.Times.Name, err)
 		}
-		if s.times.last = a.indexed; s != l.chain.active() {
-			s.times.add(s.maxTimestamp, s.maxTimestampOffset) // as in seal
+		if s.Times.Last = a.indexed; s != l.chain.Active() {
+			s.Times.Add(s.MaxTimestamp, s.MaxTimestampOffset) // as in seal
 		}
-		names = append(names, s.times.name)
-		l.home.noteRebuilt(s.times.name)
+		names = append(names, s.Times.Name)
+		l.home.noteRebuilt(s.Times.Name)
 	}
 	return names, nil
 }

@@ -3,6 +3,7 @@ package log
 import (
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
 	"odradek/core/task"
 )
 
@@ -27,5 +28,5 @@ func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
 	if env.OutOfInodes(l.home.Disk) {
 		return env.ErrNoInodes
 	}
-	return replaceFile(t, l.home.files, name, bytes)
+	return fileio.Replace(t, l.home.files, name, bytes)
 }

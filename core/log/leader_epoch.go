@@ -10,8 +10,8 @@ import "odradek/core/kafka"
 //
 // Source: KIP-101; Kafka's Partition.makeLeader, KAFKA-7415.
 func (l *Log) BeginEpoch(epoch kafka.LeaderEpoch) {
-	if l.failed != nil || epoch <= l.epochs.latest() {
+	if l.failed != nil || epoch <= l.epochs.Latest() {
 		return
 	}
-	l.epochs.begin(epoch, l.logEndOffset)
+	l.epochs.Begin(epoch, l.logEndOffset)
 }

@@ -6,6 +6,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/producer"
 	"odradek/core/task"
 )
 
@@ -13,12 +15,12 @@ import (
 // and returns the offset it is of; the start of the first segment when there is
 // none. One that can't be read is passed over: its batches are still there.
 func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error) {
-	entries, err := l.home.Disk.List(l.chain.dir)
+	entries, err := l.home.Disk.List(l.chain.Dir)
 	if err != nil {
 		return 0, err
 	}
 	for _, entry := range slices.Backward(entries) {
-		offset, ok := parseName(entry.Name, snapshotSuffix)
+		offset, ok := filename.Parse(entry.Name, filename.SnapshotSuffix)
 		if !ok || offset > end {
 			continue
 		}
@@ -27,25 +29,25 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 			return 0, err
 		}
 		// Only a replacement for the segment's own snapshot can predate the segment's compaction.
-		own := offset >= l.chain.segments[l.chain.find(end)].base
+		own := offset >= l.chain.Segments[l.chain.Find(end)].Base
 		if intact && (own || l.canReplayFrom(offset, &known)) {
 			l.producers = known
 			return offset, nil
 		}
 	}
-	return l.chain.segments[0].base, nil
+	return l.chain.Segments[0].Base, nil
 }
 
 // canReplayFrom reports whether the batches after a snapshot end the transactions that are open in
 // it. Compaction may have removed their markers, and they would then stay open forever.
-func (l *Log) canReplayFrom(offset kafka.Offset, known *producers) bool {
-	return offset >= l.compaction.firstDirty || len(known.transactions.open) == 0
+func (l *Log) canReplayFrom(offset kafka.Offset, known *producer.Table) bool {
+	return offset >= l.compaction.firstDirty || known.OpenTransactions() == 0
 }
 
 // readSnapshot returns the producers at an offset, if there is an intact snapshot of it.
 func (l *Log) readSnapshot(
 	t *task.Task, offset kafka.Offset,
-) (known producers, intact bool, err error) {
+) (known producer.Table, intact bool, err error) {
 	var bytes []byte
 	for _, pending := range l.snapshots {
 		if pending.offset == offset {
@@ -53,12 +55,12 @@ func (l *Log) readSnapshot(
 		}
 	}
 	if bytes == nil {
-		name := fileName(l.chain.dir, offset, snapshotSuffix)
-		bytes, err = readWhole(t, l.home.Disk, name, snapshotBytesMax)
+		name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
+		bytes, err = producer.ReadSnapshot(t, l.home.Disk, name)
 	}
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
-		return producers{}, false, err
+		return producer.Table{}, false, err
 	}
-	intact = known.decodeSnapshot(bytes) == nil
+	intact = known.DecodeSnapshot(bytes) == nil
 	return known, intact, nil
 }

@@ -1,24 +1,20 @@
 package log
 
 import (
-	"errors"
 	"slices"
 
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/leaderepoch"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/tasklock"
 	"odradek/core/task"
-)
-
-// Errors of a log.
-var (
-	// ErrOutOfRange: the offset is below logStartOffset or above logEndOffset.
-	ErrOutOfRange = errors.New("offset out of range")
-	// ErrClosed: the log was closed or removed.
-	ErrClosed = errors.New("the log is closed")
-	// ErrBadFollow: a batch of the leader does not begin where the log ends.
-	ErrBadFollow = errors.New("the batch starts before the log end offset")
 )
 
 // Home is where the logs of one shard live.
@@ -32,9 +28,9 @@ type Home struct {
 	Beside func(t *task.Task, work func())
 
 	// files has Disk, with the files of segments that are open.
-	files     *openFiles
-	gathering gathering
-	writeback writeback
+	files     *segment.Pool
+	gathering segment.WriteBuffer
+	writeback segment.Writeback
 	dirty     dirtyLogs
 	trace     env.Trace
 	// moved are the logs that movesAtTurnEnd was called for in this turn;
@@ -63,12 +59,12 @@ type limits struct {
 
 func limitsOf(w *env.World) limits {
 	return limits{
-		gatheredBytes:    w.Limit("gathered bytes", gatheredBatchMax, gatheredBytesMax),
+		gatheredBytes:    w.Limit("gathered bytes", segment.BufferedBatchMax, segment.BufferBytesMax),
 		segmentsPerStep:  w.Limit("segments per step", 1, segmentsPerStep),
 		producersPerStep: w.Limit("producers per step", 1, producersPerStep),
 		cleanStepBytes:   w.Limit("cleaned bytes per step", 1, cleanStepBytes),
 		cleanWriteBytes:  w.Limit("cleaned bytes written at once", 1, cleanWriteBytes),
-		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, writebackBytesMax),
+		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, segment.WritebackBytesMax),
 		grouped:          w.Limit("segments cleaned together", 1, groupSegmentsMax),
 		bypassedBytes:    w.Limit("bytes that bypass the journal", batch.HeaderSize, bypassedBytesMin),
 
@@ -81,16 +77,16 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 	h := &Home{
 		Disk: world.Disk, Loop: world.Loop, Clock: world.Clock,
 		Random: world.Random.Fork("segment jitter"), Journal: j, Beside: world.Beside,
-		files: &openFiles{Disk: world.Disk,
-			scanBytes: world.Limit("scanned bytes", batch.HeaderSize, scanBytes)},
+		files: segment.NewPool(world.Disk,
+			world.Limit("scanned bytes", batch.HeaderSize, batchfile.StepBytes)),
 		limits: limitsOf(world), trace: world.Trace, log: world.Log,
 		dirty: dirtyLogs{kept: world.Limit("dirty logs", 1, dirtyLogsKept),
 			idleAfter: kafka.Milliseconds(int64(world.Limit("ms until a log is idle", 50, idleAfterMs)))},
-		writeback: writeback{since: world.Loop.Now(),
-			large: world.Limit("bytes of a writeback step", 4096, writebackBytesMax)},
+		writeback: segment.NewWriteback(
+			world.Limit("bytes of a writeback step", 4096, segment.WritebackBytesMax), world.Loop.Now()),
 	}
-	h.gathering.bytesMax = h.limits.gatheredBytes
-	h.gathering.batchMax = min(gatheredBatchMax, h.limits.bypassedBytes)
+	h.gathering = segment.NewWriteBuffer(h.limits.gatheredBytes,
+		min(segment.BufferedBatchMax, h.limits.bypassedBytes))
 	h.Loop.AtTurnEnd(h.endTurn)
 	h.Loop.AtTurnEnd(func() { h.newDirectories = 0 })
 	return h
@@ -109,7 +105,7 @@ type Log struct {
 	topic     string
 	partition kafka.TopicPartition
 	config    Config
-	chain     chain
+	chain     segment.Chain
 	writer    *journal.Writer
 	// incarnation is as in state.
 	incarnation uint64
@@ -129,11 +125,11 @@ type Log struct {
 	logEndOffset       kafka.Offset
 	flushedEndOffset   kafka.Offset
 
-	tail      tail
-	reads     recentReads
+	tail      index.Tail
+	reads     index.RecentReads
 	cold      coldRange
-	epochs    epochs
-	producers producers
+	epochs    leaderepoch.Cache
+	producers producer.Table
 	// hasEpochs is set once leader-epoch-checkpoint is known to be as the epochs say, but for what has
 	// changed since.
 	hasEpochs bool
@@ -144,9 +140,9 @@ type Log struct {
 
 	// syncedSequence and durable are as in state.
 	syncedSequence journal.Sequence
-	durable        point
+	durable        logstate.DurablePoint
 	bypass         bypass
-	maintenance    lock
+	maintenance    tasklock.Lock
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
 	closed     bool
@@ -179,7 +175,7 @@ type Log struct {
 }
 
 // Dir is the log's directory. That of a deferred log exists from its first append.
-func (l *Log) Dir() string { return l.chain.dir }
+func (l *Log) Dir() string { return l.chain.Dir }
 
 // Failed is why the log is offline, or nil: it wraps ErrCorrupt, ErrClosed or,
 // when the whole log directory has failed, env.ErrIO.
@@ -206,20 +202,20 @@ func (l *Log) FlushedEndOffset() kafka.Offset { return l.flushedEndOffset }
 
 // SyncedEndOffset is the first offset that is not synced in the log's own files. Under Background
 // nothing else keeps what is above: a recovery after a power loss may find that it was torn.
-func (l *Log) SyncedEndOffset() kafka.Offset { return l.durable.segment.next }
+func (l *Log) SyncedEndOffset() kafka.Offset { return l.durable.Segment.Next }
 
 // LastLeaderEpoch is the newest leader epoch in the log, or NoLeaderEpoch.
-func (l *Log) LastLeaderEpoch() kafka.LeaderEpoch { return l.epochs.latest() }
+func (l *Log) LastLeaderEpoch() kafka.LeaderEpoch { return l.epochs.Latest() }
 
 // EpochAt is the leader epoch under which an offset was written, or
 // NoLeaderEpoch where that is not known.
-func (l *Log) EpochAt(offset kafka.Offset) kafka.LeaderEpoch { return l.epochs.at(offset) }
+func (l *Log) EpochAt(offset kafka.Offset) kafka.LeaderEpoch { return l.epochs.At(offset) }
 
 // EndOffsetForEpoch returns the largest epoch of the log that is not above the
 // one asked for, and the offset it ends before; NoLeaderEpoch and NoOffset if
 // the epoch is newer than the log's. Source: KIP-101, KIP-279.
 func (l *Log) EndOffsetForEpoch(epoch kafka.LeaderEpoch) (kafka.LeaderEpoch, kafka.Offset) {
-	return l.epochs.endOf(epoch, l.logEndOffset)
+	return l.epochs.EndOffsetFor(epoch, l.logEndOffset)
 }
 
 // SizeBytes is the size of the log's segments.
@@ -227,11 +223,11 @@ func (l *Log) SizeBytes() int64 {
 	if l.failed != nil {
 		return 0
 	}
-	return l.chain.sizeBytes()
+	return l.chain.SizeBytes()
 }
 
 // Producers lists what the log knows of idempotent producers.
-func (l *Log) Producers() []ProducerSnapshot { return l.producers.snapshots() }
+func (l *Log) Producers() []ProducerSnapshot { return l.producers.Snapshots() }
 
 // SetConfig gives the log another configuration; the FlushPolicy stays as it
 // was when the log was opened.
@@ -240,7 +236,7 @@ func (l *Log) SetConfig(config Config) {
 	l.config = config
 	l.notifyChange()
 	if l.failed == nil {
-		l.chain.active().jitter = l.drawJitter()
+		l.chain.Active().Jitter = l.drawJitter()
 	}
 }
 
@@ -333,29 +329,29 @@ func (l *Log) drawJitter() int64 {
 }
 
 // state is the log as it is now.
-func (l *Log) state() state {
-	active := l.chain.active()
-	s := state{
-		policy: l.config.FlushPolicy, topic: l.topic, incarnation: l.incarnation,
-		syncedSequence: l.syncedSequence, durable: l.durable,
-		logStartOffset: l.logStartOffset, epochs: l.epochs.entries, producers: l.producers,
-		end:        place{active.base, active.size, l.logEndOffset},
-		firstDirty: l.compaction.firstDirty, swaps: l.compaction.swaps,
-		swapping: l.compaction.swapping, aborted: l.recentlyAborted,
-		deferred: l.chain.status != dirDurable,
-		segments: make([]segmentState, 0, len(l.chain.segments)),
+func (l *Log) state() logstate.State {
+	active := l.chain.Active()
+	s := logstate.State{
+		Policy: uint8(l.config.FlushPolicy), Topic: l.topic, Incarnation: l.incarnation,
+		SyncedSequence: l.syncedSequence, Durable: l.durable,
+		LogStartOffset: l.logStartOffset, Epochs: l.epochs.Entries, Producers: l.producers,
+		End:        logstate.Location{Base: active.Base, Position: active.Size, Offset: l.logEndOffset},
+		FirstDirty: l.compaction.firstDirty, Swaps: l.compaction.swaps,
+		Swapping: l.compaction.swapping, Aborted: l.recentlyAborted,
+		Deferred: l.chain.Status != segment.DirDurable,
+		Segments: make([]segment.State, 0, len(l.chain.Segments)),
 	}
-	for i, one := range l.chain.segments {
-		known := one.state()
-		known.exclude(s.aborted, one.base, l.chain.endOf(i))
-		s.segments = append(s.segments, known)
+	for i, one := range l.chain.Segments {
+		known := one.State()
+		known.Aborted.Exclude(s.Aborted, one.Base, l.chain.EndOf(i))
+		s.Segments = append(s.Segments, known)
 	}
 	return s
 }
 
 // journalState appends a State entry.
-func (l *Log) journalState(s state) journal.Sequence {
-	return l.journalEncoded(s.encode(make([]byte, 0, l.stateSize)))
+func (l *Log) journalState(s logstate.State) journal.Sequence {
+	return l.journalEncoded(s.Encode(make([]byte, 0, l.stateSize)))
 }
 
 func (l *Log) journalEncoded(bytes []byte) journal.Sequence {
@@ -363,3 +359,6 @@ func (l *Log) journalEncoded(bytes []byte) journal.Sequence {
 	l.allowBypass()
 	return l.writer.Append(journal.State, 0, 0, bytes, l.logEndOffset)
 }
+
+// ProducerSnapshot is a log's state of one producer.
+type ProducerSnapshot = producer.ProducerSnapshot

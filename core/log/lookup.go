@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -36,12 +37,12 @@ func (l *Log) OffsetForTimestamp(
 	// Segments may come and go while this waits, and one may take the place of several:
 	// so what was searched is known by its offsets.
 	for next := l.logStartOffset; l.failed == nil && next < upTo; {
-		s := l.chain.from(next)
-		if s == nil || s.base >= upTo {
+		s := l.chain.From(next)
+		if s == nil || s.Base >= upTo {
 			break
 		}
-		from, searched := max(next, l.logStartOffset), s.next
-		if s.maxTimestamp >= timestamp {
+		from, searched := max(next, l.logStartOffset), s.Next
+		if s.MaxTimestamp >= timestamp {
 			found, err := l.searchSegment(t, s, func(r recordAt) bool {
 				return r.offset >= from && r.timestamp >= timestamp
 			}, timestamp, from)
@@ -61,13 +62,13 @@ func (l *Log) OffsetOfMaxTimestamp(t *task.Task, upTo kafka.Offset) (Found, erro
 	if err := l.Failed(); err != nil {
 		return nothingFound(), err
 	}
-	newest := l.chain.segments[0]
-	for _, s := range l.chain.segments {
-		if s.maxTimestamp > newest.maxTimestamp {
+	newest := l.chain.Segments[0]
+	for _, s := range l.chain.Segments {
+		if s.MaxTimestamp > newest.MaxTimestamp {
 			newest = s
 		}
 	}
-	timestamp := newest.maxTimestamp
+	timestamp := newest.MaxTimestamp
 	if timestamp < 0 {
 		return nothingFound(), nil
 	}
@@ -93,26 +94,26 @@ type recordAt struct {
 // searchSegment finds the first record of a segment that matches, from where
 // the time index says that records become as new as atLeast, and not in batches
 // that end before an offset.
-func (l *Log) searchSegment(t *task.Task, s *segment, match func(recordAt) bool,
+func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
-	s.acquire()
-	defer s.release()
+	s.Acquire()
+	defer s.Release()
 	l.awaitFile(t, s)
-	if err := s.open(); err != nil {
+	if err := s.Open(); err != nil {
 		return nothingFound(), err
 	}
-	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
-	position, err := s.positionOlder(&w, atLeast)
+	w := s.NewWalker(t)
+	position, err := s.PositionBeforeTime(&w, atLeast)
 	if l.rebuildSoon(s); err != nil {
 		return nothingFound(), err
 	}
 	found := nothingFound()
-	err = s.scan(t, position, func(b scanned) error {
-		if found.Found || b.batch.MaxTimestamp() < atLeast || b.batch.LastOffset() < start {
+	err = s.Scan(t, position, func(b segment.Scanned) error {
+		if found.Found || b.Batch.MaxTimestamp() < atLeast || b.Batch.LastOffset() < start {
 			return nil
 		}
 		var err error
-		found, err = l.searchBatch(t, b.batch, match)
+		found, err = l.searchBatch(t, b.Batch, match)
 		if err == nil && found.Found {
 			err = errStop
 		}
@@ -122,45 +123,6 @@ func (l *Log) searchSegment(t *task.Task, s *segment, match func(recordAt) bool,
 		err = nil
 	}
 	return found, err
-}
-
-// positionOlder is where a batch begins before which no record is as new as timestamp. A corrupt
-// entry of the time index can refer to a later batch that happens to have its timestamp. So the
-// last two entries that qualify must both match their batches, and the earlier position counts.
-func (s *segment) positionOlder(w *walker, timestamp kafka.Timestamp) (int64, error) {
-	n, err := s.times.countUpTo(w.task, timestamp)
-	if err != nil || n < 2 {
-		return 0, err
-	}
-	last, err := s.positionOfEntry(w, n-1)
-	if err != nil || last == 0 {
-		return 0, err
-	}
-	previous, err := s.positionOfEntry(w, n-2)
-	return min(previous, last), err
-}
-
-// positionOfEntry returns the position of the batch that an entry of the time index describes, or
-// 0 if there is no such batch.
-func (s *segment) positionOfEntry(w *walker, i int) (int64, error) {
-	if i >= s.times.count() {
-		return 0, nil // the index was truncated or rebuilt during a read
-	}
-	timestamp, offset, err := s.times.at(w.task, i)
-	if err != nil {
-		return 0, err
-	}
-	position, err := s.positionBefore(w, offset)
-	for h := (header{}); err == nil && position < s.size && h.next <= offset; position += h.size {
-		if h, err = w.at(position); err == nil && h.next-1 == offset && h.timestamp == timestamp {
-			return position, nil
-		}
-	}
-	if err != nil && !errors.Is(err, ErrCorrupt) {
-		return 0, err
-	}
-	s.times.suspect = true
-	return 0, nil
 }
 
 // searchBatch finds the first record of a batch that matches. Compressed records may be any

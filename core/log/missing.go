@@ -7,6 +7,9 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
 
@@ -37,7 +40,7 @@ func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 
 // Miss adds a partition to the missing ones, before any log is opened.
 func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format string, args ...any) {
-	l := &RecoveredLog{Topic: topic, Partition: partition, state: new(state),
+	l := &RecoveredLog{Topic: topic, Partition: partition, state: new(logstate.State),
 		Err: Missing(format, args...)}
 	l.kafkaLeft = r.kafka.left(topic, partition)
 	r.missing = append(r.missing, l)
@@ -62,13 +65,13 @@ func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bo
 // RecoveryPoint is up to where a partition's records were durable when the directory was left in
 // order last, by Apache Kafka or this node; NoOffset if the checkpoint does not say.
 func (r *Recovered) RecoveryPoint(topic string, partition kafka.Partition) kafka.Offset {
-	return offsetOf(r.kafka.recovery, topic, partition)
+	return textfile.OffsetOf(r.kafka.recovery, topic, partition)
 }
 
 // ForgetNamesake forgets the recovery point of a partition that is yet to be made: it is that of a
 // deleted one with its name. It reports whether there was any.
 func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool {
-	at, found := lineOf(r.kafka.recovery, topic, partition)
+	at, found := textfile.FindEntry(r.kafka.recovery, topic, partition)
 	if found {
 		r.kafka.recovery = slices.Delete(r.kafka.recovery, at, at+1)
 	}
@@ -78,7 +81,7 @@ func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool
 // RewriteRecoveryPoints writes the recovery points without those that were forgotten: later,
 // nothing tells that a partition was never made. A node starts even if its disk is too full for it.
 func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
-	err := writeOffsets(t, disk, recoveryName, r.kafka.recovery)
+	err := textfile.WriteOffsets(t, disk, filename.RecoveryPoints, r.kafka.recovery)
 	if err == nil {
 		err = disk.SyncDir(t, "")
 	}
@@ -95,23 +98,11 @@ type checkpoints struct{ recovery, starts, cleaned []PartitionOffset }
 // left is what they say of a partition.
 func (c *checkpoints) left(topic string, partition kafka.TopicPartition) Left {
 	of := func(lines []PartitionOffset) kafka.Offset {
-		return offsetOf(lines, topic, partition.Partition)
+		return textfile.OffsetOf(lines, topic, partition.Partition)
 	}
 	return Left{topic: topic, partition: partition, recoveryPoint: of(c.recovery),
 		logStartOffset: of(c.starts), firstDirty: of(c.cleaned)}
 }
 
-// offsetOf finds a partition's line in a checkpoint; NoOffset when it has none.
-func offsetOf(lines []PartitionOffset, topic string, partition kafka.Partition) kafka.Offset {
-	at, found := lineOf(lines, topic, partition)
-	if !found {
-		return kafka.NoOffset
-	}
-	return lines[at].Offset
-}
-
-// lineOf finds where a partition's line is in a checkpoint.
-func lineOf(lines []PartitionOffset, topic string, partition kafka.Partition) (int, bool) {
-	return slices.BinarySearchFunc(lines, PartitionOffset{Topic: topic, Partition: partition},
-		PartitionOffset.compare)
-}
+// PartitionOffset is an entry of a checkpoint file of the log directory.
+type PartitionOffset = textfile.PartitionOffset

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
 	"odradek/core/task"
 )
 
@@ -54,7 +55,7 @@ type moveState struct {
 func (l *Log) NewMove(target *Home) (*Move, error) {
 	topic := l.topic
 	suffix := fmt.Sprintf("-%d%s%x%s", l.partition.Partition, moveInfix, target.Journal.Unique(),
-		deleteSuffix)
+		filename.DeleteSuffix)
 	if space := env.NameBytesMax - len(suffix); len(topic) > space {
 		// The name must sort after the log's own, or readDeleted would discard that log.
 		topic = topic[:space-1] + "~"
@@ -73,9 +74,9 @@ func ParseMoveDir(name string) (topic string, partition kafka.Partition, future,
 	if dot < 0 {
 		return "", 0, false, false
 	}
-	topic, partition, ok = parseDirName(name[:dot])
+	topic, partition, ok = filename.ParseDir(name[:dot])
 	future = strings.HasSuffix(name, futureSuffix)
-	ours := strings.HasPrefix(name[dot:], moveInfix) && strings.HasSuffix(name, deleteSuffix)
+	ours := strings.HasPrefix(name[dot:], moveInfix) && strings.HasSuffix(name, filename.DeleteSuffix)
 	return topic, partition, future, ok && (future || ours)
 }
 
@@ -83,14 +84,14 @@ func ParseMoveDir(name string) (topic string, partition kafka.Partition, future,
 // offsets that are left.
 func (m *Move) Progress() (bytes, lag int64) {
 	for _, c := range m.copies {
-		if s := c.segment; m.isCurrent(c) && s.size > 0 {
+		if s := c.segment; m.isCurrent(c) && s.Size > 0 {
 			bytes += c.copied[0]
-			lag -= int64(s.next-s.base) * min(c.copied[0], s.size) / s.size
+			lag -= int64(s.Next-s.Base) * min(c.copied[0], s.Size) / s.Size
 		}
 	}
-	for _, s := range m.log.chain.segments {
-		if s.size > 0 {
-			lag += int64(s.next - s.base)
+	for _, s := range m.log.chain.Segments {
+		if s.Size > 0 {
+			lag += int64(s.Next - s.Base)
 		}
 	}
 	return bytes, lag

@@ -8,6 +8,11 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -16,7 +21,7 @@ const stepsPerSync = 32
 
 // segmentCopy is the progress of one segment. Its files only grow until rewrites changes.
 type segmentCopy struct {
-	segment  *segment
+	segment  *segment.Segment
 	rewrites int
 	// copied has the durable length of each of the segment's contents; created, whether it has a file.
 	copied      [4]int64
@@ -33,13 +38,13 @@ type content struct {
 
 func (c content) size() int64 { return c.stored + int64(len(c.pending)) }
 
-func (s *segment) contents() [4]content {
-	of := func(x *index, suffix string) content {
-		return content{x.name, suffix, int64(x.stored * x.entrySize), slices.Clone(x.pending)}
+func contentsOf(s *segment.Segment) [4]content {
+	of := func(x *index.Index, suffix string) content {
+		return content{x.Name, suffix, x.StoredBytes(), x.PendingBytes()}
 	}
-	return [4]content{{name: s.name, suffix: logSuffix, stored: s.size - s.waiting},
-		of(&s.offsets.index, indexSuffix), of(&s.times.index, timeIndexSuffix),
-		of(&s.aborted.index, transactionIndexSuffix)}
+	return [4]content{{name: s.Name, suffix: filename.LogSuffix, stored: s.Size - s.BufferedBytes},
+		of(&s.Offsets.Index, filename.IndexSuffix), of(&s.Times.Index, filename.TimeIndexSuffix),
+		of(&s.Aborted.Index, filename.TransactionIndexSuffix)}
 }
 
 // Copy brings the copy up to date, apart from changes during the call, and syncs it. It reads
@@ -60,8 +65,8 @@ func (m *Move) Copy(t *task.Task, stepBytes int, pace func(bytes int64) error) e
 	if err := m.copySegments(t, pace); err != nil {
 		return err
 	}
-	l.maintenance.acquire(t)
-	defer l.maintenance.release()
+	l.maintenance.Acquire(t)
+	defer l.maintenance.Release()
 	return m.syncSource(t)
 }
 
@@ -81,7 +86,7 @@ func (m *Move) syncSource(t *task.Task) error {
 	if err := m.check(); err != nil {
 		return err
 	}
-	err := m.log.chain.sync(t)
+	err := m.log.chain.Sync(t)
 	if errors.Is(err, env.ErrIO) {
 		m.source.Journal.Fail(err)
 	}
@@ -91,7 +96,7 @@ func (m *Move) syncSource(t *task.Task) error {
 // isCurrent reports whether the log still has the bytes that were copied.
 func (m *Move) isCurrent(c *segmentCopy) bool {
 	chain, s := &m.log.chain, c.segment
-	return s.rewrites == c.rewrites && chain.segments[chain.find(s.base)] == s
+	return s.Rewrites == c.rewrites && chain.Segments[chain.Find(s.Base)] == s
 }
 
 func (m *Move) copySegments(t *task.Task, pace func(int64) error) error {
@@ -109,23 +114,25 @@ func (m *Move) copySegments(t *task.Task, pace func(int64) error) error {
 
 // planCopies removes the files of outdated copies, and lists one copy for each segment.
 func (m *Move) planCopies() error {
-	current := map[*segment]*segmentCopy{}
+	current := map[*segment.Segment]*segmentCopy{}
 	for _, c := range m.copies {
 		m.source.sometimes("a copied segment is truncated or deleted", !m.isCurrent(c))
 		if m.isCurrent(c) {
 			current[c.segment] = c
 			continue
 		}
-		for _, suffix := range []string{logSuffix, indexSuffix, timeIndexSuffix,
-			transactionIndexSuffix, snapshotSuffix} {
-			if err := removeIfThere(m.target.Disk, fileName(m.dir, c.segment.base, suffix)); err != nil {
+		for _, suffix := range []string{filename.LogSuffix, filename.IndexSuffix,
+			filename.TimeIndexSuffix,
+			filename.TransactionIndexSuffix, filename.SnapshotSuffix} {
+			if err := fileio.RemoveIfExists(m.target.Disk,
+				filename.Of(m.dir, c.segment.Base, suffix)); err != nil {
 				return m.targetError(err)
 			}
 		}
 	}
 	m.copies = nil
-	for _, s := range m.log.chain.segments {
-		m.copies = append(m.copies, cmp.Or(current[s], &segmentCopy{segment: s, rewrites: s.rewrites}))
+	for _, s := range m.log.chain.Segments {
+		m.copies = append(m.copies, cmp.Or(current[s], &segmentCopy{segment: s, rewrites: s.Rewrites}))
 	}
 	return nil
 }
@@ -134,11 +141,12 @@ func (m *Move) copySegment(t *task.Task, c *segmentCopy, pace func(int64) error)
 	if err := m.check(); err != nil || !m.isCurrent(c) {
 		return err
 	}
-	for i, from := range c.segment.contents() {
-		if from.size() == c.copied[i] && (c.created[i] || from.suffix == transactionIndexSuffix) {
+	for i, from := range contentsOf(c.segment) {
+		if from.size() == c.copied[i] &&
+			(c.created[i] || from.suffix == filename.TransactionIndexSuffix) {
 			continue
 		}
-		to, err := createOrOpen(m.target.Disk, fileName(m.dir, c.segment.base, from.suffix))
+		to, err := fileio.OpenOrCreate(m.target.Disk, filename.Of(m.dir, c.segment.Base, from.suffix))
 		if err != nil {
 			return m.targetError(err)
 		}
@@ -158,7 +166,8 @@ func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
 	file, err := m.source.Disk.Open(from.name)
 	if err == nil {
 		defer file.Close()
-	} else if *at < from.stored && (from.suffix == logSuffix || !errors.Is(err, env.ErrNotExist)) {
+	} else if *at < from.stored &&
+		(from.suffix == filename.LogSuffix || !errors.Is(err, env.ErrNotExist)) {
 		return err
 	}
 	for step := 1; *at < from.size(); step++ {
@@ -195,7 +204,7 @@ func (c content) read(t *task.Task, file env.File, data []byte, at int64) (err e
 	if file != nil {
 		n, err = file.ReadAt(t, data, kafka.Position(at))
 	}
-	if err != nil || n < len(data) && c.suffix == logSuffix {
+	if err != nil || n < len(data) && c.suffix == filename.LogSuffix {
 		return fmt.Errorf("read %s at %d: %w", c.name, at, cmp.Or(err, ErrCorrupt))
 	}
 	clear(data[n:])
@@ -207,9 +216,9 @@ func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
 	if c.hasSnapshot {
 		return nil
 	}
-	l, base := m.log, c.segment.base
-	data, err := readWhole(t, m.source.Disk, fileName(l.chain.dir, base, snapshotSuffix),
-		snapshotBytesMax)
+	l, base := m.log, c.segment.Base
+	data, err := producer.ReadSnapshot(t, m.source.Disk,
+		filename.Of(l.chain.Dir, base, filename.SnapshotSuffix))
 	for _, pending := range l.snapshots {
 		if pending.offset == base {
 			data, err = pending.bytes, nil
@@ -220,7 +229,7 @@ func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
 	} else if err != nil {
 		return err
 	}
-	err = replaceFile(t, m.target.Disk, fileName(m.dir, base, snapshotSuffix), data)
+	err = fileio.Replace(t, m.target.Disk, filename.Of(m.dir, base, filename.SnapshotSuffix), data)
 	c.hasSnapshot = err == nil
 	return m.targetError(err)
 }

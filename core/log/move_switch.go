@@ -8,6 +8,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
 
@@ -18,15 +22,15 @@ import (
 // old log may reappear at the next startup, so the caller must first record which one counts.
 func (m *Move) Switch(t *task.Task) error {
 	l := m.log
-	l.maintenance.acquire(t)
+	l.maintenance.Acquire(t)
 	if err := m.check(); err != nil {
-		l.maintenance.release()
+		l.maintenance.Release()
 		return err
 	}
 	l.move.frozen, l.move.paused = true, true
 	a := m.newArrival()
 	err := m.completeCopy(t)
-	l.maintenance.release() // a commit may have to wait for a checkpoint of this log
+	l.maintenance.Release() // a commit may have to wait for a checkpoint of this log
 	if err == nil {
 		err = m.source.Journal.Await(t, m.source.Journal.Appended(), kafka.Never)
 	}
@@ -55,11 +59,12 @@ func (m *Move) completeCopy(t *task.Task) error {
 	if slices.ContainsFunc(m.copies, func(c *segmentCopy) bool { return !m.isCurrent(c) }) {
 		return ErrInterrupted // the scrubber has corrected an index
 	}
-	err := replaceFile(t, disk, m.dir+"/"+epochsName, l.epochs.encode())
+	err := fileio.Replace(t, disk, m.dir+"/"+filename.LeaderEpochs, l.epochs.Encode())
 	if err == nil {
-		err = replaceFile(t, disk, m.dir+"/"+metadataName, encodeMetadata(l.partition.Topic))
+		err = fileio.Replace(t, disk, m.dir+"/"+filename.PartitionMetadata,
+			textfile.EncodeMetadata(l.partition.Topic))
 	}
-	_, absent := awaitList(t, disk, l.chain.dir)
+	_, absent := fileio.List(t, disk, l.chain.Dir)
 	if err == nil && !errors.Is(absent, env.ErrNotExist) {
 		_, err = l.renameToStray(disk)
 	}
@@ -85,12 +90,12 @@ func (m *Move) newArrival() *arrival {
 	l, j := m.log, m.target.Journal
 	a := &arrival{log: l, incarnation: j.Unique(), synced: j.Appended(), start: l.logStartOffset}
 	s := l.state()
-	s.incarnation, s.syncedSequence, s.durable = a.incarnation, a.synced, l.pointNow()
-	s.deferred, s.aborted = false, nil
-	for i, one := range l.chain.segments {
-		s.segments[i] = one.state()
+	s.Incarnation, s.SyncedSequence, s.Durable = a.incarnation, a.synced, l.pointNow()
+	s.Deferred, s.Aborted = false, nil
+	for i, one := range l.chain.Segments {
+		s.Segments[i] = one.State()
 	}
-	a.encoded, a.writer = s.encode(nil), j.NewWriter(l.partition, a)
+	a.encoded, a.writer = s.Encode(nil), j.NewWriter(l.partition, a)
 	return a
 }
 
@@ -129,7 +134,7 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 	}
 	err := target.Journal.Await(t, a.writer.Append(journal.State, 0, 0, a.encoded, 0), kafka.Never)
 	if err == nil {
-		err = m.targetError(target.Disk.Rename(m.dir, l.chain.dir))
+		err = m.targetError(target.Disk.Rename(m.dir, l.chain.Dir))
 	}
 	if err != nil {
 		a.encoded = nil
@@ -139,15 +144,15 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 	if err := target.Disk.SyncDir(t, ""); err != nil {
 		target.Journal.Fail(err)
 	}
-	l.maintenance.acquire(t) // a running checkpoint would append a State after the Delete
-	l.maintenance.release()
+	l.maintenance.Acquire(t) // a running checkpoint would append a State after the Delete
+	l.maintenance.Release()
 	if err := target.Journal.Failed(); err != nil {
 		return err
 	}
 	l.move.departed = true
 	deletion := bury(l.writer, l.incarnation)
 	_ = m.source.Journal.Await(t, deletion, kafka.Never) // see Switch for a failure
-	obsolete := l.uniqueName(deleteSuffix)
+	obsolete := l.uniqueName(filename.DeleteSuffix)
 	m.switchSegments()
 	m.switchJournal(a)
 	m.removeSource(obsolete)
@@ -158,20 +163,18 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 // switchSegments replaces the segments by their copies. Current readers keep the old files open.
 func (m *Move) switchSegments() {
 	l := m.log
-	next := newChain(m.target.files, l.chain.dir)
-	for i, old := range l.chain.segments {
-		assert.That(m.copies[i].copied[0] == old.size, "a log switches to a complete copy")
-		s := newSegment(next.disk, next.dir, old.base)
-		s.restore(old.state())
-		s.jitter, s.corrupt = old.jitter, slices.Clone(old.corrupt)
-		for _, c := range s.corrupt {
-			c.segment = s
-		}
-		next.segments = append(next.segments, s)
+	next := segment.NewChain(m.target.files, l.chain.Dir)
+	for i, old := range l.chain.Segments {
+		assert.That(m.copies[i].copied[0] == old.Size, "a log switches to a complete copy")
+		s := segment.New(m.target.files, next.Dir, old.Base)
+		s.Restore(old.State())
+		s.Jitter = old.Jitter
+		s.TakeCorruptions(old)
+		next.Segments = append(next.Segments, s)
 	}
-	_ = l.chain.close() // the files are obsolete
+	_ = l.chain.Close() // the files are obsolete
 	for i, one := range l.doomed {
-		_ = one.segment.retire() // the same
+		_ = one.segment.Retire() // the same
 		l.doomed[i] = doomedSegment{segment: one.segment, replaced: true}
 	}
 	l.chain, l.cold = next, coldRange{}
@@ -184,7 +187,7 @@ func (m *Move) switchJournal(a *arrival) {
 	dirty.logs = slices.DeleteFunc(dirty.logs, func(other *Log) bool { return other == l })
 	l.home, l.writer, l.incarnation, l.listedDirty = m.target, a.writer, a.incarnation, false
 	l.syncedSequence, l.durable = a.synced, l.pointNow()
-	l.bypass, l.stateSize, a.encoded = bypass{base: l.durable.base}, len(a.encoded), nil
+	l.bypass, l.stateSize, a.encoded = bypass{base: l.durable.Base}, len(a.encoded), nil
 	assert.That(len(l.movedStarts) == 0, "a log switches after its entries are committed")
 }
 
@@ -194,7 +197,7 @@ func (m *Move) removeSource(obsolete string) {
 	if source.Journal.Failed() != nil {
 		return
 	}
-	if err := source.Disk.Rename(m.log.chain.dir, obsolete); err != nil {
+	if err := source.Disk.Rename(m.log.chain.Dir, obsolete); err != nil {
 		source.Journal.Fail(err)
 		return
 	}

@@ -3,11 +3,14 @@ package log
 import (
 	"errors"
 	"fmt"
-	"math"
 
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -26,7 +29,7 @@ type Range struct {
 	// above NextOffset. What is there or above is in a later segment.
 	SegmentEnd kafka.Offset
 
-	segment *segment
+	segment *segment.Segment
 }
 
 // ReadAll reads the range, waiting for the disk. It returns less where the file was cut meanwhile.
@@ -66,12 +69,12 @@ func (l *Log) Read(
 	if offset >= upTo || offset < l.logStartOffset {
 		return q.nothing(), nil
 	}
-	if s := l.chain.active(); s.waiting > 0 && upTo > s.first {
-		if err := s.writeOut(); err != nil {
+	if s := l.chain.Active(); s.BufferedBytes > 0 && upTo > s.FirstBuffered {
+		if err := s.Flush(); err != nil {
 			return Range{}, l.writeFailed(err)
 		}
 	}
-	if i := l.tail.find(offset); i >= 0 {
+	if i := l.tail.Find(offset); i >= 0 {
 		return l.readTail(i, &q)
 	}
 	return l.readSegments(&q)
@@ -92,47 +95,47 @@ func (q *query) nothing() Range {
 // readTail answers from the marks in memory: what nearly every consumer that
 // keeps up, and every follower, gets. Batch i is the first.
 func (l *Log) readTail(i int, q *query) (Range, error) {
-	s := l.chain.active()
-	first, end := l.tail.at(i), mark{l.logEndOffset, s.size}
-	k := l.tail.floor(first.position+q.maxBytes, q.upTo, end)
+	s := l.chain.Active()
+	first, end := l.tail.At(i), index.Boundary{Base: l.logEndOffset, Position: s.Size}
+	k := l.tail.Floor(first.Position+q.maxBytes, q.upTo, end)
 	if k <= i && q.atLeastOne {
 		k = i + 1
 	}
 	if k <= i {
 		return q.nothing(), nil
 	}
-	last := l.tail.boundary(k, end)
-	if last.base > q.upTo {
+	last := l.tail.Boundary(k, end)
+	if last.Base > q.upTo {
 		return q.nothing(), nil
 	}
 	if err := l.openToRead(s); err != nil {
 		return Range{}, err
 	}
-	return s.between(first, last), nil
+	return rangeOf(s, first, last), nil
 }
 
-func (l *Log) openToRead(s *segment) error {
+func (l *Log) openToRead(s *segment.Segment) error {
 	if !l.mayOpen(s) {
-		return atBoundError{}
+		return segment.AtBoundError{}
 	}
-	return s.open()
+	return s.Open()
 }
 
-// between is the range of the batches from one boundary to another.
-func (s *segment) between(first, last mark) Range {
-	assert.That(last.position <= s.size-s.waiting, "reads do not include buffered appends")
+// rangeOf is the range of the batches from one boundary to another.
+func rangeOf(s *segment.Segment, first, last index.Boundary) Range {
+	assert.That(last.Position <= s.Size-s.BufferedBytes, "reads do not include buffered appends")
 	return Range{
-		File: s.file, Position: kafka.Position(first.position),
-		Length: last.position - first.position, BaseOffset: first.base, NextOffset: last.base,
-		SegmentEnd: s.next, segment: s,
+		File: s.File, Position: kafka.Position(first.Position),
+		Length: last.Position - first.Position, BaseOffset: first.Base, NextOffset: last.Base,
+		SegmentEnd: s.Next, segment: s,
 	}
 }
 
 // readSegments answers from the files.
 func (l *Log) readSegments(q *query) (Range, error) {
-	for i := l.chain.find(q.offset); i < len(l.chain.segments); i++ {
-		s := l.chain.segments[i]
-		if q.offset >= s.next || s.size == 0 {
+	for i := l.chain.Find(q.offset); i < len(l.chain.Segments); i++ {
+		s := l.chain.Segments[i]
+		if q.offset >= s.Next || s.Size == 0 {
 			continue // what was between this segment and the next is gone
 		}
 		r, err := l.readSegment(s, q)
@@ -145,14 +148,14 @@ func (l *Log) readSegments(q *query) (Range, error) {
 	return q.nothing(), nil
 }
 
-func (l *Log) readSegment(s *segment, q *query) (Range, error) {
-	if c := s.corruptionFrom(q.offset); c != nil && c.Offset <= q.offset {
+func (l *Log) readSegment(s *segment.Segment, q *query) (Range, error) {
+	if c := s.CorruptionFrom(q.offset); c != nil && c.Offset <= q.offset {
 		return Range{}, c
 	}
 	if err := l.openToRead(s); err != nil {
 		return Range{}, err
 	}
-	w := walker{segment: s, scratch: l.chain.buffer()}
+	w := s.CachedWalker()
 	first, size, err := l.locate(s, &w, q.offset)
 	if err != nil {
 		return Range{}, err
@@ -161,101 +164,75 @@ func (l *Log) readSegment(s *segment, q *query) (Range, error) {
 	if err != nil {
 		return Range{}, err
 	}
-	if last.position == first.position && q.atLeastOne {
-		last = mark{size.next, first.position + size.size}
+	if last.Position == first.Position && q.atLeastOne {
+		last = index.Boundary{Base: size.Next, Position: first.Position + size.Size}
 	}
-	if last.position == first.position || last.base > q.upTo {
+	if last.Position == first.Position || last.Base > q.upTo {
 		return q.nothing(), nil
 	}
-	l.reads.add(s.base, last)
-	return s.between(first, last), nil
+	l.reads.Add(s.Base, last)
+	return rangeOf(s, first, last), nil
 }
 
 // locate finds the batch that holds offset, or the next one where there is a
 // gap.
-func (l *Log) locate(s *segment, w *walker, offset kafka.Offset) (mark, header, error) {
-	position, known := l.reads.find(s.base, offset)
+func (l *Log) locate(
+	s *segment.Segment, w *segment.Walker, offset kafka.Offset,
+) (index.Boundary, batchfile.Header, error) {
+	position, known := l.reads.Find(s.Base, offset)
 	if !known {
 		var err error
-		if position, err = s.positionBefore(w, max(offset, s.base)); err != nil {
-			return mark{}, header{}, err
+		if position, err = s.PositionBefore(w, max(offset, s.Base)); err != nil {
+			return index.Boundary{}, batchfile.Header{}, err
 		}
 	}
 	for {
-		h, err := w.at(position)
+		h, err := w.At(position)
 		if err != nil {
-			return mark{}, header{}, err
+			return index.Boundary{}, batchfile.Header{}, err
 		}
-		if h.next > offset {
-			return mark{h.base, position}, h, nil
+		if h.Next > offset {
+			return index.Boundary{Base: h.Base, Position: position}, h, nil
 		}
-		position += h.size
+		position += h.Size
 	}
-}
-
-// positionBefore is where a batch begins from which on an offset is found.
-func (s *segment) positionBefore(w *walker, offset kafka.Offset) (int64, error) {
-	return s.indexedBetween(w, s.intactFrom(offset).position, mark{offset + 1, math.MaxInt64})
-}
-
-// entriesTriedMax is the number of offset index entries that a lookup tries.
-const entriesTriedMax = 4
-
-// indexedBetween returns the last indexed batch that starts in (from, to.position] and ends below
-// to.base, or else from. The index has no checksum, so an entry counts only if the batch at its
-// position has its offset. Reading from an earlier position is slower, but gives the same result.
-func (s *segment) indexedBetween(w *walker, from int64, to mark) (int64, error) {
-	limit, upTo := to.position, to.base
-	n, err := s.offsets.countWithin(w.task, limit, upTo)
-	for i := n - 1; err == nil && i >= max(n-entriesTriedMax, 0) && i < s.offsets.count(); i-- {
-		last, position, err := s.offsets.at(w.task, i)
-		if err != nil || position > 0 && position <= from {
-			return from, err
-		}
-		h, err := w.at(position)
-		if err != nil && !errors.Is(err, ErrCorrupt) {
-			return from, err
-		}
-		if err == nil && position > from && position <= limit && h.next-1 == last && last < upTo {
-			return position, nil
-		}
-		s.offsets.suspect = true
-	}
-	return from, err
 }
 
 // reach finds the last boundary that is within the query's bounds.
-func (l *Log) reach(s *segment, w *walker, first mark, q *query) (mark, error) {
-	limit := first.position + q.maxBytes
-	end := mark{s.next, s.size}
-	c := s.corruptionFrom(q.offset)
+func (l *Log) reach(
+	s *segment.Segment, w *segment.Walker, first index.Boundary, q *query,
+) (index.Boundary, error) {
+	limit := first.Position + q.maxBytes
+	end := index.Boundary{Base: s.Next, Position: s.Size}
+	c := s.CorruptionFrom(q.offset)
 	if c != nil {
-		end, limit = mark{c.Offset, c.Position}, min(limit, c.Position)
+		end, limit = index.Boundary{Base: c.Offset, Position: c.Position}, min(limit, c.Position)
 	}
-	if end.position <= limit && end.base <= q.upTo {
+	if end.Position <= limit && end.Base <= q.upTo {
 		return end, nil
 	}
 	at := first
-	if s == l.chain.active() && c == nil {
-		if k := l.tail.floor(limit, q.upTo, end); k >= 0 {
-			return l.tail.boundary(k, end), nil
+	if s == l.chain.Active() && c == nil {
+		if k := l.tail.Floor(limit, q.upTo, end); k >= 0 {
+			return l.tail.Boundary(k, end), nil
 		}
 	}
 	var err error
-	at.position, err = s.indexedBetween(w, at.position, mark{q.upTo, min(limit, end.position-1)})
+	at.Position, err = s.IndexedBetween(w, at.Position,
+		index.Boundary{Base: q.upTo, Position: min(limit, end.Position-1)})
 	if err != nil {
-		return mark{}, err
+		return index.Boundary{}, err
 	}
-	for at.position < end.position {
-		h, err := w.at(at.position)
+	for at.Position < end.Position {
+		h, err := w.At(at.Position)
 		if err != nil {
-			return mark{}, err
+			return index.Boundary{}, err
 		}
-		at.base = h.base
-		if at.position+h.size > limit || h.next > q.upTo {
+		at.Base = h.Base
+		if at.Position+h.Size > limit || h.Next > q.upTo {
 			break
 		}
-		at = mark{h.next, at.position + h.size}
+		at = index.Boundary{Base: h.Next, Position: at.Position + h.Size}
 	}
 	return at, nil
 }
@@ -270,16 +247,16 @@ func (l *Log) ReadCold(
 		if awaitShedding(t, err) {
 			r, err = l.Read(offset, upTo, maxBytes, atLeastOne)
 		}
-		if !isCold(err) {
+		if !fileio.IsCold(err) {
 			return r, err
 		}
-		if errors.Is(err, atBoundError{}) {
-			l.awaitFile(t, l.chain.batchesFrom(offset))
+		if errors.Is(err, segment.AtBoundError{}) {
+			l.awaitFile(t, l.chain.BatchesFrom(offset))
 		} else if err := l.warm(t); err != nil {
-			return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.dir, offset, err)
+			return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.Dir, offset, err)
 		}
 	}
-	return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.dir, offset, env.ErrCold)
+	return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.Dir, offset, env.ErrCold)
 }
 
 // coldTriesMax bounds how often a read tries again: an index is searched in some
@@ -288,13 +265,13 @@ const coldTriesMax = 64
 
 // coldRange is what the last read found missing.
 type coldRange struct {
-	segment *segment
-	missing *coldError
+	segment *segment.Segment
+	missing *fileio.ColdError
 }
 
 // noteCold remembers what a read has missed, for warm.
-func (l *Log) noteCold(s *segment, err error) {
-	var cold *coldError
+func (l *Log) noteCold(s *segment.Segment, err error) {
+	var cold *fileio.ColdError
 	if errors.As(err, &cold) {
 		l.cold = coldRange{s, cold}
 	}
@@ -307,47 +284,11 @@ func (l *Log) warm(t *task.Task) error {
 	if c.missing == nil {
 		return nil
 	}
-	c.segment.acquire()
-	defer c.segment.release()
-	err := c.missing.file.Prefetch(t, c.missing.position, int64(c.missing.length))
+	c.segment.Acquire()
+	defer c.segment.Release()
+	err := c.missing.Prefetch(t)
 	if errors.Is(err, env.ErrClosed) {
 		return nil // given up since: the next try opens what it needs
 	}
 	return err
 }
-
-// recentReads remembers where the last reads ended, since most readers of older
-// segments go on there.
-type recentReads struct {
-	// ends is a ring, allocated at the first read.
-	ends []recentRead
-	next int
-}
-
-const recentReadsMax = 8
-
-type recentRead struct {
-	segment kafka.Offset
-	end     mark
-}
-
-func (r *recentReads) add(segment kafka.Offset, end mark) {
-	if r.ends == nil {
-		r.ends = make([]recentRead, recentReadsMax)
-	}
-	r.ends[r.next] = recentRead{segment, end}
-	r.next = (r.next + 1) % len(r.ends)
-}
-
-func (r *recentReads) find(segment, offset kafka.Offset) (position int64, ok bool) {
-	for i := range r.ends {
-		e := &r.ends[i]
-		if e.segment == segment && e.end.base == offset && e.end.position > 0 {
-			return e.end.position, true
-		}
-	}
-	return 0, false
-}
-
-// clear forgets everything: the log was cut.
-func (r *recentReads) clear() { *r = recentReads{} }

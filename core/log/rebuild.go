@@ -9,6 +9,10 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -31,60 +35,60 @@ func (h *Home) Rebuilt() RebuiltFiles { return h.rebuilt }
 func (h *Home) noteRebuilt(name string) {
 	h.log.Warn("rebuilt a corrupt file", "file", name)
 	switch r := &h.rebuilt; {
-	case strings.HasSuffix(name, logSuffix):
+	case strings.HasSuffix(name, filename.LogSuffix):
 		r.Segments++
-	case strings.HasSuffix(name, indexSuffix):
+	case strings.HasSuffix(name, filename.IndexSuffix):
 		r.OffsetIndexes++
-	case strings.HasSuffix(name, timeIndexSuffix):
+	case strings.HasSuffix(name, filename.TimeIndexSuffix):
 		r.TimeIndexes++
-	case strings.HasSuffix(name, transactionIndexSuffix):
+	case strings.HasSuffix(name, filename.TransactionIndexSuffix):
 		r.TransactionIndexes++
-	case strings.HasSuffix(name, snapshotSuffix):
+	case strings.HasSuffix(name, filename.SnapshotSuffix):
 		r.Snapshots++
-	case strings.HasSuffix(name, epochsName):
+	case strings.HasSuffix(name, filename.LeaderEpochs):
 		r.LeaderEpochs++
-	case strings.HasSuffix(name, metadataName):
+	case strings.HasSuffix(name, filename.PartitionMetadata):
 		r.PartitionMetadata++
 	}
 }
 
 // cursorAt returns the start of a segment.
-func (l *Log) cursorAt(s *segment) *cursor {
-	return &cursor{mark: mark{base: s.base}, segment: s, cuts: l.compaction.cuts}
+func (l *Log) cursorAt(s *segment.Segment) *cursor {
+	return &cursor{Boundary: index.Boundary{Base: s.Base}, segment: s, cuts: l.compaction.cuts}
 }
 
 // scanVerified visits the batches of a segment, and checks what their CRC does not cover too. A
 // corrupt batch is recorded for repair. ErrInterrupted: the log has changed.
-func (l *Log) scanVerified(t *task.Task, s *segment, visit func(scanned)) error {
+func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.Scanned)) error {
 	at, yielded := l.cursorAt(s), int64(0)
 	if !l.holds(at) {
 		return ErrInterrupted
 	}
-	if c := s.corruptionFrom(max(l.logStartOffset, s.base)); c != nil {
+	if c := s.CorruptionFrom(max(l.logStartOffset, s.Base)); c != nil {
 		return c
 	}
-	err := s.scan(t, 0, func(b scanned) error {
-		if b.position-yielded >= verifyStepBytes {
-			yielded = b.position
+	err := s.Scan(t, 0, func(b segment.Scanned) error {
+		if b.Position-yielded >= verifyStepBytes {
+			yielded = b.Position
 			t.Yield()
 		}
 		if !l.holds(at) {
 			return ErrInterrupted
 		}
-		h := readHeader(b.batch)
-		if err := l.checkPlace(h, at.base, s.next); err != nil {
-			return fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, s.name, b.position, err)
+		h := batchfile.ReadHeader(b.Batch)
+		if err := l.checkPlace(h, at.Base, s.Next); err != nil {
+			return fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, s.Name, b.Position, err)
 		}
-		at.base = h.next
+		at.Base = h.Next
 		visit(b)
 		return nil
 	})
 	if !l.holds(at) {
 		return ErrInterrupted
 	}
-	l.integrity.scanned += s.size
+	l.integrity.scanned += s.Size
 	if errors.Is(err, ErrCorrupt) {
-		_, _ = l.Verify(t, max(s.base, at.base-1), 2*verifyStepBytes) // the first error is returned
+		_, _ = l.Verify(t, max(s.Base, at.Base-1), 2*verifyStepBytes) // the first error is returned
 	}
 	return err
 }
@@ -96,15 +100,15 @@ const quietRetryInterval = time.Millisecond
 // task reads its indexes, and no swap or move renames them. After an error the lock is not held.
 func (l *Log) acquireQuiet(t *task.Task, at *cursor) error {
 	for s := at.segment; ; t.Sleep(quietRetryInterval) {
-		l.maintenance.acquire(t)
+		l.maintenance.Acquire(t)
 		if !l.holds(at) || l.compaction.forbidden > 0 {
-			l.maintenance.release()
+			l.maintenance.Release()
 			return ErrInterrupted
 		}
-		if !l.swaps() && !l.move.frozen && s.offsets.readers+s.times.readers+s.aborted.readers == 0 {
+		if !l.swaps() && !l.move.frozen && !s.IndexesInUse() {
 			return nil
 		}
-		l.maintenance.release()
+		l.maintenance.Release()
 	}
 }
 
@@ -117,24 +121,17 @@ func (l *Log) rebuildFailed(name string, err error) error {
 	return err
 }
 
-// isSuspect reports whether the use of an index has shown it to be corrupt. A known corrupt batch
-// has to be repaired first.
-func (s *segment) isSuspect() bool {
-	return (s.offsets.suspect || s.times.suspect || s.aborted.suspect || s.aborted.outdated) &&
-		len(s.corrupt) == 0
-}
-
 // rebuildSoon starts a task that rebuilds the indexes of a segment if they are suspect, so that
 // they do not have to wait for the scrub.
-func (l *Log) rebuildSoon(s *segment) {
-	if !s.isSuspect() || l.integrity.rebuildsSoon {
+func (l *Log) rebuildSoon(s *segment.Segment) {
+	if !s.IsSuspect() || l.integrity.rebuildsSoon {
 		return
 	}
 	l.integrity.rebuildsSoon = true
-	l.home.Loop.Spawn("rebuild indexes of "+l.chain.dir, func(t *task.Task) {
+	l.home.Loop.Spawn("rebuild indexes of "+l.chain.Dir, func(t *task.Task) {
 		defer func() { l.integrity.rebuildsSoon = false }()
-		for _, s := range slices.Clone(l.chain.segments) {
-			if s.isSuspect() {
+		for _, s := range slices.Clone(l.chain.Segments) {
+			if s.IsSuspect() {
 				l.awaitFile(t, s)
 				l.warnNotRebuilt(l.rebuildSuspect(t, s))
 			}
@@ -147,22 +144,23 @@ func (l *Log) takeOverRebuilds(found *RecoveredLog) {
 	for _, name := range found.rebuilt {
 		l.home.noteRebuilt(name)
 	}
-	for _, s := range l.chain.segments {
-		s.aborted.suspect = found.shortIndex && s.aborted.stored > 0
+	for _, s := range l.chain.Segments {
+		s.Aborted.Suspect = found.shortIndex && s.Aborted.StoredBytes() > 0
 		l.rebuildSoon(s)
 	}
 }
 
-func (l *Log) rebuildSuspect(t *task.Task, s *segment) (err error) {
-	if s.aborted.suspect || s.aborted.outdated {
+func (l *Log) rebuildSuspect(t *task.Task, s *segment.Segment) (err error) {
+	if s.Aborted.Suspect || s.Aborted.Outdated {
 		err = l.verifyTransactionIndex(t, s)
 	}
-	if !s.offsets.suspect && !s.times.suspect {
+	if !s.Offsets.Suspect && !s.Times.Suspect {
 		return err
 	}
 	audit, failed := newIndexAudit(t, l, s)
 	if failed == nil {
-		failed = l.scanVerified(t, s, func(b scanned) { audit.visit(b.position, readHeader(b.batch)) })
+		failed = l.scanVerified(t, s,
+			func(b segment.Scanned) { audit.visit(b.Position, batchfile.ReadHeader(b.Batch)) })
 	}
 	if failed == nil {
 		_, failed = audit.apply(t)
@@ -174,7 +172,7 @@ func (l *Log) rebuildSuspect(t *task.Task, s *segment) (err error) {
 // retries.
 func (l *Log) warnNotRebuilt(err error) {
 	if err != nil && !errors.Is(err, ErrInterrupted) && l.Failed() == nil {
-		l.home.log.Warn("cannot verify or rebuild a file of a partition", "directory", l.chain.dir,
+		l.home.log.Warn("cannot verify or rebuild a file of a partition", "directory", l.chain.Dir,
 			"error", err)
 	}
 }

@@ -7,13 +7,16 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
 // RepairTransactionIndex checks every .txnindex file, and rebuilds those that are corrupt from the
 // log. Appends continue meanwhile. AbortedTransactions does the same for the files that it needs.
 func (l *Log) RepairTransactionIndex(t *task.Task) error {
-	for _, s := range slices.Clone(l.chain.segments) {
+	for _, s := range slices.Clone(l.chain.Segments) {
 		if err := l.verifyTransactionIndex(t, s); err != nil && !errors.Is(err, ErrInterrupted) {
 			return err
 		}
@@ -22,13 +25,13 @@ func (l *Log) RepairTransactionIndex(t *task.Task) error {
 }
 
 // verifyTransactionIndex reads a segment's whole .txnindex, and rebuilds it if necessary.
-func (l *Log) verifyTransactionIndex(t *task.Task, s *segment) error {
+func (l *Log) verifyTransactionIndex(t *task.Task, s *segment.Segment) error {
 	if !l.holds(l.cursorAt(s)) {
 		return ErrInterrupted
 	}
-	s.acquire()
-	defer s.release()
-	if err := s.aborted.reload(t); !errors.Is(err, errUnverified) {
+	s.Acquire()
+	defer s.Release()
+	if err := s.Aborted.Reload(t); !errors.Is(err, index.ErrUnverified) {
 		return err
 	}
 	return l.rebuildTransactionIndex(t, s)
@@ -37,53 +40,55 @@ func (l *Log) verifyTransactionIndex(t *task.Task, s *segment) error {
 // rebuildTransactionIndex replaces an unverified index by the transactions that the segment's
 // markers have aborted. It reads that segment and, if its producer snapshot is unusable, the ones
 // before it. Concurrent calls share the work.
-func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment) error {
-	l.integrity.rebuilding.acquire(t)
-	defer l.integrity.rebuilding.release()
-	x, at := &s.aborted, l.cursorAt(s)
-	if x.trust != unverified {
+func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
+	l.integrity.rebuilding.Acquire(t)
+	defer l.integrity.rebuilding.Release()
+	x, at := &s.Aborted, l.cursorAt(s)
+	if x.IsVerified() {
 		return nil
 	}
 	var appended []AbortedTransaction
-	x.appended = &appended
-	defer func() { x.appended = nil }()
-	end := s.next
+	x.Appended = &appended
+	defer func() { x.Appended = nil }()
+	end := s.Next
 	found, err := l.traceAborted(t, s)
 	if err == nil {
 		err = l.acquireQuiet(t, at)
 	}
 	if err != nil {
-		return fmt.Errorf("rebuild %s: %w", x.name, err)
+		return fmt.Errorf("rebuild %s: %w", x.Name, err)
 	}
-	defer l.maintenance.release()
-	found, x.appended = append(dropAborted(found, end, s.next), appended...), nil
-	corrupt := x.suspect // otherwise it only had no checksum
-	if err := x.clear(); err != nil {
-		return l.rebuildFailed(x.name, err)
+	defer l.maintenance.Release()
+	found, x.Appended = append(producer.DropAborted(found, end, s.Next), appended...), nil
+	corrupt := x.Suspect // otherwise it only had no checksum
+	if err := x.Clear(); err != nil {
+		return l.rebuildFailed(x.Name, err)
 	}
-	s.rewrites++
+	s.Rewrites++
 	// States name the transactions until a checkpoint has synced the new file.
 	for _, a := range found {
-		x.add(a)
+		x.Add(a)
 	}
-	l.recentlyAborted = slices.Concat(dropAborted(l.recentlyAborted, s.base, math.MaxInt64),
-		found, dropAborted(l.recentlyAborted, 0, s.next))
+	l.recentlyAborted = slices.Concat(producer.DropAborted(l.recentlyAborted, s.Base, math.MaxInt64),
+		found, producer.DropAborted(l.recentlyAborted, 0, s.Next))
 	l.writer.RequestCheckpoint()
 	if corrupt {
-		l.home.noteRebuilt(x.name)
+		l.home.noteRebuilt(x.Name)
 	}
 	return nil
 }
 
 // traceAborted returns the transactions that a segment's markers have aborted, in their order.
-func (l *Log) traceAborted(t *task.Task, s *segment) (found []AbortedTransaction, err error) {
+func (l *Log) traceAborted(
+	t *task.Task, s *segment.Segment,
+) (found []AbortedTransaction, err error) {
 	// A transaction that only seems to be open has no records left, so it hides none.
-	known, err := l.producersAtStart(t, s, func(kafka.Offset, *producers) bool { return true })
+	known, err := l.producersAtStart(t, s, func(kafka.Offset, *producer.Table) bool { return true })
 	if err != nil {
 		return nil, err
 	}
-	err = l.scanVerified(t, s, func(b scanned) {
-		if aborted, ok := known.apply(b.batch); ok {
+	err = l.scanVerified(t, s, func(b segment.Scanned) {
+		if aborted, ok := known.Apply(b.Batch); ok {
 			found = append(found, aborted)
 		}
 	})
@@ -93,24 +98,24 @@ func (l *Log) traceAborted(t *task.Task, s *segment) (found []AbortedTransaction
 // producersAtStart returns the producers at the base offset of a segment: those of the newest
 // intact snapshot that is usable, updated with the batches after it.
 func (l *Log) producersAtStart(
-	t *task.Task, s *segment, usable func(kafka.Offset, *producers) bool,
-) (known producers, err error) {
-	segments := slices.Clone(l.chain.segments[:l.chain.find(s.base)+1])
+	t *task.Task, s *segment.Segment, usable func(kafka.Offset, *producer.Table) bool,
+) (known producer.Table, err error) {
+	segments := slices.Clone(l.chain.Segments[:l.chain.Find(s.Base)+1])
 	first := len(segments) - 1
 	for ; first >= 0; first-- {
-		base, intact := segments[first].base, false
+		base, intact := segments[first].Base, false
 		if known, intact, err = l.readSnapshot(t, base); err != nil {
-			return producers{}, err
+			return producer.Table{}, err
 		}
 		if intact && usable(base, &known) {
 			break
 		}
-		known.clear()
+		known.Clear()
 	}
 	for _, earlier := range segments[max(first, 0) : len(segments)-1] {
-		err := l.scanVerified(t, earlier, func(b scanned) { _, _ = known.apply(b.batch) })
+		err := l.scanVerified(t, earlier, func(b segment.Scanned) { _, _ = known.Apply(b.Batch) })
 		if err != nil {
-			return producers{}, err
+			return producer.Table{}, err
 		}
 	}
 	return known, nil

@@ -10,6 +10,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/segment"
 	"odradek/core/order"
 	"odradek/core/task"
 )
@@ -73,7 +77,7 @@ type RecoveredLog struct {
 	Err error
 
 	// state is nil after Release.
-	state *state
+	state *logstate.State
 	// stateBytes is how long the State is that Begin wrote.
 	stateBytes int
 	// known is set when the journal or its base has a State of the log,
@@ -92,8 +96,8 @@ type RecoveredLog struct {
 	start kafka.Offset
 	// live is the log's state as far as replay has come; chain its files once
 	// they had to be opened.
-	live  *state
-	chain *chain
+	live  *logstate.State
+	chain *segment.Chain
 	// listing is the directory as it was inspected, or nil. It and live are dropped after recovery.
 	listing files
 	// absent is set for a deferred log that has no directory and needs none.
@@ -117,16 +121,16 @@ type RecoveredLog struct {
 }
 
 // LogStartOffset is the first offset of the recovered log.
-func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.logStartOffset }
+func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.LogStartOffset }
 
 // LogEndOffset is the end of the recovered log.
-func (r *RecoveredLog) LogEndOffset() kafka.Offset { return r.state.end.offset }
+func (r *RecoveredLog) LogEndOffset() kafka.Offset { return r.state.End.Offset }
 
 // Release frees the recovered state of a log that has been opened. Afterwards only the exported
 // fields may be used, and Recovered.Left omits the log.
 func (r *RecoveredLog) Release() { r.state, r.bases = nil, nil }
 
-func (r *RecoveredLog) pending() bool { return r.newest > r.state.syncedSequence }
+func (r *RecoveredLog) pending() bool { return r.newest > r.state.SyncedSequence }
 
 // Find returns a partition's log.
 func (r *Recovered) Find(partition kafka.TopicPartition) (*RecoveredLog, bool) {
@@ -153,9 +157,10 @@ func Recover(t *task.Task, disk env.Disk) (*Recovered, error) { return RecoverWi
 // RecoverWithin is Recover with a limit on the open files of logs, or 0 for none.
 func RecoverWithin(t *task.Task, disk env.Disk, filesMax int) (*Recovered, error) {
 	r := &recovery{
-		disk: disk, files: &openFiles{Disk: disk, most: (filesMax + 1) / 2}, task: t, found: &Recovered{},
+		disk: disk, files: segment.NewPool(disk, 0), task: t, found: &Recovered{},
 		logs: order.NewMap[kafka.TopicPartition, *RecoveredLog](kafka.TopicPartition.Compare),
 	}
+	r.files.SetLimit((filesMax+1)/2, nil, nil)
 	if err := r.run(); err != nil {
 		return nil, fmt.Errorf("recover the log directory: %w", err)
 	}
@@ -165,12 +170,12 @@ func RecoverWithin(t *task.Task, disk env.Disk, filesMax int) (*Recovered, error
 // recovery is a Recover under way.
 type recovery struct {
 	disk  env.Disk
-	files *openFiles
+	files *segment.Pool
 	task  *task.Task
 	found *Recovered
 	last  lastCommits
 	// lastUsed is the segment of this task's last call of use.
-	lastUsed *segment
+	lastUsed *segment.Segment
 	// stopped is set when the last run ended in good order: see checkLeft.
 	stopped bool
 	// served is set if a run of this node has served the directory.
@@ -182,7 +187,7 @@ type recovery struct {
 	// transactional is set when somebody may have written transactions to the directory.
 	transactional bool
 	// before has the States that are not believed any more; see rememberProducers.
-	before map[kafka.TopicPartition]*state
+	before map[kafka.TopicPartition]*logstate.State
 	logs   *order.Map[kafka.TopicPartition, *RecoveredLog]
 	// byName is the index of namesakes, built at its first call.
 	byName map[string][]*RecoveredLog
@@ -251,13 +256,13 @@ func (r *recovery) now() kafka.Instant {
 // findLogs finds out which logs there are, and what Kafka's checkpoints say.
 func (r *recovery) findLogs() (err error) {
 	said := &r.found.kafka
-	if said.recovery, err = r.readOffsets(recoveryName); err != nil {
+	if said.recovery, err = r.readOffsets(filename.RecoveryPoints); err != nil {
 		return err
 	}
-	if said.starts, err = r.readOffsets(startName); err != nil {
+	if said.starts, err = r.readOffsets(filename.LogStartOffsets); err != nil {
 		return err
 	}
-	if said.cleaned, err = r.readOffsets(cleanedToName); err != nil {
+	if said.cleaned, err = r.readOffsets(filename.CleanerOffsets); err != nil {
 		return err
 	}
 	if err := r.readDirectories(); err != nil {
@@ -295,34 +300,34 @@ func (r *recovery) survey(e journal.Entry) error {
 	}
 	l, _ := r.logs.Get(e.Log)
 	if l == nil {
-		l = &RecoveredLog{Partition: e.Log, state: new(state), live: new(state)}
+		l = &RecoveredLog{Partition: e.Log, state: new(logstate.State), live: new(logstate.State)}
 		r.logs.Put(e.Log, l)
 	}
 	if e.Kind == journal.Delete {
 		// A live log has its newest State in the journal or the base, so one that
 		// has none is the one that was deleted.
-		l.deleted = l.deleted || !l.known || uint64(e.Base) == l.state.incarnation
+		l.deleted = l.deleted || !l.known || uint64(e.Base) == l.state.Incarnation
 		return nil
 	}
 	switch e.Kind {
 	case journal.State:
-		s, err := decodeState(e.Data)
+		s, err := logstate.Decode(e.Data)
 		if err != nil {
 			return fmt.Errorf("%w: log %v: %w", journal.ErrCorrupt, e.Log, err)
 		}
-		if s.incarnation != l.state.incarnation {
+		if s.Incarnation != l.state.Incarnation {
 			l.start = 0
 		}
 		*l.state, l.known, l.deleted = s, true, false
-		if s.truncated {
+		if s.Truncated {
 			l.newest = e.Sequence
 		}
-		l.start, l.bases = max(l.start, s.logStartOffset), l.bases[:0]
-		for _, known := range s.segments {
-			if len(l.bases) == 1 && known.base <= l.start {
+		l.start, l.bases = max(l.start, s.LogStartOffset), l.bases[:0]
+		for _, known := range s.Segments {
+			if len(l.bases) == 1 && known.Base <= l.start {
 				l.bases = l.bases[:0] // the one before is wholly below the start
 			}
-			l.bases = append(l.bases, known.base)
+			l.bases = append(l.bases, known.Base)
 		}
 	case journal.Header, journal.UnsyncedHeader:
 		_, size, err := headerOf(&e)
@@ -360,131 +365,135 @@ func (r *recovery) apply(e journal.Entry) error {
 	if l.Dir == "" || l.deleted || l.Err != nil {
 		return nil
 	}
-	pending := e.Sequence > l.state.syncedSequence
+	pending := e.Sequence > l.state.SyncedSequence
 	switch e.Kind {
 	case journal.State:
-		s, err := decodeState(e.Data)
+		s, err := logstate.Decode(e.Data)
 		if err != nil {
 			return fmt.Errorf("%w: log %v: %w", journal.ErrCorrupt, e.Log, err)
 		}
-		if s.incarnation == l.live.incarnation {
-			s.logStartOffset = max(s.logStartOffset, l.live.logStartOffset)
+		if s.Incarnation == l.live.Incarnation {
+			s.LogStartOffset = max(s.LogStartOffset, l.live.LogStartOffset)
 		}
-		s.swapping = nil // finishSwaps has seen to the newest
+		s.Swapping = nil // finishSwaps has seen to the newest
 		*l.live = s
-		if pending && s.truncated && s.policy == Durable {
-			l.Err = r.applyTruncate(l, s.end)
+		if pending && s.Truncated && FlushPolicy(s.Policy) == Durable {
+			l.Err = r.applyTruncate(l, s.End)
 		}
 	case journal.LogStart:
-		l.live.logStartOffset = max(l.live.logStartOffset, e.Base)
+		l.live.LogStartOffset = max(l.live.LogStartOffset, e.Base)
 	case journal.Data:
 		b := batch.Batch(e.Data)
 		if err := b.Check(); err != nil {
 			return fmt.Errorf("%w: %s: %w", journal.ErrCorrupt, l.Dir, err)
 		}
-		l.live.note(b, l.live.end.offset)
+		l.live.Apply(b, l.live.End.Offset)
 		if pending && e.Base >= l.bases[0] {
-			l.Err = r.applyData(l, b, place{e.Base, int64(e.Position), b.BaseOffset()})
+			l.Err = r.applyData(l, b,
+				logstate.Location{Base: e.Base, Position: int64(e.Position), Offset: b.BaseOffset()})
 		}
-		l.live.end = place{e.Base, int64(e.Position) + int64(len(b)), b.NextOffset()}
+		l.live.End = logstate.Location{Base: e.Base, Position: int64(e.Position) + int64(len(b)),
+			Offset: b.NextOffset()}
 	case journal.Header, journal.UnsyncedHeader:
 		header, size, err := headerOf(&e)
 		if err != nil {
 			return err
 		}
-		l.live.note(header, l.live.end.offset)
+		l.live.Apply(header, l.live.End.Offset)
 		if pending && e.Base >= l.bases[0] {
-			l.Err = r.applyHeader(l, header, place{e.Base, int64(e.Position), header.BaseOffset()})
+			l.Err = r.applyHeader(l, header, logstate.Location{Base: e.Base, Position: int64(e.Position),
+				Offset: header.BaseOffset()})
 		}
-		l.live.end = place{e.Base, int64(e.Position) + size, header.NextOffset()}
+		l.live.End = logstate.Location{Base: e.Base, Position: int64(e.Position) + size,
+			Offset: header.NextOffset()}
 	}
-	if l.Err != nil && isDisk(l.Err) {
+	if l.Err != nil && fileio.IsDiskError(l.Err) {
 		return l.Err
 	}
-	return r.trimFiles()
+	return r.files.Trim(r.task)
 }
 
 // applyData puts a batch where it was.
-func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at place) error {
+func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at logstate.Location) error {
 	c, err := r.open(l)
 	if err != nil {
 		return err
 	}
-	s := c.active()
-	if at.base > s.base && at.position == 0 && at.base >= s.next {
-		if s, err = c.add(at.base); err != nil {
+	s := c.Active()
+	if at.Base > s.Base && at.Position == 0 && at.Base >= s.Next {
+		if s, err = c.Add(at.Base); err != nil {
 			return err
 		}
-		s.created = b.MaxTimestamp()
+		s.Created = b.MaxTimestamp()
 	}
-	if err := s.mustEndAt(l.Dir, at); err != nil {
+	if err := mustEndAt(s, l.Dir, at); err != nil {
 		return err
 	}
 	l.touched = true
-	if err := s.append(b, DefaultConfig().IndexIntervalBytes, nil); err != nil {
+	if err := s.Append(b, DefaultConfig().IndexIntervalBytes, nil); err != nil {
 		return err
 	}
-	s.writeBehind(writebackBytesMax)
+	s.WriteBehind(segment.WritebackBytesMax)
 	return nil
 }
 
-func (r *recovery) applyTruncate(l *RecoveredLog, to place) error {
+func (r *recovery) applyTruncate(l *RecoveredLog, to logstate.Location) error {
 	c, err := r.open(l)
 	if err != nil {
 		return err
 	}
 	// Segments that a killed process has removed are gone only from the page cache.
-	l.touched, c.dirChanged = true, true
-	if first := l.bases[0]; to.base < first {
+	l.touched, c.DirDirty = true, true
+	if first := l.bases[0]; to.Base < first {
 		// Where it was cut to has gone since: what was appended after the cut
 		// begins with the first segment there is.
-		to = place{base: first, offset: first}
+		to = logstate.Location{Base: first, Offset: first}
 	}
-	return c.truncate(r.task, to.offset, to.base, to.position)
+	return c.Truncate(r.task, to.Offset, to.Base, to.Position)
 }
 
 // open opens the files of a log where they are durable.
-func (r *recovery) open(l *RecoveredLog) (*chain, error) {
+func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 	if l.chain != nil {
-		return l.chain, l.chain.active().open()
+		return l.chain, l.chain.Active().Open()
 	}
-	c := newChain(r.files, l.Dir)
-	if l.state.deferred {
-		c.markUnsynced()
+	c := segment.NewChain(r.files, l.Dir)
+	if l.state.Deferred {
+		c.MarkUnsynced()
 	}
-	at := l.state.durable
-	for _, known := range l.state.segments {
-		if known.base > at.base || known.base < l.bases[0] {
+	at := l.state.Durable
+	for _, known := range l.state.Segments {
+		if known.Base > at.Base || known.Base < l.bases[0] {
 			continue // it has all its batches in the journal, or has gone
 		}
-		s := newSegment(r.files, l.Dir, known.base)
-		if known.base == at.base {
-			at.segment.aborted = known.aborted
-			known = at.segment
-			if l.bypassed > l.state.syncedSequence {
-				s.bypassedTo = l.bypassedTo
+		s := segment.New(r.files, l.Dir, known.Base)
+		if known.Base == at.Base {
+			at.Segment.Aborted = known.Aborted
+			known = at.Segment
+			if l.bypassed > l.state.SyncedSequence {
+				s.BypassedTo = l.bypassedTo
 			}
 		}
-		s.restore(known)
-		c.segments = append(c.segments, s)
-		if err := r.openSegment(l, s, at.recount && known.base == at.base); err != nil {
-			return nil, errors.Join(err, c.close())
+		s.Restore(known)
+		c.Segments = append(c.Segments, s)
+		if err := r.openSegment(l, s, at.Recount && known.Base == at.Base); err != nil {
+			return nil, errors.Join(err, c.Close())
 		}
-		whole, err := openTransactionIndex(s)
+		whole, err := s.Aborted.OpenRestored()
 		if err != nil {
-			return nil, errors.Join(err, c.close())
+			return nil, errors.Join(err, c.Close())
 		}
 		l.shortIndex = l.shortIndex || !whole
 	}
-	if at.base < l.bases[0] {
+	if at.Base < l.bases[0] {
 		// What was durable has gone since.
 		if err := r.openFirst(l, &c); err != nil {
 			return nil, err
 		}
 	}
-	if len(c.segments) == 0 {
+	if len(c.Segments) == 0 {
 		return nil, fmt.Errorf("%w: %s: segment %d is not in the log's state",
-			ErrCorrupt, l.Dir, at.base)
+			ErrCorrupt, l.Dir, at.Base)
 	}
 	l.chain = &c
 	return l.chain, nil
@@ -492,22 +501,22 @@ func (r *recovery) open(l *RecoveredLog) (*chain, error) {
 
 // openFirst begins a log's chain with the first segment that has not gone. Under
 // Durable all of it is in the journal; under Background it is what the file says.
-func (r *recovery) openFirst(l *RecoveredLog, c *chain) error {
+func (r *recovery) openFirst(l *RecoveredLog, c *segment.Chain) error {
 	first := l.bases[0]
-	if l.state.policy == Durable {
-		_, err := c.add(first)
+	if FlushPolicy(l.state.Policy) == Durable {
+		_, err := c.Add(first)
 		return err
 	}
 	if err := r.producersBefore(l, first); err != nil {
 		return err
 	}
-	l.live.aborted = nil // all that counts is read again
-	s := newSegment(r.files, l.Dir, first)
+	l.live.Aborted = nil // all that counts is read again
+	s := segment.New(r.files, l.Dir, first)
 	_, err := r.openForScan(s)
 	if errors.Is(err, env.ErrNotExist) {
-		_, err = c.add(first)
+		_, err = c.Add(first)
 		return err
 	}
-	c.segments = append(c.segments, s)
+	c.Segments = append(c.Segments, s)
 	return err
 }

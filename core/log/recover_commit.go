@@ -10,7 +10,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
-	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/filename"
 )
 
 // A commit writes its frame while it syncs the segments of its large batches, so a crash can leave
@@ -24,26 +25,9 @@ import (
 // An appended sector that did not reach the device reads as zeros. Records can contain zeros too,
 // so the journal entry has the number of blank sectors in the original batch.
 
-const (
-	// sectorBytes is the smallest unit that a device writes atomically.
-	sectorBytes = 512
-	// unsyncedHeaderSize is the data size of a journal.UnsyncedHeader entry: the batch header, then
-	// the result of blankSectors as a little-endian uint32.
-	unsyncedHeaderSize = batch.HeaderSize + 4
-)
-
-// blankSectors counts the sectors in which b, stored at position, has only zeros.
-func blankSectors(b []byte, position kafka.Position) (count uint32) {
-	var zeros [sectorBytes]byte
-	for n := sectorBytes - int(position%sectorBytes); len(b) > 0; n = sectorBytes {
-		n = min(n, len(b))
-		if b[0] == 0 && bytes.Equal(b[:n], zeros[:n]) {
-			count++
-		}
-		b = b[n:]
-	}
-	return count
-}
+// unsyncedHeaderSize is the data size of a journal.UnsyncedHeader entry: the batch header, then
+// the result of batchfile.BlankSectors as a little-endian uint32.
+const unsyncedHeaderSize = batch.HeaderSize + 4
 
 // lastCommits are the commits that a crash may have interrupted, at most one per shard.
 type lastCommits struct {
@@ -69,7 +53,7 @@ func (r *recovery) resolveCommits() error {
 		if e.Kind != journal.UnsyncedHeader || l == nil || l.Dir == "" || r.last.discards(&e) {
 			continue
 		}
-		name := fileName(l.Dir, e.Base, logSuffix)
+		name := filename.Of(l.Dir, e.Base, filename.LogSuffix)
 		torn, err := r.resolveBatch(l, name, &e)
 		if err != nil {
 			return fmt.Errorf("check the last commit to %s: %w", name, err)
@@ -114,7 +98,8 @@ func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) 
 		return false, err
 	}
 	if !bytes.HasPrefix(b, header) || b.Check() != nil {
-		return blankSectors(b, e.Position) > binary.LittleEndian.Uint32(e.Data[len(header):]), nil
+		return batchfile.BlankSectors(b,
+			e.Position) > binary.LittleEndian.Uint32(e.Data[len(header):]), nil
 	}
 	// After a failed sync, the cached pages are clean although the device does not have them.
 	if err := file.WriteAt(b, e.Position); err != nil {
@@ -125,8 +110,8 @@ func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) 
 
 // syncedBytes is the size that the segment with the durable point has at least after a crash.
 func (r *RecoveredLog) syncedBytes() int64 {
-	if r.bypassed > r.state.syncedSequence {
+	if r.bypassed > r.state.SyncedSequence {
 		return r.bypassedTo
 	}
-	return r.state.durable.position
+	return r.state.Durable.Position
 }

@@ -6,6 +6,9 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/journal"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/textfile"
 )
 
 // A crash can leave any part of a deferred log's directory, or none. Recovery creates the missing
@@ -20,7 +23,7 @@ func unhide(e journal.Entry) journal.Entry {
 	return e
 }
 
-func (r *RecoveredLog) isDeferred() bool { return r.state.deferred && !r.deleted }
+func (r *RecoveredLog) isDeferred() bool { return r.state.Deferred && !r.deleted }
 
 // restoreDeferred prepares the deferred logs for replay. One that was never written needs no I/O.
 func (r *recovery) restoreDeferred() error {
@@ -30,7 +33,7 @@ func (r *recovery) restoreDeferred() error {
 		}
 		exists := l.Dir != ""
 		if !exists {
-			l.Topic, l.Dir = l.state.topic, DirName(l.state.topic, id.Partition)
+			l.Topic, l.Dir = l.state.Topic, DirName(l.state.Topic, id.Partition)
 		}
 		if l.absent = !exists && !l.pending(); l.absent {
 			continue
@@ -52,10 +55,10 @@ func (r *recovery) restoreDirectory(l *RecoveredLog, exists bool) error {
 		}
 	}
 	// Rewrite even an intact file: after a failed sync it may exist only in the page cache.
-	if err := writeMetadata(r.disk, l.Dir, l.Partition.Topic); err != nil {
+	if err := textfile.WriteMetadata(r.disk, l.Dir, l.Partition.Topic); err != nil {
 		return err
 	}
-	file, err := createOrOpen(r.disk, fileName(l.Dir, 0, logSuffix))
+	file, err := fileio.OpenOrCreate(r.disk, filename.Of(l.Dir, 0, filename.LogSuffix))
 	if err == nil {
 		err = file.Close()
 	}

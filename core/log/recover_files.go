@@ -8,21 +8,21 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/textfile"
 )
-
-// isDisk reports whether an error is the disk's and not that of what is on it.
-func isDisk(err error) bool {
-	return errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace)
-}
 
 // readOffsets reads one of Kafka's checkpoints of the log directory. A malformed one matters only
 // for logs without a State. The cleaner's never does: without it, compaction starts over.
 func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
-	offsets, err := readOffsets(r.task, r.disk, name)
+	offsets, err := textfile.ReadOffsets(r.task, r.disk, name)
 	if !errors.Is(err, ErrTextFile) {
 		return offsets, err
 	}
-	if name == cleanedToName || r.logs.Len() > 0 || r.hadOnlyMetadata() || r.isEmpty() {
+	if name == filename.CleanerOffsets || r.logs.Len() > 0 || r.hadOnlyMetadata() || r.isEmpty() {
 		r.found.Ignored = append(r.found.Ignored, name)
 		return nil, nil
 	}
@@ -34,7 +34,7 @@ func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
 func (r *recovery) isEmpty() bool {
 	entries, err := r.disk.List("")
 	return r.served && err == nil && !slices.ContainsFunc(entries, func(e env.Entry) bool {
-		topic, _, isPartition := parseDirName(e.Name)
+		topic, _, isPartition := filename.ParseDir(e.Name)
 		return e.Dir && isPartition && topic != kafka.MetadataTopic
 	})
 }
@@ -61,7 +61,7 @@ func (f files) size(name string) int64 {
 // segments returns the base offsets of the log files, in order.
 func (f files) segments() (bases []kafka.Offset) {
 	for _, e := range f {
-		if base, ok := parseName(e.Name, logSuffix); ok {
+		if base, ok := filename.Parse(e.Name, filename.LogSuffix); ok {
 			bases = append(bases, base)
 		}
 	}
@@ -69,20 +69,22 @@ func (f files) segments() (bases []kafka.Offset) {
 }
 
 // beyond reports whether there is anything behind a point.
-func (f files) beyond(at point) bool {
+func (f files) beyond(at logstate.DurablePoint) bool {
 	bases := f.segments()
-	return len(bases) > 0 && bases[len(bases)-1] > at.base ||
-		f.size(fileName("", at.base, logSuffix)) > at.position
+	return len(bases) > 0 && bases[len(bases)-1] > at.Base ||
+		f.size(filename.Of("", at.Base, filename.LogSuffix)) > at.Position
 }
 
 // needRepair reports whether a file of the log is not as long as it should be.
 func (f files) needRepair(l *RecoveredLog) bool {
-	for _, s := range l.state.segments {
-		if f.size(fileName("", s.base, logSuffix)) != s.size ||
-			f.size(fileName("", s.base, indexSuffix)) != int64(s.offsetEntries*offsetEntrySize) ||
-			f.size(fileName("", s.base, timeIndexSuffix)) != int64(s.timeEntries*timeEntrySize) ||
-			s.aborted.entries > 0 && f.size(fileName("", s.base, transactionIndexSuffix)) !=
-				int64(s.aborted.entries*transactionEntrySize) {
+	for _, s := range l.state.Segments {
+		if f.size(filename.Of("", s.Base, filename.LogSuffix)) != s.Size ||
+			f.size(filename.Of("", s.Base,
+				filename.IndexSuffix)) != int64(s.OffsetEntries*index.OffsetEntrySize) ||
+			f.size(filename.Of("", s.Base,
+				filename.TimeIndexSuffix)) != int64(s.TimeEntries*index.TimeEntrySize) ||
+			s.Aborted.Entries > 0 && f.size(filename.Of("", s.Base, filename.TransactionIndexSuffix)) !=
+				int64(s.Aborted.Entries*index.TransactionEntrySize) {
 			return true
 		}
 	}
@@ -94,19 +96,19 @@ func (f files) needRepair(l *RecoveredLog) bool {
 // costs the file system less than if it had to find room for it again. settle
 // cuts off what is then left. Indexes that are missing or too short are made
 // again; recount has what is kept in memory worked out again.
-func (r *recovery) openSegment(l *RecoveredLog, s *segment, recount bool) (err error) {
+func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool) (err error) {
 	err = r.use(s)
 	if errors.Is(err, env.ErrNotExist) {
-		return fmt.Errorf("%w: %s is missing", ErrCorrupt, s.name)
+		return fmt.Errorf("%w: %s is missing", ErrCorrupt, s.Name)
 	}
 	if err != nil {
 		return err
 	}
-	if s.file.Size() < s.size {
+	if s.File.Size() < s.Size {
 		return fmt.Errorf("%w: %s has %d bytes, but %d were durably written",
-			ErrCorrupt, s.name, s.file.Size(), s.size)
+			ErrCorrupt, s.Name, s.File.Size(), s.Size)
 	}
-	short, err := openIndexes(s)
+	short, err := s.OpenIndexes()
 	if err != nil {
 		return err
 	}
@@ -114,45 +116,21 @@ func (r *recovery) openSegment(l *RecoveredLog, s *segment, recount bool) (err e
 		if r.stopped { // a crash can leave an index short, or a full disk before it
 			l.rebuilt = append(l.rebuilt, short...)
 		}
-		return s.rebuild(r.task)
+		return s.RebuildIndexes(r.task, DefaultConfig().IndexIntervalBytes)
 	}
 	if recount {
-		return s.reload(r.task, s.size, s.next, make([]byte, scratchBytes))
+		return s.Recount(r.task)
 	}
 	// Replay must not need more descriptors than the run that wrote the logs.
-	return errors.Join(s.offsets.rest(), s.times.rest())
-}
-
-// openIndexes opens a segment's indexes and cuts them to the entries they
-// should have. It returns the names of those that have fewer.
-func openIndexes(s *segment) (short []string, err error) {
-	for _, x := range []*index{&s.offsets.index, &s.times.index} {
-		x.file, err = x.disk.Open(x.name)
-		if errors.Is(err, env.ErrNotExist) {
-			x.file, err = x.disk.Create(x.name)
-		}
-		if err != nil {
-			return nil, err
-		}
-		want := int64(x.stored) * int64(x.entrySize)
-		if x.file.Size() < want {
-			short = append(short, x.name)
-		}
-		if x.file.Size() > want {
-			if err := x.file.Truncate(want); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return short, nil
+	return errors.Join(s.Offsets.CloseIfIdle(), s.Times.CloseIfIdle())
 }
 
 // mustEndAt refuses a batch of the journal that does not follow the last one of the files.
-func (s *segment) mustEndAt(dir string, at place) error {
-	if at.base != s.base || at.position != s.size || at.offset < s.next {
+func mustEndAt(s *segment.Segment, dir string, at logstate.Location) error {
+	if at.Base != s.Base || at.Position != s.Size || at.Offset < s.Next {
 		return fmt.Errorf("%w: %s: the journal has offset %d at byte %d of segment %d, but the files"+
 			" end at byte %d of segment %d with offset %d", ErrCorrupt, dir,
-			at.offset, at.position, at.base, s.size, s.base, s.next)
+			at.Offset, at.Position, at.Base, s.Size, s.Base, s.Next)
 	}
 	return nil
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
 )
 
 // finish makes a log's files durable and its state final.
@@ -16,9 +19,9 @@ func (r *recovery) finish(l *RecoveredLog) error {
 		return nil
 	}
 	if l.chain != nil {
-		_ = l.chain.close() // what was written to it does not count
+		_ = l.chain.Close() // what was written to it does not count
 	}
-	if isDisk(l.Err) || errors.Is(l.Err, ErrForeign) {
+	if fileio.IsDiskError(l.Err) || errors.Is(l.Err, ErrForeign) {
 		return l.Err
 	}
 	if l.pending() && l.Partition.Topic != kafka.MetadataTopicID() {
@@ -26,7 +29,7 @@ func (r *recovery) finish(l *RecoveredLog) error {
 			" repair the directory, or move it away to discard the partition", l.Err)
 	}
 	if l.known {
-		l.state.logStartOffset = max(l.state.logStartOffset, l.live.logStartOffset)
+		l.state.LogStartOffset = max(l.state.LogStartOffset, l.live.LogStartOffset)
 	}
 	return nil
 }
@@ -55,10 +58,10 @@ func (r *recovery) complete(l *RecoveredLog) error {
 	if err := r.checkLeft(l, files); err != nil {
 		return err
 	}
-	background := l.state.policy == Background
+	background := FlushPolicy(l.state.Policy) == Background
 	unsure := background &&
-		(files.beyond(l.state.durable) || l.state.durable.offset != l.state.end.offset)
-	if l.pending() || unsure || l.state.deferred || files.needRepair(l) {
+		(files.beyond(l.state.Durable) || l.state.Durable.Offset != l.state.End.Offset)
+	if l.pending() || unsure || l.state.Deferred || files.needRepair(l) {
 		if _, err := r.open(l); err != nil {
 			return err
 		}
@@ -77,14 +80,14 @@ func (r *recovery) complete(l *RecoveredLog) error {
 			return err
 		}
 		*l.state = *l.live
-		l.state.cutEpochs()
-		l.state.durable = endPoint(l.live)
-		l.hasSnapshot = files.size(fileName(l.Dir, l.state.end.offset, snapshotSuffix)) >= 0
+		l.state.TrimEpochs()
+		l.state.Durable = logstate.EndPoint(l.live)
+		l.hasSnapshot = files.size(filename.Of(l.Dir, l.state.End.Offset, filename.SnapshotSuffix)) >= 0
 		return nil
 	}
-	if l.chain.end() != l.live.end.offset {
+	if l.chain.End() != l.live.End.Offset {
 		return fmt.Errorf("%w: %s ends at offset %d, but the journal expects %d",
-			ErrCorrupt, l.Dir, l.chain.end(), l.live.end.offset)
+			ErrCorrupt, l.Dir, l.chain.End(), l.live.End.Offset)
 	}
 	if err := r.removeOthers(l, files); err != nil {
 		return err
@@ -95,53 +98,41 @@ func (r *recovery) complete(l *RecoveredLog) error {
 // settle makes an open log durable and writes down where it ends.
 func (r *recovery) settle(l *RecoveredLog) error {
 	c := l.chain
-	for _, s := range c.segments {
+	for _, s := range c.Segments {
 		if err := r.use(s); err != nil {
 			return err
 		}
-		if s.file.Size() > s.size {
-			if err := s.file.Truncate(s.size); err != nil {
+		if s.File.Size() > s.Size {
+			if err := s.File.Truncate(s.Size); err != nil {
 				return err
 			}
-			s.synced = -1
+			s.MarkUnsynced()
 		}
-		if l.touched && s.base >= l.state.durable.base {
-			s.synced = -1 // written by the last run, perhaps not synced
+		if l.touched && s.Base >= l.state.Durable.Base {
+			s.MarkUnsynced() // written by the last run, perhaps not synced
 		}
 	}
 	// Under Durable every segment that the chain has is one whose name was durable
 	// before a State spoke of it, or was made just now. Otherwise it is what was
 	// found.
-	c.dirChanged = c.dirChanged || !l.known || l.state.policy == Background
-	if err := c.sync(r.task); err != nil {
+	c.DirDirty = c.DirDirty || !l.known || FlushPolicy(l.state.Policy) == Background
+	if err := c.Sync(r.task); err != nil {
 		return err
 	}
 	*l.state = *l.live
-	l.state.deferred = false
-	l.state.cutEpochs()
-	l.state.segments = nil
-	for _, s := range c.segments {
-		if err := s.forgetUnstored(r.task); err != nil {
+	l.state.Deferred = false
+	l.state.TrimEpochs()
+	l.state.Segments = nil
+	for _, s := range c.Segments {
+		if err := s.DiscardPendingEntries(r.task); err != nil {
 			return err
 		}
-		l.state.segments = append(l.state.segments, s.state())
+		l.state.Segments = append(l.state.Segments, s.State())
 	}
-	active := c.active()
-	l.state.end = place{active.base, active.size, active.next}
-	l.state.durable = endPoint(l.state)
-	err := c.close()
+	active := c.Active()
+	l.state.End = logstate.Location{Base: active.Base, Position: active.Size, Offset: active.Next}
+	l.state.Durable = logstate.EndPoint(l.state)
+	err := c.Close()
 	l.chain = nil
 	return err
-}
-
-// cutEpochs forgets the epochs of records that are gone.
-func (s *state) cutEpochs() {
-	e := epochs{entries: s.epochs}
-	e.cutStart(s.logStartOffset)
-	s.epochs = e.entries
-}
-
-// endPoint is the end of a state whose files are all durable.
-func endPoint(s *state) point {
-	return point{place: s.end, segment: s.segments[len(s.segments)-1]}
 }

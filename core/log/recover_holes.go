@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/textfile"
 	"odradek/internal/base/logholes"
 )
 
@@ -13,8 +15,8 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 		return nil // see checkScannedMetadata
 	}
 	lines := r.found.kafka.recovery
-	at, _ := lineOf(lines, l.Topic, l.Partition.Partition)
-	if at+1 < len(lines) && lines[at].compare(lines[at+1]) == 0 {
+	at, _ := textfile.FindEntry(lines, l.Topic, l.Partition.Partition)
+	if at+1 < len(lines) && textfile.ComparePartitions(lines[at], lines[at+1]) == 0 {
 		return nil // one of the entries belongs to a deleted topic whose log was missing
 	}
 	evidence := logholes.Log{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
@@ -24,13 +26,13 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 	}
 	evidence.Epochs = func() string {
 		// An unreadable file is no evidence, and readEpochs reports the error.
-		text, _ := readWhole(r.task, r.disk, l.Dir+"/"+epochsName, textBytesMax)
+		text, _ := textfile.Read(r.task, r.disk, l.Dir+"/"+filename.LeaderEpochs)
 		return string(text)
 	}
 	if err := evidence.Check(); err != nil {
 		return fmt.Errorf("%w: %s: %w; if no other replica has the records, restore the files or, to"+
 			" accept the loss, stop the node and delete the partition's entry from %s",
-			ErrCorrupt, l.Dir, err, recoveryName)
+			ErrCorrupt, l.Dir, err, filename.RecoveryPoints)
 	}
 	return nil
 }

@@ -1,12 +1,15 @@
 package log
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/order"
 	"odradek/core/task"
 )
@@ -16,34 +19,20 @@ import (
 // metadata. Topic IDs are random: one that differs from the expected one in only a character or two
 // is corrupt, and any other belongs to an earlier or later topic of the same name.
 
-// corruptBytesMax is the number of bytes in which a corrupt value may differ from the right one.
-const corruptBytesMax = 2
-
-// resembles reports whether two values of equal length differ in at most corruptBytesMax bytes.
-func resembles(a, b []byte) bool {
-	differing := 0
-	for i := range a {
-		if a[i] != b[i] {
-			differing++
-		}
-	}
-	return differing <= corruptBytesMax
-}
-
 // identify returns the topic ID of a partition directory. corrupt is set if partition.metadata has
 // to be rewritten. The error is that of the file, if nothing else identifies the directory.
 func (r *recovery) identify(
 	dir string, seen inspection,
 ) (id kafka.TopicID, corrupt bool, err error) {
-	_, partition, _ := parseDirName(dir)
+	_, partition, _ := filename.ParseDir(dir)
 	text := seen.metadata
-	if id, err = parseMetadata(dir, text); err != nil {
-		text, err = readWhole(r.task, r.disk, dir+"/"+metadataName, textBytesMax)
+	if id, err = textfile.ParseMetadata(dir, text); err != nil {
+		text, err = textfile.Read(r.task, r.disk, dir+"/"+filename.PartitionMetadata)
 		if err == nil {
-			id, err = parseMetadata(dir, text)
+			id, err = textfile.ParseMetadata(dir, text)
 		}
 	}
-	if err != nil && !isLost(err) {
+	if err != nil && !textfile.IsMissingOrMalformed(err) {
 		return id, false, err
 	}
 	if _, known := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition}); known {
@@ -53,7 +42,7 @@ func (r *recovery) identify(
 		if l.isDeferred() && err != nil {
 			return l.Partition.Topic, false, nil // restoreDeferred writes the file
 		}
-		if err == nil && !resembles(id[:], l.Partition.Topic[:]) {
+		if err == nil && !textfile.Resembles(id[:], l.Partition.Topic[:]) {
 			continue
 		}
 		if owns, err := r.hasFilesOf(dir, l); owns || err != nil {
@@ -61,20 +50,15 @@ func (r *recovery) identify(
 		}
 	}
 	if err != nil {
-		if id, corrupt = salvageTopicID(text); !corrupt {
+		if id, corrupt = textfile.SalvageTopicID(text); !corrupt {
 			return id, false, err
 		}
 	}
 	want := kafka.MetadataTopicID()
-	if dir == DirName(kafka.MetadataTopic, 0) && id != want && resembles(id[:], want[:]) {
+	if dir == DirName(kafka.MetadataTopic, 0) && id != want && textfile.Resembles(id[:], want[:]) {
 		return want, true, nil
 	}
 	return id, corrupt, nil
-}
-
-// isLost reports whether a text file is missing or malformed.
-func isLost(err error) bool {
-	return errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrTextFile)
 }
 
 // namesakes returns the logs in the journal that have a directory name.
@@ -82,7 +66,7 @@ func (r *recovery) namesakes(dir string) []*RecoveredLog {
 	if r.byName == nil {
 		r.byName = map[string][]*RecoveredLog{}
 		for id, l := range r.logs.Entries() {
-			if name := DirName(l.state.topic, id.Partition); l.isDeferred() {
+			if name := DirName(l.state.Topic, id.Partition); l.isDeferred() {
 				r.byName[name] = slices.Insert(r.byName[name], 0, l)
 			} else if l.known && !l.deleted {
 				r.byName[name] = append(r.byName[name], l)
@@ -98,38 +82,18 @@ func (r *recovery) hasFilesOf(dir string, l *RecoveredLog) (bool, error) {
 	if errors.Is(err, env.ErrNotExist) {
 		return false, nil // a link without a target
 	}
-	at := l.state.durable.place
-	if at.base < l.bases[0] {
-		at = place{base: l.bases[0]}
+	at := l.state.Durable.Location
+	if at.Base < l.bases[0] {
+		at = logstate.Location{Base: l.bases[0]}
 	}
-	return list.size(fileName(dir, at.base, logSuffix)) >= at.position, err
-}
-
-// salvageTopicID reads a malformed partition.metadata in which few bytes are wrong. If these are in
-// the ID, the result only resembles the right one.
-func salvageTopicID(text []byte) (id kafka.TopicID, ok bool) {
-	const idLength = 22
-	blank := bytes.TrimSuffix(encodeMetadata(id), []byte("\n")) // Kafka writes no newline
-	if len(text) != len(blank) && len(text) != len(blank)+1 {
-		return id, false
-	}
-	text = text[:len(blank)]
-	encoded := bytes.Clone(text[len(text)-idLength:])
-	for i, c := range encoded {
-		letter := c|0x20 >= 'a' && c|0x20 <= 'z'
-		if !letter && (c < '0' || c > '9') && c != '-' && c != '_' {
-			encoded[i] = 'A'
-		}
-	}
-	id, err := kafka.ParseTopicID(string(encoded))
-	return id, err == nil && !id.IsZero() && resembles(text, encodeMetadata(id))
+	return list.size(filename.Of(dir, at.Base, filename.LogSuffix)) >= at.Position, err
 }
 
 // rewriteMetadata replaces the partition.metadata of a log. On a full disk that is left to the
 // scrub.
 func (l *RecoveredLog) rewriteMetadata(t *task.Task, disk env.Disk) error {
-	name := l.Dir + "/" + metadataName
-	err := replaceFile(t, disk, name, encodeMetadata(l.Partition.Topic))
+	name := l.Dir + "/" + filename.PartitionMetadata
+	err := fileio.Replace(t, disk, name, textfile.EncodeMetadata(l.Partition.Topic))
 	if errors.Is(err, env.ErrNoSpace) {
 		return nil
 	} else if err != nil {
@@ -149,7 +113,8 @@ func (r *Recovered) CorrectTopicIDs(
 ) error {
 	for _, l := range slices.Clone(r.Logs) {
 		id := kafka.TopicPartition{Topic: idOf(l.Topic), Partition: l.Partition.Partition}
-		if id.Topic.IsZero() || id == l.Partition || !resembles(id.Topic[:], l.Partition.Topic[:]) {
+		if id.Topic.IsZero() || id == l.Partition ||
+			!textfile.Resembles(id.Topic[:], l.Partition.Topic[:]) {
 			continue
 		}
 		if _, taken := r.Find(id); taken || r.WhyMissing(id) != nil {

@@ -2,6 +2,8 @@ package log
 
 import (
 	"odradek/core/env"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
 
@@ -33,7 +35,7 @@ type inspection struct {
 func (r *recovery) inspect(entries []env.Entry) map[string]inspection {
 	var dirs []string
 	for _, entry := range entries {
-		if _, _, ok := parseDirName(entry.Name); ok && entry.Dir {
+		if _, _, ok := filename.ParseDir(entry.Name); ok && entry.Dir {
 			dirs = append(dirs, entry.Name)
 		}
 	}
@@ -47,7 +49,7 @@ func (r *recovery) inspect(entries []env.Entry) map[string]inspection {
 	width := min(inspectionsMax, 2*r.finishedAtATime())
 	task.Each(r.task, "inspect directories", calls, width, func(t *task.Task, call int) {
 		part := dirs[call*perCall : min((call+1)*perCall, len(dirs))]
-		listings, contents := disk.Inspect(t, part, metadataName)
+		listings, contents := disk.Inspect(t, part, filename.PartitionMetadata)
 		for i, dir := range part {
 			if listings[i] != nil {
 				found[dir] = inspection{listings[i], contents[i]}
@@ -66,7 +68,7 @@ func (d plainInspector) Inspect(
 ) ([][]env.Entry, [][]byte) {
 	entries, contents := make([][]env.Entry, len(dirs)), make([][]byte, len(dirs))
 	for i, dir := range dirs {
-		text, err := readWhole(t, d, dir+"/"+file, textBytesMax)
+		text, err := textfile.Read(t, d, dir+"/"+file)
 		if err != nil {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/logstate"
 )
 
 // A directory that has only the metadata log gets no clean shutdown marker, so every startup scans
@@ -11,7 +12,7 @@ import (
 // The scan is therefore checked against the last State, which Kafka can only have continued.
 
 // formerMetadata returns the State that the last run has left of a metadata log, or nil.
-func (r *recovery) formerMetadata(partition kafka.TopicPartition) *state {
+func (r *recovery) formerMetadata(partition kafka.TopicPartition) *logstate.State {
 	if partition.Topic != kafka.MetadataTopicID() {
 		return nil
 	}
@@ -26,13 +27,13 @@ func (r *recovery) hadOnlyMetadata() bool {
 // checkScannedMetadata fails if a scanned metadata log is shorter than it was. An unchanged one
 // gets its former leader epochs, because the batch CRC does not cover them.
 func (r *recovery) checkScannedMetadata(l *RecoveredLog) error {
-	end, had := l.chain.end(), l.kafkaLeft.recoveryPoint
+	end, had := l.chain.End(), l.kafkaLeft.recoveryPoint
 	if l.Partition.Topic == kafka.MetadataTopicID() && end < had {
 		return fmt.Errorf("%w: %s ends at offset %d, but had records up to offset %d", ErrCorrupt,
 			l.Dir, end, had)
 	}
 	if former := r.formerMetadata(l.Partition); former != nil && end == had {
-		l.live.epochs, l.hasEpochs = former.epochs, false
+		l.live.Epochs, l.hasEpochs = former.Epochs, false
 	}
 	return nil
 }

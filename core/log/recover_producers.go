@@ -6,6 +6,10 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/producer"
 )
 
 // producersBefore restores a log's producers and leader epochs as of the start of its first
@@ -16,42 +20,44 @@ func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	if err != nil {
 		return err
 	}
-	at, whole := l.state.durable.place, true
+	at, whole := l.state.Durable.Location, true
 	for _, base := range list.segments() {
-		if base < at.base || base >= first {
+		if base < at.Base || base >= first {
 			continue
 		}
-		if base > at.base {
-			whole = whole && base == at.offset
-			at = place{base: base, offset: at.offset}
+		if base > at.Base {
+			whole = whole && base == at.Offset
+			at = logstate.Location{Base: base, Offset: at.Offset}
 		}
 		l.passed = append(l.passed, base)
 		if at, err = r.followProducers(l, at); err != nil {
 			return err
 		}
 	}
-	if whole && at.offset == first {
+	if whole && at.Offset == first {
 		return nil
 	}
 	// Batches are missing, as after a power loss, and may have had newer epochs. An outdated last
 	// epoch would look like divergence to other replicas; an unknown one does not.
-	l.live.epochs = nil
+	l.live.Epochs = nil
 	return r.producersAt(l, first)
 }
 
 // followProducers applies the producers and epochs of a segment's batches from a place on, and
 // returns the place behind the last one that is whole.
-func (r *recovery) followProducers(l *RecoveredLog, at place) (place, error) {
-	file, err := r.disk.Open(fileName(l.Dir, at.base, logSuffix))
+func (r *recovery) followProducers(
+	l *RecoveredLog, at logstate.Location,
+) (logstate.Location, error) {
+	file, err := r.disk.Open(filename.Of(l.Dir, at.Base, filename.LogSuffix))
 	if errors.Is(err, env.ErrNotExist) {
 		return at, nil
 	}
 	if err != nil {
 		return at, err
 	}
-	reader := batchReader{file: file, end: file.Size(), task: r.task}
-	for at.position < reader.end {
-		b, err := reader.at(at.position)
+	reader := batchfile.Reader{File: file, End: file.Size(), Task: r.task}
+	for at.Position < reader.End {
+		b, err := reader.At(at.Position)
 		if err == nil {
 			err = b.Check()
 		}
@@ -61,8 +67,8 @@ func (r *recovery) followProducers(l *RecoveredLog, at place) (place, error) {
 		if err != nil {
 			return at, errors.Join(err, file.Close())
 		}
-		l.live.note(b, at.offset)
-		at.position, at.offset = at.position+int64(len(b)), b.NextOffset()
+		l.live.Apply(b, at.Offset)
+		at.Position, at.Offset = at.Position+int64(len(b)), b.NextOffset()
 	}
 	return at, file.Close()
 }
@@ -72,6 +78,6 @@ func (r *recovery) followProducers(l *RecoveredLog, at place) (place, error) {
 // Without a snapshot nothing is known of them, which is better than something
 // old: a producer that is not known may begin anywhere.
 func (r *recovery) producersAt(l *RecoveredLog, base kafka.Offset) (err error) {
-	l.live.producers, err = producersOf(r.task, r.disk, l.Dir, base)
+	l.live.Producers, err = producer.LoadSnapshot(r.task, r.disk, l.Dir, base)
 	return err
 }

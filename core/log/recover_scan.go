@@ -10,6 +10,12 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/textfile"
 	"odradek/internal/base/logholes"
 )
 
@@ -27,14 +33,14 @@ func (r *recovery) readDirectories() error {
 		if _, _, future, ok := ParseMoveDir(entry.Name); ok && future {
 			r.found.Futures = append(r.found.Futures, entry.Name)
 		}
-		if isDeletedName(entry.Name) {
+		if filename.IsDeletedDir(entry.Name) {
 			r.found.Leftovers = append(r.found.Leftovers, entry.Name)
 			if err := r.readDeleted(entry.Name); err != nil {
 				return err
 			}
 			continue
 		}
-		topic, partition, ok := parseDirName(entry.Name)
+		topic, partition, ok := filename.ParseDir(entry.Name)
 		if !ok {
 			continue
 		}
@@ -52,23 +58,23 @@ func (r *recovery) readDirectories() error {
 
 // readDeleted takes note that a log's directory was renamed for deletion.
 func (r *recovery) readDeleted(dir string) error {
-	id, err := readMetadata(r.task, r.disk, dir)
+	id, err := textfile.ReadMetadata(r.task, r.disk, dir)
 	if err != nil {
-		if isDisk(err) {
+		if fileio.IsDiskError(err) {
 			return err
 		}
 		return nil // it was partly removed already
 	}
 	dot := strings.LastIndexByte(dir, '.')
-	_, partition, _ := parseDirName(dir[:dot])
+	_, partition, _ := filename.ParseDir(dir[:dot])
 	l, _ := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition})
 	if l == nil || l.Dir != "" || l.isDeferred() {
 		return nil
 	}
 	// A partition may have moved away and come back. Then the number that uniqueName has put into the
 	// name is from before the log was made. Kafka's are too long for one.
-	unique, err := strconv.ParseUint(strings.TrimSuffix(dir[dot+1:], deleteSuffix), 16, 64)
-	l.deleted = l.deleted || err != nil || unique > l.state.incarnation
+	unique, err := strconv.ParseUint(strings.TrimSuffix(dir[dot+1:], filename.DeleteSuffix), 16, 64)
+	l.deleted = l.deleted || err != nil || unique > l.state.Incarnation
 	return nil
 }
 
@@ -80,7 +86,7 @@ func (r *recovery) readDirectory(
 	id, corrupt, err := r.identify(dir, seen)
 	switch {
 	case err == nil:
-	case isLost(err):
+	case textfile.IsMissingOrMalformed(err):
 		empty, err := r.hasNoData(dir)
 		if errors.Is(err, env.ErrNotExist) {
 			empty, err = false, nil // a link, and what it leads to is not there
@@ -100,7 +106,7 @@ func (r *recovery) readDirectory(
 	l, _ := r.logs.Get(at)
 	switch {
 	case l == nil:
-		l = &RecoveredLog{Partition: at, state: new(state), live: new(state)}
+		l = &RecoveredLog{Partition: at, state: new(logstate.State), live: new(logstate.State)}
 		r.logs.Put(at, l)
 	case l.Dir != "":
 		r.found.Strays = append(r.found.Strays, dir)
@@ -120,7 +126,7 @@ func (r *recovery) readDirectory(
 func (r *recovery) hasNoData(dir string) (bool, error) {
 	list, err := r.listFiles(dir)
 	for _, e := range list {
-		if strings.HasSuffix(e.Name, logSuffix) && e.Size > 0 {
+		if strings.HasSuffix(e.Name, filename.LogSuffix) && e.Size > 0 {
 			return false, err
 		}
 	}
@@ -129,9 +135,10 @@ func (r *recovery) hasNoData(dir string) (bool, error) {
 
 // doom renames a directory so that it is removed.
 func (r *recovery) doom(dir string) error {
-	topic, partition, _ := parseDirName(dir)
+	topic, partition, _ := filename.ParseDir(dir)
 	for n := 0; ; n++ {
-		doomed := extendedDirName(topic, partition, fmt.Sprintf(".unfinished%d%s", n, deleteSuffix))
+		doomed := filename.ExtendedDir(topic, partition,
+			fmt.Sprintf(".unfinished%d%s", n, filename.DeleteSuffix))
 		_, err := r.disk.List(doomed)
 		if err == nil {
 			continue // an earlier start got no further
@@ -153,7 +160,7 @@ func (r *recovery) removeOthers(l *RecoveredLog, list files) error {
 			continue
 		}
 		// A .txnindex may have gone already: see retraceTransactions.
-		if err := removeIfThere(r.disk, l.Dir+"/"+e.Name); err != nil {
+		if err := fileio.RemoveIfExists(r.disk, l.Dir+"/"+e.Name); err != nil {
 			return err
 		}
 	}
@@ -163,20 +170,21 @@ func (r *recovery) removeOthers(l *RecoveredLog, list files) error {
 // owns reports whether a file belongs to the log as it is now, or is none of
 // our business.
 func (l *RecoveredLog) owns(name string) bool {
-	for _, suffix := range []string{logSuffix, indexSuffix, timeIndexSuffix} {
-		if base, ok := parseName(name, suffix); ok {
+	for _, suffix := range []string{filename.LogSuffix, filename.IndexSuffix,
+		filename.TimeIndexSuffix} {
+		if base, ok := filename.Parse(name, suffix); ok {
 			return l.hasSegment(base)
 		}
 	}
-	if base, ok := parseName(name, transactionIndexSuffix); ok {
+	if base, ok := filename.Parse(name, filename.TransactionIndexSuffix); ok {
 		return l.hasTransactionIndex(base)
 	}
-	if offset, ok := parseName(name, snapshotSuffix); ok {
+	if offset, ok := filename.Parse(name, filename.SnapshotSuffix); ok {
 		// One of a segment's start, or of a clean shutdown just now.
-		return l.hasSegment(offset) || offset == l.live.end.offset
+		return l.hasSegment(offset) || offset == l.live.End.Offset
 	}
-	return !strings.HasSuffix(name, ".tmp") && !strings.HasSuffix(name, cleanedSuffix) &&
-		!strings.HasSuffix(name, kafkaDeletedSuffix)
+	return !strings.HasSuffix(name, ".tmp") && !strings.HasSuffix(name, filename.CleanedSuffix) &&
+		!strings.HasSuffix(name, filename.KafkaDeletedSuffix)
 }
 
 func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
@@ -184,11 +192,11 @@ func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
 		return true
 	}
 	if l.chain == nil {
-		return slices.ContainsFunc(l.live.segments,
-			func(s segmentState) bool { return s.base == base })
+		return slices.ContainsFunc(l.live.Segments,
+			func(s segment.State) bool { return s.Base == base })
 	}
-	return slices.ContainsFunc(l.chain.segments,
-		func(s *segment) bool { return s.base == base })
+	return slices.ContainsFunc(l.chain.Segments,
+		func(s *segment.Segment) bool { return s.Base == base })
 }
 
 // scanBeyond takes into a log what its files have behind what is durable: it is
@@ -196,76 +204,76 @@ func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
 // is not whole ends it, as in Kafka.
 func (r *recovery) scanBeyond(l *RecoveredLog, list files) error {
 	c := l.chain
-	whole, err := r.scanSegment(l, c.active())
+	whole, err := r.scanSegment(l, c.Active())
 	if err != nil {
 		return err
 	}
 	for _, base := range list.segments() {
-		if !whole || base <= c.active().base {
+		if !whole || base <= c.Active().Base {
 			continue
 		}
-		if base < c.end() {
+		if base < c.End() {
 			continue // left over from a roll that found the disk full
 		}
-		if base > c.end() {
+		if base > c.End() {
 			break // the end of the segment before was lost
 		}
-		s := newSegment(r.files, l.Dir, base)
+		s := segment.New(r.files, l.Dir, base)
 		if _, err := r.openForScan(s); err != nil {
 			return err
 		}
-		c.active().seal()
-		c.segments = append(c.segments, s)
+		c.Active().Seal()
+		c.Segments = append(c.Segments, s)
 		if whole, err = r.scanSegment(l, s); err != nil {
 			return err
 		}
 	}
-	if c.end() < l.live.logStartOffset {
+	if c.End() < l.live.LogStartOffset {
 		// What survived ends before what may be read begins: go on from there.
 		// The old segments stay, wholly below the start, for retention to
 		// remove: this recovery may itself be cut short, and come again.
-		if _, err := c.add(l.live.logStartOffset); err != nil {
+		if _, err := c.Add(l.live.LogStartOffset); err != nil {
 			return err
 		}
-		l.live.epochs = nil // the lost batches may have had newer epochs
+		l.live.Epochs = nil // the lost batches may have had newer epochs
 	}
-	active := c.active()
-	l.live.end = place{active.base, active.size, active.next}
+	active := c.Active()
+	l.live.End = logstate.Location{Base: active.Base, Position: active.Size, Offset: active.Next}
 	return nil
 }
 
 // openForScan opens a segment of which nothing is known, with empty indexes.
-func (r *recovery) openForScan(s *segment) (size int64, err error) {
+func (r *recovery) openForScan(s *segment.Segment) (size int64, err error) {
 	if err := r.use(s); err != nil {
 		return 0, err
 	}
-	if _, err := openIndexes(s); err != nil {
+	if _, err := s.OpenIndexes(); err != nil {
 		return 0, err
 	}
-	return s.file.Size(), nil
+	return s.File.Size(), nil
 }
 
 // scanSegment takes in the batches of a segment behind its size, and cuts off
 // what follows the last whole one. It reports whether nothing was cut.
-func (r *recovery) scanSegment(l *RecoveredLog, s *segment) (whole bool, err error) {
+func (r *recovery) scanSegment(l *RecoveredLog, s *segment.Segment) (whole bool, err error) {
 	if err := r.use(s); err != nil {
 		return false, err
 	}
-	end := s.file.Size()
-	reader := batchReader{file: s.file, end: end, task: r.task}
-	for s.size < end {
-		b, err := reader.at(s.size)
+	end := s.File.Size()
+	reader := batchfile.Reader{File: s.File, End: end, Task: r.task}
+	for s.Size < end {
+		b, err := reader.At(s.Size)
 		if err == nil {
 			err = b.Check()
 		}
 		if err != nil && !errors.Is(err, batch.ErrCorrupt) && !errors.Is(err, batch.ErrShort) {
 			return false, err
 		}
-		if err != nil || b.BaseOffset() < s.next {
-			return false, s.file.Truncate(s.size)
+		if err != nil || b.BaseOffset() < s.Next {
+			return false, s.File.Truncate(s.Size)
 		}
-		l.live.note(b, s.next)
-		s.note(b, DefaultConfig().IndexIntervalBytes)
+		l.live.Apply(b, s.Next)
+		s.Track(b, DefaultConfig().IndexIntervalBytes)
 	}
 	return true, nil
 }
@@ -277,7 +285,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	l.kafkaLeft = r.found.kafka.left(l.Topic, l.Partition)
 	l.kafkaLeft.unsure = !r.found.Clean
 	if s := r.formerMetadata(l.Partition); s != nil {
-		l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint = s.logStartOffset, s.end.offset
+		l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint = s.LogStartOffset, s.End.Offset
 	}
 	start := l.kafkaLeft.logStartOffset
 	list, err := r.listFiles(l.Dir)
@@ -287,7 +295,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if err := list.mustBeWhole(l.Dir); err != nil {
 		return err
 	}
-	c := newChain(r.files, l.Dir)
+	c := segment.NewChain(r.files, l.Dir)
 	l.chain, l.touched = &c, true
 	bases, err := r.dropDeleted(l, list.segments(), start)
 	if err != nil {
@@ -301,12 +309,12 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 		return err
 	}
 	if len(bases) == 0 {
-		if _, err := c.add(0); err != nil {
+		if _, err := c.Add(0); err != nil {
 			return err
 		}
 	}
 	if known := r.before[l.Partition]; known != nil {
-		l.live.producers.recall(&known.producers)
+		l.live.Producers.MergeOlderBatches(&known.Producers)
 	}
 	if err := r.readEpochs(l); err != nil {
 		return err
@@ -317,9 +325,9 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if err := r.takeTransactionIndexes(l, list); err != nil {
 		return err
 	}
-	l.live.topic, l.live.firstDirty = l.Topic, l.kafkaLeft.firstDirty
-	l.live.logStartOffset = max(c.segments[0].base, min(start, c.end()))
-	l.state.durable.base = c.segments[0].base
+	l.live.Topic, l.live.FirstDirty = l.Topic, l.kafkaLeft.firstDirty
+	l.live.LogStartOffset = max(c.Segments[0].Base, min(start, c.End()))
+	l.state.Durable.Base = c.Segments[0].Base
 	if err := r.settle(l); err != nil {
 		return err
 	}
@@ -337,26 +345,26 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 	var scanned []logholes.Segment
 	c := l.chain
 	for i, base := range bases {
-		s := newSegment(r.files, l.Dir, base)
+		s := segment.New(r.files, l.Dir, base)
 		size, err := r.openForScan(s)
 		if err != nil {
 			return nil, err
 		}
-		if size == 0 && len(c.segments) > 0 && base < c.end() {
-			_ = s.closeFiles() // they are empty
+		if size == 0 && len(c.Segments) > 0 && base < c.End() {
+			_ = s.CloseFiles() // they are empty
 			continue           // left over from a roll that found the disk full
 		}
-		c.segments = append(c.segments, s)
+		c.Segments = append(c.Segments, s)
 		more := i+1 < len(bases)
 		keyless, err := r.scanSegmentKeeping(l, s, size, more)
 		if err != nil {
 			return nil, err
 		}
 		if more {
-			s.seal()
+			s.Seal()
 		}
 		scanned = append(scanned,
-			logholes.Segment{Base: int64(base), Next: int64(s.next), Keyless: keyless})
+			logholes.Segment{Base: int64(base), Next: int64(s.Next), Keyless: keyless})
 	}
 	return scanned, nil
 }
@@ -365,7 +373,7 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 // stopped, which it does file.delete.delay.ms later or at its next start.
 func (r *recovery) removeDeleted(l *RecoveredLog, list files) error {
 	for _, e := range list {
-		if strings.HasSuffix(e.Name, kafkaDeletedSuffix) {
+		if strings.HasSuffix(e.Name, filename.KafkaDeletedSuffix) {
 			if err := r.disk.Remove(l.Dir + "/" + e.Name); err != nil {
 				return err
 			}
@@ -380,9 +388,9 @@ func (r *recovery) dropDeleted(
 	l *RecoveredLog, bases []kafka.Offset, start kafka.Offset,
 ) ([]kafka.Offset, error) {
 	for len(bases) > 1 && bases[1] <= start {
-		s := newSegment(r.files, l.Dir, bases[0])
-		s.aborted.exists = true
-		if err := s.remove(); err != nil {
+		s := segment.New(r.files, l.Dir, bases[0])
+		s.Aborted.Exists = true
+		if err := s.Remove(); err != nil {
 			return nil, err
 		}
 		bases = bases[1:]
@@ -393,33 +401,33 @@ func (r *recovery) dropDeleted(
 // scanSegmentKeeping is scanSegment for a log of which some is known to have
 // been durable: it cuts nothing of that off. keyless describes the first batch.
 func (r *recovery) scanSegmentKeeping(
-	l *RecoveredLog, s *segment, size int64, more bool,
+	l *RecoveredLog, s *segment.Segment, size int64, more bool,
 ) (keyless bool, err error) {
-	reader := batchReader{file: s.file, end: size, task: r.task}
-	for s.size < size {
-		b, err := reader.at(s.size)
+	reader := batchfile.Reader{File: s.File, End: size, Task: r.task}
+	for s.Size < size {
+		b, err := reader.At(s.Size)
 		if err == nil {
 			err = b.Check()
 		}
 		gapless := l.Partition.Topic == kafka.MetadataTopicID()
-		if err == nil && (b.BaseOffset() < s.next || gapless && b.BaseOffset() > s.next) {
-			err = fmt.Errorf("%w: offset %d after %d", batch.ErrCorrupt, b.BaseOffset(), s.next-1)
+		if err == nil && (b.BaseOffset() < s.Next || gapless && b.BaseOffset() > s.Next) {
+			err = fmt.Errorf("%w: offset %d after %d", batch.ErrCorrupt, b.BaseOffset(), s.Next-1)
 		}
 		if err != nil {
-			if old := reader.oldMessage(s.size); old != nil {
-				return false, fmt.Errorf("%s at %d: %w", s.name, s.size, old)
+			if old := reader.LegacyMessage(s.Size); old != nil {
+				return false, fmt.Errorf("%s at %d: %w", s.Name, s.Size, old)
 			}
-			if isDisk(err) || more || s.next < l.kafkaLeft.recoveryPoint {
-				return false, scanError(s.name, s.size, err)
+			if fileio.IsDiskError(err) || more || s.Next < l.kafkaLeft.recoveryPoint {
+				return false, batchfile.WrapError(s.Name, s.Size, err)
 			}
-			return keyless, s.file.Truncate(s.size)
+			return keyless, s.File.Truncate(s.Size)
 		}
-		if s.size == 0 {
+		if s.Size == 0 {
 			records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
 			keyless = records.Next() && records.Record().Key == nil
 		}
-		l.live.note(b, s.next)
-		s.note(b, DefaultConfig().IndexIntervalBytes)
+		l.live.Apply(b, s.Next)
+		s.Track(b, DefaultConfig().IndexIntervalBytes)
 	}
 	return keyless, nil
 }

@@ -1,13 +1,12 @@
 package log
 
 import (
-	"bytes"
-	"errors"
 	"slices"
 
-	"odradek/core/batch"
-	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -18,51 +17,21 @@ import (
 // has ever written a transaction to the log directory.
 const transactionTopic = "__transaction_state"
 
-// note takes in a batch that is behind all others, which end at an offset.
-func (s *state) note(b batch.Batch, end kafka.Offset) {
-	if aborted, ok := s.producers.apply(b); ok {
-		s.aborted = append(s.aborted, aborted)
-	}
-	e := epochs{entries: s.epochs}
-	e.extend(end, b.LeaderEpoch(), b.BaseOffset())
-	s.epochs = e.entries
-}
-
-// openTransactionIndex cuts a segment's .txnindex to the entries that it durably has. It
-// reports whether they are there.
-func openTransactionIndex(s *segment) (whole bool, err error) {
-	x := &s.aborted
-	if x.stored == 0 {
-		return true, nil // a file that is there is nobody's: removeOthers
-	}
-	err = x.open()
-	if errors.Is(err, env.ErrNotExist) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	want := int64(x.stored) * transactionEntrySize
-	if x.file.Size() > want {
-		err = x.file.Truncate(want)
-	}
-	return x.file.Size() >= want, err
-}
-
 // hasTransactionIndex reports whether the segment of that base has a .txnindex.
 func (l *RecoveredLog) hasTransactionIndex(base kafka.Offset) bool {
 	if l.chain == nil {
-		return slices.ContainsFunc(l.live.segments,
-			func(s segmentState) bool { return s.base == base && s.aborted.entries > 0 })
+		return slices.ContainsFunc(l.live.Segments,
+			func(s segment.State) bool { return s.Base == base && s.Aborted.Entries > 0 })
 	}
-	return slices.ContainsFunc(l.chain.segments,
-		func(s *segment) bool { return s.base == base && s.aborted.count() > 0 })
+	return slices.ContainsFunc(l.chain.Segments,
+		func(s *segment.Segment) bool { return s.Base == base && s.Aborted.Count() > 0 })
 }
 
 // retraceTransactions finds the transactions of a log by reading all of it, where an earlier
 // version of this program passed over them.
 func (r *recovery) retraceTransactions(l *RecoveredLog) error {
-	if l.state.version == 0 || l.state.version >= firstTransactional || !r.transactional {
+	if l.state.Version == 0 || l.state.Version >= logstate.FirstTransactionalVersion ||
+		!r.transactional {
 		return nil
 	}
 	return r.retrace(l)
@@ -74,17 +43,17 @@ func (r *recovery) retrace(l *RecoveredLog) error {
 	if err != nil {
 		return err
 	}
-	found, known, err := traceTransactions(r.task, c.dir, c.segments)
+	found, known, err := traceTransactions(r.task, c.Dir, c.Segments)
 	if err != nil {
 		return err
 	}
-	for _, s := range c.segments {
-		if err := s.aborted.clear(); err != nil {
+	for _, s := range c.Segments {
+		if err := s.Aborted.Clear(); err != nil {
 			return err
 		}
 	}
-	l.live.aborted = found
-	l.live.producers.replace(&known)
+	l.live.Aborted = found
+	l.live.Producers.Replace(&known)
 	return nil
 }
 
@@ -93,15 +62,15 @@ func (r *recovery) retrace(l *RecoveredLog) error {
 //
 //sim:unreached only retrace calls it
 func traceTransactions(
-	t *task.Task, dir string, segments []*segment,
-) (found []AbortedTransaction, known producers, err error) {
-	known, err = producersOf(t, segments[0].disk, dir, segments[0].base)
+	t *task.Task, dir string, segments []*segment.Segment,
+) (found []AbortedTransaction, known producer.Table, err error) {
+	known, err = producer.LoadSnapshot(t, segments[0].Pool, dir, segments[0].Base)
 	if err != nil {
 		return nil, known, err
 	}
 	for _, s := range segments {
-		err := s.scan(t, 0, func(b scanned) error {
-			if aborted, ok := known.apply(b.batch); ok {
+		err := s.Scan(t, 0, func(b segment.Scanned) error {
+			if aborted, ok := known.Apply(b.Batch); ok {
 				found = append(found, aborted)
 			}
 			return nil
@@ -113,69 +82,31 @@ func traceTransactions(
 	return found, known, nil
 }
 
-// producersOf are the producers as a snapshot has them; none where there is none, or one that
-// can't be read.
-func producersOf(
-	t *task.Task, disk env.Disk, dir string, offset kafka.Offset,
-) (known producers, err error) {
-	bytes, err := readWhole(t, disk, fileName(dir, offset, snapshotSuffix), snapshotBytesMax)
-	if errors.Is(err, env.ErrNotExist) {
-		return producers{}, nil
-	}
-	if err != nil {
-		return producers{}, err
-	}
-	if err := known.decodeSnapshot(bytes); err != nil {
-		return producers{}, nil
-	}
-	return known, nil
-}
-
-// replace puts what is known of some producers in the place of what was, and leaves others.
-//
-//sim:unreached only an older version of this program leaves a State that calls for it
-func (s *producers) replace(known *producers) {
-	for p := known.oldest; p != nil; p = p.next {
-		mine := s.get(p.id)
-		previous, next := mine.previous, mine.next
-		*mine = *p
-		mine.previous, mine.next = previous, next
-	}
-	s.transactions = known.transactions
-}
-
 // takeTransactionIndexes checks the .txnindex files of a log that no journal knows, and that was
 // read as a whole. One that has exactly the transactions of the log stays. Others are removed, and
 // written again at the first checkpoint.
 func (r *recovery) takeTransactionIndexes(l *RecoveredLog, list files) error {
-	rest := l.live.aborted
-	l.live.aborted = nil
-	for i, s := range l.chain.segments {
-		var want []byte
+	rest := l.live.Aborted
+	l.live.Aborted = nil
+	for i, s := range l.chain.Segments {
 		n := 0
-		for ; n < len(rest) && rest[n].LastOffset < l.chain.endOf(i); n++ {
-			want = append(want, rest[n].encode()...)
+		for n < len(rest) && rest[n].LastOffset < l.chain.EndOf(i) {
+			n++
 		}
-		x, found := &s.aborted, rest[:n]
+		x, found := &s.Aborted, rest[:n]
 		rest = rest[n:]
-		var stored []byte
-		var err error
-		if n > 0 && list.size(x.name) == int64(len(want)) {
-			stored, err = readWhole(r.task, r.disk, x.name, int64(len(want)))
-		}
-		if err == nil && n > 0 && bytes.Equal(stored, want) {
-			x.restore(transactionsState{n, checksumOf(want), true})
-			x.synced = -1
+		adopted, err := x.Adopt(r.task, found, list.size(x.Name))
+		if adopted {
 			continue
 		}
-		if err == nil && list.size(x.name) >= 0 {
-			err = x.clear()
+		if err == nil && list.size(x.Name) >= 0 {
+			err = x.Clear()
 		}
 		if err != nil {
 			return err
 		}
-		l.live.aborted = append(l.live.aborted, found...)
+		l.live.Aborted = append(l.live.Aborted, found...)
 	}
-	l.live.producers.transactions.ended = nil // the highWatermark begins at the log's end
+	l.live.Producers.MarkReplicated() // the highWatermark begins at the log's end
 	return nil
 }

@@ -8,6 +8,10 @@ import (
 	"odradek/core/assert"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -22,19 +26,13 @@ func (r *Recovered) CatchUp(now kafka.Timestamp, producerExpirationMs int64) {
 		if l.Err != nil {
 			continue
 		}
-		for i := range l.state.segments {
-			l.state.segments[i].date(now)
+		for i := range l.state.Segments {
+			l.state.Segments[i].DefaultCreated(now)
 		}
-		l.state.durable.segment.date(now)
+		l.state.Durable.Segment.DefaultCreated(now)
 		if !l.known {
-			l.state.producers.expireStep(now, producerExpirationMs, l.state.producers.len())
+			l.state.Producers.ExpireStep(now, producerExpirationMs, l.state.Producers.Len())
 		}
-	}
-}
-
-func (s *segmentState) date(now kafka.Timestamp) {
-	if s.created <= 0 {
-		s.created = now
 	}
 }
 
@@ -47,7 +45,7 @@ const (
 
 // doomedSegment is a segment that is no part of the log any more.
 type doomedSegment struct {
-	segment *segment
+	segment *segment.Segment
 	// replaced is set when another segment has taken its place, and the names of its
 	// files: only its own handles are left to go.
 	replaced bool
@@ -62,7 +60,7 @@ const afterNextState = journal.Sequence(math.MaxUint64)
 // freeDoomed lets segments go once a State is durable that begins behind them.
 func (l *Log) freeDoomed(behind kafka.Offset, state journal.Sequence) {
 	for i := range l.doomed {
-		if one := &l.doomed[i]; one.after == afterNextState && one.segment.base < behind {
+		if one := &l.doomed[i]; one.after == afterNextState && one.segment.Base < behind {
 			one.after = state
 		}
 	}
@@ -98,7 +96,7 @@ func (l *Log) moveStart(to kafka.Offset) {
 	assert.That(to >= l.logStartOffset && to <= l.logEndOffset,
 		"deleting records advances logStartOffset within the log")
 	l.logStartOffset = to
-	l.epochs.cutStart(to)
+	l.epochs.TruncateFromStart(to)
 	l.notifyChange()
 	first := l.firstLive()
 	after := l.journalStart()
@@ -107,18 +105,18 @@ func (l *Log) moveStart(to kafka.Offset) {
 		after = afterNextState
 		l.writer.RequestCheckpoint()
 	}
-	for _, s := range l.chain.segments[:first] {
+	for _, s := range l.chain.Segments[:first] {
 		l.doomed = append(l.doomed, doomedSegment{segment: s, after: after})
 	}
-	l.chain.segments = slices.Delete(l.chain.segments, 0, first)
-	l.recentlyAborted = dropAborted(l.recentlyAborted, 0, l.chain.segments[0].base)
+	l.chain.Segments = slices.Delete(l.chain.Segments, 0, first)
+	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, 0, l.chain.Segments[0].Base)
 	l.sweepSoon()
 }
 
 // firstLive is the first segment that has something at or above logStartOffset.
 func (l *Log) firstLive() int {
 	first := 0
-	for first+1 < len(l.chain.segments) && l.chain.segments[first+1].base <= l.logStartOffset {
+	for first+1 < len(l.chain.Segments) && l.chain.Segments[first+1].Base <= l.logStartOffset {
 		first++
 	}
 	return first
@@ -126,7 +124,7 @@ func (l *Log) firstLive() int {
 
 // journalStart appends where the log starts, and with which segment.
 func (l *Log) journalStart() journal.Sequence {
-	base := l.chain.segments[l.firstLive()].base
+	base := l.chain.Segments[l.firstLive()].Base
 	return l.writer.Append(journal.LogStart,
 		l.logStartOffset, kafka.Position(base), nil, l.logEndOffset)
 }
@@ -147,47 +145,47 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 	if err := l.Failed(); err != nil {
 		return false, err
 	}
-	more := l.producers.expireStep(now, l.config.ProducerExpirationMs,
+	more := l.producers.ExpireStep(now, l.config.ProducerExpirationMs,
 		l.home.limits.producersPerStep)
 	n, err := l.deletable(now, highWatermark)
 	if err != nil || n == 0 {
 		return more, err
 	}
-	if n == len(l.chain.segments) {
+	if n == len(l.chain.Segments) {
 		if err := l.Roll(); err != nil {
 			return false, err
 		}
 	}
 	limit := min(n, l.home.limits.segmentsPerStep)
 	// A start may have found segments below the logStartOffset: they go, and it stays.
-	l.moveStart(max(l.chain.segments[limit].base, l.logStartOffset))
+	l.moveStart(max(l.chain.Segments[limit].Base, l.logStartOffset))
 	return more || limit < n, nil
 }
 
 // deletable counts the segments from the oldest on that may go.
 func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, error) {
-	excess := l.chain.sizeBytes() - l.config.RetentionBytes
-	for i, s := range l.chain.segments {
-		end := s.next
-		last := i == len(l.chain.segments)-1
+	excess := l.chain.SizeBytes() - l.config.RetentionBytes
+	for i, s := range l.chain.Segments {
+		end := s.Next
+		last := i == len(l.chain.Segments)-1
 		if !last {
-			end = l.chain.segments[i+1].base
+			end = l.chain.Segments[i+1].Base
 		}
-		tooBig := l.config.Delete && l.config.RetentionBytes >= 0 && excess >= s.size
+		tooBig := l.config.Delete && l.config.RetentionBytes >= 0 && excess >= s.Size
 		tooOld := l.config.Delete && l.config.RetentionMs >= 0 && l.isTooOld(s, now)
 		below := !last && end <= l.logStartOffset
-		if end > highWatermark || s.size == 0 && last || !tooBig && !tooOld && !below {
+		if end > highWatermark || s.Size == 0 && last || !tooBig && !tooOld && !below {
 			return i, nil
 		}
-		excess -= s.size
+		excess -= s.Size
 	}
-	return len(l.chain.segments), nil
+	return len(l.chain.Segments), nil
 }
 
-func (l *Log) isTooOld(s *segment, now kafka.Timestamp) bool {
-	newest := s.maxTimestamp
+func (l *Log) isTooOld(s *segment.Segment, now kafka.Timestamp) bool {
+	newest := s.MaxTimestamp
 	if newest < 0 {
-		newest = s.created // Kafka takes the file's time
+		newest = s.Created // Kafka takes the file's time
 	}
 	return int64(now-newest) > l.config.RetentionMs
 }
@@ -200,7 +198,7 @@ func (l *Log) sweepSoon() {
 		return
 	}
 	l.sweeping = true
-	l.home.Loop.Spawn("remove old segments of "+l.chain.dir, l.sweep)
+	l.home.Loop.Spawn("remove old segments of "+l.chain.Dir, l.sweep)
 }
 
 // sweep removes doomed segments one by one, once those who were reading have had
@@ -236,15 +234,16 @@ func (l *Log) removeDoomed() error {
 	s, replaced := l.doomed[0].segment, l.doomed[0].replaced
 	l.doomed[0] = doomedSegment{}
 	l.doomed = l.doomed[1:]
-	if err := s.retire(); err != nil {
-		return fmt.Errorf("close %s: %w", s.name, err)
+	if err := s.Retire(); err != nil {
+		return fmt.Errorf("close %s: %w", s.Name, err)
 	}
 	if replaced {
 		return nil
 	}
-	l.chain.dirChanged = true
-	if err := removeIfThere(l.home.Disk, fileName(l.chain.dir, s.base, snapshotSuffix)); err != nil {
+	l.chain.DirDirty = true
+	if err := fileio.RemoveIfExists(l.home.Disk,
+		filename.Of(l.chain.Dir, s.Base, filename.SnapshotSuffix)); err != nil {
 		return err
 	}
-	return s.remove()
+	return s.Remove()
 }

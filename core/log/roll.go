@@ -1,8 +1,12 @@
 package log
 
 import (
+	"math"
+
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 )
 
 // pendingSnapshot is a producer snapshot that waits to be written.
@@ -13,7 +17,7 @@ type pendingSnapshot struct {
 
 // rollIfDue begins a new segment if the batch must not go into the active one.
 func (l *Log) rollIfDue(b batch.Batch) error {
-	if !l.chain.mustRoll(b, b.LastOffset(), &l.config, l.home.Clock.Wall()) {
+	if !mustRoll(l.chain.Active(), b, &l.config, l.home.Clock.Wall()) {
 		return nil
 	}
 	if err := l.checkInodes(); err != nil && !b.IsControl() {
@@ -28,14 +32,14 @@ func (l *Log) Roll() error {
 	if err := l.Failed(); err != nil {
 		return err
 	}
-	if l.chain.active().size == 0 || l.move.frozen {
+	if l.chain.Active().Size == 0 || l.move.frozen {
 		return nil
 	}
-	old := l.chain.active()
+	old := l.chain.Active()
 	err := l.rollTo(l.logEndOffset)
-	if l.home.files.tooMany() { // retention may roll many logs in one turn
-		old.rest()
-		l.chain.active().rest()
+	if l.home.files.OverLimit() { // retention may roll many logs in one turn
+		old.CloseIfIdle()
+		l.chain.Active().CloseIfIdle()
 	}
 	return err
 }
@@ -44,15 +48,39 @@ func (l *Log) Roll() error {
 // and the producers as they are at base are saved with it: that is from where
 // Kafka would rebuild them.
 func (l *Log) rollTo(base kafka.Offset) error {
-	s, err := l.chain.add(base)
+	s, err := l.chain.Add(base)
 	if err != nil {
 		return err
 	}
-	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
-	s.overBound = s.disk.atBound()
-	l.tail.clear()
+	s.Created, s.Jitter = l.home.Clock.Wall(), l.drawJitter()
+	s.NoteRoll()
+	l.tail.Clear()
 	l.notifyChange()
-	l.snapshots = append(l.snapshots, pendingSnapshot{base, l.producers.encodeSnapshot()})
+	l.snapshots = append(l.snapshots, pendingSnapshot{base, l.producers.EncodeSnapshot()})
 	l.writer.RequestCheckpoint()
 	return nil
+}
+
+// mustRoll reports whether a batch must go into a new segment. The rules are
+// Kafka's (LogSegment.shouldRoll).
+func mustRoll(s *segment.Segment, b batch.Batch, config *Config, now kafka.Timestamp) bool {
+	last := b.LastOffset()
+	if s.Size == 0 {
+		return last-s.Base > math.MaxInt32
+	}
+	if s.Size > config.SegmentBytes-int64(len(b)) {
+		return true
+	}
+	waited := int64(now - s.Created)
+	if s.FirstTimestamp >= 0 {
+		waited = int64(b.MaxTimestamp() - s.FirstTimestamp)
+	}
+	if waited > config.rollMs()-s.Jitter {
+		return true
+	}
+	// The time index keeps one place for the entry that seals it.
+	entriesMax := config.SegmentIndexBytes / index.OffsetEntrySize
+	timesMax := config.SegmentIndexBytes/index.TimeEntrySize - 1
+	return int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax ||
+		last-s.Base > math.MaxInt32
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -43,12 +45,12 @@ func (c *Scrub) Offset() kafka.Offset { return c.next }
 // Done reports whether nothing is left to verify.
 func (c *Scrub) Done() bool {
 	l := c.log
-	return l.Failed() != nil || l.chain.status == dirAbsent ||
+	return l.Failed() != nil || l.chain.Status == segment.DirAbsent ||
 		c.filesFrom == math.MaxInt64 && !c.hasBatches()
 }
 
 func (c *Scrub) hasBatches() bool {
-	return c.next < c.end && c.log.chain.batchesFrom(c.next) != nil
+	return c.next < c.end && c.log.chain.BatchesFrom(c.next) != nil
 }
 
 // Step verifies about maxBytes; it must not be called once Done. What is corrupt appears in
@@ -72,17 +74,17 @@ func (c *Scrub) Step(t *task.Task, maxBytes int) (done Scrubbed, err error) {
 
 // verify checks batches of one segment, and its indexes once it has seen all.
 func (c *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
-	l, s := c.log, c.log.chain.batchesFrom(c.next)
+	l, s := c.log, c.log.chain.BatchesFrom(c.next)
 	if c.at.segment != s || !l.holds(&c.at) {
 		c.audit = nil
 	}
-	if c.next <= s.base {
+	if c.next <= s.Base {
 		var err error
 		if c.audit, err = newIndexAudit(t, l, s); err != nil || !l.holds(&c.audit.cursor) {
 			c.audit = nil
 			l.warnNotRebuilt(err)
 		} else {
-			c.end = max(c.end, s.next) // the audit needs every batch that has an entry
+			c.end = max(c.end, s.Next) // the audit needs every batch that has an entry
 		}
 	}
 	v := verifier{log: l, task: t, cursor: c.at}
@@ -96,15 +98,15 @@ func (c *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
 		if errors.Is(err, ErrInterrupted) {
 			return done, nil
 		}
-		if isTransient(err) {
-			t.Sleep(descriptorRetryInterval)
+		if fileio.IsTransient(err) {
+			t.Sleep(fileio.RetryInterval)
 			return done, nil
 		}
-		c.next = max(c.next, s.next)
+		c.next = max(c.next, s.Next)
 		return done, err
 	}
-	c.at, c.next = v.cursor, v.base
-	if a := c.audit; a != nil && (v.position >= v.end.position || !c.hasBatches()) {
+	c.at, c.next = v.cursor, v.Base
+	if a := c.audit; a != nil && (v.Position >= v.end.Position || !c.hasBatches()) {
 		c.audit = nil
 		done.Indexes, err = a.apply(t)
 		l.warnNotRebuilt(err)

@@ -8,44 +8,49 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
 
 // scrubTextFiles compares partition.metadata and leader-epoch-checkpoint with the log's State, and
 // rewrites them if they differ.
 func (l *Log) scrubTextFiles(t *task.Task) error {
-	if err := l.acquireQuiet(t, l.cursorAt(l.chain.active())); err != nil {
+	if err := l.acquireQuiet(t, l.cursorAt(l.chain.Active())); err != nil {
 		return err
 	}
-	defer l.maintenance.release()
-	if l.chain.status != dirDurable {
+	defer l.maintenance.Release()
+	if l.chain.Status != segment.DirDurable {
 		return nil
 	}
 	stored, err := l.epochsAreStored(t)
 	if err == nil && !stored {
-		if l.hasEpochs && !l.epochs.changed { // otherwise the file may only be outdated
-			l.home.noteRebuilt(l.chain.dir + "/" + epochsName)
+		if l.hasEpochs && !l.epochs.Dirty { // otherwise the file may only be outdated
+			l.home.noteRebuilt(l.chain.Dir + "/" + filename.LeaderEpochs)
 		}
-		l.epochs.changed = true
+		l.epochs.Dirty = true
 		l.writer.RequestCheckpoint()
 	}
 	return cmp.Or(err, l.scrubMetadata(t))
 }
 
 func (l *Log) scrubMetadata(t *task.Task) error {
-	disk, name := l.home.Disk, l.chain.dir+"/"+metadataName
-	text, err := readWhole(t, disk, name, textBytesMax)
+	disk, name := l.home.Disk, l.chain.Dir+"/"+filename.PartitionMetadata
+	text, err := textfile.Read(t, disk, name)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
-	want := encodeMetadata(l.partition.Topic)
+	want := textfile.EncodeMetadata(l.partition.Topic)
 	if bytes.Equal(text, want) || bytes.Equal(text, want[:len(want)-1]) { // Kafka writes no newline
 		return nil
 	}
-	if err := replaceFile(t, disk, name, want); err != nil {
+	if err := fileio.Replace(t, disk, name, want); err != nil {
 		return l.rebuildFailed(name, err)
 	}
-	l.chain.dirChanged = true
+	l.chain.DirDirty = true
 	l.writer.RequestCheckpoint()
 	l.home.noteRebuilt(name)
 	return nil
@@ -54,18 +59,19 @@ func (l *Log) scrubMetadata(t *task.Task) error {
 // scrubSnapshot rebuilds the producer snapshot at an offset if it is corrupt. A missing one is not
 // an error: recovery writes none for the segments that it restores.
 func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
-	s, name := l.chain.segments[l.chain.find(offset)], fileName(l.chain.dir, offset, snapshotSuffix)
+	s, name := l.chain.Segments[l.chain.Find(offset)],
+		filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
 	at := l.cursorAt(s)
-	stored, err := readWhole(t, l.home.Disk, name, snapshotBytesMax)
+	stored, err := producer.ReadSnapshot(t, l.home.Disk, name)
 	l.integrity.scanned += int64(len(stored))
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}
-	var known producers
-	if err != nil || known.decodeSnapshot(stored) == nil {
+	var known producer.Table
+	if err != nil || known.DecodeSnapshot(stored) == nil {
 		return err
 	}
-	if offset == s.base {
+	if offset == s.Base {
 		if known, err = l.producersAtStart(t, s, l.canReplayFrom); err != nil {
 			return err
 		}
@@ -73,19 +79,19 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	if err := l.acquireQuiet(t, at); err != nil {
 		return err
 	}
-	defer l.maintenance.release()
+	defer l.maintenance.Release()
 	if offset == l.logEndOffset {
 		known = l.producers
 	}
-	if offset == s.base || offset == l.logEndOffset {
-		err = replaceFile(t, l.home.Disk, name, known.encodeSnapshot())
+	if offset == s.Base || offset == l.logEndOffset {
+		err = fileio.Replace(t, l.home.Disk, name, known.EncodeSnapshot())
 	} else {
-		err = removeIfThere(l.home.Disk, name) // it is from an earlier shutdown
+		err = fileio.RemoveIfExists(l.home.Disk, name) // it is from an earlier shutdown
 	}
 	if err != nil {
 		return l.rebuildFailed(name, err)
 	}
-	l.chain.dirChanged = true
+	l.chain.DirDirty = true
 	l.writer.RequestCheckpoint()
 	l.home.noteRebuilt(name)
 	return nil
@@ -94,7 +100,7 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 // snapshotsFrom lists the offsets of the snapshot files from an offset on.
 func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offset) {
 	for _, entry := range entries {
-		if offset, ok := parseName(entry.Name, snapshotSuffix); ok && offset >= from {
+		if offset, ok := filename.Parse(entry.Name, filename.SnapshotSuffix); ok && offset >= from {
 			offsets = append(offsets, offset)
 		}
 	}
@@ -107,8 +113,8 @@ func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offs
 func (c *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	l := c.log
 	if c.snapshots == nil {
-		c.filesFrom = l.chain.segments[l.chain.find(c.filesFrom)].base
-		entries, err := l.home.Disk.List(l.chain.dir)
+		c.filesFrom = l.chain.Segments[l.chain.Find(c.filesFrom)].Base
+		entries, err := l.home.Disk.List(l.chain.Dir)
 		snapshots := snapshotsFrom(entries, c.filesFrom)
 		c.snapshots = &snapshots
 		if err == nil || errors.Is(err, env.ErrNotExist) {
@@ -123,10 +129,10 @@ func (c *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	if c.filesFrom >= end {
 		return
 	}
-	first, last := l.chain.find(c.filesFrom), l.chain.find(end-1)
-	for _, s := range slices.Clone(l.chain.segments[first : last+1]) {
-		if s.base >= c.filesFrom && s.aborted.count() > 0 {
-			l.integrity.scanned += int64(s.aborted.stored) * transactionEntrySize
+	first, last := l.chain.Find(c.filesFrom), l.chain.Find(end-1)
+	for _, s := range slices.Clone(l.chain.Segments[first : last+1]) {
+		if s.Base >= c.filesFrom && s.Aborted.Count() > 0 {
+			l.integrity.scanned += s.Aborted.StoredBytes()
 			l.warnNotRebuilt(l.verifyTransactionIndex(t, s))
 		}
 	}

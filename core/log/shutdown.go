@@ -9,6 +9,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/segment"
+	"odradek/core/log/internal/textfile"
 	"odradek/core/order"
 	"odradek/core/task"
 	"odradek/internal/base/textsum"
@@ -39,7 +42,7 @@ func (l *Log) Left() (left Left, ok bool) {
 	}
 	return Left{topic: l.topic, partition: l.partition, recoveryPoint: l.logEndOffset,
 		logStartOffset: l.logStartOffset, firstDirty: l.compaction.firstDirty,
-		state: l.lastState, absent: l.chain.status == dirAbsent}, l.lastState != nil
+		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, l.lastState != nil
 }
 
 // Left is what there is to leave of the recovered logs while none was opened. Nobody may have found
@@ -102,9 +105,9 @@ func (r *RecoveredLog) left() Left {
 		return r.kafkaLeft
 	}
 	s := *r.state
-	s.syncedSequence, s.truncated = 0, false
-	return Left{topic: r.Topic, partition: r.Partition, recoveryPoint: s.end.offset,
-		logStartOffset: s.logStartOffset, firstDirty: s.firstDirty, state: s.encode(nil),
+	s.SyncedSequence, s.Truncated = 0, false
+	return Left{topic: r.Topic, partition: r.Partition, recoveryPoint: s.End.Offset,
+		logStartOffset: s.LogStartOffset, firstDirty: s.FirstDirty, state: s.Encode(nil),
 		absent: r.absent}
 }
 
@@ -119,12 +122,12 @@ func (r *RecoveredLog) left() Left {
 func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.BrokerEpoch,
 	logs []Left) error {
 	mark, err := journal.WriteStates(t, disk, run, lastStates(logs))
-	var sums checkpointSums
+	var sums textfile.CheckpointSums
 	if err == nil {
 		sums, err = writeCheckpoints(t, disk, logs)
 	}
 	if err == nil && !slices.ContainsFunc(logs, func(l Left) bool { return l.unsure }) {
-		err = writeCleanShutdown(t, disk, brokerEpoch, mark, sums)
+		err = textfile.WriteCleanShutdown(t, disk, brokerEpoch, mark, sums)
 	}
 	if err == nil {
 		err = journal.NeedNoMore(t, disk)
@@ -151,7 +154,9 @@ func lastStates(logs []Left) iter.Seq[journal.Entry] {
 }
 
 // writeCheckpoints writes the files by which Kafka knows how far each log goes.
-func writeCheckpoints(t *task.Task, disk env.Disk, logs []Left) (sums checkpointSums, _ error) {
+func writeCheckpoints(
+	t *task.Task, disk env.Disk, logs []Left,
+) (sums textfile.CheckpointSums, _ error) {
 	logs = slices.Clone(logs)
 	order.Sort(logs, func(a, b Left) int {
 		if a.topic != b.topic {
@@ -162,7 +167,7 @@ func writeCheckpoints(t *task.Task, disk env.Disk, logs []Left) (sums checkpoint
 	var recovery, start, cleaned []PartitionOffset
 	for _, l := range logs {
 		line := func(offset kafka.Offset) PartitionOffset {
-			return PartitionOffset{l.topic, l.partition.Partition, offset}
+			return PartitionOffset{Topic: l.topic, Partition: l.partition.Partition, Offset: offset}
 		}
 		if l.recoveryPoint >= 0 {
 			recovery = append(recovery, line(l.recoveryPoint))
@@ -175,38 +180,11 @@ func writeCheckpoints(t *task.Task, disk env.Disk, logs []Left) (sums checkpoint
 		}
 	}
 	for i, offsets := range [][]PartitionOffset{recovery, start, cleaned} {
-		text := encodeOffsets(offsets)
-		if err := replaceFile(t, disk, checkpointNames()[i], text); err != nil {
+		text := textfile.EncodeOffsets(offsets)
+		if err := fileio.Replace(t, disk, textfile.CheckpointNames()[i], text); err != nil {
 			return sums, err
 		}
 		sums[i] = textsum.Sum(text)
 	}
 	return sums, disk.SyncDir(t, "")
-}
-
-// cleanShutdownFormat is the file by which Kafka knows that a log directory was left in order,
-// and need not look into its logs. Whoever starts on the directory removes it. It also has
-// the mark of the states that the run has left, and checksums: Kafka ignores those fields.
-const cleanShutdownFormat = `{"version":0,"brokerEpoch":%d,"odradekStates":"%s",%s,` +
-	`"odradekChecksum":"` + textsum.Placeholder + `"}`
-
-func writeCleanShutdown(
-	t *task.Task, disk env.Disk, brokerEpoch kafka.BrokerEpoch, mark string, sums checkpointSums,
-) error {
-	text := textsum.Seal(fmt.Appendf(nil, cleanShutdownFormat, brokerEpoch, mark, sums))
-	err := replaceFile(t, disk, shutdownName, text)
-	if err == nil {
-		err = disk.SyncDir(t, "")
-	}
-	return err
-}
-
-// cleanShutdownEpoch is the epoch of the broker who has written the file, -1 if it does not say.
-func cleanShutdownEpoch(text string) kafka.BrokerEpoch {
-	epoch := kafka.BrokerEpoch(-1)
-	_, digits, found := strings.Cut(text, `"brokerEpoch":`)
-	if _, err := fmt.Sscanf(digits, "%d", &epoch); !found || err != nil {
-		return -1
-	}
-	return epoch
 }

@@ -6,6 +6,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -24,19 +26,19 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	defer l.allowSwaps()
 	l.truncating = true
 	defer func() { l.truncating = false }()
-	if offset < l.chain.segments[0].base {
+	if offset < l.chain.Segments[0].Base {
 		if err := l.removeAllDoomed(t); errors.Is(err, env.ErrNoSpace) {
 			return err // a checkpoint may be refused, and has forgotten nothing then
 		} else if err != nil {
 			return l.startFailed(offset, err)
 		}
 	}
-	l.acquireToCut(t, max(offset, l.chain.segments[0].base))
-	defer l.maintenance.release()
+	l.acquireToCut(t, max(offset, l.chain.Segments[0].Base))
+	defer l.maintenance.Release()
 	if err := l.Failed(); err != nil {
 		return err
 	}
-	if l.chain.segments[0].base <= offset && offset < l.logStartOffset {
+	if l.chain.Segments[0].Base <= offset && offset < l.logStartOffset {
 		// The files still have that offset. Within a batch the log then ends where that begins.
 		l.setStart(offset)
 		if err := l.truncate(t, offset); err != nil {
@@ -52,7 +54,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)
 	}
-	s, err := l.chain.addAnywhere(offset)
+	s, err := l.chain.AddUnordered(offset)
 	if errors.Is(err, env.ErrNoSpace) {
 		return err
 	}
@@ -65,7 +67,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 // startFailed fails the journal, if there is an error.
 func (l *Log) startFailed(offset kafka.Offset, err error) error {
 	if err != nil && l.Failed() == nil {
-		err = fmt.Errorf("reset %s to start at offset %d: %w", l.chain.dir, offset, err)
+		err = fmt.Errorf("reset %s to start at offset %d: %w", l.chain.Dir, offset, err)
 		l.home.Journal.Fail(err)
 	}
 	return err
@@ -100,29 +102,29 @@ func (l *Log) removeAllDoomed(t *task.Task) error {
 
 // startWith gives an empty log another first segment, which was just made. The journal comes after
 // the new files and before the old ones go: what a crash leaves is the log before it, or after it.
-func (l *Log) startWith(t *task.Task, s *segment) error {
-	s.created, s.jitter = l.home.Clock.Wall(), l.drawJitter()
-	sync := func() error { return l.chain.sync(t) }
-	if err := retry(t, sync); err != nil {
+func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
+	s.Created, s.Jitter = l.home.Clock.Wall(), l.drawJitter()
+	sync := func() error { return l.chain.Sync(t) }
+	if err := fileio.Retry(t, sync); err != nil {
 		return err
 	}
-	before, back := l.chain.segments[:len(l.chain.segments)-1], s.base < l.logEndOffset
-	l.chain.segments = []*segment{s}
-	l.setStart(s.base)
-	l.logEndOffset, l.flushedEndOffset = s.base, s.base
+	before, back := l.chain.Segments[:len(l.chain.Segments)-1], s.Base < l.logEndOffset
+	l.chain.Segments = []*segment.Segment{s}
+	l.setStart(s.Base)
+	l.logEndOffset, l.flushedEndOffset = s.Base, s.Base
 	l.notifyChange()
 	l.snapshots, l.recentlyAborted = nil, nil
-	l.epochs.entries, l.epochs.changed = nil, true
+	l.epochs.Entries, l.epochs.Dirty = nil, true
 	l.compaction.cut(kafka.NoOffset)
-	l.producers.clear()
-	l.tail.clear()
-	l.reads.clear()
+	l.producers.Clear()
+	l.tail.Clear()
+	l.reads.Clear()
 	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.pointNow()
 	if err := l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 		return err
 	}
 	for _, old := range before {
-		if err := errors.Join(old.retire(), old.remove()); err != nil {
+		if err := errors.Join(old.Retire(), old.Remove()); err != nil {
 			return err
 		}
 	}
@@ -133,6 +135,6 @@ func (l *Log) startWith(t *task.Task, s *segment) error {
 	if err := l.dropSnapshots(t, kafka.NoOffset); err != nil {
 		return err
 	}
-	l.chain.dirChanged = true
-	return retry(t, sync)
+	l.chain.DirDirty = true
+	return fileio.Retry(t, sync)
 }

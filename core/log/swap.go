@@ -7,6 +7,10 @@ import (
 
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -45,18 +49,18 @@ import (
 // swap puts the segments that were made in the place of a group, and waits until that
 // is durable. firstDirty is where the log is dirty then. ErrInterrupted: the group is
 // not in the log any more as it was.
-func (l *Log) swap(t *task.Task, p *pass, group []*segment, firstDirty kafka.Offset) error {
+func (l *Log) swap(t *task.Task, p *pass, group []*segment.Segment, firstDirty kafka.Offset) error {
 	if err := l.awaitSwapRoom(t); err != nil {
 		return err
 	}
 	sequence, err := l.beginSwap(t, p, group, firstDirty)
-	l.maintenance.release()
+	l.maintenance.Release()
 	if err != nil {
 		return err
 	}
 	// The lock is free: the commit may have to wait for a file that is given up only
 	// after a checkpoint of this log.
-	made := segmentsOf(l.chain.segments, l.compaction.swapping)
+	made := segmentsOf(l.chain.Segments, l.compaction.swapping)
 	err = l.home.Journal.Await(t, sequence, kafka.Never)
 	if err == nil {
 		err = l.nameSwapped(t, group, made)
@@ -65,7 +69,7 @@ func (l *Log) swap(t *task.Task, p *pass, group []*segment, firstDirty kafka.Off
 		l.home.Journal.Fail(err) // nothing may follow a swap that is not known to be durable
 	}
 	for _, s := range group {
-		s.obsolete = true
+		s.Obsolete = true
 	}
 	l.compaction.swapping = nil
 	l.compaction.swapped.Broadcast()
@@ -74,10 +78,10 @@ func (l *Log) swap(t *task.Task, p *pass, group []*segment, firstDirty kafka.Off
 }
 
 // segmentsOf finds segments by their bases.
-func segmentsOf(all []*segment, bases []kafka.Offset) []*segment {
-	var found []*segment
+func segmentsOf(all []*segment.Segment, bases []kafka.Offset) []*segment.Segment {
+	var found []*segment.Segment
 	for _, s := range all {
-		if slices.Contains(bases, s.base) {
+		if slices.Contains(bases, s.Base) {
 			found = append(found, s)
 		}
 	}
@@ -90,25 +94,25 @@ func (l *Log) awaitSwapRoom(t *task.Task) error {
 		if err := l.home.Journal.AwaitReadyForSwap(t, l.stateSize); err != nil {
 			return err
 		}
-		l.maintenance.acquire(t)
+		l.maintenance.Acquire(t)
 		if !errors.Is(l.home.Journal.ReadyForSwap(l.stateSize), journal.ErrCongested) {
 			return nil
 		}
-		l.maintenance.release()
+		l.maintenance.Release()
 	}
 }
 
 // beginSwap makes the new segments the log's, and appends the State that says so.
 // The maintenance lock is held.
 func (l *Log) beginSwap(
-	t *task.Task, p *pass, group []*segment, firstDirty kafka.Offset,
+	t *task.Task, p *pass, group []*segment.Segment, firstDirty kafka.Offset,
 ) (journal.Sequence, error) {
 	background := l.config.FlushPolicy == Background
 	before := l.state()
 	if background {
 		// As for a checkpoint: the State has to be that of the durable point.
-		before.syncedSequence, before.durable = l.home.Journal.Appended(), l.pointNow()
-		before.producers = l.producers.clone()
+		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.pointNow()
+		before.Producers = l.producers.Clone()
 		if err := l.syncFiles(t); err != nil {
 			return 0, err
 		}
@@ -116,10 +120,10 @@ func (l *Log) beginSwap(
 	if err := p.check(); err != nil {
 		return 0, err
 	}
-	if _, ok := l.chain.at(group); !ok {
+	if _, ok := l.chain.IndexOf(group); !ok {
 		return 0, ErrInterrupted // retention has let go of some
 	}
-	if group[len(group)-1].base >= l.durable.base {
+	if group[len(group)-1].Base >= l.durable.Base {
 		return 0, ErrInterrupted // the log was cut, and has grown again
 	}
 	if p.thin.ExpiredEnd > 0 && p.hold() {
@@ -127,30 +131,30 @@ func (l *Log) beginSwap(
 	}
 	// From here on the names mean other files: whoever still reads the old ones has to
 	// have them open.
-	if err := keepAllOpen(group); err != nil {
+	if err := segment.KeepAllOpen(group); err != nil {
 		return 0, err
 	}
 	made := l.compaction.made
 	l.compaction.made = nil
 	for _, s := range made {
-		s.compacting = false
-		l.compaction.swapping = append(l.compaction.swapping, s.base)
+		s.Compacting = false
+		l.compaction.swapping = append(l.compaction.swapping, s.Base)
 	}
 	l.compaction.firstDirty = firstDirty
 	l.compaction.noteSwap(p)
 	l.notifyChange()
-	behind := l.chain.endOf(slices.Index(l.chain.segments, group[len(group)-1]))
-	l.recentlyAborted = dropAborted(l.recentlyAborted, group[0].base, behind)
-	before.aborted = dropAborted(before.aborted, group[0].base, behind)
-	l.chain.replace(group, made)
-	l.reads.clear()
+	behind := l.chain.EndOf(slices.Index(l.chain.Segments, group[len(group)-1]))
+	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, group[0].Base, behind)
+	before.Aborted = producer.DropAborted(before.Aborted, group[0].Base, behind)
+	l.chain.Replace(group, made)
+	l.reads.Clear()
 	l.cold = coldRange{}
 	var sequence journal.Sequence
 	if background {
-		before.swap(group, made)
-		before.firstDirty, before.swapping = firstDirty, l.compaction.swapping
-		sequence = l.journalEncoded(before.encode(make([]byte, 0, l.stateSize)))
-		if l.logStartOffset > before.logStartOffset {
+		before.Swap(group, made)
+		before.FirstDirty, before.Swapping = firstDirty, l.compaction.swapping
+		sequence = l.journalEncoded(before.Encode(make([]byte, 0, l.stateSize)))
+		if l.logStartOffset > before.LogStartOffset {
 			sequence = l.journalStart() // it has moved meanwhile
 		}
 	} else {
@@ -162,57 +166,35 @@ func (l *Log) beginSwap(
 	return sequence, nil
 }
 
-// swap puts segments in the place of others in a State that was made before.
-func (s *state) swap(group, made []*segment) {
-	first := slices.IndexFunc(s.segments,
-		func(known segmentState) bool { return known.base == group[0].base })
-	var states []segmentState
-	for _, one := range made {
-		states = append(states, one.state())
-	}
-	s.segments = slices.Replace(s.segments, first, first+len(group), states...)
-}
-
 // nameSwapped gives the new segments' files their names, and removes those of the old
 // ones. The State that says so is committed. Any error means that the device is going.
-func (l *Log) nameSwapped(t *task.Task, group, made []*segment) error {
+func (l *Log) nameSwapped(t *task.Task, group, made []*segment.Segment) error {
 	err := l.renameMade(group, made)
 	if err == nil {
-		err = l.home.Disk.SyncDir(t, l.chain.dir)
+		err = l.home.Disk.SyncDir(t, l.chain.Dir)
 	}
 	if err != nil {
-		return fmt.Errorf("swap segments of %s: %w", l.chain.dir, err)
+		return fmt.Errorf("swap segments of %s: %w", l.chain.Dir, err)
 	}
 	return nil
 }
 
-func (l *Log) renameMade(group, made []*segment) error {
+func (l *Log) renameMade(group, made []*segment.Segment) error {
 	for _, s := range made {
-		plain := newSegment(l.home.files, l.chain.dir, s.base)
-		names := [][2]*string{{&s.times.name, &plain.times.name},
-			{&s.offsets.name, &plain.offsets.name}, {&s.name, &plain.name}}
-		if s.aborted.exists {
-			names = append(names, [2]*string{&s.aborted.name, &plain.aborted.name})
-		} else {
-			s.aborted.name = plain.aborted.name // a truncation can make the segment the active one
-		}
-		for _, name := range names {
-			if err := l.home.Disk.Rename(*name[0], *name[1]); err != nil {
-				return fmt.Errorf("rename %s: %w", *name[0], err)
-			}
-			*name[0] = *name[1]
+		if err := s.RenameCleaned(l.chain.Dir); err != nil {
+			return err
 		}
 	}
 	for _, s := range group {
-		at := slices.IndexFunc(made, func(m *segment) bool { return m.base == s.base })
+		at := slices.IndexFunc(made, func(m *segment.Segment) bool { return m.Base == s.Base })
 		if at >= 0 {
-			if err := s.removeTransactionIndex(made[at]); err != nil {
+			if err := s.RemoveTransactionIndex(made[at]); err != nil {
 				return err
 			}
 			continue
 		}
-		name := fileName(l.chain.dir, s.base, snapshotSuffix)
-		if err := errors.Join(s.remove(), removeIfThere(l.home.Disk, name)); err != nil {
+		name := filename.Of(l.chain.Dir, s.Base, filename.SnapshotSuffix)
+		if err := errors.Join(s.Remove(), fileio.RemoveIfExists(l.home.Disk, name)); err != nil {
 			return err
 		}
 	}

@@ -1,93 +1,26 @@
 package log
 
 import (
+	"errors"
 	"slices"
 
-	"odradek/core/assert"
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
+	"odradek/core/task"
 )
 
-// A transaction's records are in the log like any others, from the first one on. A
-// control batch of its producer's, the end marker, says what becomes of them:
-//
-//	offset   10       11       12       13       14        15
-//	        | a: x1 | b: y1 | a: x2 | b: y2 | a abort | b: y3 |
-//	          ^ firstUnstableOffset           ^ the highWatermark passes it: now 11,
-//	                                            the first offset of b's transaction
-//
-// What is below the lastStableOffset is decided. Where the decision was to abort, the
-// segment's .txnindex says so: readers are told which producer's records to drop, and from
-// where. Source: KIP-98; Kafka's ProducerStateManager.
-
-// openTransaction is one without an end marker.
-type openTransaction struct {
-	first    kafka.Offset
-	producer kafka.ProducerID
-}
-
-// endedTransaction is one whose end marker, at last, may still be taken back.
-type endedTransaction struct{ first, last kafka.Offset }
-
-// transactions are those of a log that keep the lastStableOffset back.
-type transactions struct {
-	// open and ended are ordered by first.
-	open  []openTransaction
-	ended []endedTransaction
-	// replicated is the highWatermark as firstUnstable was last told: every marker
-	// below it is final, and no ended transaction has one there.
-	replicated kafka.Offset
-}
-
-// begin notes the first batch of a producer's transaction. It nearly always is the last.
-func (s *transactions) begin(t openTransaction) {
-	i := len(s.open)
-	for i > 0 && s.open[i-1].first > t.first {
-		i--
-	}
-	s.open = slices.Insert(s.open, i, t)
-}
-
-// end notes that a transaction's end marker is at last, and returns the offset up to which
-// all is decided once that is final: the first of the next open transaction.
-func (s *transactions) end(t openTransaction, last kafka.Offset) kafka.Offset {
-	i := slices.Index(s.open, t)
-	assert.That(i >= 0, "the log tracks each producer's open transaction")
-	s.open = slices.Delete(s.open, i, i+1)
-	at := len(s.ended)
-	for at > 0 && s.ended[at-1].first > t.first {
-		at--
-	}
-	s.ended = slices.Insert(s.ended, at, endedTransaction{t.first, last})
-	if len(s.open) > 0 {
-		return s.open[0].first
-	}
-	return last + 1
-}
-
-// firstUnstable is the first offset of the oldest transaction that is not decided below the
-// highWatermark; NoOffset if there is none.
-func (s *transactions) firstUnstable(highWatermark kafka.Offset) kafka.Offset {
-	if highWatermark > s.replicated {
-		s.replicated = highWatermark
-		s.ended = slices.DeleteFunc(s.ended,
-			func(t endedTransaction) bool { return t.last < highWatermark })
-	}
-	first := kafka.NoOffset
-	if len(s.open) > 0 {
-		first = s.open[0].first
-	}
-	if len(s.ended) > 0 && (first < 0 || s.ended[0].first < first) {
-		first = s.ended[0].first
-	}
-	return first
-}
+// AbortedTransaction is a transaction whose records a read_committed consumer discards.
+type AbortedTransaction = producer.AbortedTransaction
 
 // LastStableOffset is the first offset that a read_committed consumer may not see, given the
 // highWatermark: that, or where the oldest transaction begins whose end marker is not
 // below it. It does not wait or allocate. Source: Kafka, UnifiedLog.lastStableOffset.
 func (l *Log) LastStableOffset(highWatermark kafka.Offset) kafka.Offset {
-	first := l.producers.transactions.firstUnstable(highWatermark)
+	first := l.producers.FirstUnstableOffset(highWatermark)
 	if first < 0 {
 		return highWatermark
 	}
@@ -96,31 +29,20 @@ func (l *Log) LastStableOffset(highWatermark kafka.Offset) kafka.Offset {
 }
 
 // OpenTransactions is how many transactions have no end marker.
-func (l *Log) OpenTransactions() int { return len(l.producers.transactions.open) }
+func (l *Log) OpenTransactions() int { return l.producers.OpenTransactions() }
 
 // InTransaction reports whether a producer has an open transaction under an epoch.
 func (l *Log) InTransaction(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
-	p := l.producers.byID[id]
-	return p != nil && p.transactionStart >= 0 && p.epoch == epoch
+	return l.producers.InTransaction(id, epoch)
 }
 
 // HasLaterEpoch reports whether a producer is known by a later epoch than one.
 func (l *Log) HasLaterEpoch(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
-	p := l.producers.byID[id]
-	return p != nil && p.epoch > epoch
+	return l.producers.HasLaterEpoch(id, epoch)
 }
 
 // KnowsProducer reports whether anything is remembered of a producer.
-func (l *Log) KnowsProducer(id kafka.ProducerID) bool { return l.producers.byID[id] != nil }
-
-// restoreTransaction takes over what was saved of a producer: where its open transaction
-// begins, if it has one.
-func (s *producers) restoreTransaction(p *producer, start kafka.Offset) {
-	if p.transactionStart < 0 && start >= 0 {
-		p.transactionStart = start
-		s.transactions.begin(openTransaction{start, p.id})
-	}
-}
+func (l *Log) KnowsProducer(id kafka.ProducerID) bool { return l.producers.Has(id) }
 
 // MayEnd tells whether a coordinator may append an end marker: INVALID_PRODUCER_EPOCH if the
 // producer is at a later epoch, TRANSACTION_COORDINATOR_FENCED if a later coordinator has ended a
@@ -128,51 +50,76 @@ func (s *producers) restoreTransaction(p *producer, start kafka.Offset) {
 // is then above that of the transaction, or equal when that was ended by the same marker before.
 // Source: Kafka, ProducerAppendInfo.appendEndTxnMarker.
 func (l *Log) MayEnd(marker batch.Batch, bumped bool) kafka.ErrorCode {
-	p := l.producers.byID[marker.ProducerID()]
-	m, _, ok := batch.ReadEnd(marker)
-	assert.That(ok, "a transaction ends with a transaction marker")
-	switch {
-	case p == nil:
-		return kafka.None
-	case marker.ProducerEpoch() < p.epoch,
-		bumped && marker.ProducerEpoch() == p.epoch && p.transactionStart >= 0:
-		return kafka.ErrInvalidProducerEpoch
-	case m.CoordinatorEpoch < p.coordinatorEpoch:
-		return kafka.ErrTransactionCoordinatorFenced
-	}
-	return kafka.None
+	return l.producers.CheckMarker(marker, bumped)
 }
 
-// applyMarker takes note of an end marker. It returns the transaction that it has aborted;
-// ok is false when that had no records, or was committed.
-func (s *producers) applyMarker(b batch.Batch) (aborted AbortedTransaction, ok bool) {
-	marker, kind, found := batch.ReadEnd(b)
-	if !found {
-		return AbortedTransaction{}, false
+// AbortedTransactions appends those that have records or their end marker in [from, end) to
+// dst: who reads committed records in that range has to drop theirs. They come in the order
+// of their end markers. With a nil task it does not wait, and returns env.ErrCold if it would
+// have to. Source: Kafka, UnifiedLog.collectAbortedTransactions.
+//
+// It rebuilds an index that is corrupt. ErrCorrupt: a corrupt batch prevents that. ErrInterrupted:
+// the log was truncated, compacted or deleted during a wait.
+func (l *Log) AbortedTransactions(
+	t *task.Task, dst []AbortedTransaction, from, end kafka.Offset,
+) ([]AbortedTransaction, error) {
+	if l.failed != nil || from >= end {
+		return dst, l.failed
 	}
-	p := s.get(b.ProducerID())
-	first := p.transactionStart
-	p.enter(b.ProducerEpoch())
-	p.coordinatorEpoch, p.lastTimestamp = marker.CoordinatorEpoch, b.MaxTimestamp()
-	if first < 0 {
-		return AbortedTransaction{}, false // the marker has gone on its way twice, or too late
+	segments := l.chain.Segments[l.chain.Find(from):]
+	if t != nil {
+		segments = slices.Clone(segments) // the chain may change while this waits
+		l.home.files.BeginWalk()
+		defer l.home.files.EndWalk()
 	}
-	p.transactionStart = kafka.NoOffset
-	stable := s.transactions.end(openTransaction{first, p.id}, b.LastOffset())
-	return AbortedTransaction{ProducerID: p.id, FirstOffset: first, LastOffset: b.LastOffset(),
-		lastStableOffset: stable}, kind == batch.Abort
+	for _, s := range segments {
+		if s.Aborted.Count() == 0 {
+			continue
+		}
+		found, done, err := s.AbortedIn(t, dst, from, end)
+		for errors.Is(err, index.ErrUnverified) {
+			if t == nil {
+				return dst, env.ErrCold
+			}
+			if err = l.rebuildTransactionIndex(t, s); err == nil {
+				found, done, err = s.AbortedIn(t, dst, from, end)
+			}
+		}
+		if err != nil || done {
+			return found, err
+		}
+		dst = found
+	}
+	return dst, nil
 }
 
-// clone is a copy that goes on being what the producers are now.
-func (s *producers) clone() producers {
-	var copied producers
-	for p := s.oldest; p != nil; p = p.next {
-		other := copied.get(p.id)
-		previous, next := other.previous, other.next
-		*other = *p
-		other.previous, other.next = previous, next
+// noteAborted takes an aborted transaction into the segment that has its end marker.
+func (l *Log) noteAborted(s *segment.Segment, a AbortedTransaction) {
+	s.Aborted.Add(a)
+	l.recentlyAborted = append(l.recentlyAborted, a)
+}
+
+// restoreAborted takes over, when the log is opened, what a State says of aborted transactions
+// beyond the .txnindex files.
+func (l *Log) restoreAborted(known []AbortedTransaction) {
+	for _, a := range known {
+		if a.LastOffset >= l.chain.Segments[0].Base {
+			l.noteAborted(l.chain.Segments[l.chain.Find(a.LastOffset)], a)
+		}
 	}
-	copied.transactions = transactions{replicated: s.transactions.replicated,
-		open: slices.Clone(s.transactions.open), ended: slices.Clone(s.transactions.ended)}
-	return copied
+}
+
+// forgetAborted drops what the .txnindex files certainly have now: they were synced, and had
+// all that was below end before.
+func (l *Log) forgetAborted(end kafka.Offset) {
+	if len(l.recentlyAborted) == 0 {
+		return
+	}
+	for i, s := range l.chain.Segments {
+		newer := producer.CountAborted(l.recentlyAborted, max(end, s.Base), l.chain.EndOf(i))
+		if s.Aborted.Durable() < s.Aborted.Count()-newer {
+			return // the disk had no room for them
+		}
+	}
+	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, 0, end)
 }

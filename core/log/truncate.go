@@ -8,6 +8,11 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -23,34 +28,34 @@ import (
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	if l.failed == nil && offset < l.logEndOffset {
-		l.awaitFile(t, l.chain.segments[l.chain.find(offset)])
+		l.awaitFile(t, l.chain.Segments[l.chain.Find(offset)])
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	l.acquireToCut(t, max(offset, l.logStartOffset))
-	defer l.maintenance.release()
+	defer l.maintenance.Release()
 	if err := l.Failed(); err != nil {
 		return err
 	}
 	if offset >= l.logEndOffset {
 		// There is nothing to cut but an epoch that this replica has led, or was
 		// about to, without a batch: KAFKA-10706.
-		l.epochs.abandon(offset)
+		l.epochs.Abandon(offset)
 		return nil
 	}
 	l.truncating = true
 	defer func() { l.truncating = false }()
 	end := l.logEndOffset
 	if err := l.truncate(t, max(offset, l.logStartOffset)); err != nil {
-		err = fmt.Errorf("truncate %s to %d: %w", l.chain.dir, offset, err)
+		err = fmt.Errorf("truncate %s to %d: %w", l.chain.Dir, offset, err)
 		if !errors.Is(err, ErrCorrupt) || l.logEndOffset != end {
 			l.home.Journal.Fail(err)
 		}
 		return err
 	}
-	active := l.chain.active()
-	if active.aborted.trust == unverified {
-		active.aborted.outdated = true
+	active := l.chain.Active()
+	if !active.Aborted.IsVerified() {
+		active.Aborted.Outdated = true
 	}
 	l.rebuildSoon(active)
 	return nil
@@ -58,8 +63,8 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 
 // acquireToCut takes the maintenance lock when nothing is being sent from an offset on.
 func (l *Log) acquireToCut(t *task.Task, offset kafka.Offset) {
-	for l.maintenance.acquire(t); l.isBeingSent(t, offset); l.maintenance.acquire(t) {
-		l.maintenance.release() // the journal needs checkpoints, however long this takes
+	for l.maintenance.Acquire(t); l.isBeingSent(t, offset); l.maintenance.Acquire(t) {
+		l.maintenance.Release() // the journal needs checkpoints, however long this takes
 		t.Sleep(sentRetryInterval)
 	}
 }
@@ -79,14 +84,14 @@ func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 	if err != nil {
 		return false
 	}
-	return l.chain.segments[l.chain.find(to.base)].isSent(kafka.Position(to.position))
+	return l.chain.Segments[l.chain.Find(to.Base)].IsPinned(kafka.Position(to.Position))
 }
 
 func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if l.config.FlushPolicy == Background || l.bypass.last > l.syncedSequence {
 		// The state below must be that of the durable point: nothing else would
 		// tell what the producers were there, or give back a batch that has bypassed the journal.
-		if err := retry(t, func() error { return l.syncFiles(t) }); err != nil {
+		if err := fileio.Retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			return err
 		}
 	}
@@ -100,29 +105,29 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	// First the journal: were the files cut first, a crash would leave a log
 	// that lacks what its newest State says is durable.
 	before := l.state()
-	err = retry(t, func() error {
-		err := l.rebuildProducers(t, to.offset)
+	err = fileio.Retry(t, func() error {
+		err := l.rebuildProducers(t, to.Offset)
 		if err != nil {
-			l.producers = before.producers
+			l.producers = before.Producers
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if err := l.dropSnapshots(t, to.offset); err != nil {
+	if err := l.dropSnapshots(t, to.Offset); err != nil {
 		return err
 	}
-	l.logEndOffset = to.offset
+	l.logEndOffset = to.Offset
 	l.notifyChange()
-	l.flushedEndOffset = min(l.flushedEndOffset, to.offset)
-	l.tail.clear()
-	l.reads.clear()
-	l.compaction.cut(to.offset)
-	l.recentlyAborted = dropAborted(l.recentlyAborted, to.offset, math.MaxInt64)
-	l.epochs.cutEnd(to.offset)
-	var cut state
-	err = retry(t, func() (err error) {
+	l.flushedEndOffset = min(l.flushedEndOffset, to.Offset)
+	l.tail.Clear()
+	l.reads.Clear()
+	l.compaction.cut(to.Offset)
+	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, to.Offset, math.MaxInt64)
+	l.epochs.TruncateFromEnd(to.Offset)
+	var cut logstate.State
+	err = fileio.Retry(t, func() (err error) {
 		cut, err = l.cutState(t, before, to)
 		return err
 	})
@@ -134,93 +139,95 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if err := l.home.Journal.Await(t, l.bypass.cut, kafka.Never); err != nil {
 		return err
 	}
-	l.syncedSequence, l.durable = cut.syncedSequence, cut.durable
-	if err := l.chain.truncate(t, to.offset, to.base, to.position); err != nil {
+	l.syncedSequence, l.durable = cut.SyncedSequence, cut.Durable
+	if err := l.chain.Truncate(t, to.Offset, to.Base, to.Position); err != nil {
 		return err
 	}
 	if l.config.FlushPolicy == Background {
 		// There are no entries to replay: without a sync the old bytes might
 		// come back behind the new end.
-		return retry(t, func() error { return l.syncFiles(t) })
+		return fileio.Retry(t, func() error { return l.syncFiles(t) })
 	}
 	return nil
 }
 
 // placeOf finds the batch that holds offset.
-func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (found place, err error) {
-	err = retry(t, func() (err error) {
+func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (found logstate.Location, err error) {
+	err = fileio.Retry(t, func() (err error) {
 		found, err = l.findPlace(t, offset)
 		return err
 	})
 	return found, err
 }
 
-func (l *Log) findPlace(t *task.Task, offset kafka.Offset) (place, error) {
-	s := l.chain.segments[l.chain.find(offset)]
-	if c := s.corruptionFrom(offset); c != nil && c.Offset == offset {
-		return place{s.base, c.Position, offset}, nil
+func (l *Log) findPlace(t *task.Task, offset kafka.Offset) (logstate.Location, error) {
+	s := l.chain.Segments[l.chain.Find(offset)]
+	if c := s.CorruptionFrom(offset); c != nil && c.Offset == offset {
+		return logstate.Location{Base: s.Base, Position: c.Position, Offset: offset}, nil
 	}
-	if offset >= s.next {
-		return place{s.base, s.size, s.next}, nil
+	if offset >= s.Next {
+		return logstate.Location{Base: s.Base, Position: s.Size, Offset: s.Next}, nil
 	}
-	s.acquire() // else its file may be closed, as one at rest, while this waits for it
-	defer s.release()
-	w := walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
-	position, err := s.positionBefore(&w, max(offset, s.base))
+	s.Acquire() // else its file may be closed, as one at rest, while this waits for it
+	defer s.Release()
+	w := s.NewWalker(t)
+	position, err := s.PositionBefore(&w, max(offset, s.Base))
 	if err != nil {
-		return place{}, err
+		return logstate.Location{}, err
 	}
 	for {
-		h, err := w.at(position)
+		h, err := w.At(position)
 		if err != nil {
-			return place{}, err
+			return logstate.Location{}, err
 		}
-		if h.next > offset {
+		if h.Next > offset {
 			// Compaction may have left a gap before the batch.
-			return place{s.base, position, min(h.base, offset)}, nil
+			return logstate.Location{Base: s.Base, Position: position, Offset: min(h.Base, offset)}, nil
 		}
-		position += h.size
+		position += h.Size
 	}
 }
 
 // cutState is the state of the log when it ends at a place.
-func (l *Log) cutState(t *task.Task, before state, to place) (state, error) {
+func (l *Log) cutState(
+	t *task.Task, before logstate.State, to logstate.Location,
+) (logstate.State, error) {
 	s := before
-	s.truncated, s.end = true, to
-	s.firstDirty, s.aborted = l.compaction.firstDirty, l.recentlyAborted
-	s.epochs, s.producers = l.epochs.entries, l.producers
-	for len(s.segments) > 1 && s.segments[len(s.segments)-1].base > to.base {
-		s.segments = s.segments[:len(s.segments)-1]
+	s.Truncated, s.End = true, to
+	s.FirstDirty, s.Aborted = l.compaction.firstDirty, l.recentlyAborted
+	s.Epochs, s.Producers = l.epochs.Entries, l.producers
+	for len(s.Segments) > 1 && s.Segments[len(s.Segments)-1].Base > to.Base {
+		s.Segments = s.Segments[:len(s.Segments)-1]
 	}
-	last := &s.segments[len(s.segments)-1]
-	last.size, last.next = to.position, to.offset
-	active := l.chain.segments[l.chain.find(to.base)]
-	active.acquire()
-	defer active.release()
-	kept, err := active.aborted.below(t, to.offset)
+	last := &s.Segments[len(s.Segments)-1]
+	last.Size, last.Next = to.Position, to.Offset
+	active := l.chain.Segments[l.chain.Find(to.Base)]
+	active.Acquire()
+	defer active.Release()
+	kept, err := active.Aborted.StateBelow(t, to.Offset)
 	if err != nil {
 		return s, err
 	}
-	last.aborted = transactionsState{kept.entries, kept.sum, active.aborted.trust != unverified}
-	last.exclude(s.aborted, to.base, math.MaxInt64)
-	if to.offset >= s.durable.offset {
+	last.Aborted = kept
+	last.Aborted.Exclude(s.Aborted, to.Base, math.MaxInt64)
+	if to.Offset >= s.Durable.Offset {
 		return s, nil
 	}
 	// The files themselves are cut below what was durable, so the entries
 	// between are of no use any more.
-	offsetEntries, err := active.offsets.countBelow(t, to.offset)
+	offsetEntries, err := active.Offsets.CountBelow(t, to.Offset)
 	if err != nil {
 		return s, err
 	}
-	timeEntries, err := active.times.countBelow(t, to.offset)
+	timeEntries, err := active.Times.CountBelow(t, to.Offset)
 	if err != nil {
 		return s, err
 	}
-	s.durable = point{place: to, recount: true, segment: segmentState{
-		base: to.base, next: to.offset, size: to.position, created: active.created,
-		offsetEntries: offsetEntries, timeEntries: timeEntries,
+	s.Durable = logstate.DurablePoint{Location: to, Recount: true, Segment: segment.State{
+		Base: to.Base, Next: to.Offset, Size: to.Position, Created: active.Created,
+		OffsetEntries: offsetEntries, TimeEntries: timeEntries,
 	}}
-	s.syncedSequence = l.home.Journal.Appended()
+	s.SyncedSequence = l.home.Journal.Appended()
 	return s, nil
 }
 
@@ -232,29 +239,29 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 		return nil // it has no producers, and batches that a snapshot has replaced may be corrupt
 	}
 	known := l.producers
-	l.producers.clear()
+	l.producers.Clear()
 	from, err := l.loadSnapshot(t, end)
 	if err != nil {
 		return err
 	}
-	if first := l.chain.segments[0].base; from < first {
+	if first := l.chain.Segments[0].Base; from < first {
 		// Batches between the snapshot and the first segment have gone. A producer
 		// that is not known may begin anywhere; what is known of one must be true.
-		l.producers.clear()
+		l.producers.Clear()
 		from = first
 	}
-	for _, s := range l.chain.segments {
-		if s.next <= from || s.base >= end {
+	for _, s := range l.chain.Segments {
+		if s.Next <= from || s.Base >= end {
 			continue
 		}
-		err := s.scan(t, 0, func(b scanned) error {
-			if s.corruptionAt(b.position-1) != nil && b.batch.BaseOffset() > from {
-				l.producers.clear() // the scan skipped deleted batches
+		err := s.Scan(t, 0, func(b segment.Scanned) error {
+			if s.CorruptionAt(b.Position-1) != nil && b.Batch.BaseOffset() > from {
+				l.producers.Clear() // the scan skipped deleted batches
 			}
-			if b.batch.BaseOffset() >= from && b.batch.NextOffset() <= end {
-				_, _ = l.producers.apply(b.batch) // the .txnindex files have what was aborted
+			if b.Batch.BaseOffset() >= from && b.Batch.NextOffset() <= end {
+				_, _ = l.producers.Apply(b.Batch) // the .txnindex files have what was aborted
 			}
-			if b.batch.NextOffset() == end {
+			if b.Batch.NextOffset() == end {
 				return errStop // what is truncated may be corrupt
 			}
 			return nil
@@ -263,7 +270,7 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 			return err
 		}
 	}
-	l.producers.recall(&known)
+	l.producers.MergeOlderBatches(&known)
 	return nil
 }
 
@@ -276,15 +283,15 @@ func (l *Log) dropSnapshots(t *task.Task, end kafka.Offset) error {
 	if l.snapshotAt > end {
 		l.snapshotAt = kafka.NoOffset
 	}
-	entries, err := awaitList(t, l.home.Disk, l.chain.dir)
+	entries, err := fileio.List(t, l.home.Disk, l.chain.Dir)
 	if err != nil {
 		return err
 	}
 	dropped := false
 	for _, entry := range entries {
-		if offset, ok := parseName(entry.Name, snapshotSuffix); ok && offset > end {
+		if offset, ok := filename.Parse(entry.Name, filename.SnapshotSuffix); ok && offset > end {
 			dropped = true
-			if err := removeIfThere(l.home.Disk, l.chain.dir+"/"+entry.Name); err != nil {
+			if err := fileio.RemoveIfExists(l.home.Disk, l.chain.Dir+"/"+entry.Name); err != nil {
 				return err
 			}
 		}
@@ -292,5 +299,5 @@ func (l *Log) dropSnapshots(t *task.Task, end kafka.Offset) error {
 	if !dropped {
 		return nil
 	}
-	return l.home.Disk.SyncDir(t, l.chain.dir)
+	return l.home.Disk.SyncDir(t, l.chain.Dir)
 }

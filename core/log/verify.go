@@ -8,6 +8,10 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -52,8 +56,8 @@ func isDefect(err error) bool {
 
 // cursor is a batch boundary. Its base is the end of the batch before it.
 type cursor struct {
-	mark
-	segment *segment
+	index.Boundary
+	segment *segment.Segment
 	cuts    int
 }
 
@@ -61,7 +65,7 @@ type cursor struct {
 // truncated or repaired since.
 func (l *Log) holds(c *cursor) bool {
 	return c.segment != nil && l.Failed() == nil && !l.truncating && c.cuts == l.compaction.cuts &&
-		l.chain.segments[l.chain.find(c.segment.base)] == c.segment
+		l.chain.Segments[l.chain.Find(c.segment.Base)] == c.segment
 }
 
 // Verify checks the batches that Read would return for an offset and maxBytes, and records what is
@@ -79,7 +83,7 @@ func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offse
 		return from, err
 	}
 	l.integrity.last = v.cursor
-	return v.base, nil
+	return v.Base, nil
 }
 
 // verifier checks the batches of one segment.
@@ -88,9 +92,9 @@ type verifier struct {
 	log  *Log
 	task *task.Task
 	// end is the end of the segment at the start of the run.
-	end mark
+	end index.Boundary
 	// visit, if set, is called for each intact batch.
-	visit func(position int64, h header)
+	visit func(position int64, h batchfile.Header)
 	// window holds the file's bytes from windowAt on. read counts all bytes read.
 	window         []byte
 	windowAt, read int64
@@ -98,23 +102,23 @@ type verifier struct {
 
 func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	l := v.log
-	l.awaitFile(v.task, l.chain.batchesFrom(from))
+	l.awaitFile(v.task, l.chain.BatchesFrom(from))
 	if l.Failed() != nil || l.truncating {
 		return ErrInterrupted
 	}
-	s := l.chain.batchesFrom(from)
+	s := l.chain.BatchesFrom(from)
 	if s == nil {
-		v.cursor = cursor{mark: mark{base: from}}
+		v.cursor = cursor{Boundary: index.Boundary{Base: from}}
 		return nil
 	}
-	resumes := v.segment == s && v.base == from && l.holds(&v.cursor)
-	v.segment, v.cuts, v.end = s, l.compaction.cuts, mark{s.next, s.size}
-	s.acquire()
-	defer s.release()
-	if err := s.open(); err != nil {
+	resumes := v.segment == s && v.Base == from && l.holds(&v.cursor)
+	v.segment, v.cuts, v.end = s, l.compaction.cuts, index.Boundary{Base: s.Next, Position: s.Size}
+	s.Acquire()
+	defer s.Release()
+	if err := s.Open(); err != nil {
 		return err
 	}
-	if err := s.writeOut(); err != nil {
+	if err := s.Flush(); err != nil {
 		return l.writeFailed(err)
 	}
 	v.window, l.home.verifyBuffer = l.home.verifyBuffer[:0], nil
@@ -127,31 +131,20 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	return v.advance(from, maxBytes)
 }
 
-// batchesFrom returns the segment that Read uses for an offset, or nil. It skips segments that
-// compaction has emptied.
-func (c *chain) batchesFrom(offset kafka.Offset) *segment {
-	for _, s := range c.segments[c.find(offset):] {
-		if s.next > offset && s.size > 0 {
-			return s
-		}
-	}
-	return nil
-}
-
 // seek moves to a boundary at or before an offset. It starts after an intact batch, so that a batch
 // whose base offset has decreased is not mistaken for an earlier one.
 func (v *verifier) seek(offset kafka.Offset) error {
-	v.mark = v.segment.intactFrom(offset)
-	for limit := v.end.position; offset > v.base; {
-		position, err := v.lookUp(func(x *offsetIndex) (int64, error) {
-			return x.floor(nil, limit, offset)
+	v.Boundary = v.segment.IntactFrom(offset)
+	for limit := v.end.Position; offset > v.Base; {
+		position, err := v.lookUp(func(x *index.Offsets) (int64, error) {
+			return x.Floor(nil, limit, offset)
 		})
-		if err != nil || position <= v.position || position > limit {
+		if err != nil || position <= v.Position || position > limit {
 			return err
 		}
-		h, err := v.check(mark{v.base, position})
-		if err == nil && h.next <= offset && v.follows(h, position) {
-			v.mark = mark{h.next, position + h.size}
+		h, err := v.check(index.Boundary{Base: v.Base, Position: position})
+		if err == nil && h.Next <= offset && v.follows(h, position) {
+			v.Boundary = index.Boundary{Base: h.Next, Position: position + h.Size}
 			return nil
 		}
 		if err != nil && !isDefect(err) {
@@ -164,24 +157,24 @@ func (v *verifier) seek(offset kafka.Offset) error {
 
 // follows reports whether the offset index confirms the offsets of a batch that it points to. An
 // index written by Apache Kafka may have a later batch's offset; then the next batch confirms them.
-func (v *verifier) follows(h header, position int64) bool {
-	indexed, err := v.lookUp(func(x *offsetIndex) (int64, error) { return x.before(nil, h.next-1) })
+func (v *verifier) follows(h batchfile.Header, position int64) bool {
+	indexed, err := v.lookUp(func(x *index.Offsets) (int64, error) { return x.Before(nil, h.Next-1) })
 	if err == nil && indexed == position {
 		return true
 	}
-	next, _, err := v.header(position + h.size)
-	return err == nil && next.base == h.next
+	next, _, err := v.header(position + h.Size)
+	return err == nil && next.Base == h.Next
 }
 
 // lookUp searches the offset index. The search itself never waits, because the index could be
 // truncated meanwhile.
-func (v *verifier) lookUp(search func(*offsetIndex) (int64, error)) (int64, error) {
+func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, error) {
 	for range coldTriesMax {
 		if !v.log.holds(&v.cursor) {
 			return 0, ErrInterrupted
 		}
-		position, err := search(&v.segment.offsets)
-		if !isCold(err) {
+		position, err := search(&v.segment.Offsets)
+		if !fileio.IsCold(err) {
 			return position, err
 		}
 		v.log.noteCold(v.segment, err)
@@ -194,18 +187,18 @@ func (v *verifier) lookUp(search func(*offsetIndex) (int64, error)) (int64, erro
 
 // advance checks at least one batch that ends after from, and continues while they fit in maxBytes.
 func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
-	for first := v.position; v.position < v.end.position; {
-		if c := v.segment.corruptionAt(v.position); c != nil {
-			v.mark = c.after()
+	for first := v.Position; v.Position < v.end.Position; {
+		if after, ok := v.segment.SkipCorruption(v.Position); ok {
+			v.Boundary = after
 			continue
 		}
-		if v.base <= from {
-			first = v.position
-		} else if h, _, err := v.header(v.position); err == nil &&
-			v.position+h.size-first > maxBytes {
+		if v.Base <= from {
+			first = v.Position
+		} else if h, _, err := v.header(v.Position); err == nil &&
+			v.Position+h.Size-first > maxBytes {
 			return nil
 		}
-		h, err := v.check(v.mark)
+		h, err := v.check(v.Boundary)
 		if err != nil {
 			if err = v.isolate(h, err); err != nil {
 				return err
@@ -213,11 +206,11 @@ func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 			continue
 		}
 		if v.visit != nil {
-			v.visit(v.position, h)
+			v.visit(v.Position, h)
 		}
-		v.mark = mark{h.next, v.position + h.size}
+		v.Boundary = index.Boundary{Base: h.Next, Position: v.Position + h.Size}
 	}
-	v.base = max(v.base, v.end.base)
+	v.Base = max(v.Base, v.end.Base)
 	return nil
 }
 
@@ -229,17 +222,17 @@ func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
 	if v.read > 0 {
 		v.task.Yield()
 	}
-	want := min(verifyStepBytes, v.end.position-position)
+	want := min(verifyStepBytes, v.end.Position-position)
 	if int64(cap(v.window)) < want {
 		v.window = make([]byte, want)
 	}
 	v.window = v.window[:0]
-	n, err := v.segment.file.ReadAt(v.task, v.window[:want], kafka.Position(position))
+	n, err := v.segment.File.ReadAt(v.task, v.window[:want], kafka.Position(position))
 	switch {
 	case !v.log.holds(&v.cursor):
 		return nil, ErrInterrupted
 	case err != nil:
-		return nil, fmt.Errorf("read %s at %d: %w", v.segment.name, position, err)
+		return nil, fmt.Errorf("read %s at %d: %w", v.segment.Name, position, err)
 	case n < need:
 		return nil, errShortFile
 	}
@@ -248,33 +241,33 @@ func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
 }
 
 // header reads and checks the header at a position, and returns it with its CRC.
-func (v *verifier) header(position int64) (header, uint32, error) {
-	if position+batch.HeaderSize > v.end.position {
-		return header{}, 0, errLength
+func (v *verifier) header(position int64) (batchfile.Header, uint32, error) {
+	if position+batch.HeaderSize > v.end.Position {
+		return batchfile.Header{}, 0, errLength
 	}
 	raw, err := v.bytesAt(position, batch.HeaderSize)
 	if err != nil {
-		return header{}, 0, err
+		return batchfile.Header{}, 0, err
 	}
 	b := batch.Batch(raw[:batch.HeaderSize])
-	h := readHeader(b)
+	h := batchfile.ReadHeader(b)
 	switch {
 	case b.Magic() != batch.MagicV2:
 		err = errMagic
-	case h.size < batch.HeaderSize || position+h.size > v.end.position:
+	case h.Size < batch.HeaderSize || position+h.Size > v.end.Position:
 		err = errLength
 	default:
-		err = v.log.checkPlace(h, v.segment.base, v.end.base)
+		err = v.log.checkPlace(h, v.segment.Base, v.end.Base)
 	}
 	return h, b.CRC(), err
 }
 
 // checkPlace checks that a batch lies between two offsets and has their leader epoch.
-func (l *Log) checkPlace(h header, from, end kafka.Offset) error {
+func (l *Log) checkPlace(h batchfile.Header, from, end kafka.Offset) error {
 	switch {
-	case h.base < from || h.next <= h.base || h.next > end:
+	case h.Base < from || h.Next <= h.Base || h.Next > end:
 		return errOffsets
-	case !l.epochFits(h.next-1, h.epoch):
+	case !l.epochFits(h.Next-1, h.Epoch):
 		return errEpoch
 	}
 	return nil
@@ -283,25 +276,25 @@ func (l *Log) checkPlace(h header, from, end kafka.Offset) error {
 // epochFits reports whether the leader epoch cache allows an epoch at an offset. Without a peer to
 // settle a disagreement, only an impossible epoch counts against the batch.
 func (l *Log) epochFits(offset kafka.Offset, epoch kafka.LeaderEpoch) bool {
-	known := l.epochs.at(offset)
+	known := l.epochs.At(offset)
 	if known == epoch || known < 0 || epoch == kafka.NoLeaderEpoch || l.integrity.epochsDiffer {
 		return true
 	}
 	replicated := l.config.Replicated || l.topic == kafka.MetadataTopic
-	return !replicated && epoch >= 0 && epoch <= l.epochs.latest()
+	return !replicated && epoch >= 0 && epoch <= l.epochs.Latest()
 }
 
 // check verifies the batch at a boundary.
-func (v *verifier) check(at mark) (header, error) {
-	h, want, err := v.header(at.position)
+func (v *verifier) check(at index.Boundary) (batchfile.Header, error) {
+	h, want, err := v.header(at.Position)
 	if err != nil {
 		return h, err
 	}
-	if h.base < at.base {
+	if h.Base < at.Base {
 		return h, errOffsets
 	}
-	sum, end := uint32(0), at.position+h.size
-	for position := at.position + checksummedFrom; position < end; {
+	sum, end := uint32(0), at.Position+h.Size
+	for position := at.Position + checksummedFrom; position < end; {
 		piece, err := v.bytesAt(position, 1)
 		if err != nil {
 			return h, err
@@ -313,9 +306,9 @@ func (v *verifier) check(at mark) (header, error) {
 	if sum != want {
 		return h, errChecksum
 	}
-	if h.base > at.base { // a gap left by compaction, or an increased base offset
+	if h.Base > at.Base { // a gap left by compaction, or an increased base offset
 		next, _, err := v.header(end)
-		if err == nil && next.base < h.next {
+		if err == nil && next.Base < h.Next {
 			return h, errOverlap
 		} else if err != nil && !isDefect(err) {
 			return h, err
@@ -326,47 +319,47 @@ func (v *verifier) check(at mark) (header, error) {
 
 // isolate records the corrupt range that starts at the cursor, and moves past it. A cause that is
 // not a defect of the batch is returned.
-func (v *verifier) isolate(h header, cause error) error {
+func (v *verifier) isolate(h batchfile.Header, cause error) error {
 	if !isDefect(cause) {
 		return cause
 	}
-	position := v.position
+	position := v.Position
 	if errors.Is(cause, errOverlap) {
-		next, _, err := v.header(position + h.size)
-		if err == nil && next.base-v.base != h.next-h.base {
-			position, h = position+h.size, next // either of the two batches may be wrong
+		next, _, err := v.header(position + h.Size)
+		if err == nil && next.Base-v.Base != h.Next-h.Base {
+			position, h = position+h.Size, next // either of the two batches may be wrong
 		}
 	}
 	end, err := v.nextIntact(position, h)
 	if err != nil || !v.log.holds(&v.cursor) {
 		return errors.Join(err, interruptedIf(err == nil))
 	}
-	if c := v.segment.corruptionFrom(v.base); c != nil && c.Position > v.position &&
-		c.Position < end.position {
-		end = mark{c.Offset, c.Position}
+	if c := v.segment.CorruptionFrom(v.Base); c != nil && c.Position > v.Position &&
+		c.Position < end.Position {
+		end = index.Boundary{Base: c.Offset, Position: c.Position}
 	}
-	v.log.record(&Corruption{File: v.segment.name, Position: v.position, Offset: v.base,
-		Length: end.position - v.position, End: end.base, Cause: cause, segment: v.segment})
-	v.mark = end
+	v.log.record(v.segment, &Corruption{File: v.segment.Name, Position: v.Position, Offset: v.Base,
+		Length: end.Position - v.Position, End: end.Base, Cause: cause})
+	v.Boundary = end
 	return nil
 }
 
 // nextIntact finds an intact batch after a corrupt one that claims a size: by that size, by that
 // size with one bit flipped, or by the offset index. It returns the segment's end if there is none.
-func (v *verifier) nextIntact(position int64, corrupt header) (mark, error) {
-	length := uint32(corrupt.size - batch.PrefixSize)
-	candidates := []int64{position + corrupt.size}
+func (v *verifier) nextIntact(position int64, corrupt batchfile.Header) (index.Boundary, error) {
+	length := uint32(corrupt.Size - batch.PrefixSize)
+	candidates := []int64{position + corrupt.Size}
 	for bit := range 32 {
 		candidates = append(candidates, position+batch.PrefixSize+int64(length^1<<bit))
 	}
 	best := v.end
 	try := func(at int64) error {
-		if at < position+batch.HeaderSize || at >= best.position {
+		if at < position+batch.HeaderSize || at >= best.Position {
 			return nil
 		}
-		h, err := v.check(mark{v.base + 1, at})
+		h, err := v.check(index.Boundary{Base: v.Base + 1, Position: at})
 		if err == nil {
-			best = mark{h.base, at}
+			best = index.Boundary{Base: h.Base, Position: at}
 		} else if !isDefect(err) {
 			return err
 		}
@@ -377,8 +370,8 @@ func (v *verifier) nextIntact(position int64, corrupt header) (mark, error) {
 			return best, err
 		}
 	}
-	for at := position; at < best.position; {
-		next, err := v.lookUp(func(x *offsetIndex) (int64, error) { return x.after(at) })
+	for at := position; at < best.Position; {
+		next, err := v.lookUp(func(x *index.Offsets) (int64, error) { return x.After(at) })
 		if err == nil && next > at {
 			err = try(next)
 		}
@@ -390,28 +383,35 @@ func (v *verifier) nextIntact(position int64, corrupt header) (mark, error) {
 	return best, nil
 }
 
-// after returns the first indexed position above the given one, or 0. It does not wait.
-func (x *offsetIndex) after(position int64) (int64, error) {
-	i, err := x.search(nil, func(entry []byte) bool {
-		_, at := x.decode(entry)
-		return at > position
-	})
-	if err != nil || i == x.count() {
-		return 0, err
-	}
-	_, position, err = x.at(nil, i)
-	return position, err
-}
-
 // checkPlaces checks the offsets and leader epochs of whole batches that were read from a segment
 // at a boundary, and returns where they end. Compaction must not act on a corrupt base offset.
-func (l *Log) checkPlaces(s *segment, at mark, batches []byte) (kafka.Offset, error) {
+func (l *Log) checkPlaces(
+	s *segment.Segment, at index.Boundary, batches []byte,
+) (kafka.Offset, error) {
 	for len(batches) > 0 {
-		h := readHeader(batches)
-		if err := l.checkPlace(h, at.base, s.next); err != nil {
-			return 0, fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, s.name, at.position, err)
+		h := batchfile.ReadHeader(batches)
+		if err := l.checkPlace(h, at.Base, s.Next); err != nil {
+			return 0, fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, s.Name, at.Position, err)
 		}
-		at, batches = mark{h.next, at.position + h.size}, batches[h.size:]
+		at, batches = index.Boundary{Base: h.Next, Position: at.Position + h.Size}, batches[h.Size:]
 	}
-	return at.base, nil
+	return at.Base, nil
+}
+
+// NoteRead records a read of the offsets from from to end, and reports whether to verify them
+// first: they are in a closed segment, and were not passed to NoteVerifiedRead recently.
+func (l *Log) NoteRead(from, end kafka.Offset, now kafka.Instant) (verify bool) {
+	if active := l.chain.Segments[len(l.chain.Segments)-1]; end > active.Base {
+		active.NoteActiveRead(now)
+		return false
+	}
+	s := l.chain.BatchesFrom(from)
+	return s != nil && s.NeedsVerification(from, end, now)
+}
+
+// NoteVerifiedRead records the offsets that one call of Verify has just covered.
+func (l *Log) NoteVerifiedRead(from, end kafka.Offset, now kafka.Instant) {
+	if s := l.chain.BatchesFrom(from); s != nil && from < end {
+		s.NoteVerified(from, end, now)
+	}
 }

@@ -1,0 +1,64 @@
+package log
+
+import (
+	"errors"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
+	"odradek/core/task"
+)
+
+// LimitFiles sets how many files the home keeps open. It may briefly have a quarter more, and the
+// files of running checkpoints and of a compaction. Call it before there are logs.
+func (h *Home) LimitFiles(most int) {
+	if h.files.SetLimit(most, h.Loop, h.Journal); most > 0 {
+		h.dirty.kept = min(h.dirty.kept, most)
+		h.limits.grouped = min(h.limits.grouped, max(most/16, 2)) // a swap opens 4 files for each
+	}
+}
+
+// mayOpen reports whether a segment is open, or may be opened without waiting. The metadata log
+// never waits: the node's membership depends on it.
+func (l *Log) mayOpen(s *segment.Segment) bool {
+	return s.MayOpen() || l.topic == kafka.MetadataTopic
+}
+
+// mayAppend reports whether an append can get a descriptor without waiting.
+func (l *Log) mayAppend() bool {
+	if l.failed != nil {
+		return true // it may have no segments, and the append reports the failure
+	}
+	return l.chain.Active().MayAppend() || l.topic == kafka.MetadataTopic
+}
+
+// awaitFile waits until a segment, which may be nil, may be opened. The caller must hold no other
+// file, apart from lent ones.
+func (l *Log) awaitFile(t *task.Task, s *segment.Segment) {
+	if s != nil && !l.mayOpen(s) {
+		_ = s.Pool.Await(t, s, kafka.Never) // cannot fail without a deadline
+	}
+}
+
+// Lend reports whether a response may pin the range's file for as long as its client takes. If not,
+// the caller must copy the records; see ReadAll. Call it and pin the file before blocking.
+func (r *Range) Lend() bool {
+	return r.segment == nil || r.segment.Lend()
+}
+
+// abandonFiles lets the closer close the files of a deleted log without syncing them.
+func (l *Log) abandonFiles() {
+	for _, s := range l.chain.Segments {
+		s.Obsolete = true
+	}
+}
+
+// awaitShedding reports whether a read has failed for lack of descriptors, and if so lets the
+// closer run, so that one retry is worthwhile.
+func awaitShedding(t *task.Task, err error) bool {
+	if !errors.Is(err, env.ErrNoDescriptors) {
+		return false
+	}
+	t.Yield()
+	return true
+}

@@ -1,0 +1,64 @@
+package fileio
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/env"
+	"odradek/core/task"
+)
+
+// ReadAll reads a file of at most max bytes.
+func ReadAll(t *task.Task, disk env.Disk, name string, max int64) ([]byte, error) {
+	file, err := disk.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	if file.Size() > max {
+		return nil, fmt.Errorf("%s has %d bytes, exceeding the limit of %d",
+			name, file.Size(), max)
+	}
+	bytes := make([]byte, file.Size())
+	n, err := file.ReadAt(t, bytes, 0)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	return bytes[:n], nil
+}
+
+// Replace puts a file in place of what may be there. Its name is durable after SyncDir.
+func Replace(t *task.Task, disk env.Disk, name string, bytes []byte) error {
+	return env.ReplaceFile(t, disk, name, name+".tmp", bytes)
+}
+
+// OpenOrCreate opens a file, and creates it if it does not exist.
+func OpenOrCreate(disk env.Disk, name string) (env.File, error) {
+	file, err := disk.Open(name)
+	if errors.Is(err, env.ErrNotExist) {
+		return disk.Create(name)
+	}
+	return file, err
+}
+
+// RemoveIfExists removes a file. A missing file is not an error.
+func RemoveIfExists(disk env.Disk, name string) error {
+	if err := disk.Remove(name); err != nil && !errors.Is(err, env.ErrNotExist) {
+		return fmt.Errorf("remove %s: %w", name, err)
+	}
+	return nil
+}
+
+// RemoveFiles removes all files of a directory.
+func RemoveFiles(disk env.Disk, dir string) error {
+	entries, err := disk.List(dir)
+	for _, entry := range entries {
+		err = errors.Join(err, disk.Remove(dir+"/"+entry.Name))
+	}
+	return err
+}
+
+// IsDiskError reports whether an error is the disk's and not that of what is on it.
+func IsDiskError(err error) bool {
+	return errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace)
+}

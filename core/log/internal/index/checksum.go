@@ -1,0 +1,177 @@
+package index
+
+import (
+	"errors"
+	"hash/crc32"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/producer"
+	"odradek/core/task"
+)
+
+// A .txnindex decides which records a consumer and the cleaner discard, and Kafka's format has no
+// checksum. The log's State therefore has one for each file. The first use in a run checks the
+// whole file, and notes a checksum for each block, against which every later read is checked.
+//
+//	         load                 mismatch
+//	sealed --------> loaded -------------------> unverified <-- the State has no checksum
+//	                   ^                              |
+//	                   '--- rebuilt from the batches -'
+
+// trust is what is known about the contents of a transaction index.
+type trust uint8
+
+const (
+	// loaded: sum and blocks are right. An index without entries is always loaded.
+	loaded trust = iota
+	// sealed: sum is right, and the file has not been read yet.
+	sealed
+	// unverified: no entry may be used.
+	unverified
+)
+
+// Checksum is the sum of the CRC-32C of each entry, so that entries can be added and removed.
+type Checksum uint32
+
+func checksumOf(entries []byte) (sum Checksum) {
+	table := crc32.MakeTable(crc32.Castagnoli)
+	for ; len(entries) > 0; entries = entries[TransactionEntrySize:] {
+		sum += Checksum(crc32.Checksum(entries[:TransactionEntrySize], table))
+	}
+	return sum
+}
+
+const transactionsPerBlock = indexBlockBytes / TransactionEntrySize
+
+// ErrUnverified means that a transaction index has to be rebuilt before it is used.
+var ErrUnverified = errors.New("the transaction index is not verified")
+
+// addToBlocks adds the checksum of entry i, the last one, to those of the blocks.
+func addToBlocks(blocks []Checksum, i int, sum Checksum) []Checksum {
+	if i%transactionsPerBlock == 0 {
+		return append(blocks, sum)
+	}
+	blocks[len(blocks)-1] += sum
+	return blocks
+}
+
+// load checks a sealed index against its checksum. With a nil task it returns env.ErrCold instead.
+func (x *Transactions) load(t *task.Task) error {
+	switch {
+	case x.trust == loaded:
+		return nil
+	case t == nil:
+		return env.ErrCold
+	}
+	defer x.DropCache() // it was not checked
+	var blocks []Checksum
+	var total Checksum
+	for i := 0; x.trust == sealed && i < x.Count(); i++ {
+		entry, err := x.entry(t, i)
+		if err != nil {
+			return err
+		}
+		sum := checksumOf(entry)
+		blocks, total = addToBlocks(blocks, i, sum), total+sum
+	}
+	switch { // another task may have finished first
+	case x.trust == sealed && total == x.sum:
+		x.trust, x.blocks = loaded, blocks
+	case x.trust == sealed:
+		return x.distrust()
+	case x.trust == unverified:
+		return ErrUnverified
+	}
+	return nil
+}
+
+// Reload checks the whole file again.
+func (x *Transactions) Reload(t *task.Task) error {
+	if x.trust == loaded && x.stored > 0 {
+		x.trust, x.blocks = sealed, nil
+		x.DropCache()
+	}
+	err := x.load(t)
+	x.Suspect = x.Suspect && err != nil
+	return errors.Join(err, x.CloseIfIdle())
+}
+
+// distrust records that the file is corrupt.
+func (x *Transactions) distrust() error {
+	x.trust, x.blocks, x.Suspect = unverified, nil, true
+	x.DropCache()
+	return ErrUnverified
+}
+
+// checked returns entry i, from memory or from a block with the right checksum. ErrInterrupted: a
+// truncation has removed it.
+func (x *Transactions) checked(t *task.Task, i int) ([]byte, error) {
+	for {
+		if err := x.load(t); err != nil {
+			return nil, err
+		}
+		if i >= x.Count() {
+			return nil, ErrInterrupted
+		}
+		if i >= x.stored || x.isCached(i) {
+			return x.entry(t, i)
+		}
+		if err := x.fill(t, i); err != nil {
+			return nil, err
+		}
+		from, end := x.cachedFrom, min(x.cachedFrom+transactionsPerBlock, x.Count())
+		if x.trust != loaded || from+x.cached != min(end, x.stored) {
+			x.DropCache() // the index changed during the read
+			continue
+		}
+		pending := x.pending[:max(end-x.stored, 0)*TransactionEntrySize]
+		if checksumOf(x.cache)+checksumOf(pending) != x.blocks[from/transactionsPerBlock] {
+			return nil, x.distrust()
+		}
+	}
+}
+
+// prefix describes the first entries of an index.
+type prefix struct {
+	entries int
+	sum     Checksum
+	// lastBlock is the checksum of the entries after the last whole block.
+	lastBlock Checksum
+}
+
+// below returns the entries of the markers below an offset. Of an unverified index it returns all
+// entries, which stay until it is rebuilt.
+func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err error) {
+	p.entries, err = x.FirstFrom(t, offset)
+	whole := p.entries / transactionsPerBlock
+	if err == nil {
+		for _, sum := range x.blocks[:whole] {
+			p.sum += sum
+		}
+	}
+	for i := whole * transactionsPerBlock; err == nil && i < p.entries; i++ {
+		var entry []byte
+		if entry, err = x.checked(t, i); err == nil {
+			p.lastBlock += checksumOf(entry)
+		}
+	}
+	if errors.Is(err, ErrUnverified) {
+		return prefix{entries: x.Count()}, nil
+	}
+	p.sum += p.lastBlock
+	return p, err
+}
+
+// Exclude removes the transactions with a marker in [from, end) from what a segment's file has.
+func (s *TransactionsState) Exclude(list []producer.AbortedTransaction, from, end kafka.Offset) {
+	for _, a := range list {
+		if a.LastOffset >= from && a.LastOffset < end {
+			s.Entries--
+			s.Sum -= checksumOf(encodeAborted(a))
+		}
+	}
+}
+
+// ErrInterrupted means that the log changed during an operation that waits.
+var ErrInterrupted = errors.New("the compaction was interrupted")

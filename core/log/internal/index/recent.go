@@ -1,0 +1,41 @@
+package index
+
+import "odradek/core/kafka"
+
+// RecentReads remembers where the last reads ended, since most readers of older
+// segments go on there.
+type RecentReads struct {
+	// ends is a ring, allocated at the first read.
+	ends []recentRead
+	next int
+}
+
+const recentReadsMax = 8
+
+type recentRead struct {
+	segment kafka.Offset
+	end     Boundary
+}
+
+// Add records where a read ended in the segment with the given base offset.
+func (r *RecentReads) Add(segment kafka.Offset, end Boundary) {
+	if r.ends == nil {
+		r.ends = make([]recentRead, recentReadsMax)
+	}
+	r.ends[r.next] = recentRead{segment, end}
+	r.next = (r.next + 1) % len(r.ends)
+}
+
+// Find returns the position of an offset if a recent read of the segment ended there.
+func (r *RecentReads) Find(segment, offset kafka.Offset) (position int64, ok bool) {
+	for i := range r.ends {
+		e := &r.ends[i]
+		if e.segment == segment && e.end.Base == offset && e.end.Position > 0 {
+			return e.end.Position, true
+		}
+	}
+	return 0, false
+}
+
+// Clear forgets everything: the log was cut.
+func (r *RecentReads) Clear() { *r = RecentReads{} }

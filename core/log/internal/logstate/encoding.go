@@ -1,0 +1,206 @@
+package logstate
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/leaderepoch"
+	"odradek/core/log/internal/segment"
+)
+
+// stateVersion begins an encoded state; firstCompacted is the version that added what is
+// known of compaction, FirstTransactionalVersion that of transactions.
+const (
+	stateVersion              = 3
+	firstCompacted            = 2
+	FirstTransactionalVersion = 3
+	// deferredVersion has the layout of version 3 and marks a deferred log. Older versions of the
+	// program, which would report its directory as lost, reject it.
+	deferredVersion = 4
+)
+
+// ErrState: a State entry can't be read.
+var ErrState = errors.New("malformed log state")
+
+// Encode writes the state; little-endian, every number as 8 bytes, since it is
+// read once at boot and written some times a minute.
+func (s *State) Encode(dst []byte) []byte {
+	w := writer{slices.Grow(dst, smallStateSize)}
+	if s.Deferred {
+		w.number(deferredVersion)
+	} else {
+		w.number(stateVersion)
+	}
+	w.number(int64(s.Policy))
+	w.flag(s.Truncated)
+	w.text(s.Topic)
+	w.number(int64(s.Incarnation))
+	w.number(int64(s.SyncedSequence))
+	w.place(s.Durable.Location)
+	w.segment(&s.Durable.Segment)
+	w.flag(s.Durable.Recount)
+	w.number(int64(s.LogStartOffset))
+	w.place(s.End)
+	w.number(int64(len(s.Segments)))
+	for i := range s.Segments {
+		w.segment(&s.Segments[i])
+	}
+	w.number(int64(len(s.Epochs)))
+	for _, e := range s.Epochs {
+		w.number(int64(e.Epoch))
+		w.number(int64(e.Start))
+	}
+	w.bytes = s.Producers.AppendState(w.bytes)
+	w.number(int64(s.FirstDirty))
+	w.number(s.Swaps)
+	w.number(int64(len(s.Swapping)))
+	for _, base := range s.Swapping {
+		w.number(int64(base))
+	}
+	w.transactions(s)
+	return w.bytes
+}
+
+// Decode reads what encode wrote.
+func Decode(bytes []byte) (s State, err error) {
+	r := reader{bytes: bytes}
+	version := r.Number()
+	if version < 1 || version > deferredVersion {
+		return State{}, fmt.Errorf("%w: version %d", ErrState, version)
+	}
+	s.Deferred = version == deferredVersion
+	s.Policy = uint8(r.Number())
+	s.Truncated = r.Number() != 0
+	s.Topic = r.text()
+	s.Incarnation = uint64(r.Number())
+	s.SyncedSequence = journal.Sequence(r.Number())
+	s.Durable.Location = r.place()
+	s.Durable.Segment = r.segment()
+	s.Durable.Recount = r.Number() != 0
+	s.LogStartOffset = kafka.Offset(r.Number())
+	s.End = r.place()
+	for range r.Count(segmentStateSize) {
+		s.Segments = append(s.Segments, r.segment())
+	}
+	for range r.Count(epochStateSize) {
+		s.Epochs = append(s.Epochs,
+			leaderepoch.Entry{Epoch: kafka.LeaderEpoch(r.Number()), Start: kafka.Offset(r.Number())})
+	}
+	s.Producers.ReadState(&r)
+	s.FirstDirty = kafka.NoOffset
+	if version >= firstCompacted {
+		s.FirstDirty, s.Swaps = kafka.Offset(r.Number()), r.Number()
+		for range r.Count(8) {
+			s.Swapping = append(s.Swapping, kafka.Offset(r.Number()))
+		}
+	}
+	if s.Version = version; version >= FirstTransactionalVersion {
+		r.transactions(&s)
+	}
+	if r.short || len(r.bytes) != 0 {
+		return State{}, fmt.Errorf("%w: wrong length", ErrState)
+	}
+	if len(s.Segments) == 0 {
+		return State{}, fmt.Errorf("%w: no segment", ErrState)
+	}
+	return s, nil
+}
+
+// smallStateSize is enough for the State of a log with one segment and one producer.
+const smallStateSize = 512
+
+// Sizes of the repeated parts, in bytes, to check counts against what is there.
+const (
+	segmentStateSize = 11 * 8
+	epochStateSize   = 2 * 8
+	abortedStateSize = 4 * 8
+)
+
+type writer struct{ bytes []byte }
+
+func (w *writer) number(n int64) { w.bytes = binary.LittleEndian.AppendUint64(w.bytes, uint64(n)) }
+
+func (w *writer) flag(b bool) {
+	n := int64(0)
+	if b {
+		n = 1
+	}
+	w.number(n)
+}
+
+func (w *writer) text(s string) {
+	w.number(int64(len(s)))
+	w.bytes = append(w.bytes, s...)
+}
+
+func (w *writer) place(p Location) {
+	w.number(int64(p.Base))
+	w.number(p.Position)
+	w.number(int64(p.Offset))
+}
+
+func (w *writer) segment(s *segment.State) {
+	w.number(int64(s.Base))
+	w.number(int64(s.Next))
+	w.number(s.Size)
+	w.number(int64(s.Created))
+	w.number(int64(s.FirstTimestamp))
+	w.number(int64(s.MaxTimestamp))
+	w.number(int64(s.MaxTimestampOffset))
+	w.number(int64(s.OffsetEntries))
+	w.number(int64(s.TimeEntries))
+	w.number(int64(s.LastTimeEntry))
+	w.number(s.SinceEntry)
+}
+
+// reader reads what a writer wrote; short is set when the bytes end early.
+type reader struct {
+	bytes []byte
+	short bool
+}
+
+func (r *reader) Number() int64 {
+	if len(r.bytes) < 8 {
+		r.short, r.bytes = true, nil
+		return 0
+	}
+	n := int64(binary.LittleEndian.Uint64(r.bytes))
+	r.bytes = r.bytes[8:]
+	return n
+}
+
+// Count reads how many elements of at least size bytes follow.
+func (r *reader) Count(size int) int {
+	n := r.Number()
+	if n < 0 || n > int64(len(r.bytes)/size) {
+		r.short, r.bytes = true, nil
+		return 0
+	}
+	return int(n)
+}
+
+func (r *reader) text() string {
+	n := r.Count(1)
+	s := string(r.bytes[:n])
+	r.bytes = r.bytes[n:]
+	return s
+}
+
+func (r *reader) place() Location {
+	return Location{kafka.Offset(r.Number()), r.Number(), kafka.Offset(r.Number())}
+}
+
+func (r *reader) segment() segment.State {
+	return segment.State{
+		Base: kafka.Offset(r.Number()), Next: kafka.Offset(r.Number()), Size: r.Number(),
+		Created:        kafka.Timestamp(r.Number()),
+		FirstTimestamp: kafka.Timestamp(r.Number()), MaxTimestamp: kafka.Timestamp(r.Number()),
+		MaxTimestampOffset: kafka.Offset(r.Number()),
+		OffsetEntries:      int(r.Number()), TimeEntries: int(r.Number()),
+		LastTimeEntry: kafka.Timestamp(r.Number()), SinceEntry: r.Number(),
+	}
+}

@@ -1,0 +1,105 @@
+package logstate
+
+import (
+	"testing"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/leaderepoch"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+)
+
+func someState(t *rapid.T) State {
+	s := State{
+		Policy: uint8(rapid.IntRange(0, 1).Draw(t, "policy")), Topic: "orders",
+		Truncated: rapid.Bool().Draw(t, "truncated"), Incarnation: 1 << 63,
+		Durable: DurablePoint{Location: Location{1, 2, 3}, Recount: true,
+			Segment: segment.State{Base: 1, Size: 9}},
+		End: Location{4, 5, 6}, LogStartOffset: 7, SyncedSequence: 8,
+	}
+	for i := range rapid.IntRange(1, 3).Draw(t, "segments") {
+		s.Segments = append(s.Segments, segment.State{Base: 10, SinceEntry: int64(i)})
+	}
+	for i := range rapid.IntRange(0, 3).Draw(t, "epochs") {
+		s.Epochs = append(s.Epochs, leaderepoch.Entry{Epoch: 5, Start: kafka.Offset(i)})
+	}
+	s.FirstDirty, s.Swaps = 11, 12
+	for i := range rapid.IntRange(0, 3).Draw(t, "swapping") {
+		s.Swapping = append(s.Swapping, kafka.Offset(i))
+	}
+	for range rapid.IntRange(0, 20).Draw(t, "batches") {
+		b := batch.NewBuilder()
+		id := rapid.IntRange(1, 3).Draw(t, "producer")
+		b.Producer(kafka.ProducerID(id), 0, 0)
+		b.Append(3, nil, nil)
+		s.Producers.Apply(b.Build())
+	}
+	return s
+}
+
+func TestStateComesBack(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := someState(t)
+		encoded := s.Encode(nil)
+		decoded, err := Decode(encoded)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(encoded, decoded.Encode(nil)); diff != "" {
+			t.Fatal(diff)
+		}
+		// Bytes that somebody cut or changed are refused or read as another state,
+		// never worse than that.
+		cut := encoded[:rapid.IntRange(0, len(encoded)-1).Draw(t, "cut")]
+		if _, err := Decode(cut); err == nil {
+			t.Fatal("a state that was cut is read")
+		}
+		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
+		encoded[at] ^= byte(rapid.IntRange(1, 255).Draw(t, "bits"))
+		_, _ = Decode(encoded)
+	})
+}
+
+// States of versions that knew nothing of compaction, or of transactions, are read.
+func TestAStateOfAnEarlierVersion(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := someState(t)
+		encoded := s.Encode(nil)
+		encoded = encoded[:len(encoded)-(2+len(s.Segments))*8]
+		encoded[0] = byte(rapid.IntRange(1, 2).Draw(t, "version"))
+		if encoded[0] == 1 {
+			encoded = encoded[:len(encoded)-(3+len(s.Swapping))*8]
+			s.FirstDirty, s.Swaps, s.Swapping = kafka.NoOffset, 0, nil
+		}
+		decoded, err := Decode(encoded)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(s.Encode(nil), decoded.Encode(nil)); diff != "" {
+			t.Fatal(diff)
+		}
+	})
+}
+
+func TestSnapshotComesBack(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := someState(t)
+		encoded := s.Producers.EncodeSnapshot()
+		var decoded producer.Table
+		if err := decoded.DecodeSnapshot(encoded); err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(s.Producers.Snapshots(), decoded.Snapshots()); diff != "" {
+			t.Fatal(diff)
+		}
+		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
+		encoded[at] ^= 1
+		if err := new(producer.Table).DecodeSnapshot(encoded); err == nil {
+			t.Fatal("a snapshot that was changed is read")
+		}
+	})
+}

@@ -1,0 +1,71 @@
+package logstate
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
+)
+
+// What a State has of transactions, behind all that earlier versions have:
+//
+//	how many producers follow; each: producerId, coordinatorEpoch, transactionStart
+//	for each segment, in order: how many aborted transactions its .txnindex durably has
+//	how many aborted transactions follow; each: producerId, first, last, lastStableOffset
+//
+// Producers that never had a transaction are not among them. The last list starts with the
+// checksum of each verified .txnindex, as: entries, segment base, checksumMark, checksum. Versions
+// without checksums skip these, as they skip any transaction before the first segment.
+
+// checksumMark takes the place of a marker's offset in the record of a checksum.
+const checksumMark = -1
+
+func (w *writer) transactions(s *State) {
+	w.bytes = s.Producers.AppendTransactions(w.bytes)
+	sums := 0
+	for i := range s.Segments {
+		known := s.Segments[i].Aborted
+		if w.number(int64(known.Entries)); known.Entries > 0 && known.Verified {
+			sums++
+		}
+	}
+	w.number(int64(sums + len(s.Aborted)))
+	for i := range s.Segments {
+		if known := s.Segments[i].Aborted; known.Entries > 0 && known.Verified {
+			w.number(int64(known.Entries))
+			w.number(int64(s.Segments[i].Base))
+			w.number(checksumMark)
+			w.number(int64(known.Sum))
+		}
+	}
+	for _, a := range s.Aborted {
+		w.number(int64(a.ProducerID))
+		w.number(int64(a.FirstOffset))
+		w.number(int64(a.LastOffset))
+		w.number(int64(a.LastStableOffset))
+	}
+}
+
+func (r *reader) transactions(s *State) {
+	s.Producers.ReadTransactions(r)
+	for i := range s.Segments {
+		s.Segments[i].Aborted.Entries = int(max(r.Number(), 0))
+	}
+	segments := s.Segments
+	for range r.Count(abortedStateSize) {
+		first, second, third, fourth := r.Number(), r.Number(), r.Number(), r.Number()
+		if third != checksumMark {
+			s.Aborted = append(s.Aborted, producer.AbortedTransaction{ProducerID: kafka.ProducerID(first),
+				FirstOffset: kafka.Offset(second), LastOffset: kafka.Offset(third),
+				LastStableOffset: kafka.Offset(fourth)})
+			continue
+		}
+		for len(segments) > 0 && segments[0].Base < kafka.Offset(second) {
+			segments = segments[1:]
+		}
+		// An older version may have kept the record and changed the file.
+		if len(segments) > 0 && segments[0].Base == kafka.Offset(second) &&
+			segments[0].Aborted.Entries == int(first) {
+			segments[0].Aborted.Sum, segments[0].Aborted.Verified = index.Checksum(fourth), true
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package producer
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/task"
+)
+
+// A .snapshot file holds the producers as they were at the offset that is its
+// name, in Kafka's format, big-endian:
+//
+//	0           2          6            10
+//	+-----------+----------+------------+---------+---------+
+//	| version   | CRC-32C  | entries    | entry 0 | entry 1 | ...
+//	| int16, 1  | of the   | int32      | 46 bytes each
+//	|           | rest     |            |
+//
+//	entry:  0 producerId       int64     22 offsetDelta            int32
+//	        8 producerEpoch    int16     26 timestamp              int64
+//	       10 lastSequence     int32     34 coordinatorEpoch       int32
+//	       14 lastOffset       int64     38 currentTxnFirstOffset  int64
+//
+// It has one batch of each producer; what recovery needs of the other four is
+// in the journal. Source: Kafka's ProducerStateManager.
+const (
+	snapshotVersion    = 1
+	snapshotHeaderSize = 10
+	snapshotEntrySize  = 46
+	// snapshotBytesMax bounds what is read: some ten million producers.
+	snapshotBytesMax = 512 << 20
+)
+
+// ErrSnapshot: a producer snapshot can't be read.
+var ErrSnapshot = errors.New("corrupt producer snapshot")
+
+// EncodeSnapshot writes all producers as Kafka does.
+func (s *Table) EncodeSnapshot() []byte {
+	bytes := make([]byte, snapshotHeaderSize, snapshotHeaderSize+snapshotEntrySize*s.Len())
+	binary.BigEndian.PutUint16(bytes, snapshotVersion)
+	binary.BigEndian.PutUint32(bytes[6:], uint32(s.Len()))
+	for p := s.oldest; p != nil; p = p.next {
+		last := CachedBatch{kafka.NoSequence, kafka.NoOffset, 0, p.lastTimestamp}
+		if known := p.last(); known != nil {
+			last = *known
+		}
+		bytes = binary.BigEndian.AppendUint64(bytes, uint64(p.id))
+		bytes = binary.BigEndian.AppendUint16(bytes, uint16(p.epoch))
+		bytes = binary.BigEndian.AppendUint32(bytes, uint32(last.lastSequence))
+		bytes = binary.BigEndian.AppendUint64(bytes, uint64(last.LastOffset))
+		bytes = binary.BigEndian.AppendUint32(bytes, uint32(last.offsetDelta))
+		bytes = binary.BigEndian.AppendUint64(bytes, uint64(p.lastTimestamp))
+		bytes = binary.BigEndian.AppendUint32(bytes, uint32(p.coordinatorEpoch))
+		bytes = binary.BigEndian.AppendUint64(bytes, uint64(p.transactionStart))
+	}
+	binary.BigEndian.PutUint32(bytes[2:], snapshotChecksum(bytes))
+	return bytes
+}
+
+func snapshotChecksum(bytes []byte) uint32 {
+	return crc32.Checksum(bytes[6:], crc32.MakeTable(crc32.Castagnoli))
+}
+
+// DecodeSnapshot adds the producers of a snapshot file.
+func (s *Table) DecodeSnapshot(bytes []byte) error {
+	if len(bytes) < snapshotHeaderSize || binary.BigEndian.Uint16(bytes) != snapshotVersion {
+		return fmt.Errorf("%w: expected version %d", ErrSnapshot, snapshotVersion)
+	}
+	if binary.BigEndian.Uint32(bytes[2:]) != snapshotChecksum(bytes) {
+		return fmt.Errorf("%w: checksum mismatch", ErrSnapshot)
+	}
+	count := int64(int32(binary.BigEndian.Uint32(bytes[6:])))
+	if count < 0 || count*snapshotEntrySize != int64(len(bytes)-snapshotHeaderSize) {
+		return fmt.Errorf("%w: %d producers in %d bytes", ErrSnapshot, count, len(bytes))
+	}
+	for e := bytes[snapshotHeaderSize:]; len(e) > 0; e = e[snapshotEntrySize:] {
+		p := s.get(kafka.ProducerID(binary.BigEndian.Uint64(e)))
+		p.epoch = kafka.ProducerEpoch(binary.BigEndian.Uint16(e[8:]))
+		p.lastTimestamp = kafka.Timestamp(binary.BigEndian.Uint64(e[26:]))
+		last := CachedBatch{
+			lastSequence: kafka.Sequence(binary.BigEndian.Uint32(e[10:])),
+			LastOffset:   kafka.Offset(binary.BigEndian.Uint64(e[14:])),
+			offsetDelta:  int32(binary.BigEndian.Uint32(e[22:])),
+			Timestamp:    p.lastTimestamp,
+		}
+		if last.LastOffset >= 0 {
+			p.add(p.epoch, last)
+		}
+		p.coordinatorEpoch = kafka.LeaderEpoch(binary.BigEndian.Uint32(e[34:]))
+		s.restoreTransaction(p, kafka.Offset(binary.BigEndian.Uint64(e[38:])))
+	}
+	return nil
+}
+
+// ReadSnapshot returns the contents of a .snapshot file.
+func ReadSnapshot(t *task.Task, disk env.Disk, name string) ([]byte, error) {
+	return fileio.ReadAll(t, disk, name, snapshotBytesMax)
+}
+
+// LoadSnapshot are the producers as a snapshot has them; none where there is none, or one that
+// can't be read.
+func LoadSnapshot(
+	t *task.Task, disk env.Disk, dir string, offset kafka.Offset,
+) (known Table, err error) {
+	bytes, err := ReadSnapshot(t, disk, filename.Of(dir, offset, filename.SnapshotSuffix))
+	if errors.Is(err, env.ErrNotExist) {
+		return Table{}, nil
+	}
+	if err != nil {
+		return Table{}, err
+	}
+	if err := known.DecodeSnapshot(bytes); err != nil {
+		return Table{}, nil
+	}
+	return known, nil
+}

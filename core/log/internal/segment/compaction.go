@@ -1,0 +1,44 @@
+package segment
+
+import (
+	"fmt"
+
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+)
+
+// UseCleanedNames gives the segment the names of files that a swap is to bring.
+func (s *Segment) UseCleanedNames(swap int64) {
+	s.Name = filename.Cleaned(s.Name, swap)
+	s.Offsets.Name = filename.Cleaned(s.Offsets.Name, swap)
+	s.Times.Name = filename.Cleaned(s.Times.Name, swap)
+	s.Aborted.Name = filename.Cleaned(s.Aborted.Name, swap)
+}
+
+// RenameCleaned renames the files of a compacted segment to their final names.
+func (s *Segment) RenameCleaned(dir string) error {
+	plain := New(s.Pool, dir, s.Base)
+	names := [][2]*string{{&s.Times.Name, &plain.Times.Name},
+		{&s.Offsets.Name, &plain.Offsets.Name}, {&s.Name, &plain.Name}}
+	if s.Aborted.Exists {
+		names = append(names, [2]*string{&s.Aborted.Name, &plain.Aborted.Name})
+	} else {
+		s.Aborted.Name = plain.Aborted.Name // a truncation can make the segment the active one
+	}
+	for _, name := range names {
+		if err := s.Pool.Rename(*name[0], *name[1]); err != nil {
+			return fmt.Errorf("rename %s: %w", *name[0], err)
+		}
+		*name[0] = *name[1]
+	}
+	return nil
+}
+
+// RemoveTransactionIndex removes the .txnindex of a segment that another one has taken the place
+// of, unless that has one of its own: then it has its name.
+func (s *Segment) RemoveTransactionIndex(by *Segment) error {
+	if by.Aborted.Exists || !s.Aborted.HasFile() {
+		return nil
+	}
+	return fileio.RemoveIfExists(s.Pool, s.Aborted.Name)
+}

@@ -1,0 +1,141 @@
+package segment
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/index"
+	"odradek/core/task"
+)
+
+// Corruption is a range of a segment that does not hold what was written.
+type Corruption struct {
+	File string
+	// Position and Length are in bytes. The range starts and ends at batch boundaries.
+	Position, Length int64
+	// Offset is the end of the batch before the range, and End the base of the batch after it.
+	Offset, End kafka.Offset
+	Cause       error
+
+	segment *Segment
+	// deleted is set when the whole range is below the log start offset.
+	deleted bool
+}
+
+// Error implements error.
+func (c *Corruption) Error() string {
+	return fmt.Sprintf("%v: %s at byte %d, offsets %d to %d: %v", batchfile.ErrCorrupt, c.File,
+		c.Position,
+		c.Offset, c.End-1, c.Cause)
+}
+
+// Unwrap makes it an ErrCorrupt.
+func (c *Corruption) Unwrap() error { return batchfile.ErrCorrupt }
+
+func (c *Corruption) after() index.Boundary {
+	return index.Boundary{Base: c.End, Position: c.Position + c.Length}
+}
+
+// Of returns the segment that contains a corrupt range.
+func Of(c *Corruption) *Segment { return c.segment }
+
+// IsCorrupt reports whether the segment has a known corrupt range.
+func (s *Segment) IsCorrupt() bool { return len(s.corrupt) > 0 }
+
+// AddCorruption records a corrupt range. It returns false if that overlaps a known one.
+func (s *Segment) AddCorruption(c *Corruption, logStartOffset kafka.Offset) bool {
+	at := 0
+	for at < len(s.corrupt) && s.corrupt[at].after().Position <= c.Position {
+		at++
+	}
+	if at < len(s.corrupt) && s.corrupt[at].Position < c.after().Position {
+		return false
+	}
+	c.segment, c.deleted = s, c.End <= logStartOffset
+	s.corrupt = slices.Insert(s.corrupt, at, c)
+	return true
+}
+
+// AppendCorruptions appends the corrupt ranges that end after the log start offset. It marks the
+// others as deleted, so that scans skip them.
+func (s *Segment) AppendCorruptions(dst []*Corruption, logStartOffset kafka.Offset) []*Corruption {
+	for _, c := range s.corrupt {
+		if c.deleted = c.End <= logStartOffset; !c.deleted {
+			dst = append(dst, c)
+		}
+	}
+	return dst
+}
+
+// RemoveCorruption discards a range that was repaired.
+func (s *Segment) RemoveCorruption(c *Corruption) {
+	s.corrupt = slices.DeleteFunc(s.corrupt, func(other *Corruption) bool { return other == c })
+}
+
+// TakeCorruptions transfers the corrupt ranges of the segment that this one is a copy of.
+func (s *Segment) TakeCorruptions(original *Segment) {
+	s.corrupt = slices.Clone(original.corrupt)
+	for _, c := range s.corrupt {
+		c.segment = s
+	}
+}
+
+// CorruptionFrom returns the first corrupt range that ends after an offset, or nil.
+func (s *Segment) CorruptionFrom(offset kafka.Offset) *Corruption {
+	for _, c := range s.corrupt {
+		if c.End > offset {
+			return c
+		}
+	}
+	return nil
+}
+
+// CorruptionAt returns the corrupt range that contains a position, or nil.
+func (s *Segment) CorruptionAt(position int64) *Corruption {
+	for _, c := range s.corrupt {
+		if c.Position <= position && position < c.after().Position {
+			return c
+		}
+	}
+	return nil
+}
+
+// SkipCorruption returns the end of the corrupt range that contains a position, if there is one.
+func (s *Segment) SkipCorruption(position int64) (end index.Boundary, ok bool) {
+	if c := s.CorruptionAt(position); c != nil {
+		return c.after(), true
+	}
+	return index.Boundary{}, false
+}
+
+// IntactFrom is the end of the last corrupt range before an offset, or the segment's start.
+func (s *Segment) IntactFrom(offset kafka.Offset) index.Boundary {
+	for _, c := range slices.Backward(s.corrupt) {
+		if c.End <= offset {
+			return c.after()
+		}
+	}
+	return index.Boundary{Base: s.Base, Position: 0}
+}
+
+// dropCorruption discards the corrupt ranges that a truncation to position cuts.
+func (s *Segment) dropCorruption(position int64) {
+	s.corrupt = slices.DeleteFunc(s.corrupt,
+		func(c *Corruption) bool { return c.after().Position > position })
+}
+
+// Overwrite writes intact bytes over a corrupt range of an open segment, without syncing them. It
+// first waits for a running sync, and returns ErrInterrupted unless current is still true.
+func (s *Segment) Overwrite(t *task.Task, c *Corruption, good []byte, current func() bool) error {
+	s.syncing.Acquire(t) // a sync in flight must not count for this write
+	defer s.syncing.Release()
+	if !current() {
+		return index.ErrInterrupted
+	}
+	err := s.File.WriteAt(good, kafka.Position(c.Position))
+	s.MarkUnsynced()
+	s.Rewrites++
+	return err
+}

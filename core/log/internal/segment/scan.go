@@ -1,0 +1,81 @@
+package segment
+
+import (
+	"errors"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
+	"odradek/core/task"
+)
+
+// Scanned is a batch that a scan has found whole and unharmed.
+type Scanned struct {
+	Batch    batch.Batch
+	Position int64
+}
+
+// Scan visits every batch from a position to the segment's size, checking each.
+// The batches are valid during the visit only. Known corruption in deleted records is skipped.
+func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) error {
+	s.Acquire()
+	defer s.Release()
+	s.Pool.Pace(t)
+	if err := errors.Join(s.Open(), s.Flush()); err != nil {
+		return err
+	}
+	r := batchfile.Reader{File: s.File, End: s.Size, Task: t, Step: int64(s.Pool.scanBytes)}
+	for at := from; at < r.End; {
+		if c := s.CorruptionAt(at); c != nil && c.deleted {
+			at = c.after().Position
+			continue
+		} else if c != nil {
+			return c
+		}
+		b, err := r.At(at)
+		if err == nil {
+			err = b.Check()
+		}
+		if err != nil {
+			return batchfile.WrapError(s.Name, at, err)
+		}
+		if err := visit(Scanned{b, at}); err != nil {
+			return err
+		}
+		at += int64(len(b))
+	}
+	return nil
+}
+
+// RebuildIndexes makes the segment's indexes again from its batches, all of which are known to
+// be durable.
+// They end at a corrupt batch, which does not take the log offline.
+func (s *Segment) RebuildIndexes(t *task.Task, indexIntervalBytes int64) error {
+	if err := errors.Join(s.Offsets.TruncateEntries(0), s.Times.TruncateEntries(0)); err != nil {
+		return err
+	}
+	known := s.State()
+	s.Times.Last = kafka.NoTimestamp
+	s.MaxTimestamp, s.MaxTimestampOffset = kafka.NoTimestamp, s.Base
+	r := batchfile.Reader{File: s.File, End: known.Size, Task: t, Step: int64(s.Pool.scanBytes)}
+	s.Size, s.Next, s.sinceEntry = 0, s.Base, 0
+	for s.Size < known.Size {
+		b, err := r.At(s.Size)
+		if err == nil {
+			err = b.Check()
+		}
+		if err == nil {
+			s.Track(b, indexIntervalBytes)
+		} else if err = batchfile.WrapError(s.Name, s.Size, err); !errors.Is(err, batchfile.ErrCorrupt) {
+			return err
+		} else {
+			break
+		}
+	}
+	s.Size, s.Next = known.Size, known.Next
+	if known.MaxTimestamp > s.MaxTimestamp {
+		s.MaxTimestamp, s.MaxTimestampOffset = known.MaxTimestamp, known.MaxTimestampOffset
+	}
+	s.Seal()
+	return nil
+}

@@ -1,0 +1,70 @@
+package segment
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/log/internal/index"
+)
+
+// State is what is known of a segment without opening it.
+type State struct {
+	Base, Next         kafka.Offset
+	Size               int64
+	Created            kafka.Timestamp
+	FirstTimestamp     kafka.Timestamp
+	MaxTimestamp       kafka.Timestamp
+	MaxTimestampOffset kafka.Offset
+	OffsetEntries      int
+	TimeEntries        int
+	// LastTimeEntry is the timestamp of the last entry of the time index, and
+	// sinceEntry how many bytes follow the last entry of the offset index.
+	LastTimeEntry kafka.Timestamp
+	SinceEntry    int64
+	// Aborted is what the .txnindex file durably has. In a point it says nothing.
+	Aborted index.TransactionsState
+}
+
+// State returns the segment's current sizes and timestamps.
+func (s *Segment) State() State {
+	return State{
+		Base: s.Base, Next: s.Next, Size: s.Size, Created: s.Created,
+		FirstTimestamp: s.FirstTimestamp, MaxTimestamp: s.MaxTimestamp,
+		MaxTimestampOffset: s.MaxTimestampOffset,
+		OffsetEntries:      s.Offsets.Count(), TimeEntries: s.Times.Count(),
+		LastTimeEntry: s.Times.Last, SinceEntry: s.sinceEntry,
+		Aborted: s.Aborted.State(),
+	}
+}
+
+// Restore takes over what is known of a segment.
+func (s *Segment) Restore(known State) {
+	s.Next, s.Size, s.Created = known.Next, known.Size, known.Created
+	s.synced, s.written = known.Size, known.Size
+	s.FirstTimestamp, s.MaxTimestamp = known.FirstTimestamp, known.MaxTimestamp
+	s.MaxTimestampOffset = known.MaxTimestampOffset
+	s.Offsets.Restore(known.OffsetEntries)
+	s.Times.Restore(known.TimeEntries)
+	s.Times.Last, s.sinceEntry = known.LastTimeEntry, known.SinceEntry
+	s.Aborted.Restore(known.Aborted)
+}
+
+// DefaultCreated sets the creation time to now if it is unknown.
+func (s *State) DefaultCreated(now kafka.Timestamp) {
+	if s.Created <= 0 {
+		s.Created = now
+	}
+}
+
+// OpenIndexes opens a segment's indexes and cuts them to the entries they
+// should have. It returns the names of those that have fewer.
+func (s *Segment) OpenIndexes() (short []string, err error) {
+	for _, x := range []*index.Index{&s.Offsets.Index, &s.Times.Index} {
+		isShort, err := x.OpenAndTrim()
+		if err != nil {
+			return nil, err
+		}
+		if isShort {
+			short = append(short, x.Name)
+		}
+	}
+	return short, nil
+}

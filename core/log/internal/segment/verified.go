@@ -1,0 +1,60 @@
+package segment
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+)
+
+const (
+	// verifiedFor is how long a segment remembers which of its offsets were verified.
+	verifiedFor = time.Minute
+	// verifiedSpansMax bounds that memory. A sequential reader needs one span.
+	verifiedSpansMax = 16
+	// rollGrace is how long readers of the active segment have to finish it after it is closed.
+	rollGrace = time.Second
+)
+
+// verifiedReads is what a segment remembers to avoid verifying every read.
+type verifiedReads struct {
+	// verified are disjoint, least recently extended first. They all expire at once.
+	verified            []verifiedSpan
+	expires, graceUntil kafka.Instant
+}
+
+type verifiedSpan struct{ from, end kafka.Offset }
+
+// NoteActiveRead records a read of the active segment, whose readers may finish it unverified for
+// a short time after a roll.
+func (s *Segment) NoteActiveRead(now kafka.Instant) { s.reads.graceUntil = now.Plus(rollGrace) }
+
+// NeedsVerification reports whether [from, end) of a closed segment must be verified before a read.
+func (s *Segment) NeedsVerification(from, end kafka.Offset, now kafka.Instant) bool {
+	if now < s.reads.graceUntil {
+		return false
+	}
+	return now >= s.reads.expires || !slices.ContainsFunc(s.reads.verified,
+		func(v verifiedSpan) bool { return v.from <= from && end <= v.end })
+}
+
+// NoteVerified records that the offsets [from, end) have just been verified.
+func (s *Segment) NoteVerified(from, end kafka.Offset, now kafka.Instant) {
+	r := &s.reads
+	if now >= r.expires {
+		r.verified, r.expires = r.verified[:0], now.Plus(verifiedFor)
+	}
+	kept := r.verified[:0]
+	for _, v := range r.verified {
+		if v.from <= end && from <= v.end {
+			from, end = min(from, v.from), max(end, v.end)
+		} else {
+			kept = append(kept, v)
+		}
+	}
+	if len(kept) == verifiedSpansMax {
+		kept = slices.Delete(kept, 0, 1)
+	}
+	kept = append(kept, verifiedSpan{from, end})
+	r.verified = kept
+}

@@ -1,0 +1,67 @@
+package textfile
+
+import (
+	"fmt"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
+	"odradek/core/task"
+	"odradek/internal/base/textsum"
+)
+
+// Kafka's checkpoint files have no room for a checksum, so the clean shutdown marker holds theirs.
+// Whichever broker starts removes the marker before it changes them.
+
+// CheckpointSums are the checksums of the files in checkpointNames.
+type CheckpointSums [3]uint32
+
+const checkpointSumsFormat = `"odradekCheckpoints":"%08x-%08x-%08x"`
+
+// CheckpointNames returns the recovery point, log start offset and cleaner checkpoints, in order.
+func CheckpointNames() [3]string {
+	return [...]string{filename.RecoveryPoints, filename.LogStartOffsets, filename.CleanerOffsets}
+}
+
+// String returns the checksums as a JSON field of the clean shutdown marker.
+func (s CheckpointSums) String() string {
+	return fmt.Sprintf(checkpointSumsFormat, s[0], s[1], s[2])
+}
+
+// ParseCheckpointSums returns the checksums in a clean shutdown marker, if it has them.
+func ParseCheckpointSums(marker string) (sums CheckpointSums, ok bool) {
+	key, _, _ := strings.Cut(checkpointSumsFormat, ":")
+	_, rest, _ := strings.Cut(marker, key)
+	n, _ := fmt.Sscanf(key+rest, checkpointSumsFormat, &sums[0], &sums[1], &sums[2])
+	return sums, n == len(sums)
+}
+
+// cleanShutdownFormat is the file by which Kafka knows that a log directory was left in order,
+// and need not look into its logs. Whoever starts on the directory removes it. It also has
+// the mark of the states that the run has left, and checksums: Kafka ignores those fields.
+const cleanShutdownFormat = `{"version":0,"brokerEpoch":%d,"odradekStates":"%s",%s,` +
+	`"odradekChecksum":"` + textsum.Placeholder + `"}`
+
+// WriteCleanShutdown durably writes the clean shutdown marker. mark identifies the saved States.
+func WriteCleanShutdown(
+	t *task.Task, disk env.Disk, brokerEpoch kafka.BrokerEpoch, mark string, sums CheckpointSums,
+) error {
+	text := textsum.Seal(fmt.Appendf(nil, cleanShutdownFormat, brokerEpoch, mark, sums))
+	err := fileio.Replace(t, disk, filename.CleanShutdown, text)
+	if err == nil {
+		err = disk.SyncDir(t, "")
+	}
+	return err
+}
+
+// CleanShutdownEpoch is the epoch of the broker who has written the file, -1 if it does not say.
+func CleanShutdownEpoch(text string) kafka.BrokerEpoch {
+	epoch := kafka.BrokerEpoch(-1)
+	_, digits, found := strings.Cut(text, `"brokerEpoch":`)
+	if _, err := fmt.Sscanf(digits, "%d", &epoch); !found || err != nil {
+		return -1
+	}
+	return epoch
+}
