@@ -13,8 +13,9 @@ import (
 	"odradek/core/task"
 )
 
-// AdoptFormatted completes a metadata directory in which kafka-storage has left only the snapshot
-// with the initial voters, so that Recover finds an empty log there. Others stay as they are.
+// AdoptFormatted adds partition.metadata to a metadata log directory that has only the bootstrap
+// snapshot from kafka-storage, so that Recover finds an empty log there. It does not change any
+// other directory.
 func AdoptFormatted(t *task.Task, disk env.Disk) error {
 	const first = "00000000000000000000"
 	dir := DirName(kafka.MetadataTopic, 0)

@@ -13,30 +13,31 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// Appended is where a batch went. With a fifth field it would be returned through memory, which
-// costs small requests 2 %.
+// Appended is the result of Append: the offsets assigned to the batch. A fifth field would make Go
+// return it through memory, which slows small requests by 2%.
 type Appended struct {
 	BaseOffset kafka.Offset
 	LastOffset kafka.Offset
-	// LogAppendTime is the batch's timestamp if the leader set it, else
-	// NoTimestamp. A duplicate has its first appending's timestamp.
+	// LogAppendTime is the batch's timestamp if the leader assigned it, and otherwise NoTimestamp. For
+	// a duplicate it is the timestamp of the original batch.
 	LogAppendTime kafka.Timestamp
-	// Duplicate is set when the batch was appended before, at these offsets.
+	// Duplicate is set if the log already has the batch, at these offsets.
 	Duplicate bool
 }
 
-// Append writes a validated batch at the log's end, under the leader's epoch.
-// It stamps the batch's base offset and leader epoch in place, and does not
-// wait: the batch can be read at once, and survives once FlushedEndOffset is
-// above its last offset.
+// Append appends a validated batch as the leader. It sets the batch's base offset and leader epoch
+// in place, and does not block. The batch is readable immediately, and is flushed once
+// FlushedEndOffset is above its last offset.
 //
-// The code is the client's fault, and nothing was appended:
-// OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, RECORD_LIST_TOO_LARGE (a
-// batch over segment.bytes), MESSAGE_TOO_LARGE (one the journal can't take).
-// The error is the world's fault, and nothing was appended either:
-// journal.ErrCongested (wait with AwaitReady, then try again),
-// env.ErrNoSpace (nothing is wrong with the log), and the log's failure, which
-// wraps env.ErrIO, ErrCorrupt or ErrClosed. Source: Kafka's UnifiedLog.append.
+// If it returns an error code or an error, nothing was appended. The code reports an invalid
+// request: OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE,
+// RECORD_LIST_TOO_LARGE (larger than segment.bytes) or MESSAGE_TOO_LARGE (too large for the
+// journal). The error is one of:
+//   - journal.ErrCongested: call AwaitReady and retry.
+//   - env.ErrNoSpace: the disk is full, and the log stays online.
+//   - The result of Failed, which wraps env.ErrIO, ErrCorrupt or ErrClosed.
+//
+// Source: Kafka's UnifiedLog.append.
 func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.ErrorCode, error) {
 	if err := l.Failed(); err != nil {
 		return Appended{}, kafka.None, err
@@ -56,12 +57,13 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 	if int64(len(b)) > l.config.SegmentBytes {
 		return Appended{}, kafka.ErrRecordListTooLarge, nil
 	}
-	if l.move.paused || !l.mayAppend() { // a stamped batch would not pass validation again
+	// check first: a modified batch would fail validation on retry
+	if l.move.paused || !l.mayAppend() {
 		return Appended{}, kafka.None, journal.ErrCongested
 	}
 	b.SetBaseOffset(l.logEndOffset)
 	b.SetLeaderEpoch(epoch)
-	if err := l.put(b); err != nil {
+	if err := l.appendAssigned(b); err != nil {
 		if errors.Is(err, journal.ErrTooLarge) {
 			return Appended{}, kafka.ErrMessageTooLarge, nil
 		}
@@ -76,9 +78,9 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 	return appended, kafka.None, nil
 }
 
-// AppendFetched writes a batch of the leader's as it is. It must begin at
-// logEndOffset or, where compaction has left a gap, above: ErrBadFollow
-// otherwise. Other errors are Append's.
+// AppendFetched appends a batch from the leader unchanged, as a follower. Its base offset may be
+// above the log end offset if compaction has left a gap. If it is below, the error is ErrBadFollow.
+// Other errors are as for Append.
 func (l *Log) AppendFetched(b batch.Batch) error {
 	if err := l.Failed(); err != nil {
 		return err
@@ -87,16 +89,16 @@ func (l *Log) AppendFetched(b batch.Batch) error {
 		return fmt.Errorf("append %s at %d: batch with base offset %d: %w",
 			l.chain.Dir, l.logEndOffset, b.BaseOffset(), ErrBadFollow)
 	}
-	gap, err := l.LeavesGap(b), l.put(b)
+	gap, err := l.LeavesGap(b), l.appendAssigned(b)
 	if gap && err == nil {
 		l.compaction.noteFetched(b.NextOffset())
 	}
 	return err
 }
 
-// put writes a stamped batch to the active segment and to the journal. All that
-// can fail comes first; from the write on, nothing does.
-func (l *Log) put(b batch.Batch) error {
+// appendAssigned writes a batch with assigned offsets to the active segment and the journal.
+// Nothing can fail after the write to the segment, so an error leaves the log unchanged.
+func (l *Log) appendAssigned(b batch.Batch) error {
 	assert.That(!l.truncating, "nothing is appended during truncation")
 	if l.move.paused || !l.mayAppend() {
 		return journal.ErrCongested
@@ -120,7 +122,7 @@ func (l *Log) put(b batch.Batch) error {
 	}
 	s := l.chain.Active()
 	position := s.Size
-	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.gathering); err != nil {
+	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {
 		return l.writeFailed(err)
 	}
 	l.epochs.Extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())
@@ -139,13 +141,13 @@ func (l *Log) put(b batch.Batch) error {
 		l.journalBatch(s, kafka.Position(position), b)
 		l.home.writeback.Advance(s, len(b), l.home.Loop.Now())
 	} else {
-		l.movesAtTurnEnd()
+		l.flushAtTurnEnd()
 	}
 	return nil
 }
 
-// writeFailed decides what an error of the page cache means. A full disk is
-// the client's bad luck; anything else means that the device is going.
+// writeFailed wraps the error of a write to the page cache. A full disk fails only this append. Any
+// other error indicates a failing device, and takes the log directory offline.
 func (l *Log) writeFailed(err error) error {
 	err = fmt.Errorf("append %s at %d: %w", l.chain.Dir, l.logEndOffset, err)
 	if !errors.Is(err, env.ErrNoSpace) {
@@ -154,10 +156,9 @@ func (l *Log) writeFailed(err error) error {
 	return err
 }
 
-// TakeRoom takes the room on the device for batches that are to be appended one after the other, of
-// so many bytes in all: env.ErrNoSpace if the disk is too full. Where nothing can be reserved, as
-// only the room that is kept aside is left or the file system has no call for it, it makes sure
-// that so much can be written now.
+// TakeRoom reserves disk space for consecutive appends with the given total size. It returns
+// env.ErrNoSpace if the disk is too full. If only the disk's emergency reserve is left, or the file
+// system cannot preallocate, it checks instead that the bytes can be written now.
 func (l *Log) TakeRoom(bytes int64) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)

@@ -11,8 +11,8 @@ import (
 	"odradek/core/task"
 )
 
-// Begin begins the next run of the node's journals with the recovered logs. Until then the
-// directory is as it was left, and Kafka could start on it.
+// Begin starts the next run of the node's journals with the recovered logs. Until then Kafka can
+// still start on a directory that was shut down cleanly.
 func (r *Recovered) Begin(
 	t *task.Task, disk env.Disk, salt uint64, shards int,
 ) (journal.Run, error) {
@@ -25,13 +25,13 @@ func (r *Recovered) Begin(
 	return run, err
 }
 
-// states yields a State for each log, also for those that are missing. Entries
-// of the run that ended do not count any more, so none is pending.
+// states yields a State for each log, including the missing ones. The entries of the previous run
+// are obsolete, so the States refer to none of them.
 func (r *Recovered) states() iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
 		for _, l := range slices.Concat(r.Logs, r.missing) {
 			if l.Err != nil && !l.known {
-				continue // there is nothing to say but what the files say
+				continue // only its files describe this log
 			}
 			s := *l.state
 			s.SyncedSequence, s.Truncated = 0, false

@@ -10,40 +10,40 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// A batch in the journal reaches the device twice. For a large one that costs more than a sync of
-// its segment, so the journal gets only its header, and the commit also syncs the segment:
+// A journaled batch is written to the device twice. For a large batch that costs more than a sync
+// of its segment, so the journal gets only its header, and the commit also syncs the segment:
 //
 //	segment   | a | B B B B B B B B | c |      both are flushed concurrently;
 //	journal   | a | header of B | c |          see recover_commit.go
 //
-// Recovery cannot write such a batch again, so nothing that it replays may touch it:
-//
-//   - It makes anew the segments behind the durable point. So only the segment that has the durable
-//     point of the newest State is bypassed into. A roll brings a checkpoint.
-//   - It replays a cut, and the batches that were cut off. So nothing is bypassed between a cut and
-//     the next checkpoint, and a cut begins with a sync of the files if something was before it.
+// Recovery cannot rewrite such a batch, so replay must never overwrite it:
+//   - Replay recreates the segments after the durable point. Only appends to the segment with the
+//     newest State's durable point may therefore bypass the journal. A roll requests a checkpoint.
+//   - Replay repeats a truncation, and the appends that it removed. No batch therefore bypasses the
+//     journal between a truncation and the next checkpoint. If one has done so before a truncation,
+//     the truncation first syncs the files.
 
-// bypassedBytesMin is from which size on a batch bypasses the journal. docs/measurements.md has the
-// cross-over.
+// bypassedBytesMin is the smallest batch that bypasses the journal. docs/measurements.md has the
+// break-even point.
 const bypassedBytesMin = 256 << 10
 
-// bypass says whether a log's large batches may bypass the journal.
+// bypass tracks whether a log's large batches may bypass the journal.
 type bypass struct {
-	// base is that of the segment for which they may, or NoOffset.
+	// base is the base offset of the segment in which they may, or NoOffset.
 	base kafka.Offset
-	// last is the entry of the last batch that has, cut that of the last cut.
-	last, cut journal.Sequence
+	// last is the entry of the last bypassed batch, and truncation that of the last truncation.
+	last, truncation journal.Sequence
 }
 
 // journalBatch appends the entry of a batch that was written to the active segment.
 func (l *Log) journalBatch(s *segment.Segment, position kafka.Position, b batch.Batch) {
-	// Recovery needs the record of a control batch, too.
+	// Control batches are always journaled, because recovery needs their record.
 	if len(b) >= l.home.limits.bypassedBytes && s.BufferedBytes == 0 && !b.IsControl() {
 		if s.Base == l.bypass.base {
 			l.bypass.last = l.writer.AppendHeader(s.Bypassed(position, b), l.logEndOffset)
 			return
 		}
-		if l.syncedSequence < l.bypass.cut || l.chain.Status != segment.DirDurable {
+		if l.syncedSequence < l.bypass.truncation || l.chain.Status != segment.DirDurable {
 			l.writer.RequestCheckpoint()
 		}
 	}
@@ -52,12 +52,12 @@ func (l *Log) journalBatch(s *segment.Segment, position kafka.Position, b batch.
 
 // allowBypass is called when the journal has a State with the log's durable point.
 func (l *Log) allowBypass() {
-	if l.syncedSequence >= l.bypass.cut && l.chain.Status == segment.DirDurable {
+	if l.syncedSequence >= l.bypass.truncation && l.chain.Status == segment.DirDurable {
 		l.bypass.base = l.durable.Base
 	}
 }
 
-// headerOf checks the data of a Header or UnsyncedHeader entry, and returns its batch's length.
+// headerOf validates a Header or UnsyncedHeader entry, and returns its batch's header and size.
 func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
 	want := batch.HeaderSize
 	if e.Kind == journal.UnsyncedHeader {
@@ -73,8 +73,8 @@ func headerOf(e *journal.Entry) (header batch.Batch, size int64, err error) {
 		journal.ErrCorrupt, e.Log, e.Sequence)
 }
 
-// applyHeader takes in a batch that is in its segment already. Like all that is durable there,
-// it is not read.
+// applyHeader replays a bypassed batch. The batch is already durable in its segment, so it is not
+// read.
 func (r *recovery) applyHeader(l *RecoveredLog, header batch.Batch, at logstate.Location) error {
 	c, err := r.open(l)
 	if err != nil {

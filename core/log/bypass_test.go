@@ -23,12 +23,12 @@ type bypassing struct {
 	t    *testing.T
 	task *task.Task
 	*log.Log
-	// want are its batches, and journaled is how many bytes were written to the journal.
+	// want are its batches, and journaled counts the bytes written to the journal.
 	want      []string
 	journaled int64
 }
 
-// withBypass runs body on a new log, and returns the disk and what the log must have.
+// withBypass runs body on a new log, and returns the disk and the expected batches.
 func withBypass(t *testing.T, body func(b *bypassing)) (*disktest.Disk, []string) {
 	disk, b := disktest.New(), &bypassing{t: t}
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
@@ -58,15 +58,15 @@ func (b *bypassing) flush(size int) (bypassed bool) {
 	return b.journaled-before < int64(size)
 }
 
-func (b *bypassing) cut(offset kafka.Offset) {
+func (b *bypassing) truncateTo(offset kafka.Offset) {
 	if err := b.Truncate(b.task, offset); err != nil {
 		b.t.Fatal(err)
 	}
 	b.want = b.want[:offset]
 }
 
-// mustRecover checks that a log has its batches after a kill, and after either extreme of a loss of
-// power.
+// mustRecover checks that a log has its batches after a kill, and after a power loss that keeps
+// none or all of the unsynced writes.
 func mustRecover(t *testing.T, disk *disktest.Disk, want []string) {
 	t.Helper()
 	for _, after := range []*disktest.Disk{disk.Kill(), disk.PowerLoss(func(int) int { return 0 }),
@@ -77,7 +77,7 @@ func mustRecover(t *testing.T, disk *disktest.Disk, want []string) {
 	}
 }
 
-func TestALargeBatchBypassesTheJournal(t *testing.T) {
+func TestLargeBatchBypassesJournal(t *testing.T) {
 	disk, want := withBypass(t, func(b *bypassing) {
 		got := []bool{b.flush(5_000), b.flush(30_000), b.flush(5_000), b.flush(30_000)}
 		if !slices.Equal(got, []bool{false, true, false, true}) {
@@ -87,13 +87,14 @@ func TestALargeBatchBypassesTheJournal(t *testing.T) {
 	mustRecover(t, disk, want)
 }
 
-// Recovery replays a cut, and makes a segment behind the durable point anew.
-func TestNothingIsBypassedUntilACheckpoint(t *testing.T) {
+// Replay repeats a truncation and recreates the segments after the durable point, and either would
+// overwrite a bypassed batch.
+func TestBypassWaitsForCheckpoint(t *testing.T) {
 	for name, before := range map[string]func(b *bypassing){
-		"a cut":     func(b *bypassing) { b.cut(2) },
-		"two cuts":  func(b *bypassing) { b.cut(2); b.cut(0) },
-		"a roll":    func(b *bypassing) { _ = b.Roll() },
-		"cut, roll": func(b *bypassing) { b.cut(1); _ = b.Roll() },
+		"a truncation":     func(b *bypassing) { b.truncateTo(2) },
+		"two truncations":  func(b *bypassing) { b.truncateTo(2); b.truncateTo(0) },
+		"a roll":           func(b *bypassing) { _ = b.Roll() },
+		"truncation, roll": func(b *bypassing) { b.truncateTo(1); _ = b.Roll() },
 	} {
 		for _, checkpoint := range []bool{false, true} {
 			disk, want := withBypass(t, func(b *bypassing) {
@@ -115,8 +116,8 @@ func TestNothingIsBypassedUntilACheckpoint(t *testing.T) {
 	}
 }
 
-// A replay that finds the disk full cuts off what it has written, but no batch that is only there.
-func TestAFullDiskInRecoveryKeepsWhatWasBypassed(t *testing.T) {
+// A replay that fails on a full disk truncates its partial write, but not a bypassed batch.
+func TestRecoveryOnFullDiskKeepsBypassedBatch(t *testing.T) {
 	disk, want := withBypass(t, func(b *bypassing) {
 		b.flush(5_000)
 		b.flush(30_000)
@@ -134,7 +135,7 @@ func TestAFullDiskInRecoveryKeepsWhatWasBypassed(t *testing.T) {
 	mustRecover(t, disk, want)
 }
 
-func TestASegmentThatLacksABypassedBatchIsRefused(t *testing.T) {
+func TestMissingBypassedBatchFailsRecovery(t *testing.T) {
 	disk, _ := withBypass(t, func(b *bypassing) { b.flush(30_000) })
 	disk = disk.Kill()
 	file, err := disk.Open(firstSegment)
@@ -150,7 +151,7 @@ func TestASegmentThatLacksABypassedBatchIsRefused(t *testing.T) {
 	}
 }
 
-func TestAFailedSyncOfABypassedBatchFailsTheJournal(t *testing.T) {
+func TestFailedSyncOfBypassedBatchFailsJournal(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		n.home.BypassFrom(bypassFrom)
@@ -169,7 +170,7 @@ func TestAFailedSyncOfABypassedBatchFailsTheJournal(t *testing.T) {
 	mustRecover(t, disk, nil)
 }
 
-// recoverOnly recovers a disk, and begins no run.
+// recoverOnly recovers a disk without starting a run.
 func recoverOnly(disk *disktest.Disk) (err error) {
 	loop := task.NewLoop(0)
 	defer loop.Close()

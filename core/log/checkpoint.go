@@ -21,16 +21,15 @@ import (
 // RequestCheckpoint schedules a checkpoint, which advances SyncedEndOffset. It does not wait.
 func (l *Log) RequestCheckpoint() { l.writer.RequestCheckpoint() }
 
-// Checkpoint implements journal.Owner: it makes durable what was appended
-// before the call, in the files, and appends a State, so that the journal's
-// older entries are not needed any more. Appends go on meanwhile.
+// Checkpoint implements journal.Owner. It syncs all earlier appends in the log's files and appends
+// a State, which makes the log's older journal entries obsolete. Appends continue meanwhile.
 func (l *Log) Checkpoint(t *task.Task) error {
 	for {
 		err := l.checkpoint(t)
 		if !errors.Is(err, segment.ErrDeleting) {
 			return err
 		}
-		// Whoever removes the log goes first; then there is nothing left to do here.
+		// Let the deletion finish, which makes the checkpoint unnecessary.
 		t.Yield()
 	}
 }
@@ -40,7 +39,7 @@ func (l *Log) checkpoint(t *task.Task) error {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()
 	if l.move.departed || l.home != home {
-		return nil // the journal that asked has the log's Delete entry
+		return nil // the log has moved, and the calling journal has its Delete entry
 	}
 	if l.closed {
 		return l.writer.SayAgain(t)
@@ -49,10 +48,10 @@ func (l *Log) checkpoint(t *task.Task) error {
 	before := l.state()
 	var encoded []byte
 	if l.config.FlushPolicy == Background {
-		// Without entries in the journal, nothing would tell what the producers
-		// were at the durable point but a State of that very moment.
-		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.pointNow()
-		before.Deferred = l.chain.Status == segment.DirAbsent // syncFiles makes any other durable
+		// The batches are not journaled, so recovery can get the producer state at the durable point only
+		// from a State that is captured now.
+		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.endPoint()
+		before.Deferred = l.chain.Status == segment.DirAbsent // otherwise syncFiles syncs it
 		encoded = before.Encode(make([]byte, 0, l.stateSize))
 	}
 	if err := l.syncFiles(t); err != nil {
@@ -67,12 +66,12 @@ func (l *Log) checkpoint(t *task.Task) error {
 		return fmt.Errorf("checkpoint %s: %w", l.chain.Dir, err)
 	}
 	if l.config.FlushPolicy == Background {
-		l.freeDoomed(before.Durable.Base, l.journalEncoded(encoded))
+		l.releaseObsolete(before.Durable.Base, l.journalEncoded(encoded))
 		if l.logStartOffset > before.LogStartOffset {
-			l.journalStart() // it has moved meanwhile
+			l.journalStart() // the log start offset advanced during the sync
 		}
 	} else if waited {
-		l.journalState(l.state()) // appends have gone on
+		l.journalState(l.state()) // the log may have changed during the wait
 	} else {
 		l.journalEncoded(encoded)
 	}
@@ -80,11 +79,11 @@ func (l *Log) checkpoint(t *task.Task) error {
 	return nil
 }
 
-// syncFiles makes the files durable as far as they go now. The maintenance lock
-// is held.
+// syncFiles syncs the files and advances the durable point to the log end offset at the time of the
+// call. The caller holds the maintenance lock.
 func (l *Log) syncFiles(t *task.Task) error {
 	sequence := l.home.Journal.Appended()
-	reached := l.pointNow()
+	reached := l.endPoint()
 	l.home.files.BeginSync(t)
 	defer l.home.files.EndSync()
 	if err := l.writeSnapshots(t); err != nil {
@@ -97,22 +96,21 @@ func (l *Log) syncFiles(t *task.Task) error {
 		return err
 	}
 	l.syncedSequence, l.durable = sequence, reached
-	l.forgetAborted(reached.Offset)
+	l.trimRecentlyAborted(reached.Offset)
 	return nil
 }
 
-// pointNow is where the files end.
-func (l *Log) pointNow() logstate.DurablePoint {
+// endPoint returns the current end of the log as a durable point.
+func (l *Log) endPoint() logstate.DurablePoint {
 	s := l.chain.Active()
 	return logstate.DurablePoint{Location: logstate.Location{Base: s.Base, Position: s.Size,
 		Offset: l.logEndOffset}, Segment: s.State()}
 }
 
-// Snapshots, leader-epoch-checkpoint and the indexes can be made again from what
-// is durable elsewhere. So a disk too full for them is no failure: they are
-// written at the next checkpoint that finds room.
+// Snapshots, leader-epoch-checkpoint and the indexes can be rebuilt from durable data. A full disk
+// therefore does not fail a checkpoint: a later one writes them.
 
-// writeEpochs writes leader-epoch-checkpoint if it is behind.
+// writeEpochs writes leader-epoch-checkpoint if it is outdated.
 func (l *Log) writeEpochs(t *task.Task) error {
 	if l.chain.Status == segment.DirAbsent {
 		return nil
@@ -133,8 +131,8 @@ func (l *Log) writeEpochs(t *task.Task) error {
 	return err
 }
 
-// epochsAreStored looks whether leader-epoch-checkpoint has all epochs of which there is a batch. A
-// crash may have come before it was written, and then only the journal knew them.
+// epochsAreStored reports whether leader-epoch-checkpoint has every epoch that has a batch. After a
+// crash, the newest epochs may have been recovered only from the journal.
 func (l *Log) epochsAreStored(t *task.Task) (bool, error) {
 	text, err := textfile.Read(t, l.home.Disk, l.chain.Dir+"/"+filename.LeaderEpochs)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
@@ -148,59 +146,59 @@ func (l *Log) epochsAreStored(t *task.Task) (bool, error) {
 	return ok && slices.Equal(stored.Entries, known.Entries), nil
 }
 
-// writeSnapshots writes the producer snapshots that wait.
+// writeSnapshots writes the pending producer snapshots.
 func (l *Log) writeSnapshots(t *task.Task) error {
-	waiting := l.snapshotsNeeded()
-	// Only Truncate drops snapshots, and it keeps out while this waits.
+	pending := l.snapshotsNeeded()
+	// Only Truncate drops snapshots, and the maintenance lock excludes it.
 	l.snapshots = nil
-	var left []pendingSnapshot
+	var unwritten []pendingSnapshot
 	var failed error
-	task.Each(t, "write a snapshot", len(waiting), segment.ConcurrentSyncsMax,
+	task.Each(t, "write a snapshot", len(pending), segment.ConcurrentSyncsMax,
 		func(t *task.Task, i int) {
 			err := segment.ErrDeleting
 			if !l.chain.Deleting && failed == nil {
-				name := filename.Of(l.chain.Dir, waiting[i].offset, filename.SnapshotSuffix)
-				err = l.replaceDerived(t, name, waiting[i].bytes)
+				name := filename.Of(l.chain.Dir, pending[i].offset, filename.SnapshotSuffix)
+				err = l.replaceDerived(t, name, pending[i].bytes)
 			}
 			if err == nil {
-				l.chain.DirDirty, l.snapshotAt = true, max(l.snapshotAt, waiting[i].offset)
+				l.chain.DirDirty, l.snapshotAt = true, max(l.snapshotAt, pending[i].offset)
 				return
 			}
-			left = append(left, waiting[i])
+			unwritten = append(unwritten, pending[i])
 			if !errors.Is(err, env.ErrNoSpace) {
 				failed = cmp.Or(failed, err)
 			}
 		})
-	slices.SortFunc(left, func(a, b pendingSnapshot) int { return cmp.Compare(a.offset, b.offset) })
-	l.snapshots = append(left, l.snapshots...)
+	slices.SortFunc(unwritten, func(a, b pendingSnapshot) int { return cmp.Compare(a.offset, b.offset) })
+	l.snapshots = append(unwritten, l.snapshots...)
 	return failed
 }
 
-// snapshotsNeeded are those that wait, but for those of segments that are gone, which nobody asks
-// for, and those with a later one of the same name.
+// snapshotsNeeded returns the pending snapshots, except those of deleted segments and those that a
+// later one at the same offset supersedes.
 func (l *Log) snapshotsNeeded() []pendingSnapshot {
 	var needed []pendingSnapshot
 	for i, one := range l.snapshots {
-		again := i+1 < len(l.snapshots) && l.snapshots[i+1].offset == one.offset
-		if one.offset >= l.chain.Segments[0].Base && !again {
+		superseded := i+1 < len(l.snapshots) && l.snapshots[i+1].offset == one.offset
+		if one.offset >= l.chain.Segments[0].Base && !superseded {
 			needed = append(needed, one)
 		}
 	}
 	return needed
 }
 
-// Close makes everything durable, writes the files that Kafka reads at a clean
-// start, and gives the log up. It is called once nobody appends any more.
+// Close syncs the log, writes the files that Kafka reads after a clean shutdown, and closes all
+// files. The caller must have stopped appending.
 func (l *Log) Close(t *task.Task) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	l.dropMade()
+	l.discardOutput()
 	last, err := l.finish(t)
 	if err != nil || last == 0 {
 		return err
 	}
-	// The lock is free: the commit may have to wait for a file that is given up only
-	// after all checkpoints.
+	// Wait without the lock: the commit may need a journal file that is recycled only after all logs
+	// were checkpointed.
 	if err := l.home.Journal.Await(t, last, kafka.Never); err != nil {
 		return fmt.Errorf("close %s: %w", l.chain.Dir, err)
 	}
@@ -208,8 +206,8 @@ func (l *Log) Close(t *task.Task) error {
 	return l.chain.Close()
 }
 
-// finish makes everything durable but the log's last State, which it appends. The
-// sequence is 0 when there is nothing to wait for.
+// finish syncs the files and appends the log's final State. It returns the sequence to wait for, or
+// 0 if there is none.
 func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()
@@ -225,14 +223,14 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	if s := l.chain.Active(); s.HasReservation() {
-		l.awaitFile(t, s) // seal opens it to release that space
+		l.awaitFile(t, s) // Seal opens the file to release the reservation
 	}
 	if err := l.restoreBeforeClose(t); err != nil {
 		return 0, err
 	}
 	opened := l.durable
 	for first := true; first || l.durable.Offset < l.logEndOffset; first = false {
-		// Who had begun to append may come while the files are synced.
+		// An append that was already in progress may arrive during the sync.
 		if l.snapshotAt != l.logEndOffset {
 			last := pendingSnapshot{l.logEndOffset, l.producers.EncodeSnapshot()}
 			l.snapshots = append(l.snapshots, last)
@@ -252,7 +250,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	if !unchanged {
 		sequence = l.journalEncoded(encoded)
 	}
-	// From here on the journal asks nothing of the log any more.
+	// The journal requests no further checkpoints.
 	l.closed, l.failed = true, ErrClosed
 	l.lastState = encoded
 	l.writer.Rest(encoded)

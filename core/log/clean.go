@@ -20,26 +20,25 @@ import (
 )
 
 const (
-	// cleanStepBytes is how much of a log a step of a pass reads or writes before
-	// other tasks have their turn: some ten microseconds of copying.
+	// cleanStepBytes is how much a pass reads or writes before it yields: about 10 µs of copying.
 	cleanStepBytes = 64 << 10
-	// cleanPauseMax is how long a pass sleeps at a time when it is throttled, so that
-	// it soon takes note that its log is gone.
+	// cleanPauseMax is the longest sleep of a throttled pass, so that it soon notices if its log was
+	// closed.
 	cleanPauseMax = time.Second
-	// cleanReadBytesMin is the least that is read at a time.
+	// cleanReadBytesMin is the minimum size of a read.
 	cleanReadBytesMin = 4 << 10
 )
 
-// CleanerConfig is what the node's log.cleaner settings leave for one shard.
+// CleanerConfig is one shard's share of the node's log.cleaner settings.
 type CleanerConfig struct {
 	// KeyMapBytes is the memory for keys: log.cleaner.dedupe.buffer.size.
 	KeyMapBytes int64
 	// LoadFactor is log.cleaner.io.buffer.load.factor.
 	LoadFactor compact.LoadFactor
-	// BytesPerSecondMax is log.cleaner.io.max.bytes.per.second, of reads and writes
-	// together; 0 is no limit.
+	// BytesPerSecondMax is log.cleaner.io.max.bytes.per.second, for reads and writes together. 0 means
+	// no limit.
 	BytesPerSecondMax int64
-	// ReadBytes is how much of a segment is read at a time.
+	// ReadBytes is the size of a read from a segment.
 	ReadBytes int64
 }
 
@@ -48,43 +47,42 @@ type Cleaner struct {
 	home   *Home
 	random env.Random
 	config CleanerConfig
-	// keys is the map of the last pass, whose memory the next one uses again.
+	// keys is the key map, which is reused between passes.
 	keys *compact.KeyMap
 	work compact.Work
-	// paidUntil is when what was read and written so far is within the limit.
-	paidUntil kafka.Instant
-	// buffer is what was read, left what stays of it.
-	buffer, left []byte
+	// throttledUntil is when the I/O so far will be within the rate limit.
+	throttledUntil kafka.Instant
+	// buffer holds the batches that were read, and retained their compacted form.
+	buffer, retained []byte
 }
 
-// NewCleaner makes a shard's cleaner. random is for the secret of each pass.
+// NewCleaner returns a shard's cleaner. random supplies the hash secret of each pass.
 func NewCleaner(home *Home, random env.Random, config CleanerConfig) *Cleaner {
 	return &Cleaner{home: home, random: random, config: config}
 }
 
-// SetConfig gives the cleaner other limits: the rate at once, the rest from the next
-// pass on.
+// SetConfig changes the limits. The rate applies immediately, the others from the next pass.
 func (c *Cleaner) SetConfig(config CleanerConfig) { c.config, c.keys = config, nil }
 
-// Rest gives back the memory that passes leave to the next one, when none is due.
-func (c *Cleaner) Rest() { c.keys, c.work, c.buffer, c.left = nil, compact.Work{}, nil, nil }
+// Rest frees the memory that is reused between passes. Call it when no log is due.
+func (c *Cleaner) Rest() { c.keys, c.work, c.buffer, c.retained = nil, compact.Work{}, nil, nil }
 
-// Cleaned is what a pass has done.
+// Cleaned is the result of a pass.
 type Cleaned struct {
-	// From and End are the offsets [From, End) that were dirty and are compacted now.
+	// [From, End) are the dirty offsets that the pass compacted.
 	From, End kafka.Offset
 	Stats     compact.Stats
-	// Keys is how many keys the dirty part had, KeyMapBytes what they took.
+	// Keys is the number of keys in the dirty part, and KeyMapBytes the memory that they needed.
 	Keys, KeyMapBytes int64
 }
 
-// Clean compacts a log once: what Dirt has found, or as much of it as the key map has room
-// for. Other tasks have their turns meanwhile: the shard reads and writes in small steps,
-// and records are looked into beside it. The log must have a Dirt that is Due.
+// Clean runs one compaction pass over the range in d, or as much of it as fits in the key map. d
+// must be Due. The pass reads and writes in small steps, between which other tasks run, and decodes
+// records on a worker thread.
 //
-// Errors: ErrUncleanable, ErrPutOff and ErrInterrupted; env.ErrNoSpace, the disk has no room for
-// the compacted copy now, and nothing is wrong with the log; others wrap env.ErrIO, the
-// log directory has failed. In each case the log is whole.
+// It returns ErrUncleanable, ErrPutOff, ErrInterrupted, or env.ErrNoSpace if the compacted copy
+// does not fit on the disk. Other errors wrap env.ErrIO and mean that the log directory has failed.
+// No error loses records.
 func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 	return c.CleanReplica(t, l, d, func() bool { return false })
 }
@@ -94,13 +92,13 @@ func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
 		"C-NotAboveHW: only records below the high watermark are compacted")
-	p := &pass{cleaner: c, log: l, task: t, cuts: l.compaction.cuts, from: d.from, end: d.end,
+	p := &pass{cleaner: c, log: l, task: t, generation: l.compaction.generation, from: d.from, end: d.end,
 		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}, hold: hold}
 	l.compaction.running = true
 	err := p.run()
 	l.compaction.running = false
-	l.dropMade()
-	cleaned := Cleaned{From: d.from, End: p.done, Stats: p.thin.Stats,
+	l.discardOutput()
+	cleaned := Cleaned{From: d.from, End: p.done, Stats: p.filter.Stats,
 		Keys: p.keysSeen, KeyMapBytes: p.keyBytes}
 	if err == nil {
 		return cleaned, nil
@@ -108,12 +106,12 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 	err = fmt.Errorf("compact %s from %d: %w", l.chain.Dir, d.from, err)
 	switch {
 	case l.chain.Deleting && !errors.Is(err, env.ErrIO):
-		return cleaned, ErrInterrupted // its files may have lost their names
-	case errors.Is(err, errUnreadable):
+		return cleaned, ErrInterrupted // its files may have been renamed
+	case errors.Is(err, errCorruptBatch):
 		l.compaction.uncleanable = fmt.Errorf("%w: %w", ErrUncleanable, err)
 		return cleaned, l.compaction.uncleanable
-	case errors.Is(err, errUnread):
-		l.compaction.putOffUntil = c.home.Clock.Now().Plus(putOffFor)
+	case errors.Is(err, errReadFailed):
+		l.compaction.backoffUntil = c.home.Clock.Now().Plus(readErrorBackoff)
 		return cleaned, fmt.Errorf("%w: %w", ErrPutOff, err)
 	case !errors.Is(err, ErrInterrupted) && !errors.Is(err, env.ErrNoSpace):
 		l.home.Journal.Fail(err)
@@ -121,57 +119,56 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 	return cleaned, err
 }
 
-// What may be wrong with a part of a log: its bytes make no sense, or there are none to
-// be had from the disk.
+// Reasons why a pass cannot read part of a log: the bytes are corrupt, or the read failed.
 var (
-	errUnreadable = errors.New("unreadable batch")
-	errUnread     = errors.New("disk read failed")
+	errCorruptBatch = errors.New("unreadable batch")
+	errReadFailed   = errors.New("disk read failed")
 )
 
 // errFull ends a scan when the key map is full.
 var errFull = errors.New("the key map is full")
 
-// unreadOr tells the two apart.
-func unreadOr(err error) error {
+// classifyReadError wraps an error in errReadFailed or errCorruptBatch, unless it is transient.
+func classifyReadError(err error) error {
 	if fileio.IsTransient(err) {
 		return err
 	}
 	if errors.Is(err, env.ErrIO) {
-		return fmt.Errorf("%w: %w", errUnread, err)
+		return fmt.Errorf("%w: %w", errReadFailed, err)
 	}
-	return fmt.Errorf("%w: %w", errUnreadable, err)
+	return fmt.Errorf("%w: %w", errCorruptBatch, err)
 }
 
 // pass is one compaction of one log.
 type pass struct {
-	cleaner *Cleaner
-	log     *Log
-	task    *task.Task
-	cuts    int
-	hold    func() bool
-	// from and end are as in Dirt; end comes down when the map is full. done is how far
-	// the log is compacted.
+	cleaner    *Cleaner
+	log        *Log
+	task       *task.Task
+	generation int
+	hold       func() bool
+	// [from, end) is the dirty range; end is lowered if the key map fills up. done is the offset up to
+	// which the pass has compacted the log.
 	from, end, done kafka.Offset
 	keys            *compact.KeyMap
 	keysSeen        int64
 	keyBytes        int64
-	thin            compact.Thinning
-	// lastOffset is that of the last batch below end: its place is kept.
+	filter          compact.Thinning
+	// lastOffset is the last offset of the last batch below end. That batch's header is retained.
 	lastOffset kafka.Offset
-	// upTo is as in Dirt. lastMapped is where each producer's batches end in the dirty part.
+	// upTo is as in Dirt. lastMapped has each producer's last offset in the dirty part.
 	upTo       kafka.Offset
 	lastMapped map[kafka.ProducerID]kafka.Offset
-	// sinceYield is how much was read and written since other tasks had their turn.
+	// sinceYield counts the bytes read and written since the pass last yielded.
 	sinceYield int64
-	// places says of each batch at hand whether its place is kept.
-	places []bool
-	// mapped follows the transactions of the batches whose keys are mapped.
+	// keepHeaders has the result of keepsHeader for each batch of the current chunk.
+	keepHeaders []bool
+	// mapped tracks the transactions of the batches whose keys are mapped.
 	mapped compact.Transactions
-	// out is what is to be written to the last of the segments being made.
+	// out buffers the writes to the last output segment.
 	out []byte
 }
 
-// run maps the keys of the dirty part, then thins every segment below its end.
+// run maps the keys of the dirty part, and then rewrites every segment below its end.
 func (p *pass) run() error {
 	c, l := p.cleaner, p.log
 	p.done = p.from
@@ -181,8 +178,8 @@ func (p *pass) run() error {
 	}
 	p.keys = c.keys
 	if p.end > l.durable.Base {
-		// Only what is durable in the files is replaced: recovery puts what the journal
-		// has behind that.
+		// Only segments before the durable point may be replaced, because recovery replays the journal
+		// from there.
 		if err := l.Checkpoint(p.task); err != nil {
 			return err
 		}
@@ -196,34 +193,34 @@ func (p *pass) run() error {
 		return err
 	}
 	p.keysSeen, p.keyBytes = p.keys.Keys(), p.keys.Bytes()
-	p.thin = compact.Thinning{Keys: p.keys, End: p.end, Now: c.home.Clock.Wall(),
+	p.filter = compact.Thinning{Keys: p.keys, End: p.end, Now: c.home.Clock.Wall(),
 		DeleteRetentionMs: l.config.DeleteRetentionMs, Work: &c.work,
 		Replicated: l.config.Replicated, FirstDirty: l.compaction.firstDirty}
 	if err := p.rewrite(); err != nil {
 		return err
 	}
 	p.done = p.end
-	l.compaction.held, l.compaction.released = p.thin.Held, false
+	l.compaction.held, l.compaction.released = p.filter.Held, false
 	return nil
 }
 
-// mapKeys notes the newest offset of each key of the dirty part, until the map is full.
+// mapKeys records the latest offset of each key in the dirty part, until the key map is full.
 func (p *pass) mapKeys() error {
 	end, full := p.from, false
 	for _, s := range p.segments(p.from, p.end) {
-		position, err := p.begin(s)
+		position, err := p.startPosition(s)
 		if err == nil {
 			err = p.expectAborted(&p.mapped, max(s.Base, p.from), s.Next)
 		}
 		if err != nil {
 			return err
 		}
-		err = p.scan(s, position, func(at int64, lot []byte) error {
-			err := p.beside(s, at, lot, func(b batch.Batch) (err error) {
+		err = p.scan(s, position, func(at int64, chunk []byte) error {
+			err := p.visitOnWorker(s, at, chunk, func(b batch.Batch) (err error) {
 				if b.ProducerID() >= 0 && !b.IsControl() {
 					p.lastMapped[b.ProducerID()] = b.LastOffset()
 				}
-				if full || b.NextOffset() <= p.from || p.passesOver(b) {
+				if full || b.NextOffset() <= p.from || p.skipsKeys(b) {
 					return nil
 				}
 				end, err = p.keys.Note(b, p.from, p.end, &p.cleaner.work)
@@ -244,10 +241,10 @@ func (p *pass) mapKeys() error {
 			return nil
 		}
 	}
-	return nil // behind the last batch there may be a gap
+	return nil // p.end stays: there may be a gap after the last batch
 }
 
-// segments are those that have something in a range of offsets.
+// segments returns the closed segments that overlap [from, end).
 func (p *pass) segments(from, end kafka.Offset) []*segment.Segment {
 	chain := p.log.chain.Segments
 	first := p.log.chain.Find(from)
@@ -258,8 +255,8 @@ func (p *pass) segments(from, end kafka.Offset) []*segment.Segment {
 	return slices.Clone(chain[first:last])
 }
 
-// begin is where the first batch of a segment is that is of interest.
-func (p *pass) begin(s *segment.Segment) (int64, error) {
+// startPosition returns a position in a segment at or before its first dirty batch.
+func (p *pass) startPosition(s *segment.Segment) (int64, error) {
 	if p.from <= s.Base || s.Retired {
 		return 0, nil
 	}
@@ -268,15 +265,15 @@ func (p *pass) begin(s *segment.Segment) (int64, error) {
 	w := s.NewWalker(p.task)
 	position, err := s.PositionBefore(&w, p.from)
 	if err != nil {
-		return 0, unreadOr(err)
+		return 0, classifyReadError(err)
 	}
 	return position, nil
 }
 
-// scan reads a segment from a position on, and visits all that it has read at a time:
-// the batches that are whole, from at on. They were not checked.
+// scan reads a segment from a position on, and calls visit with each chunk of complete batches and
+// its position. It does not check their CRCs.
 func (p *pass) scan(
-	s *segment.Segment, position int64, visit func(at int64, lot []byte) error,
+	s *segment.Segment, position int64, visit func(at int64, chunk []byte) error,
 ) error {
 	if err := p.check(); err != nil || s.Retired {
 		return errors.Join(err, interruptedIf(s.Retired))
@@ -292,35 +289,35 @@ func (p *pass) scan(
 	defer func() { p.cleaner.buffer = r.Buffer }()
 	for at, next := position, s.Base; at < r.End; {
 		if _, err := r.At(at); err != nil {
-			return unreadOr(batchfile.WrapError(s.Name, at, err))
+			return classifyReadError(batchfile.WrapError(s.Name, at, err))
 		}
-		lot := batchfile.CompletePrefix(r.Buffered(at))
+		chunk := batchfile.CompletePrefix(r.Buffered(at))
 		var err error
-		if next, err = p.log.checkPlaces(s, index.Boundary{Base: next, Position: at}, lot); err != nil {
-			return cmp.Or(p.check(), unreadOr(err))
+		if next, err = p.log.checkHeaders(s, index.Boundary{Base: next, Position: at}, chunk); err != nil {
+			return cmp.Or(p.check(), classifyReadError(err))
 		}
-		if err := visit(at, lot); err != nil {
+		if err := visit(at, chunk); err != nil {
 			return err
 		}
-		at += int64(len(lot))
-		if err := p.pace(int64(len(lot))); err != nil {
+		at += int64(len(chunk))
+		if err := p.pace(int64(len(chunk))); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// beside checks and visits each batch of a lot beside the shard: the visitor may use the
-// pass's own memory, and nothing of the log.
-func (p *pass) beside(
-	s *segment.Segment, at int64, lot []byte, visit func(batch.Batch) error,
+// visitOnWorker checks and visits each batch of a chunk on a worker thread. visit may use the
+// memory of the pass, but must not access the log.
+func (p *pass) visitOnWorker(
+	s *segment.Segment, at int64, chunk []byte, visit func(batch.Batch) error,
 ) error {
 	var err error
 	p.log.home.Beside(p.task, func() {
-		for len(lot) > 0 {
+		for len(chunk) > 0 {
 			var b batch.Batch
 			var rest []byte
-			if b, rest, err = batch.Next(lot); err == nil {
+			if b, rest, err = batch.Next(chunk); err == nil {
 				err = b.Check()
 			}
 			if err == nil {
@@ -330,46 +327,47 @@ func (p *pass) beside(
 				return
 			}
 			at += int64(len(b))
-			lot = rest
+			chunk = rest
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", errUnreadable, batchfile.WrapError(s.Name, at, err))
+		return fmt.Errorf("%w: %w", errCorruptBatch, batchfile.WrapError(s.Name, at, err))
 	}
 	return p.check()
 }
 
-// pace counts what was read or written, and lets others have their turn after a step.
+// pace accounts for bytes that were read or written. After each step it yields, and sleeps as long
+// as the rate limit requires.
 func (p *pass) pace(bytes int64) error {
 	c := p.cleaner
 	if rate := c.config.BytesPerSecondMax; rate > 0 {
 		spent := time.Duration(bytes) * time.Second / time.Duration(rate)
-		c.paidUntil = max(c.paidUntil, p.task.Now()).Plus(spent)
+		c.throttledUntil = max(c.throttledUntil, p.task.Now()).Plus(spent)
 	} else {
-		c.paidUntil = 0
+		c.throttledUntil = 0
 	}
 	if p.sinceYield += bytes; p.sinceYield < int64(p.log.home.limits.cleanStepBytes) {
 		return nil
 	}
 	p.sinceYield = 0
 	p.task.Yield()
-	for p.check() == nil && p.task.Now() < c.paidUntil {
-		p.task.SleepUntil(min(c.paidUntil, p.task.Now().Plus(cleanPauseMax)))
+	for p.check() == nil && p.task.Now() < c.throttledUntil {
+		p.task.SleepUntil(min(c.throttledUntil, p.task.Now().Plus(cleanPauseMax)))
 		if c.config.BytesPerSecondMax == 0 {
-			c.paidUntil = 0 // the limit was taken away meanwhile
+			c.throttledUntil = 0 // the limit was removed during the sleep
 		}
 	}
 	return p.check()
 }
 
-// check reports whether the pass still makes sense: ErrInterrupted if not.
+// check returns ErrInterrupted if the log has changed so that the pass must stop.
 func (p *pass) check() error {
 	l := p.log
 	if err := l.home.Journal.Failed(); err != nil {
 		return err
 	}
 	return interruptedIf(l.closed || l.failed != nil || l.compaction.forbidden > 0 ||
-		l.compaction.cuts != p.cuts || l.move.copying)
+		l.compaction.generation != p.generation || l.move.copying)
 }
 
 func interruptedIf(interrupted bool) error {

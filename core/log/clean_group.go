@@ -14,48 +14,47 @@ import (
 )
 
 const (
-	// groupSegmentsMax bounds the segments that one swap replaces: their files are
-	// removed in one turn.
+	// groupSegmentsMax limits the segments that one swap replaces, because their files are removed in
+	// one turn.
 	groupSegmentsMax = 32
-	// cleanWriteBytes is how much is written at a time: one call for many batches.
+	// cleanWriteBytes is the size of a write, which usually covers many batches.
 	cleanWriteBytes = 64 << 10
-	// positionMax is the highest position that an entry of an offset index holds; Kafka
-	// reads it as an int32.
+	// positionMax is the highest position in an offset index, which Kafka reads as an int32.
 	positionMax = math.MaxInt32
 )
 
-// rewrite thins every segment that begins below the pass's end, group by group, each
-// of which takes the place of its segments before the next one is begun.
+// rewrite compacts every segment that starts below p.end. It works on one group at a time, and
+// swaps its output in before it starts the next.
 func (p *pass) rewrite() error {
 	for next := kafka.Offset(0); ; {
-		group, behind := p.group(next)
+		group, end := p.group(next)
 		if len(group) == 0 {
 			return nil
 		}
-		changed, err := p.thinGroup(group)
+		changed, err := p.cleanGroup(group)
 		if err != nil {
 			return err
 		}
 		firstDirty := p.log.compaction.firstDirty
-		if behind >= p.end {
+		if end >= p.end {
 			firstDirty = p.end
 		}
 		if changed {
 			err = p.log.swap(p.task, p, group, firstDirty)
 		} else {
 			p.log.compaction.firstDirty = firstDirty
-			p.log.dropMade()
+			p.log.discardOutput()
 		}
 		if err != nil {
 			return err
 		}
-		next = behind
+		next = end
 	}
 }
 
-// group is the next run of segments that become one, and the offset behind them. They
-// are of a size together that one may have. Source: Kafka, Cleaner.groupSegmentsBySize.
-func (p *pass) group(from kafka.Offset) (group []*segment.Segment, behind kafka.Offset) {
+// group returns the next consecutive segments that fit into one, and their end offset. Source:
+// Kafka, Cleaner.groupSegmentsBySize.
+func (p *pass) group(from kafka.Offset) (group []*segment.Segment, end kafka.Offset) {
 	chain, config := p.log.chain.Segments, &p.log.config
 	size, offsetEntries, timeEntries := int64(0), int64(0), int64(0)
 	for i, s := range chain[:len(chain)-1] {
@@ -66,32 +65,32 @@ func (p *pass) group(from kafka.Offset) (group []*segment.Segment, behind kafka.
 		offsetEntries += int64(s.Offsets.Count())
 		timeEntries += int64(s.Times.Count())
 		next := chain[i+1].Base
-		fits := size <= config.SegmentBytes && len(group) < p.log.home.limits.grouped &&
+		fits := size <= config.SegmentBytes && len(group) < p.log.home.limits.groupSegments &&
 			offsetEntries*index.OffsetEntrySize <= config.SegmentIndexBytes &&
 			timeEntries*index.TimeEntrySize <= config.SegmentIndexBytes
 		if s.Base >= p.end || len(group) > 0 && (!fits || next-group[0].Base > math.MaxInt32) {
-			return group, behind
+			return group, end
 		}
-		group, behind = append(group, s), next
+		group, end = append(group, s), next
 	}
-	return group, behind
+	return group, end
 }
 
-// thinGroup writes what stays of a group's segments to new ones, and makes them
-// durable under names of their own. It reports whether anything is other than it was.
-func (p *pass) thinGroup(group []*segment.Segment) (changed bool, err error) {
+// cleanGroup writes the retained records of a group to new segments, and syncs them under temporary
+// names. It reports whether they differ from the group.
+func (p *pass) cleanGroup(group []*segment.Segment) (changed bool, err error) {
 	l := p.log
 	l.compaction.swaps++
-	if err := p.make(group[0].Base); err != nil {
+	if err := p.addOutput(group[0].Base); err != nil {
 		return false, err
 	}
 	changed = len(group) > 1
 	for _, s := range group {
-		if err := p.expectAborted(&p.thin.Transactions, s.Base, s.Next); err != nil {
+		if err := p.expectAborted(&p.filter.Transactions, s.Base, s.Next); err != nil {
 			return false, err
 		}
-		err := p.scan(s, 0, func(at int64, lot []byte) error {
-			changes, err := p.thinLot(s, at, lot)
+		err := p.scan(s, 0, func(at int64, chunk []byte) error {
+			changes, err := p.cleanChunk(s, at, chunk)
 			changed = changed || changes
 			return err
 		})
@@ -99,48 +98,48 @@ func (p *pass) thinGroup(group []*segment.Segment) (changed bool, err error) {
 			return false, err
 		}
 	}
-	made := l.compaction.made
+	made := l.compaction.output
 	made[len(made)-1].Created = group[len(group)-1].Created
-	return changed, p.finishMade()
+	return changed, p.syncOutput()
 }
 
-// thinLot writes what stays of some batches, and reports whether anything is other than it
-// was.
-func (p *pass) thinLot(s *segment.Segment, at int64, lot []byte) (changed bool, err error) {
-	// Whose last batch is whose is the log's to know, so it is asked before.
-	places := p.places[:0]
-	for b, rest := batch.Batch(nil), lot; len(rest) > 0; {
+// cleanChunk writes the retained records of a chunk of batches, and reports whether compaction
+// changed any batch.
+func (p *pass) cleanChunk(s *segment.Segment, at int64, chunk []byte) (changed bool, err error) {
+	// The worker thread must not access the producer state, so consult it first.
+	keepHeaders := p.keepHeaders[:0]
+	for b, rest := batch.Batch(nil), chunk; len(rest) > 0; {
 		b, rest, err = batch.Next(rest)
 		assert.That(err == nil, "the cleaner's input consists of complete batches")
-		places = append(places, p.stays(b))
+		keepHeaders = append(keepHeaders, p.keepsHeader(b))
 	}
-	p.places, p.thin.Hold = places, p.hold()
+	p.keepHeaders, p.filter.Hold = keepHeaders, p.hold()
 	c := p.cleaner
-	c.left = c.left[:0]
-	err = p.beside(s, at, lot, func(b batch.Batch) error {
-		left, err := p.thin.Batch(b, places[0])
+	c.retained = c.retained[:0]
+	err = p.visitOnWorker(s, at, chunk, func(b batch.Batch) error {
+		left, err := p.filter.Batch(b, keepHeaders[0])
 		if err != nil {
 			return err
 		}
-		places = places[1:]
+		keepHeaders = keepHeaders[1:]
 		changed = changed || left == nil || &left[0] != &b[0]
-		c.left = append(c.left, left...)
+		c.retained = append(c.retained, left...)
 		return nil
 	})
-	for rest := c.left; len(rest) > 0 && err == nil; {
+	for rest := c.retained; len(rest) > 0 && err == nil; {
 		var b batch.Batch
 		b, rest, err = batch.Next(rest)
 		assert.That(err == nil, "the cleaner's output consists of complete batches")
-		err = p.put(b)
+		err = p.appendOutput(b)
 	}
 	return changed, err
 }
 
-// stays reports whether a batch stays even without records: the last one that is
-// compacted, so that a follower's log ends where this one does, and the one with the
-// last sequence of a producer, or the marker with the last epoch. Source: Kafka,
-// Cleaner.cleanInto. Unlike there, one that beginsEpoch stays in a replicated log.
-func (p *pass) stays(b batch.Batch) bool {
+// keepsHeader reports whether a batch is retained even if it has no records left. That applies to
+// the last batch of the pass, so that a follower's log ends at the same offset, and to batches that
+// the producer state depends on. Source: Kafka, Cleaner.cleanInto. Unlike Kafka, a replicated log
+// also retains the first batch of each leader epoch.
+func (p *pass) keepsHeader(b batch.Batch) bool {
 	if b.LastOffset() >= p.lastOffset {
 		return true
 	}
@@ -150,16 +149,16 @@ func (p *pass) stays(b batch.Batch) bool {
 	return p.log.producers.DependsOn(b, p.upTo, p.lastMapped[b.ProducerID()])
 }
 
-// beginsEpoch reports whether a batch is the first of its leader epoch. A replica that is filled
-// from a compacted log learns by it where the epoch before ends. Without it, it would later tell
-// the leader of that epoch that what it had not committed may stay. That holds for the first epoch
-// which this log knows, too: others may know earlier ones.
+// beginsEpoch reports whether a batch is the first of its leader epoch. A follower that replicates
+// a compacted log learns from this batch where the previous epoch ends. Without it, that replica
+// could later, as the leader, let the previous leader keep uncommitted records. The log's oldest
+// known epoch counts too, because other replicas may know earlier ones.
 func (p *pass) beginsEpoch(b batch.Batch) bool {
 	return b.LeaderEpoch() > 0 && p.log.EpochAt(b.BaseOffset()-1) != b.LeaderEpoch()
 }
 
-// make begins another segment for what stays.
-func (p *pass) make(base kafka.Offset) error {
+// addOutput creates another output segment.
+func (p *pass) addOutput(base kafka.Offset) error {
 	if err := p.check(); err != nil {
 		return err
 	}
@@ -167,7 +166,7 @@ func (p *pass) make(base kafka.Offset) error {
 	s := segment.New(l.home.files, l.chain.Dir, base)
 	s.Created, s.Compacting = l.home.Clock.Wall(), true
 	s.UseCleanedNames(l.compaction.swaps)
-	l.compaction.made = append(l.compaction.made, s)
+	l.compaction.output = append(l.compaction.output, s)
 	// A crash may have left the files of a pass that no State refers to.
 	if err := s.CreateReplacing(); err != nil {
 		return fmt.Errorf("create %s: %w", s.Name, err)
@@ -175,19 +174,19 @@ func (p *pass) make(base kafka.Offset) error {
 	return nil
 }
 
-// put appends a batch to the last segment being made, or to another one when that is
-// full: rebuilt batches may be longer than they were.
-func (p *pass) put(b batch.Batch) error {
+// appendOutput appends a batch to the last output segment. It starts another segment if that one is
+// full, which is possible because a rebuilt batch can be larger than the original.
+func (p *pass) appendOutput(b batch.Batch) error {
 	l := p.log
-	s := l.compaction.made[len(l.compaction.made)-1]
-	if s.Size > 0 && l.config.fills(s, b) {
+	s := l.compaction.output[len(l.compaction.output)-1]
+	if s.Size > 0 && l.config.overflows(s, b) {
 		if err := p.flush(s); err != nil {
 			return err
 		}
-		if err := p.make(b.BaseOffset()); err != nil {
+		if err := p.addOutput(b.BaseOffset()); err != nil {
 			return err
 		}
-		s = l.compaction.made[len(l.compaction.made)-1]
+		s = l.compaction.output[len(l.compaction.output)-1]
 	}
 	s.Track(b, l.config.IndexIntervalBytes)
 	p.keepAborted(s, b)
@@ -198,13 +197,13 @@ func (p *pass) put(b batch.Batch) error {
 	return p.flush(s)
 }
 
-// fills reports whether a batch has no room any more in a segment being made.
-func (c *Config) fills(s *segment.Segment, b batch.Batch) bool {
+// overflows reports whether a batch does not fit into an output segment.
+func (c *Config) overflows(s *segment.Segment, b batch.Batch) bool {
 	return s.Size+int64(len(b)) > positionMax || b.LastOffset()-s.Base > math.MaxInt32 ||
 		int64(s.Offsets.Count()+1)*index.OffsetEntrySize > max(c.SegmentIndexBytes, index.OffsetEntrySize)
 }
 
-// flush writes what waits for the segment being made.
+// flush writes the buffered batches to an output segment.
 func (p *pass) flush(s *segment.Segment) error {
 	if len(p.out) == 0 {
 		return nil
@@ -219,7 +218,7 @@ func (p *pass) flush(s *segment.Segment) error {
 	written := int64(len(p.out))
 	p.out = p.out[:0]
 	if s.UnsyncedBytes() >= int64(p.log.home.limits.cleanedBytes) {
-		// To go on before the device has it would have commits wait behind all of it.
+		// Sync regularly, or journal commits would queue behind all of the unsynced output.
 		s.Acquire()
 		err := s.SyncBatches(p.task)
 		s.Release()
@@ -230,11 +229,11 @@ func (p *pass) flush(s *segment.Segment) error {
 	return p.pace(written)
 }
 
-// finishMade makes the segments that were made durable, names and all.
-func (p *pass) finishMade() error {
+// syncOutput syncs the output segments and their directory entries.
+func (p *pass) syncOutput() error {
 	l := p.log
-	for i, s := range l.compaction.made {
-		if i == len(l.compaction.made)-1 {
+	for i, s := range l.compaction.output {
+		if i == len(l.compaction.output)-1 {
 			if err := p.flush(s); err != nil {
 				return err
 			}
@@ -259,15 +258,15 @@ func (p *pass) finishMade() error {
 	return p.check()
 }
 
-// dropMade removes the segments that a pass was making, if there are any. Those of a log
-// that is being removed go with its directory: another log may soon have its name.
-func (l *Log) dropMade() {
-	for _, s := range l.compaction.made {
-		// Best effort: recovery removes what is left, and a later pass of that number.
+// discardOutput removes the output segments of an unfinished pass. If the log is being deleted it
+// only closes them, because another log may soon have the directory's name.
+func (l *Log) discardOutput() {
+	for _, s := range l.compaction.output {
+		// Best effort: recovery, or a later pass with the same number, removes leftovers.
 		_ = s.Retire()
 		if !l.chain.Deleting {
 			_ = s.Remove()
 		}
 	}
-	l.compaction.made = nil
+	l.compaction.output = nil
 }

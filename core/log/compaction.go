@@ -12,76 +12,74 @@ import (
 
 // Errors of Cleaner.Clean.
 var (
-	// ErrUncleanable: a batch can't be read, so the log is not compacted any more until
-	// it is opened anew. Nothing of it was dropped, and it is served as before.
+	// ErrUncleanable means that a batch is corrupt. The log is not compacted again until it is
+	// repaired or reopened. It has lost no records and is still served.
 	ErrUncleanable = errors.New("the log cannot be compacted")
-	// ErrPutOff: the disk could not read a part of the log, which may pass. The log is as
-	// it was, and has no Dirt for putOffFor: others come first.
+	// ErrPutOff means that a disk read failed, possibly temporarily. The log is unchanged, and is not
+	// due for 10 minutes, so that other logs are compacted first.
 	ErrPutOff = errors.New("compaction deferred: part of the log is currently unreadable")
 )
 
-// putOffFor is after how long a log is tried again that could not be read: often enough
-// for an error that has passed, and little work for a disk whose error stays.
-const putOffFor = 10 * time.Minute
+// readErrorBackoff is the delay before a log is compacted again after a read error. It is short
+// enough for a transient error, and wastes little work on a permanent one.
+const readErrorBackoff = 10 * time.Minute
 
-// compaction is what a log knows of its own compaction.
+// compaction is a log's compaction state.
 type compaction struct {
-	// firstDirty is the offset up to which the log was compacted: NoOffset if it never
-	// was. It survives in the State and, for Kafka, in cleaner-offset-checkpoint after
-	// a clean stop. It is a hint: a lower one costs work, and nothing else. So is one
-	// that is not within the log, as after a power loss under Background.
+	// firstDirty is the offset up to which the log is compacted, or NoOffset. It is saved in the State
+	// and, after a clean shutdown, in Kafka's cleaner-offset-checkpoint. It is only a hint: a value
+	// that is too low, or outside the log as after a power loss under Background, only causes extra
+	// work.
 	firstDirty kafka.Offset
-	// swaps counts the swaps that were begun; the number is in the names of the files
-	// that a swap brings. Invariant: it is above the number of every such file that a
-	// State speaks of.
+	// swaps numbers the swaps, and is part of the temporary names of their files. Invariant: the next
+	// swap's number is above that of every file that a State refers to.
 	swaps int64
-	// swapping are the bases of the segments of the last swap, from the moment at
-	// which a State with them is appended until their files certainly have their own
-	// names. While there are any, swaps is the number in the others.
+	// swapping has the base offsets of the current swap's new segments, from when its State is
+	// appended until their final names are durable. Meanwhile swaps is the number in their temporary
+	// names. swapped signals the end.
 	swapping []kafka.Offset
 	swapped  task.Signal
-	// made are segments that a pass is writing: no part of the log yet.
-	made []*segment.Segment
-	// forbidden counts those who keep swaps from beginning: they change the log as a
-	// whole.
+	// output has the segments that a pass is writing. They are not part of the log yet.
+	output []*segment.Segment
+	// forbidden counts the forbidSwaps calls in effect.
 	forbidden int
 	// running is set during a pass.
 	running bool
-	// cuts counts the truncations: a pass that began before one is not to be trusted.
-	cuts int
-	// uncleanable is why the log is not compacted any more, or nil.
+	// generation counts truncations and repairs. Each invalidates running passes and cursors.
+	generation int
+	// uncleanable is the error that stopped compaction of this log, or nil.
 	uncleanable error
-	// putOffUntil is when the log may be compacted again, after a read that failed.
-	putOffUntil kafka.Instant
+	// backoffUntil is when the log may be compacted again after a read error.
+	backoffUntil kafka.Instant
 	replication
 }
 
-// cut takes note that the log now ends at an offset.
-func (c *compaction) cut(end kafka.Offset) {
-	c.cuts++
+// noteTruncation records that the log was truncated to end.
+func (c *compaction) noteTruncation(end kafka.Offset) {
+	c.generation++
 	c.truncate(end)
 	c.firstDirty = min(c.firstDirty, end)
 }
 
-// Uncleanable is why the log is not compacted any more, or nil.
+// Uncleanable returns the error that stopped compaction of this log, or nil.
 func (l *Log) Uncleanable() error { return l.compaction.uncleanable }
 
-// Dirt says what a compaction of a log would have to do.
+// Dirt describes the part of a log that a compaction pass would clean.
 type Dirt struct {
-	// from and end are the offsets [from, end) that were never compacted and may be.
-	// They begin and end with segments, but for where a pass could not go on.
+	// [from, end) are the offsets that are dirty and may be compacted. Both are segment boundaries,
+	// unless the previous pass stopped within a segment.
 	from, end kafka.Offset
-	// clean and dirty are the bytes of the segments that begin below from, and of those
-	// that have something in [from, end).
+	// clean is the size in bytes of the segments that start below from, and dirty that of the segments
+	// that overlap [from, end).
 	clean, dirty int64
-	// overdue is set when max.compaction.lag.ms is over for something in there.
+	// overdue is set if a dirty record is older than max.compaction.lag.ms.
 	overdue  bool
 	ratioMin int64
-	// upTo is the highWatermark. Invariant: end <= upTo, unless nothing is dirty.
+	// upTo is the limit that was passed to Log.Dirt. Invariant: end <= upTo, unless nothing is dirty.
 	upTo kafka.Offset
 }
 
-// Ratio is how much of the log is dirty, in millionths.
+// Ratio returns the dirty ratio in millionths.
 func (d Dirt) Ratio() int64 {
 	total := d.clean + d.dirty
 	if total == 0 {
@@ -92,27 +90,27 @@ func (d Dirt) Ratio() int64 {
 	return int64(ratio)
 }
 
-// Due reports whether the log is to be compacted now. Source: Kafka,
+// Due reports whether the log should be compacted now. Source: Kafka,
 // LogCleanerManager.grabFilthiestCompactedLog.
 func (d Dirt) Due() bool {
 	return d.dirty > 0 && (d.overdue || d.Ratio() > d.ratioMin)
 }
 
-// Dirt works out what a compaction would have to do at a wall time. Nothing from the
-// segment on that has upTo in it, or a record newer than min.compaction.lag.ms, is
-// compacted, nor the active one: upTo is the highWatermark or, with transactions, the
-// lastStableOffset. It does not wait. Source: Kafka, LogCleanerManager.cleanableOffsets.
+// Dirt returns the cleanable range at a wall time. The range ends before the first segment that is
+// active, contains upTo, or has a record newer than min.compaction.lag.ms. upTo is the high
+// watermark or, with transactions, the last stable offset. Dirt does not block. Source: Kafka,
+// LogCleanerManager.cleanableOffsets.
 func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 	d := Dirt{ratioMin: l.config.DirtyRatioMin, upTo: upTo}
 	if l.failed != nil || !l.config.Compact || l.compaction.uncleanable != nil || l.move.copying ||
-		l.home.Clock.Now() < l.compaction.putOffUntil {
+		l.home.Clock.Now() < l.compaction.backoffUntil {
 		return d
 	}
 	d.from = l.compaction.firstDirty
 	if d.from < l.logStartOffset || d.from > l.logEndOffset {
 		d.from = l.logStartOffset
 	}
-	if l.compaction.released { // a pass needs something dirty
+	if l.compaction.released { // a pass needs a non-empty dirty range
 		d.from, d.overdue = max(d.from-1, l.logStartOffset), true
 	}
 	d.end = d.from
@@ -136,8 +134,8 @@ func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 	return d
 }
 
-// RollForCompaction rolls the active segment if it keeps a record from being compacted
-// that max.compaction.lag.ms is over for. Kafka only does so at the next append, which
+// RollForCompaction rolls the active segment if its first record is older than
+// max.compaction.lag.ms, so that it can be compacted. Kafka rolls only at the next append, which
 // may never come.
 func (l *Log) RollForCompaction(now kafka.Timestamp) error {
 	if l.failed != nil || !l.config.Compact || l.truncating {
@@ -151,19 +149,19 @@ func (l *Log) RollForCompaction(now kafka.Timestamp) error {
 	return l.Roll()
 }
 
-// forbidSwaps keeps swaps from beginning until allowSwaps, and waits until the one
-// under way has ended: the caller is about to change the log as a whole. It must not
-// hold the maintenance lock, as the swap may have to wait for a checkpoint.
+// forbidSwaps prevents new swaps until allowSwaps, and waits for the current one. Truncation,
+// closing and deletion call it. The caller must not hold the maintenance lock, because the swap may
+// have to wait for a checkpoint.
 func (l *Log) forbidSwaps(t *task.Task) {
-	_ = l.awaitMove(t, &l.move.frozen, kafka.Never) // it has no deadline
+	_ = l.awaitMove(t, &l.move.frozen, kafka.Never) // cannot fail without a deadline
 	l.compaction.forbidden++
-	for l.swaps() {
-		// Without a deadline the wait only ends by a notification.
+	for l.isSwapping() {
+		// The wait cannot fail without a deadline.
 		_ = l.compaction.swapped.Wait(t, kafka.Never, "a segment swap")
 	}
 }
 
 func (l *Log) allowSwaps() { l.compaction.forbidden-- }
 
-// swaps reports whether a swap is under way.
-func (l *Log) swaps() bool { return len(l.compaction.swapping) > 0 }
+// isSwapping reports whether a swap is in progress.
+func (l *Log) isSwapping() bool { return len(l.compaction.swapping) > 0 }

@@ -29,9 +29,9 @@ type written struct {
 	key       string
 	value     string
 	tombstone bool
-	// at is the wall time of its appending.
+	// at is the wall time of the append.
 	at kafka.Timestamp
-	// producer and sequence are those of an idempotent batch, sequence its last.
+	// producer and sequence are the producer ID and last sequence of an idempotent batch.
 	producer kafka.ProducerID
 	sequence kafka.Sequence
 }
@@ -41,61 +41,61 @@ func (w written) same(other written) bool {
 	return w == other
 }
 
-// compactedModel is all that a compacted log was ever given.
+// compactedModel has every record that was appended to a compacted log.
 type compactedModel struct {
 	records []written
-	// cut is what a Truncate under way is cutting off.
-	cut []written
-	// flushed is what was said to be flushed; highWatermark is what passes were told.
+	// truncating has the records that a running Truncate is removing.
+	truncating []written
+	// flushed is the highest reported flushed offset, and highWatermark the limit for passes.
 	flushed       kafka.Offset
 	highWatermark kafka.Offset
-	// touched is the highest highWatermark that a pass began with.
+	// touched is the highest high watermark at the start of a pass.
 	touched kafka.Offset
-	// start and promised are the logStartOffset as asked for and as waited for.
-	start, promised kafka.Offset
-	// sequences are the next of each producer.
+	// start is the requested log start offset, and durableStart the one that was awaited.
+	start, durableStart kafka.Offset
+	// sequences has each producer's next sequence.
 	sequences map[kafka.ProducerID]kafka.Sequence
 }
 
 func (m *compactedModel) end() kafka.Offset { return kafka.Offset(len(m.records)) }
 
 type compactionTest struct {
-	t       *rapid.T
-	config  log.Config
-	cleaner log.CleanerConfig
-	model   compactedModel
-	crashed bool
-	keep    bool
-	full    int
-	// aim crashes at so many-th operation on the disk from the first one of a
-	// compaction on; 0: by turns.
-	aim  int
-	ops  []int
-	wall kafka.Timestamp
-	// passes counts the passes that ended, over all runs.
+	t         *rapid.T
+	config    log.Config
+	cleaner   log.CleanerConfig
+	model     compactedModel
+	crashed   bool
+	kill      bool
+	fullEvery int
+	// crashAt is the disk operation that crashes, counted from the start of a compaction. With 0 the
+	// crash comes after a number of turns.
+	crashAt int
+	ops     []int
+	wall    kafka.Timestamp
+	// passes counts the completed passes of all runs.
 	passes int
 }
 
-// The law of compaction: crash anywhere, in a pass or in a swap, and every key has its
-// newest record, at its offset; nothing is made up, nothing above the highWatermark is
-// gone; and everything that is derived from the log agrees with it.
-func TestCrashAnywhereInACompaction(t *testing.T) {
+// After a crash at any point of a pass or a swap, every key has its latest record at its original
+// offset. No record is invented, none above the high watermark is lost, and the derived state
+// agrees with the batches.
+func TestCrashAnywhereInCompaction(t *testing.T) {
 	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
-		for _, keep := range []bool{false, true} {
-			t.Run(fmt.Sprintf("policy %d, kill %v", policy, keep), func(t *testing.T) {
+		for _, kill := range []bool{false, true} {
+			t.Run(fmt.Sprintf("policy %d, kill %v", policy, kill), func(t *testing.T) {
 				passes := 0
-				rapid.Check(t, func(t *rapid.T) { passes += crashInCompaction(t, policy, keep) })
+				rapid.Check(t, func(t *rapid.T) { passes += crashInCompaction(t, policy, kill) })
 				if passes == 0 {
-					t.Error("no pass ever ended")
+					t.Error("no pass completed")
 				}
 			})
 		}
 	}
 }
 
-func crashInCompaction(t *rapid.T, policy log.FlushPolicy, keep bool) int {
-	c := &compactionTest{t: t, keep: keep, config: compacted(), wall: 1_700_000_000_000}
+func crashInCompaction(t *rapid.T, policy log.FlushPolicy, kill bool) int {
+	c := &compactionTest{t: t, kill: kill, config: compacted(), wall: 1_700_000_000_000}
 	c.config.FlushPolicy = policy
 	c.config.SegmentBytes = int64(rapid.SampledFrom([]int{2_500, 5_000, 10_000}).Draw(t, "segment"))
 	c.config.IndexIntervalBytes = int64(rapid.SampledFrom([]int{0, 300}).Draw(t, "interval"))
@@ -104,21 +104,21 @@ func crashInCompaction(t *rapid.T, policy log.FlushPolicy, keep bool) int {
 	c.config.FileDeleteDelayMs = int64(rapid.SampledFrom([]int{0, 5}).Draw(t, "delay"))
 	c.config.Delete = rapid.Bool().Draw(t, "delete")
 	c.config.RetentionMs = -1
-	c.full = rapid.SampledFrom([]int{0, 0, 7, 50}).Draw(t, "full")
+	c.fullEvery = rapid.SampledFrom([]int{0, 0, 7, 50}).Draw(t, "full")
 	c.cleaner = log.CleanerConfig{LoadFactor: 900_000, ReadBytes: 4096,
 		KeyMapBytes: int64(rapid.SampledFrom([]int{100, 1000, 1 << 20}).Draw(t, "map"))}
 	c.model.sequences = map[kafka.ProducerID]kafka.Sequence{}
 	disk := disktest.New()
 	for range rapid.IntRange(1, 4).Draw(t, "rounds") {
 		c.ops = rapid.SliceOfN(rapid.IntRange(0, 1<<20), 1, 30).Draw(t, "ops")
-		c.aim = max(0, rapid.IntRange(-20, 60).Draw(t, "aim"))
+		c.crashAt = max(0, rapid.IntRange(-20, 60).Draw(t, "aim"))
 		disk = c.run(disk, rapid.IntRange(1, 600).Draw(t, "turns"))
 	}
 	c.run(disk, 0)
 	return c.passes
 }
 
-// run boots, checks what came back, works while a cleaner cleans, and crashes.
+// run boots, checks the recovered log, runs a workload concurrently with a cleaner, and crashes.
 func (c *compactionTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 	c.crashed = false
 	loop := task.NewLoop(0)
@@ -144,14 +144,14 @@ func (c *compactionTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 			c.finish(tt, n, l)
 			return
 		}
-		c.fillDisk(disk)
+		c.injectFaults(disk)
 		loop.Spawn("cleaner", func(t *task.Task) { c.clean(t, n, l) })
 		for step := 0; ; step++ {
 			c.step(tt, n, l, c.ops[step%len(c.ops)]+step*7919)
 		}
 	})
-	if c.aim > 0 && turns > 0 {
-		turns = 3000 // unless the aim is hit
+	if c.crashAt > 0 && turns > 0 {
+		turns = 3000 // unless crashAt is reached first
 	}
 	for i := 0; handle.Alive() && !c.crashed && (turns == 0 || i < turns); i++ {
 		if more := loop.Turn(loop.Now()); !more && loop.NextDeadline() != kafka.Never {
@@ -160,28 +160,28 @@ func (c *compactionTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 	}
 	c.crashed = true
 	after := disk.Kill()
-	if !c.keep {
+	if !c.kill {
 		after = disk.PowerLoss(func(n int) int { return rapid.IntRange(0, n-1).Draw(c.t, "fate") })
 	}
 	loop.Close()
 	return after
 }
 
-// fillDisk makes the disk refuse every so many-th write to the log's files, and all
-// operations from the one on that a crash is aimed at.
-func (c *compactionTest) fillDisk(disk *disktest.Disk) {
-	writes, left := 0, c.aim
+// injectFaults fails every fullEvery-th write to the log's files with ENOSPC, and all operations
+// from crashAt on with an I/O error.
+func (c *compactionTest) injectFaults(disk *disktest.Disk) {
+	writes, left := 0, c.crashAt
 	disk.Before = func(op disktest.Op) error {
-		compacts := left < c.aim || strings.HasSuffix(op.Name, ".cleaned")
-		if c.aim > 0 && compacts && op.Kind != "read" {
+		compacts := left < c.crashAt || strings.HasSuffix(op.Name, ".cleaned")
+		if c.crashAt > 0 && compacts && op.Kind != "read" {
 			if left--; left <= 0 {
 				c.crashed = true
 				return env.ErrIO
 			}
 		}
-		if c.full > 0 && slices.Contains([]string{"write", "reserve", "create"}, op.Kind) &&
+		if c.fullEvery > 0 && slices.Contains([]string{"write", "reserve", "create"}, op.Kind) &&
 			strings.HasPrefix(op.Name, "orders") {
-			if writes++; writes%c.full == 0 {
+			if writes++; writes%c.fullEvery == 0 {
 				return env.ErrNoSpace
 			}
 		}
@@ -189,7 +189,7 @@ func (c *compactionTest) fillDisk(disk *disktest.Disk) {
 	}
 }
 
-// clean is the life of the cleaner.
+// clean is the cleaner's task.
 func (c *compactionTest) clean(t *task.Task, n *node, l *log.Log) {
 	cleaner := log.NewCleaner(n.home, &counterRandom{}, c.cleaner)
 	for {
@@ -210,7 +210,7 @@ func (c *compactionTest) clean(t *task.Task, n *node, l *log.Log) {
 	}
 }
 
-// finish compacts what is left and looks once more.
+// finish compacts the whole log and checks it again.
 func (c *compactionTest) finish(t *task.Task, n *node, l *log.Log) {
 	if err := l.Roll(); err != nil {
 		c.t.Fatal(err)
@@ -244,18 +244,18 @@ func (c *compactionTest) finish(t *task.Task, n *node, l *log.Log) {
 	}
 }
 
-// check compares the log with the model, and then makes the model what the log is.
+// check compares the log with the model, and then updates the model to match.
 func (c *compactionTest) check(t *task.Task, l *log.Log) error {
 	m := &c.model
 	end := l.LogEndOffset()
-	lossy := c.config.FlushPolicy == log.Background && !c.keep
-	if len(m.cut) > 0 {
+	lossy := c.config.FlushPolicy == log.Background && !c.kill
+	if len(m.truncating) > 0 {
 		m.flushed = min(m.flushed, m.end())
 		if end > m.end() {
-			m.records = append(m.records, m.cut...)
+			m.records = append(m.records, m.truncating...)
 		}
 	}
-	m.cut = nil
+	m.truncating = nil
 	if end < m.flushed && !lossy {
 		return fmt.Errorf("ends at %d, %d was flushed", end, m.flushed)
 	}
@@ -264,10 +264,10 @@ func (c *compactionTest) check(t *task.Task, l *log.Log) error {
 	}
 	m.records = slices.Clip(m.records[:end])
 	m.flushed, m.highWatermark = end, min(m.highWatermark, end)
-	if l.LogStartOffset() < m.promised || l.LogStartOffset() > m.start {
-		return fmt.Errorf("starts at %d, want %d to %d", l.LogStartOffset(), m.promised, m.start)
+	if l.LogStartOffset() < m.durableStart || l.LogStartOffset() > m.start {
+		return fmt.Errorf("starts at %d, want %d to %d", l.LogStartOffset(), m.durableStart, m.start)
 	}
-	m.start, m.promised = l.LogStartOffset(), l.LogStartOffset()
+	m.start, m.durableStart = l.LogStartOffset(), l.LogStartOffset()
 	got, batches, err := c.read(t, l)
 	if err != nil {
 		return err
@@ -281,7 +281,7 @@ func (c *compactionTest) check(t *task.Task, l *log.Log) error {
 	return c.checkProducers(l, lossy)
 }
 
-// read gives all of a log's records.
+// read returns all records of a log.
 func (c *compactionTest) read(t *task.Task, l *log.Log) (
 	all []written, batches []batch.Batch, err error) {
 	if batches, err = contents(t, l); err != nil {
@@ -306,36 +306,36 @@ func (c *compactionTest) read(t *task.Task, l *log.Log) (
 
 func (c *compactionTest) checkRecords(got []written, start kafka.Offset) error {
 	m := &c.model
-	there := map[kafka.Offset]bool{}
+	present := map[kafka.Offset]bool{}
 	for i, r := range got {
 		if i > 0 && got[i-1].offset >= r.offset || !r.same(m.records[r.offset]) {
 			return fmt.Errorf("offset %d is not what was written, or where", r.offset)
 		}
-		there[r.offset] = true
+		present[r.offset] = true
 	}
 	newest := map[string]written{}
 	for _, r := range m.records {
-		if r.offset >= max(m.touched, start) && !there[r.offset] {
+		if r.offset >= max(m.touched, start) && !present[r.offset] {
 			return fmt.Errorf("offset %d is gone, passes went up to %d", r.offset, m.touched)
 		}
 		newest[r.key] = r
 	}
 	for _, r := range newest {
 		graceful := r.tombstone && int64(c.wall-r.at) >= c.config.DeleteRetentionMs
-		if r.offset >= start && !there[r.offset] && !graceful {
+		if r.offset >= start && !present[r.offset] && !graceful {
 			return fmt.Errorf("the newest record of %s, at %d, is gone", r.key, r.offset)
 		}
 	}
 	for _, r := range got {
 		last := newest[r.key]
-		if last.tombstone && !there[last.offset] && last.offset >= start {
+		if last.tombstone && !present[last.offset] && last.offset >= start {
 			return fmt.Errorf("%s was deleted at %d and is back at %d", r.key, last.offset, r.offset)
 		}
 	}
 	return nil
 }
 
-// checkReads checks reads that begin anywhere, epochs, and lookups by time.
+// checkReads checks a read at every offset, and lookups by timestamp.
 func (c *compactionTest) checkReads(t *task.Task, l *log.Log, batches []batch.Batch) error {
 	for offset := l.LogStartOffset(); offset < l.LogEndOffset(); offset++ {
 		i := slices.IndexFunc(batches, func(b batch.Batch) bool { return b.LastOffset() >= offset })
@@ -366,8 +366,8 @@ func (c *compactionTest) checkReads(t *task.Task, l *log.Log, batches []batch.Ba
 	return nil
 }
 
-// checkProducers compares what is known of the producers with what they have sent.
-// Where the end was lost less may be known.
+// checkProducers compares the producer state with the appended batches. If the end of the log was
+// lost, the state may be incomplete.
 func (c *compactionTest) checkProducers(l *log.Log, lossy bool) error {
 	sent := map[kafka.ProducerID]kafka.Sequence{}
 	for _, r := range c.model.records {
@@ -383,7 +383,7 @@ func (c *compactionTest) checkProducers(l *log.Log, lossy bool) error {
 		c.model.sequences[p.ID] = p.LastSequence.Plus(1)
 		delete(sent, p.ID)
 	}
-	if len(sent) > 0 && !lossy && c.model.promised == 0 {
+	if len(sent) > 0 && !lossy && c.model.durableStart == 0 {
 		return fmt.Errorf("forgotten: %v", sent)
 	}
 	return nil
@@ -397,7 +397,7 @@ func (c *compactionTest) step(t *task.Task, n *node, l *log.Log, op int) {
 	case kind < 24:
 		t.Yield()
 	case kind < 28:
-		_ = l.AwaitFlushed(t, l.LogEndOffset(), kafka.Never) // the next check will tell
+		_ = l.AwaitFlushed(t, l.LogEndOffset(), kafka.Never) // the next check detects any failure
 	case kind < 32:
 		m.highWatermark = l.FlushedEndOffset()
 	case kind < 33:
@@ -420,12 +420,12 @@ func (c *compactionTest) step(t *task.Task, n *node, l *log.Log, op int) {
 	}
 }
 
-// end takes an error for the crash that is under way.
-func (c *compactionTest) end(t *task.Task, err error) {
+// halt stops the task if an error comes from the injected crash, and panics otherwise.
+func (c *compactionTest) halt(t *task.Task, err error) {
 	if !c.crashed {
 		panic(err)
 	}
-	t.Sleep(time.Hour) // nothing comes after it
+	t.Sleep(time.Hour) // the run ends first
 }
 
 func (c *compactionTest) deleteRecords(t *task.Task, l *log.Log) {
@@ -436,12 +436,12 @@ func (c *compactionTest) deleteRecords(t *task.Task, l *log.Log) {
 	before := l.LogStartOffset() + (m.highWatermark-l.LogStartOffset())/3
 	m.start = max(m.start, before)
 	if err := l.DeleteRecordsAndWait(t, before); err != nil {
-		c.end(t, err)
+		c.halt(t, err)
 	}
-	m.promised = max(m.promised, before)
+	m.durableStart = max(m.durableStart, before)
 }
 
-// truncate cuts off what is above the highWatermark.
+// truncate truncates the log at or above the high watermark.
 func (c *compactionTest) truncate(t *task.Task, l *log.Log, op int) {
 	m := &c.model
 	at := m.highWatermark + kafka.Offset(op%3)
@@ -449,14 +449,14 @@ func (c *compactionTest) truncate(t *task.Task, l *log.Log, op int) {
 		return
 	}
 	for at > m.highWatermark && m.records[at].timestamp == m.records[at-1].timestamp {
-		at-- // to where a batch begins
+		at-- // move to a batch boundary
 	}
-	m.cut, m.records = slices.Clone(m.records[at:]), slices.Clip(m.records[:at])
+	m.truncating, m.records = slices.Clone(m.records[at:]), slices.Clip(m.records[:at])
 	m.flushed = min(m.flushed, at)
 	if err := l.Truncate(t, at); err != nil {
-		c.end(t, err)
+		c.halt(t, err)
 	}
-	m.cut = nil
+	m.truncating = nil
 	m.flushed = min(m.flushed, at)
 	m.sequences = map[kafka.ProducerID]kafka.Sequence{}
 	for _, p := range l.Producers() {
@@ -472,7 +472,7 @@ func (c *compactionTest) append(t *task.Task, n *node, l *log.Log, op int) {
 	if id > 0 {
 		b.Producer(id, 0, m.sequences[id])
 	}
-	// Times rise by batch, so that they tell where one begins.
+	// Each batch has a higher timestamp, so that truncate can find batch boundaries.
 	timestamp := kafka.Timestamp(1000 + len(m.records))
 	var all []written
 	for i := range count {
@@ -494,7 +494,7 @@ func (c *compactionTest) append(t *task.Task, n *node, l *log.Log, op int) {
 		appended, code, err := l.Append(built, 0)
 		if errors.Is(err, journal.ErrCongested) {
 			if err := n.home.Journal.AwaitReady(t, len(built), kafka.Never); err != nil {
-				c.end(t, err)
+				c.halt(t, err)
 			}
 			continue
 		}
@@ -502,7 +502,7 @@ func (c *compactionTest) append(t *task.Task, n *node, l *log.Log, op int) {
 			return
 		}
 		if err != nil {
-			c.end(t, err)
+			c.halt(t, err)
 		}
 		if code != kafka.None || appended.Duplicate {
 			panic(fmt.Sprint("append: ", appended, code))

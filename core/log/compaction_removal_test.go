@@ -11,18 +11,18 @@ import (
 	"odradek/core/task"
 )
 
-// A log that is removed in the middle of a pass takes the half-written segments with it:
-// their names are another log's by then.
-func TestRemoveInTheMiddleOfAPass(t *testing.T) { leaveInTheMiddleOfAPass(t, (*log.Log).Remove) }
+// A pass must not touch its output files after the log is removed, because another log may have
+// their names.
+func TestRemoveDuringPass(t *testing.T) { testRemovalDuringPass(t, (*log.Log).Remove) }
 
-func TestSetAsideInTheMiddleOfAPass(t *testing.T) {
-	leaveInTheMiddleOfAPass(t, func(l *log.Log, tt *task.Task) error {
+func TestSetAsideDuringPass(t *testing.T) {
+	testRemovalDuringPass(t, func(l *log.Log, tt *task.Task) error {
 		_, err := l.SetAside(tt)
 		return err
 	})
 }
 
-func leaveInTheMiddleOfAPass(t *testing.T, leave func(*log.Log, *task.Task) error) {
+func testRemovalDuringPass(t *testing.T, remove func(*log.Log, *task.Task) error) {
 	disk := disktest.New()
 	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 		fillCompacted(t, tt, l, 60)
@@ -44,14 +44,14 @@ func leaveInTheMiddleOfAPass(t *testing.T, leave func(*log.Log, *task.Task) erro
 		cleaner := newCleaner(n)
 		cleaner.SetConfig(log.CleanerConfig{KeyMapBytes: 1 << 20, LoadFactor: 900_000,
 			ReadBytes: 4096, BytesPerSecondMax: 20_000})
-		var ended error
+		var passErr error
 		handle := n.loop.Spawn("cleaner", func(t *task.Task) {
-			_, ended = cleaner.Clean(t, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+			_, passErr = cleaner.Clean(t, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
 		})
 		for len(made) == 0 {
 			tt.Sleep(time.Millisecond)
 		}
-		if err := leave(l, tt); err != nil {
+		if err := remove(l, tt); err != nil {
 			t.Fatal(err)
 		}
 		removed = true
@@ -62,8 +62,8 @@ func leaveInTheMiddleOfAPass(t *testing.T, leave func(*log.Log, *task.Task) erro
 		for handle.Alive() {
 			tt.Sleep(time.Second)
 		}
-		if !errors.Is(ended, log.ErrInterrupted) || another.Failed() != nil {
-			t.Fatalf("the pass: %v; the log: %v", ended, another.Failed())
+		if !errors.Is(passErr, log.ErrInterrupted) || another.Failed() != nil {
+			t.Fatalf("the pass: %v; the log: %v", passErr, another.Failed())
 		}
 	})
 }

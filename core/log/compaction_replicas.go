@@ -5,12 +5,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// replication is what a log tracks so that compaction cannot make its replicas differ. None of it
-// is stored: after a restart the log assumes that anything may have expired. The protocol that uses
-// it is described in broker/follow_compacted.go.
+// replication is the state that keeps compaction from making replicas differ. It is not persisted:
+// after a restart the log assumes that any tombstone may have expired. The protocol that uses it is
+// in broker/internal/replication.
 type replication struct {
 	expiredEnd, compactedEnd kafka.Offset
-	// held is set when a pass kept expired tombstones or markers for a replica, and released when
+	// held is set if a pass kept expired tombstones or markers for a replica. released is set if
 	// another pass is due to remove them.
 	held, released bool
 	// verifiedIn is the leader epoch of the last MarkVerified, if verified is set.
@@ -27,8 +27,8 @@ func (r *replication) noteFetched(end kafka.Offset) {
 
 // noteSwap records the effect of a pass whose segments become part of the log.
 func (r *replication) noteSwap(p *pass) {
-	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, p.thin.ExpiredEnd), max(r.compactedEnd, p.end)
-	p.thin.ExpiredEnd = 0
+	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, p.filter.ExpiredEnd), max(r.compactedEnd, p.end)
+	p.filter.ExpiredEnd = 0
 }
 
 // truncate records that the log now ends at an offset.

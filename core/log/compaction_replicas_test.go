@@ -30,7 +30,7 @@ func deleteKey(t *testing.T, tt *task.Task, n *node, l *log.Log) {
 
 func wantTombstone(t *testing.T, tt *task.Task, l *log.Log, want bool) {
 	t.Helper()
-	if got := told(t, tt, l); strings.Contains(got, "1:gone ") != want {
+	if got := dump(t, tt, l); strings.Contains(got, "1:gone ") != want {
 		t.Errorf("log is %q; want a tombstone: %v", got, want)
 	}
 	if end := l.ExpiredEndOffset(); (end <= 1) != want {
@@ -60,7 +60,7 @@ func TestHeldTombstoneExpiresOnReleaseWithoutNewRecords(t *testing.T) {
 	})
 }
 
-func TestHoldThatBeginsDuringAPassKeepsTheTombstone(t *testing.T) {
+func TestHoldDuringPassKeepsTombstone(t *testing.T) {
 	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {
 		deleteKey(t, tt, n, l)
 		calls := 0

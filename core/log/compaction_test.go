@@ -17,7 +17,7 @@ import (
 	"odradek/core/task"
 )
 
-// compacted is a configuration of a compacted topic with small segments.
+// compacted returns the configuration of a compacted topic with small segments.
 func compacted() log.Config {
 	config := tiny()
 	config.SegmentBytes = 2_000
@@ -32,8 +32,7 @@ func newCleaner(n *node) *log.Cleaner {
 		KeyMapBytes: 1 << 20, LoadFactor: 900_000, ReadBytes: 4096})
 }
 
-// keyed builds a batch of records with keys and values "a=1"; one without = is a
-// tombstone.
+// keyed builds a batch from records of the form "key=value". A key alone is a tombstone.
 func keyed(timestamp kafka.Timestamp, records ...string) batch.Batch {
 	b := batch.NewBuilder()
 	for _, record := range records {
@@ -47,8 +46,8 @@ func keyed(timestamp kafka.Timestamp, records ...string) batch.Batch {
 	return b.Build()
 }
 
-// told is what a log's records say, offsets, keys and values.
-func told(t *testing.T, tt *task.Task, l *log.Log) string {
+// dump returns a log's records as "offset:key=value".
+func dump(t *testing.T, tt *task.Task, l *log.Log) string {
 	t.Helper()
 	batches, err := contents(tt, l)
 	if err != nil {
@@ -88,7 +87,7 @@ func flush(t *testing.T, tt *task.Task, l *log.Log) {
 	}
 }
 
-// fillCompacted appends some generations of a few keys: about one segment each.
+// fillCompacted appends new values for a few keys, about one segment per generation.
 func fillCompacted(t *testing.T, tt *task.Task, l *log.Log, generations int) {
 	t.Helper()
 	for i := range generations {
@@ -99,8 +98,8 @@ func fillCompacted(t *testing.T, tt *task.Task, l *log.Log, generations int) {
 	flush(t, tt, l)
 }
 
-// What is asked of the disk by a compaction and its swap, in order: a missing sync is a
-// line that is missing. Then the same is cut short in its midst.
+// The golden file has every disk operation of a compaction and its swap, in order, so a missing
+// sync is a missing line. A second compaction is interrupted by a crash.
 func TestCompactionTranscript(t *testing.T) {
 	r := &transcript{}
 	disk := disktest.New()
@@ -109,17 +108,17 @@ func TestCompactionTranscript(t *testing.T) {
 		if err := l.Checkpoint(tt); err != nil {
 			t.Fatal(err)
 		}
-		r.say("the log: " + told(t, tt, l))
+		r.heading("the log: " + dump(t, tt, l))
 		r.listen(disk)
-		r.say("compact it")
+		r.heading("compact it")
 		mustClean(t, tt, n, l)
 		disk.Before = nil
 		for range 9 {
 			tt.Yield()
 		}
-		r.say("the log: " + told(t, tt, l))
+		r.heading("the log: " + dump(t, tt, l))
 		fillCompacted(t, tt, l, 3)
-		r.say("more is written, compact it again; the node is killed when the first file has its name")
+		r.heading("append and compact again; the node is killed after the first rename")
 		renamed := false
 		r.listen(disk)
 		before := disk.Before
@@ -137,16 +136,15 @@ func TestCompactionTranscript(t *testing.T) {
 	})
 	disk.Before = nil
 	disk = r.listen(disk.Kill())
-	r.say("boot after kill -9")
+	r.heading("boot after kill -9")
 	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 		disk.Before = nil
-		r.say("the log: " + told(t, tt, l))
+		r.heading("the log: " + dump(t, tt, l))
 	})
 	golden.Check(t, "testdata/compaction.txt", strings.Join(r.lines, "\n")+"\n")
 }
 
-// A compaction leaves the segments alone that it may not touch.
-func TestWhatIsNotCompacted(t *testing.T) {
+func TestCleanableRange(t *testing.T) {
 	withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
 		fillCompacted(t, tt, l, 6)
 		whole := l.Dirt(n.clock.wall, l.FlushedEndOffset())
@@ -170,16 +168,16 @@ func TestWhatIsNotCompacted(t *testing.T) {
 		}
 		config = compacted()
 		l.SetConfig(config)
-		before := told(t, tt, l)
+		before := dump(t, tt, l)
 		cleaned, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, 7))
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Segments of four and two records: only the first is wholly below offset 7.
+		// The segments have four and two records, so only the first is entirely below offset 7.
 		if cleaned.End > 7 || cleaned.End == 0 {
 			t.Errorf("compacted up to %d", cleaned.End)
 		}
-		after := told(t, tt, l)
+		after := dump(t, tt, l)
 		if !strings.HasSuffix(before, after[strings.Index(after, "7:"):]) {
 			t.Errorf("before %s\nafter  %s", before, after)
 		}
@@ -192,9 +190,9 @@ func TestWhatIsNotCompacted(t *testing.T) {
 	})
 }
 
-// max.compaction.lag.ms makes a log due, however little of it is new, and rolls its
-// active segment if nobody else does.
-func TestCompactionIsDueInTime(t *testing.T) {
+// max.compaction.lag.ms makes a log due regardless of its dirty ratio, and rolls an idle active
+// segment.
+func TestMaxCompactionLag(t *testing.T) {
 	config := compacted()
 	config.DirtyRatioMin = 999_999
 	config.MaxCompactionLagMs = 10_000
@@ -221,8 +219,8 @@ func TestCompactionIsDueInTime(t *testing.T) {
 	})
 }
 
-// The last batch below the end and the last one of a producer stay, empty.
-func TestPlacesThatAreKept(t *testing.T) {
+// The last batch of a pass and a producer's last batch are retained without records.
+func TestEmptyBatchesAreRetained(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 		for i := range 2 {
@@ -239,10 +237,10 @@ func TestPlacesThatAreKept(t *testing.T) {
 		}
 		n.clock.wall += 1
 		mustClean(t, tt, n, l)
-		if got, want := told(t, tt, l), "1..1:empty 3:b=0 4:k0=0 6:a"; got != want {
+		if got, want := dump(t, tt, l), "1..1:empty 3:b=0 4:k0=0 6:a"; got != want {
 			t.Fatalf("%s, want %s", got, want)
 		}
-		// Later the tombstone's time is over; nothing is left of the log's end but its place.
+		// The tombstone expires, and its batch is no longer the last one.
 		n.clock.wall += kafka.Timestamp(compacted().DeleteRetentionMs)
 		mustAppend(t, l, keyed(6, "c=0"), 0)
 		flush(t, tt, l)
@@ -250,7 +248,7 @@ func TestPlacesThatAreKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		mustClean(t, tt, n, l)
-		if got, want := told(t, tt, l), "1..1:empty 3:b=0 4:k0=0 7:c=0"; got != want {
+		if got, want := dump(t, tt, l), "1..1:empty 3:b=0 4:k0=0 7:c=0"; got != want {
 			t.Fatalf("%s, want %s", got, want)
 		}
 		if err := l.Truncate(tt, 5); err != nil {
@@ -262,8 +260,8 @@ func TestPlacesThatAreKept(t *testing.T) {
 	})
 }
 
-// In a cluster the first batch of a leader epoch stays, too.
-func TestTheBeginningOfAnEpochIsKept(t *testing.T) {
+// A replicated log also retains the first batch of each leader epoch.
+func TestFirstBatchOfEpochIsRetained(t *testing.T) {
 	for _, c := range []struct {
 		replicated bool
 		first      kafka.LeaderEpoch
@@ -271,7 +269,7 @@ func TestTheBeginningOfAnEpochIsKept(t *testing.T) {
 	}{
 		{false, 6, "3:a=3"},
 		{true, 6, "0..0:empty 1..1:empty 3:a=3"},
-		{true, 0, "1..1:empty 3:a=3"}, // no epoch ends where 0 begins
+		{true, 0, "1..1:empty 3:a=3"}, // no epoch precedes epoch 0
 	} {
 		config := compacted()
 		config.Replicated = c.replicated
@@ -284,15 +282,15 @@ func TestTheBeginningOfAnEpochIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			mustClean(t, tt, n, l)
-			if got := told(t, tt, l); got != c.want {
+			if got := dump(t, tt, l); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}
 		})
 	}
 }
 
-// What a producer has written above the highWatermark may be cut off: its last batch below stays,
-// also when more have come since than are remembered.
+// A producer's batches above the high watermark may be truncated, so its last batch below it is
+// retained. That holds even if the batch is no longer among the five cached ones.
 func TestLastCommittedBatchIsKept(t *testing.T) {
 	for _, later := range []int{1, 6} {
 		withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
@@ -314,15 +312,15 @@ func TestLastCommittedBatchIsKept(t *testing.T) {
 			if err := l.Truncate(tt, 3); err != nil {
 				t.Fatal(err)
 			}
-			if got, want := told(t, tt, l), "1..1:empty 2:a=1"; got != want {
+			if got, want := dump(t, tt, l), "1..1:empty 2:a=1"; got != want {
 				t.Fatalf("with %d later ones: %s, want %s", later, got, want)
 			}
 		})
 	}
 }
 
-// A batch that can't be read stops the compaction, and nothing of the log is touched.
-func TestRotIsNotCompactedAway(t *testing.T) {
+// A corrupt batch stops compaction, and leaves the log unchanged.
+func TestCorruptBatchStopsCompaction(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 		fillCompacted(t, tt, l, 6)
@@ -345,10 +343,9 @@ func TestRotIsNotCompactedAway(t *testing.T) {
 	})
 }
 
-// A read that fails may succeed another time: the log is let alone for a while, and then
-// compacted.
-func TestAReadErrorPutsACompactionOff(t *testing.T) {
-	for at := range 2 { // while keys are noted, and while the log is written anew
+// A read error may be transient, so the log is compacted again after a backoff.
+func TestReadErrorDefersCompaction(t *testing.T) {
+	for at := range 2 { // while mapping keys, and while rewriting
 		disk := disktest.New()
 		withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			fillCompacted(t, tt, l, 6)
@@ -379,13 +376,13 @@ func TestAReadErrorPutsACompactionOff(t *testing.T) {
 	}
 }
 
-// A disk without room for the copy ends the pass, and the log is as it was.
-func TestNoRoomToCompact(t *testing.T) {
+// A full disk stops the pass, and leaves the log unchanged.
+func TestCompactionOnFullDisk(t *testing.T) {
 	for _, kind := range []string{"write", "create"} {
 		disk := disktest.New()
 		withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			fillCompacted(t, tt, l, 6)
-			before := told(t, tt, l)
+			before := dump(t, tt, l)
 			if err := l.Checkpoint(tt); err != nil {
 				t.Fatal(err)
 			}
@@ -400,7 +397,7 @@ func TestNoRoomToCompact(t *testing.T) {
 				t.Fatalf("%s: %v, %v", kind, err, l.Failed())
 			}
 			disk.Before = nil
-			if got := told(t, tt, l); got != before {
+			if got := dump(t, tt, l); got != before {
 				t.Fatalf("%s\nwas %s", got, before)
 			}
 			entries, err := disk.List("orders-0")
@@ -416,9 +413,8 @@ func TestNoRoomToCompact(t *testing.T) {
 	}
 }
 
-// A State may still say that a swap brings a segment that the logStartOffset has passed
-// since, and whose files are gone.
-func TestASwappedSegmentThatWentSoonAfter(t *testing.T) {
+// A State may still list a swapped segment that has since been deleted, with its files.
+func TestRecoveryAfterSwappedSegmentIsDeleted(t *testing.T) {
 	disk := disktest.New()
 	config := compacted()
 	config.Delete = true
@@ -436,13 +432,12 @@ func TestASwappedSegmentThatWentSoonAfter(t *testing.T) {
 		}
 	})
 	withLog(t, disk.Kill(), config, func(tt *task.Task, n *node, l *log.Log) {
-		if got, want := told(t, tt, l), "6:a=2 7:b=2 8:k2=2"; got != want || l.Failed() != nil {
+		if got, want := dump(t, tt, l), "6:a=2 7:b=2 8:k2=2"; got != want || l.Failed() != nil {
 			t.Fatalf("%s, want %s: %v", got, want, l.Failed())
 		}
 	})
 }
 
-// A pass reads and writes no more in a second than it may.
 func TestCompactionIsThrottled(t *testing.T) {
 	withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
 		fillCompacted(t, tt, l, 60)
@@ -454,7 +449,8 @@ func TestCompactionIsThrottled(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// All is read twice, and what stays is written; the last step is not waited for.
+		// A pass reads everything twice and writes the retained bytes. It does not wait for its last
+		// step.
 		bytes := 2*cleaned.Stats.BytesRead + cleaned.Stats.BytesKept - 64<<10
 		if spent := tt.Now().Since(began); spent < time.Duration(bytes)*time.Second/20_000 {
 			t.Fatalf("%d bytes of %d in %v", bytes, size, spent)
@@ -462,8 +458,8 @@ func TestCompactionIsThrottled(t *testing.T) {
 	})
 }
 
-// A key map that is too small makes several passes, each of which goes on where the
-// last one ended, over a restart too.
+// With a small key map, compaction takes several passes. Each continues after the previous one,
+// even across a restart.
 func TestSeveralPasses(t *testing.T) {
 	disk := disktest.New()
 	var want string
@@ -482,7 +478,7 @@ func TestSeveralPasses(t *testing.T) {
 				KeyMapBytes: 16 * 16, LoadFactor: 500_000, ReadBytes: 4096})
 			d := l.Dirt(n.clock.wall, l.FlushedEndOffset())
 			if done = !d.Due(); done {
-				want = told(t, tt, l)
+				want = dump(t, tt, l)
 				return
 			}
 			cleaned, err := cleaner.Clean(tt, l, d)
@@ -504,19 +500,18 @@ func TestSeveralPasses(t *testing.T) {
 	}
 }
 
-// What a compaction writes goes to the device bit by bit: commits wait behind all that was
-// asked of it before.
-func TestCompactionKeepsLittleOnItsWay(t *testing.T) {
+// Compaction syncs its output regularly, because journal commits queue behind unsynced writes.
+func TestCompactionLimitsUnsyncedBytes(t *testing.T) {
 	disk := disktest.New()
 	config := compacted()
 	config.SegmentBytes = 8 << 20
 	withLog(t, disk, config, func(tt *task.Task, n *node, l *log.Log) {
 		for i := range 100 {
-			var lot []string
+			var records []string
 			for k := range 60 {
-				lot = append(lot, fmt.Sprintf("%d-%d=v", i, k))
+				records = append(records, fmt.Sprintf("%d-%d=v", i, k))
 			}
-			b := keyed(1000, append(lot, "again=v")...)
+			b := keyed(1000, append(records, "again=v")...)
 			if err := n.home.Journal.AwaitReady(tt, len(b), kafka.Never); err != nil {
 				t.Fatal(err)
 			}
@@ -526,22 +521,22 @@ func TestCompactionKeepsLittleOnItsWay(t *testing.T) {
 		if err := l.Roll(); err != nil {
 			t.Fatal(err)
 		}
-		waiting, most, written := int64(0), int64(0), int64(0)
+		unsynced, peak, written := int64(0), int64(0), int64(0)
 		disk.Before = func(op disktest.Op) error {
 			switch {
 			case !strings.Contains(op.Name, ".log."):
 			case op.Kind == "write":
-				waiting, written = waiting+op.Length, written+op.Length
-				most = max(most, waiting)
+				unsynced, written = unsynced+op.Length, written+op.Length
+				peak = max(peak, unsynced)
 			case op.Kind == "sync":
-				waiting = 0
+				unsynced = 0
 			}
 			return nil
 		}
 		mustClean(t, tt, n, l)
-		if written < 5<<19 || waiting > 0 || most > 3<<19 {
+		if written < 5<<19 || unsynced > 0 || peak > 3<<19 {
 			t.Errorf("of %d bytes, up to %d were written and not synced, and %d stayed so",
-				written, most, waiting)
+				written, peak, unsynced)
 		}
 	})
 }

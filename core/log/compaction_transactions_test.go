@@ -15,12 +15,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// committedModel is what a compacted log's transactions come to: the newest committed value of
-// each key, and what is still open.
+// committedModel has the latest committed value of each key, and the records of the open
+// transactions.
 type committedModel struct {
 	committed map[string]versioned
 	open      map[kafka.ProducerID][]versionedKey
-	// decided is the newest value that was ever committed at an offset, by its offset.
+	// decided has every committed value, by offset.
 	decided map[kafka.Offset]string
 }
 
@@ -43,10 +43,9 @@ func (m *committedModel) commit(list []versionedKey) {
 	}
 }
 
-// The law of compaction with transactions: whatever is compacted when, and however the log was
-// opened since, a consumer of committed records finds the newest committed value of each key,
-// and never one that was aborted.
-func TestCommittedRecordsOfACompactedLog(t *testing.T) {
+// After any sequence of compactions and restarts, a read_committed consumer finds the latest
+// committed value of each key, and never an aborted one.
+func TestCompactionKeepsCommittedRecords(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	dropped := 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -83,7 +82,7 @@ func TestCommittedRecordsOfACompactedLog(t *testing.T) {
 			disk = disk.Kill()
 			loop.Close()
 			if end == "without journal" {
-				forgetJournal(t, disk)
+				removeStates(t, disk)
 			}
 		}
 	})
@@ -92,15 +91,15 @@ func TestCommittedRecordsOfACompactedLog(t *testing.T) {
 	}
 }
 
-// forgetJournal leaves a directory that was closed as Kafka would: without what this broker
-// knows of its logs.
-func forgetJournal(t *rapid.T, disk *disktest.Disk) {
+// removeStates removes the saved States after a clean shutdown, which leaves a directory like
+// Kafka's.
+func removeStates(t *rapid.T, disk *disktest.Disk) {
 	if err := disk.Remove("odradek.log-states"); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// step does one thing, and returns how many bytes a compaction has saved.
+// step runs one operation, and returns the number of bytes that compaction has freed.
 func (m *committedModel) step(t *rapid.T, tt *task.Task, n *node, l *log.Log, op int) int {
 	id := transactional + kafka.ProducerID(op/16%3)
 	switch kind := op % 16; {
@@ -154,7 +153,7 @@ func (m *committedModel) append(
 	return b.BaseOffset()
 }
 
-// check reads the log as a consumer of committed records does, up to the lastStableOffset.
+// check reads the log as a read_committed consumer does, up to the last stable offset.
 func (m *committedModel) check(t *rapid.T, tt *task.Task, l *log.Log) {
 	stable := l.LastStableOffset(l.FlushedEndOffset())
 	aborted, err := l.AbortedTransactions(tt, nil, l.LogStartOffset(), stable)
@@ -191,7 +190,7 @@ func (m *committedModel) check(t *rapid.T, tt *task.Task, l *log.Log) {
 	}
 }
 
-// isAborted is what a consumer makes of the list that it is given.
+// isAborted reports whether a consumer discards a batch, given the aborted transactions.
 func isAborted(aborted []log.AbortedTransaction, b batch.Batch) bool {
 	for _, a := range aborted {
 		if b.IsTransactional() && b.ProducerID() == a.ProducerID &&

@@ -2,62 +2,56 @@ package log
 
 import "math"
 
-// FlushPolicy says when an append counts as flushed.
+// FlushPolicy determines when an append counts as flushed.
 type FlushPolicy uint8
 
 const (
-	// Durable: an append is flushed once the journal has committed it. It
-	// survives the loss of power.
+	// Durable flushes an append when the journal commits it. The append survives a power loss.
 	Durable FlushPolicy = 0
-	// Background: an append is flushed once it is in the page cache, at the end
-	// of the turn, as in Kafka. It survives the end of the process; power loss may cut the
-	// log's end off.
+	// Background flushes an append when it is in the page cache, at the end of the turn, as in Kafka.
+	// The append survives a process crash, but a power loss may truncate the log.
 	Background FlushPolicy = 1
 )
 
-// Config is what a topic's configuration says of its logs. Names are Kafka's.
+// Config is the topic configuration that applies to a log. The names follow Kafka's.
 type Config struct {
-	// SegmentBytes is segment.bytes: a segment is rolled before it is longer.
+	// SegmentBytes is segment.bytes, the maximum size of a segment.
 	SegmentBytes int64
-	// SegmentMs is segment.ms: a segment is rolled when its first record is
-	// older than this, by the records' timestamps.
+	// SegmentMs is segment.ms. A segment is rolled when a new record's timestamp is this much later
+	// than that of its first batch.
 	SegmentMs int64
-	// SegmentJitterMs is segment.jitter.ms: up to so much less, at random, so
-	// that the segments of many partitions are not rolled all at once.
+	// SegmentJitterMs is segment.jitter.ms. A random time up to this is subtracted from SegmentMs, so
+	// that partitions do not all roll at once.
 	SegmentJitterMs int64
-	// SegmentIndexBytes is segment.index.bytes: a segment whose index is full
-	// is rolled.
+	// SegmentIndexBytes is segment.index.bytes. A segment is rolled when an index reaches this size.
 	SegmentIndexBytes int64
-	// IndexIntervalBytes is index.interval.bytes: about one index entry for so
-	// many bytes.
+	// IndexIntervalBytes is index.interval.bytes, the approximate distance between index entries.
 	IndexIntervalBytes int64
 	// RetentionBytes is retention.bytes; -1 means no limit.
 	RetentionBytes int64
 	// RetentionMs is retention.ms; -1 means no limit.
 	RetentionMs int64
-	// Delete is whether cleanup.policy has delete: without it retention does
-	// not apply.
+	// Delete is set if cleanup.policy includes delete. Retention applies only then.
 	Delete bool
-	// Compact is whether cleanup.policy has compact: a Cleaner keeps the newest
-	// record of each key.
+	// Compact is set if cleanup.policy includes compact. A Cleaner then keeps only the latest record
+	// of each key.
 	Compact bool
-	// Replicated is set where other nodes copy the log: compaction leaves them the
-	// beginning of each leader epoch.
+	// Replicated is set if the partition has other replicas. Compaction then retains the first batch
+	// of each leader epoch.
 	Replicated bool
-	// DirtyRatioMin is min.cleanable.dirty.ratio in millionths: a log is compacted
-	// when more of it than this part is new.
+	// DirtyRatioMin is min.cleanable.dirty.ratio in millionths. A log is compacted when its dirty
+	// ratio exceeds this.
 	DirtyRatioMin int64
-	// DeleteRetentionMs is delete.retention.ms: how long a tombstone stays, from when
-	// a compaction first finds it to be its key's newest record.
+	// DeleteRetentionMs is delete.retention.ms: how long a tombstone is retained after the first pass
+	// that finds it to be the latest record of its key.
 	DeleteRetentionMs int64
-	// MinCompactionLagMs is min.compaction.lag.ms: a segment with a newer record stays
-	// as it is.
+	// MinCompactionLagMs is min.compaction.lag.ms. A segment with a newer record is not compacted.
 	MinCompactionLagMs int64
-	// MaxCompactionLagMs is max.compaction.lag.ms: a log with an older record that was
-	// not compacted yet is compacted, however little of it is new.
+	// MaxCompactionLagMs is max.compaction.lag.ms. A log with an older dirty record is compacted
+	// regardless of its dirty ratio.
 	MaxCompactionLagMs int64
-	// FileDeleteDelayMs is file.delete.delay.ms: how long the files of a
-	// segment outlive it, for those who are still reading them.
+	// FileDeleteDelayMs is file.delete.delay.ms: how long the files of a deleted segment are kept for
+	// reads in progress.
 	FileDeleteDelayMs int64
 	// ProducerExpirationMs is producer.id.expiration.ms.
 	ProducerExpirationMs int64
@@ -65,7 +59,7 @@ type Config struct {
 	FlushPolicy FlushPolicy
 }
 
-// DefaultConfig is Kafka's configuration of a topic that says nothing.
+// DefaultConfig returns Kafka's default topic configuration.
 func DefaultConfig() Config {
 	return Config{
 		SegmentBytes:         1 << 30,
@@ -83,8 +77,8 @@ func DefaultConfig() Config {
 	}
 }
 
-// rollMs is after how long a segment is rolled: a compacted log rolls early enough for
-// its records to be compacted in time. Source: KIP-354.
+// rollMs returns the age at which a segment is rolled. A compacted log rolls early enough to meet
+// max.compaction.lag.ms. Source: KIP-354.
 func (c *Config) rollMs() int64 {
 	if c.Compact && c.MaxCompactionLagMs > 0 {
 		return min(c.SegmentMs, c.MaxCompactionLagMs)

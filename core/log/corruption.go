@@ -13,7 +13,7 @@ import (
 	"odradek/core/task"
 )
 
-// integrity is what verification has learned about a log.
+// integrity is a log's verification state.
 type integrity struct {
 	// suspect is set once any corruption was found, so that healthy logs skip the lookups.
 	suspect bool
@@ -84,7 +84,7 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	}
 	l.integrity.epochsDiffer = l.integrity.epochsDiffer || same && errors.Is(c.Cause, errEpoch)
 	s.RemoveCorruption(c)
-	l.compaction.cuts++ // a running compaction or verification may have read the old bytes
+	l.compaction.generation++ // a running compaction or verification may have read the old bytes
 	l.compaction.uncleanable = nil
 	return nil
 }

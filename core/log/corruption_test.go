@@ -15,8 +15,8 @@ import (
 	"odradek/core/task"
 )
 
-// rotting is a replicated log of 12 batches of 3 records, in leader epochs 1 to 3.
-type rotting struct {
+// corruptible is a replicated log of 12 batches of 3 records, in leader epochs 1 to 3.
+type corruptible struct {
 	*testing.T
 	task    *task.Task
 	disk    *disktest.Disk
@@ -24,11 +24,11 @@ type rotting struct {
 	batches []batch.Batch
 }
 
-func withRotting(t *testing.T, body func(r *rotting)) {
+func withCorruptible(t *testing.T, body func(r *corruptible)) {
 	config := log.DefaultConfig()
 	config.Replicated, config.IndexIntervalBytes = true, 300
 	withLog(t, disktest.New(), config, func(tt *task.Task, n *node, l *log.Log) {
-		r := &rotting{T: t, task: tt, disk: n.disk, log: l}
+		r := &corruptible{T: t, task: tt, disk: n.disk, log: l}
 		for i := range 12 {
 			r.batches = append(r.batches, records(3, 60, kafka.Timestamp(1000+10*i)))
 			mustAppend(t, l, r.batches[i], kafka.LeaderEpoch(1+i/4))
@@ -38,7 +38,7 @@ func withRotting(t *testing.T, body func(r *rotting)) {
 	})
 }
 
-func (r *rotting) must(err error) {
+func (r *corruptible) must(err error) {
 	r.Helper()
 	if err != nil {
 		r.Fatal(err)
@@ -46,7 +46,7 @@ func (r *rotting) must(err error) {
 }
 
 // edit changes a file in place, and returns its new content.
-func (r *rotting) edit(name string, change func([]byte)) []byte {
+func (r *corruptible) edit(name string, change func([]byte)) []byte {
 	file, err := r.disk.Open(name)
 	r.must(err)
 	defer file.Close()
@@ -60,11 +60,11 @@ func (r *rotting) edit(name string, change func([]byte)) []byte {
 	return content
 }
 
-func (r *rotting) flip(number, bit int) {
+func (r *corruptible) flip(number, bit int) {
 	r.edit(firstSegment, func(b []byte) { b[number*len(r.batches[0])+bit/8] ^= 1 << (bit % 8) })
 }
 
-func (r *rotting) scrub() (indexes []string) {
+func (r *corruptible) scrub() (indexes []string) {
 	for scrub := r.log.NewScrub(0); !scrub.Done(); {
 		done, err := scrub.Step(r.task, 500)
 		r.must(err)
@@ -75,7 +75,7 @@ func (r *rotting) scrub() (indexes []string) {
 
 // expectOnly expects that exactly the batches from first to last are corrupt and unreadable, and
 // that a copy of them repairs the log.
-func (r *rotting) expectOnly(what string, first, last int) {
+func (r *corruptible) expectOnly(what string, first, last int) {
 	all := r.log.Corruptions()
 	if len(all) != 1 || int(all[0].Offset) != 3*first || int(all[0].End) != 3*last+3 {
 		r.Fatalf("%s: found %v", what, all)
@@ -94,7 +94,7 @@ func (r *rotting) expectOnly(what string, first, last int) {
 }
 
 func TestEveryFlippedBitIsLocatedAndRepaired(t *testing.T) {
-	withRotting(t, func(r *rotting) {
+	withCorruptible(t, func(r *corruptible) {
 		for _, number := range []int{0, 5, 6, 11} {
 			for bit := range 8 * (batch.HeaderSize + 2) {
 				what := fmt.Sprintf("batch %d, bit %d", number, bit)
@@ -111,7 +111,7 @@ func TestEveryFlippedBitIsLocatedAndRepaired(t *testing.T) {
 }
 
 func TestZeroedRangeEndsAtAnIndexEntry(t *testing.T) {
-	withRotting(t, func(r *rotting) {
+	withCorruptible(t, func(r *corruptible) {
 		size := len(r.batches[0])
 		r.edit(firstSegment, func(b []byte) { clear(b[size+70 : 4*size+30]) })
 		r.scrub()
@@ -120,7 +120,7 @@ func TestZeroedRangeEndsAtAnIndexEntry(t *testing.T) {
 }
 
 func TestRepairRejectsOtherBatches(t *testing.T) {
-	withRotting(t, func(r *rotting) {
+	withCorruptible(t, func(r *corruptible) {
 		r.flip(5, 600)
 		r.scrub()
 		diverged, corrupt := slices.Clone(r.batches[5]), slices.Clone(r.batches[5])
@@ -137,7 +137,7 @@ func TestRepairRejectsOtherBatches(t *testing.T) {
 }
 
 func TestTruncationSurvivesCorruption(t *testing.T) {
-	withRotting(t, func(r *rotting) {
+	withCorruptible(t, func(r *corruptible) {
 		r.flip(5, 8*16)
 		if err := r.log.Truncate(r.task, 30); !errors.Is(err, log.ErrCorrupt) ||
 			r.log.Failed() != nil || r.log.LogEndOffset() != 36 {
@@ -156,15 +156,15 @@ func TestTruncationSurvivesCorruption(t *testing.T) {
 }
 
 // Replay rereads the headers of a truncated segment.
-func TestReplayOfATruncationSurvivesCorruption(t *testing.T) {
+func TestTruncationReplaySurvivesCorruption(t *testing.T) {
 	const offsetAt, lengthAt, magicAt = 0, 8, 16
 	for _, number := range []int{0, 5} {
 		for _, at := range []int{offsetAt, lengthAt, magicAt} {
-			var crashed *rotting
-			withRotting(t, func(r *rotting) {
+			var crashed *corruptible
+			withCorruptible(t, func(r *corruptible) {
 				r.must(r.log.Truncate(r.task, 21))
 				r.flip(number, 8*at)
-				crashed = &rotting{T: t, disk: r.disk.Kill(), batches: r.batches[:7]}
+				crashed = &corruptible{T: t, disk: r.disk.Kill(), batches: r.batches[:7]}
 			})
 			config := log.DefaultConfig()
 			config.Replicated = true
@@ -185,7 +185,7 @@ func TestReplayOfATruncationSurvivesCorruption(t *testing.T) {
 
 func TestScrubCorrectsIndexes(t *testing.T) {
 	for suffix, size := range map[string]int{".index": 8, ".timeindex": 12} {
-		withRotting(t, func(r *rotting) {
+		withCorruptible(t, func(r *corruptible) {
 			name := strings.TrimSuffix(firstSegment, ".log") + suffix
 			good := r.edit(name, nil)
 			for at := range good {

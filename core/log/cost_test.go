@@ -16,9 +16,8 @@ import (
 
 func isCold(err error) bool { return errors.Is(err, env.ErrCold) }
 
-// busy runs body on a node whose journal and segments are of the usual size, on
-// a disk whose files have been written before: what grows is not the log's.
-func busy(t testing.TB, policy log.FlushPolicy, body func(tt *task.Task, n *node, l *log.Log)) {
+// withFullSizeLog runs body on a log with the default segment size and a large journal.
+func withFullSizeLog(t testing.TB, policy log.FlushPolicy, body func(tt *task.Task, n *node, l *log.Log)) {
 	t.Helper()
 	config := log.DefaultConfig()
 	config.FlushPolicy = policy
@@ -39,11 +38,11 @@ func busy(t testing.TB, policy log.FlushPolicy, body func(tt *task.Task, n *node
 	loop.Close()
 }
 
-// Appending and reading the tail allocate nothing. The disk of these tests grows
-// its files by doubling, so a few allocations in a thousand are its own.
+// Appends and reads do not allocate. The test disk grows its files by doubling, which adds a few
+// allocations per thousand runs.
 func TestAppendAndTailReadAllocateNothing(t *testing.T) {
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
-		busy(t, policy, func(tt *task.Task, n *node, l *log.Log) {
+		withFullSizeLog(t, policy, func(tt *task.Task, n *node, l *log.Log) {
 			b := batch.NewBuilder().Producer(1, 0, 0)
 			b.Append(1, nil, make([]byte, 100))
 			idempotent, plain := b.Build(), records(1, 150, 1)
@@ -96,7 +95,7 @@ func BenchmarkAppend(b *testing.B) {
 	for _, size := range []int{170, 16 << 10, 1 << 20} {
 		for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 			b.Run(fmt.Sprintf("%d bytes, policy %d", size, policy), func(b *testing.B) {
-				busy(b, policy, func(tt *task.Task, n *node, l *log.Log) {
+				withFullSizeLog(b, policy, func(tt *task.Task, n *node, l *log.Log) {
 					one := records(1, size, 1)
 					b.SetBytes(int64(len(one)))
 					b.ReportAllocs()
@@ -126,7 +125,7 @@ func BenchmarkAppend(b *testing.B) {
 func BenchmarkRead(b *testing.B) {
 	for _, where := range []string{"tail", "behind", "random"} {
 		b.Run(where, func(b *testing.B) {
-			busy(b, log.Background, func(tt *task.Task, n *node, l *log.Log) {
+			withFullSizeLog(b, log.Background, func(tt *task.Task, n *node, l *log.Log) {
 				one := records(1, 1000, 1)
 				for range 50_000 {
 					appendOne(b, tt, n, l, one)

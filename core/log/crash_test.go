@@ -20,22 +20,20 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is what a log must be: everything that was ever appended to it, in
-// order, and how much of that was promised.
+// model is the expected log: all appended batches in order, and the offsets that were acknowledged.
 type model struct {
 	batches []batch.Batch
-	// cut holds the batches that a Truncate under way is cutting off: until it
-	// has returned they may come back.
-	cut []batch.Batch
-	// flushed is the highest end offset that was said to be flushed; start and
-	// promisedStart are the logStartOffset as asked for and as waited for.
-	flushed       kafka.Offset
-	start         kafka.Offset
-	promisedStart kafka.Offset
-	truncated     bool
-	sequences     map[kafka.ProducerID]kafka.Sequence
-	producerBase  kafka.ProducerID
-	deleted       bool
+	// truncating has the batches that a running Truncate is removing. A crash may restore them.
+	truncating []batch.Batch
+	// flushed is the highest reported flushed offset. start is the requested log start offset, and
+	// durableStart the one that was awaited.
+	flushed      kafka.Offset
+	start        kafka.Offset
+	durableStart kafka.Offset
+	truncated    bool
+	sequences    map[kafka.ProducerID]kafka.Sequence
+	producerBase kafka.ProducerID
+	deleted      bool
 }
 
 func (m *model) end() kafka.Offset {
@@ -45,18 +43,17 @@ func (m *model) end() kafka.Offset {
 	return m.batches[len(m.batches)-1].NextOffset()
 }
 
-// crashTest is one run of the law.
+// crashTest is one case of TestCrashAnywhere.
 type crashTest struct {
 	t      *rapid.T
 	config log.Config
 	models []*model
-	// crashed is set between the crash and the next boot: what tasks still do
-	// while they are unwound has never happened.
+	// crashed is set between the crash and the next boot, so that the model ignores tasks that are
+	// being unwound.
 	crashed bool
-	// keep makes a crash a kill, which loses nothing that was written.
-	keep bool
-	// fullEvery makes the disk refuse every so many-th write to a log's files,
-	// once the logs are open; 0 none.
+	// kill makes each crash a process kill, which loses no written data, instead of a power loss.
+	kill bool
+	// Every fullEvery-th write to an open log's files fails with ENOSPC. 0 means none.
 	fullEvery int
 	// bypassFrom is the size from which batches bypass the journal.
 	bypassFrom int
@@ -66,23 +63,22 @@ type crashTest struct {
 	epoch  kafka.LeaderEpoch
 }
 
-// The law of the log: crash anywhere, and what comes back is what was flushed,
-// perhaps more, and never anything else; and everything that is derived from it
-// agrees with it.
+// After a crash at any point, the recovered log is a prefix of the appended batches that includes
+// all flushed ones, and the derived state agrees with it.
 func TestCrashAnywhere(t *testing.T) {
 	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
-		for _, keep := range []bool{false, true} {
-			name := fmt.Sprintf("policy %d, kill %v", policy, keep)
+		for _, kill := range []bool{false, true} {
+			name := fmt.Sprintf("policy %d, kill %v", policy, kill)
 			t.Run(name, func(t *testing.T) {
-				rapid.Check(t, func(t *rapid.T) { crashAnywhere(t, policy, keep) })
+				rapid.Check(t, func(t *rapid.T) { crashAnywhere(t, policy, kill) })
 			})
 		}
 	}
 }
 
-func crashAnywhere(t *rapid.T, policy log.FlushPolicy, keep bool) {
-	c := &crashTest{t: t, keep: keep, config: log.DefaultConfig()}
+func crashAnywhere(t *rapid.T, policy log.FlushPolicy, kill bool) {
+	c := &crashTest{t: t, kill: kill, config: log.DefaultConfig()}
 	c.config.FlushPolicy = policy
 	c.config.SegmentBytes = int64(rapid.SampledFrom([]int{8_000, 20_000, 1 << 20}).Draw(t, "segment"))
 	c.config.IndexIntervalBytes = 400
@@ -103,10 +99,10 @@ func crashAnywhere(t *rapid.T, policy log.FlushPolicy, keep bool) {
 		c.ops = rapid.SliceOfN(rapid.IntRange(0, 1<<20), 1, 30).Draw(t, "ops")
 		disk = c.run(disk, rapid.IntRange(1, 350).Draw(t, "turns"))
 	}
-	c.run(disk, 0) // the last one only checks
+	c.run(disk, 0) // the last run only checks
 }
 
-// run boots, checks what came back, works for a while and crashes.
+// run boots, checks the recovered logs, runs a workload and crashes.
 func (c *crashTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 	c.crashed = false
 	loop := task.NewLoop(0)
@@ -146,14 +142,14 @@ func (c *crashTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 	})
 	c.crashed = true
 	after := disk.Kill()
-	if !c.keep {
+	if !c.kill {
 		after = disk.PowerLoss(func(n int) int { return rapid.IntRange(0, n-1).Draw(c.t, "fate") })
 	}
 	loop.Close()
 	return after
 }
 
-// open opens or creates a log and holds it against its model.
+// open opens or creates a log, and checks it against its model.
 func (c *crashTest) open(t *task.Task, n *node, i int) (*log.Log, error) {
 	m := c.models[i]
 	found, ok := n.recovered.Find(partition(i))
@@ -184,7 +180,7 @@ func (c *crashTest) open(t *task.Task, n *node, i int) (*log.Log, error) {
 	return l, nil
 }
 
-// observe takes note of what a log says is flushed.
+// observe records the log's flushed offset in the model.
 func (c *crashTest) observe(l *log.Log, m *model) {
 	l.OnFlushed(func() {
 		if !c.crashed {
@@ -193,24 +189,23 @@ func (c *crashTest) observe(l *log.Log, m *model) {
 	})
 }
 
-// check compares a recovered log with its model, and then makes the model what
-// the log is.
+// check compares a recovered log with its model, and then updates the model to match.
 func (c *crashTest) check(t *task.Task, l *log.Log, m *model) error {
 	end := l.LogEndOffset()
-	lossy := c.config.FlushPolicy == log.Background && !c.keep
-	if len(m.cut) > 0 {
-		m.flushed = min(m.flushed, m.end()) // flushes may have come while it was being cut
+	lossy := c.config.FlushPolicy == log.Background && !c.kill
+	if len(m.truncating) > 0 {
+		m.flushed = min(m.flushed, m.end()) // flushes may have been reported during the truncation
 	}
 	if end < m.flushed && !lossy {
 		return fmt.Errorf("ends at %d, %d was flushed", end, m.flushed)
 	}
-	if l.LogStartOffset() < m.promisedStart || l.LogStartOffset() > max(m.start, m.promisedStart) {
-		return fmt.Errorf("starts at %d, want %d to %d", l.LogStartOffset(), m.promisedStart, m.start)
+	if l.LogStartOffset() < m.durableStart || l.LogStartOffset() > max(m.start, m.durableStart) {
+		return fmt.Errorf("starts at %d, want %d to %d", l.LogStartOffset(), m.durableStart, m.start)
 	}
-	if len(m.cut) > 0 && end > m.end() {
-		m.batches = append(m.batches, m.cut...)
+	if len(m.truncating) > 0 && end > m.end() {
+		m.batches = append(m.batches, m.truncating...)
 	}
-	m.cut = nil
+	m.truncating = nil
 	n := 0
 	for n < len(m.batches) && m.batches[n].NextOffset() <= end {
 		n++
@@ -229,15 +224,15 @@ func (c *crashTest) check(t *task.Task, l *log.Log, m *model) error {
 	if err := c.checkDerived(t, l, m, got); err != nil {
 		return err
 	}
-	m.start, m.promisedStart, m.flushed = l.LogStartOffset(), l.LogStartOffset(), end
+	m.start, m.durableStart, m.flushed = l.LogStartOffset(), l.LogStartOffset(), end
 	if m.end() != end || lossy && end == l.LogStartOffset() {
-		m.batches = nil // all that there was is lost, and what is known of its producers
+		m.batches = nil // all batches were lost, and with them the producer state
 	}
 	return nil
 }
 
-// compareBatches compares what a log has with the model's batches that end
-// above the logStartOffset.
+// compareBatches compares a log's batches with those of the model that end above the log start
+// offset.
 func compareBatches(got []batch.Batch, m *model, l *log.Log) error {
 	want := slices.DeleteFunc(slices.Clone(m.batches),
 		func(b batch.Batch) bool { return b.NextOffset() <= l.LogStartOffset() })
@@ -253,14 +248,14 @@ func compareBatches(got []batch.Batch, m *model, l *log.Log) error {
 	return nil
 }
 
-// checkDerived checks what is derived from a log's batches: reads that begin
-// anywhere, leader epochs, timestamps, producers.
+// checkDerived checks the state that is derived from the batches: indexes, leader epochs,
+// timestamps, transactions and producers.
 func (c *crashTest) checkDerived(
 	t *task.Task, l *log.Log, m *model, got []batch.Batch,
 ) error {
 	var newest batch.Batch
 	for i := range got {
-		b := got[(i*7+3)%len(got)] // not in order: no read continues another
+		b := got[(i*7+3)%len(got)] // out of order, so that no read continues the previous one
 		r, err := l.ReadCold(t, max(b.LastOffset(), l.LogStartOffset()), l.LogEndOffset(), 1, true)
 		if err != nil || r.BaseOffset != b.BaseOffset() || r.NextOffset != b.NextOffset() {
 			return fmt.Errorf("read at %d: %+v, %w", b.LastOffset(), r, err)
@@ -304,8 +299,8 @@ func checkTimestamp(
 	return nil
 }
 
-// checkProducers compares the producers with what the batches say, and sends
-// the newest batches of each again.
+// checkProducers compares the producer state with the batches, and retries each producer's last
+// batches.
 func (c *crashTest) checkProducers(l *log.Log, m *model) error {
 	lossy := c.config.FlushPolicy == log.Background
 	m.sequences = map[kafka.ProducerID]kafka.Sequence{}
@@ -313,7 +308,7 @@ func (c *crashTest) checkProducers(l *log.Log, m *model) error {
 		m.sequences[p.ID] = p.LastSequence.Plus(1)
 	}
 	if lossy && l.LogEndOffset() == l.LogStartOffset() {
-		return nil // everything was lost, its producers too
+		return nil // all batches and producers were lost
 	}
 	last := map[kafka.ProducerID][]batch.Batch{}
 	for _, b := range m.batches {
@@ -339,7 +334,7 @@ func (c *crashTest) checkProducers(l *log.Log, m *model) error {
 		}
 		kept := 5
 		if m.truncated || lossy {
-			kept = 1 // they were rebuilt from snapshots, which hold one batch of each
+			kept = 1 // rebuilt from a snapshot, which has one batch per producer
 		}
 		for _, b := range sent[max(0, len(sent)-kept):] {
 			again, code, err := l.Append(slices.Clone(b), 0)
@@ -357,7 +352,7 @@ func (c *crashTest) checkProducers(l *log.Log, m *model) error {
 	return nil
 }
 
-// step does one thing to one log.
+// step runs one operation on one log.
 func (c *crashTest) step(t *task.Task, n *node, logs []*log.Log, op int) {
 	i := op % len(logs)
 	l, m := logs[i], c.models[i]
@@ -369,17 +364,17 @@ func (c *crashTest) step(t *task.Task, n *node, logs []*log.Log, op int) {
 	case kind < 28:
 		t.Yield()
 	case kind < 31:
-		_ = l.AwaitFlushed(t, l.LogEndOffset(), kafka.Never) // the next check will tell
+		_ = l.AwaitFlushed(t, l.LogEndOffset(), kafka.Never) // the next check detects any failure
 	case kind < 33:
 		before := l.LogStartOffset() + (l.LogEndOffset()-l.LogStartOffset())/3
 		m.start = max(m.start, before)
 		if err := l.DeleteRecordsAndWait(t, before); err != nil {
 			panic(err)
 		}
-		m.promisedStart = max(m.promisedStart, before)
+		m.durableStart = max(m.durableStart, before)
 	case kind < 35:
 		high := l.FlushedEndOffset()
-		m.start = max(m.start, high) // it will not be more than that
+		m.start = max(m.start, high) // an upper bound
 		_, err := l.RetentionStep(n.clock.wall, high)
 		if err != nil && !errors.Is(err, env.ErrNoSpace) {
 			panic(err)
@@ -427,7 +422,7 @@ func (c *crashTest) append(t *task.Task, n *node, l *log.Log, m *model, op int) 
 	}
 }
 
-// batch makes a batch, of an idempotent producer or not.
+// batch builds a batch, which may be idempotent.
 func (c *crashTest) batch(m *model, op int) batch.Batch {
 	b := batch.NewBuilder()
 	count := 1 + op/320%4
@@ -452,18 +447,18 @@ func (c *crashTest) truncate(t *task.Task, l *log.Log, m *model, op int) {
 		return
 	}
 	at := m.batches[n].BaseOffset()
-	m.cut, m.batches = slices.Clone(m.batches[n:]), slices.Clip(m.batches[:n])
+	m.truncating, m.batches = slices.Clone(m.batches[n:]), slices.Clip(m.batches[:n])
 	m.flushed, m.truncated = min(m.flushed, at), true
 	if err := l.Truncate(t, at); err != nil {
 		panic(err)
 	}
-	m.cut = nil
+	m.truncating = nil
 	m.flushed = min(m.flushed, at)
-	// A cut may forget producers. Real ones then go on under another epoch or id.
+	// A truncation may drop producer state. Real producers then continue with a new epoch or ID.
 	m.producerBase += 10
 }
 
-// recreate deletes a log and makes another in its place.
+// recreate deletes a log and creates it again.
 func (c *crashTest) recreate(t *task.Task, n *node, logs []*log.Log, i int) {
 	c.models[i].deleted = true
 	if err := logs[i].Remove(t); err != nil {

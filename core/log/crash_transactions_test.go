@@ -13,11 +13,10 @@ import (
 	"odradek/core/task"
 )
 
-// transactional is the lowest id of the producers that write in transactions here.
+// transactional is the lowest ID of the tests' transactional producers.
 const transactional = kafka.ProducerID(1000)
 
-// transaction goes on with a producer's transaction, or ends it. Clients cannot write any
-// yet, so it comes as it would to a follower.
+// transaction appends a transactional batch or a marker, as a follower.
 func (c *crashTest) transaction(t *task.Task, n *node, l *log.Log, m *model, op int) {
 	id := transactional + kafka.ProducerID(op/640%3)
 	var b batch.Batch
@@ -55,14 +54,14 @@ func (c *crashTest) transaction(t *task.Task, n *node, l *log.Log, m *model, op 
 	}
 }
 
-// abortedRange is an aborted transaction as a log names it.
+// abortedRange is the producer and offset range of an aborted transaction.
 type abortedRange struct {
 	producer    kafka.ProducerID
 	first, last kafka.Offset
 }
 
-// transactionsOf works out what the batches say: the aborted transactions, in the order of their
-// end markers, and where each producer's open one begins.
+// transactionsOf returns the aborted transactions of some batches in marker order, and the start of
+// each open transaction.
 func transactionsOf(batches []batch.Batch) (aborted []abortedRange,
 	open map[kafka.ProducerID]kafka.Offset) {
 	open = map[kafka.ProducerID]kafka.Offset{}
@@ -87,9 +86,9 @@ func transactionsOf(batches []batch.Batch) (aborted []abortedRange,
 	return aborted, open
 }
 
-// checkTransactions compares the lastStableOffset and the aborted transactions of some ranges with
-// what the batches say. Of a transaction that began below where the log starts, a log that was
-// cut, or lost its end, may know less.
+// checkTransactions compares the last stable offset, and the aborted transactions of some ranges,
+// with the batches. After a truncation or a loss of its end, a log may be missing transactions that
+// started below its log start offset.
 func (c *crashTest) checkTransactions(t *task.Task, l *log.Log, m *model) error {
 	start, end := l.LogStartOffset(), l.LogEndOffset()
 	unsure := m.truncated || c.config.FlushPolicy == log.Background
@@ -97,10 +96,10 @@ func (c *crashTest) checkTransactions(t *task.Task, l *log.Log, m *model) error 
 		return nil
 	}
 	aborted, open := transactionsOf(m.batches)
-	cut := map[kafka.Offset]bool{} // the end markers of transactions that it may know less of
+	uncertain := map[kafka.Offset]bool{} // the markers of transactions that may be missing
 	aborted = slices.DeleteFunc(aborted, func(a abortedRange) bool {
-		cut[a.last] = unsure && a.first < start
-		return cut[a.last]
+		uncertain[a.last] = unsure && a.first < start
+		return uncertain[a.last]
 	})
 	stable := end
 	for id := transactional; id < transactional+3; id++ {
@@ -124,14 +123,14 @@ func (c *crashTest) checkTransactions(t *task.Task, l *log.Log, m *model) error 
 		for _, a := range found {
 			one := abortedRange{a.ProducerID, a.FirstOffset, a.LastOffset}
 			if unsure && one.first < start {
-				// The log may know that it began before all batches that are left.
+				// The log may still have its original first offset, in a deleted batch.
 				at := slices.IndexFunc(want, func(w abortedRange) bool { return w.last == one.last })
 				if at < 0 {
 					continue
 				}
 				one.first = want[at].first
 			}
-			if !cut[one.last] {
+			if !uncertain[one.last] {
 				got = append(got, one)
 			}
 		}

@@ -14,9 +14,9 @@ import (
 	"odradek/core/task"
 )
 
-// Create makes the log of a new partition, empty and durable: its directory,
-// its first segment, and its State. A directory that has the name and is nobody's, since
-// what it says of itself cannot be read, is set aside under another name.
+// Create durably creates the empty log of a new partition: its directory, its first segment and its
+// State. An existing directory of that name, which recovery could not identify, is renamed to a
+// stray.
 func Create(
 	t *task.Task, home *Home, topic string, partition kafka.TopicPartition, config Config,
 ) (*Log, error) {
@@ -63,7 +63,7 @@ func (l *Log) makeDirectory() error {
 func (l *Log) discardDirectory() {
 	// Best effort: what remains has no data, and recovery handles it.
 	disk, dir := l.home.Disk, l.chain.Dir
-	if err := fileio.RemoveFiles(disk, dir); errors.Is(err, env.ErrHung) { // it cannot list them
+	if err := fileio.RemoveFiles(disk, dir); errors.Is(err, env.ErrHung) { // listing hangs
 		_ = segment.New(l.home.files, dir, 0).Remove()
 		_ = disk.Remove(dir + "/" + filename.PartitionMetadata)
 	}
@@ -101,10 +101,10 @@ func (l *Log) createFiles(t *task.Task) error {
 // journalCreation commits the first State of a log.
 func (l *Log) journalCreation(t *task.Task) error {
 	s := l.chain.Active()
-	s.Created, s.Jitter = l.home.Clock.Wall(), l.drawJitter()
-	// A log of the same name and id that was deleted before has nothing to do
-	// with this one.
-	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.pointNow()
+	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
+	// The synced sequence makes recovery skip the entries of a deleted log with the same topic ID and
+	// partition.
+	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.endPoint()
 	return l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never)
 }
 
@@ -120,9 +120,8 @@ func newLog(
 	return l
 }
 
-// Open opens a log that Recover has found. It reads nothing: what must be known
-// is in the journal. A log that could not be recovered is opened offline: see
-// Failed.
+// Open opens a log that Recover has found. It reads no files, because the recovered State has all
+// that it needs. A log that could not be recovered is opened offline: see Failed.
 func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, error) {
 	l := newLog(home, found.Dir, found.Topic, found.Partition, config)
 	known := found.state
@@ -149,8 +148,8 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 		s.Restore(known.Segments[i])
 		l.chain.Segments = append(l.chain.Segments, s)
 	}
-	for _, base := range found.passed {
-		l.doomed = append(l.doomed, doomedSegment{segment: segment.New(home.files, l.chain.Dir, base)})
+	for _, base := range found.replayedDeleted {
+		l.obsolete = append(l.obsolete, obsoleteSegment{segment: segment.New(home.files, l.chain.Dir, base)})
 	}
 	l.sweepSoon()
 	l.restoreAborted(known.Aborted)
@@ -162,13 +161,13 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 			return nil, fmt.Errorf("open log %s: %w", l.chain.Dir, err)
 		}
 	}
-	active.Jitter = l.drawJitter()
-	l.durable = l.pointNow()
+	active.Jitter = l.randomJitter()
+	l.durable = l.endPoint()
 	l.allowBypass() // the run's base has the State
 	l.writer.Expect(found.stateBytes)
 	l.takeOverRebuilds(found)
 	if FlushPolicy(known.Policy) != config.FlushPolicy || found.renamed {
-		// Recovery must know the log's ID, and whether the journal has its entries.
+		// Recovery needs the log's topic ID, and must know whether its appends are journaled.
 		if err := home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 			return nil, fmt.Errorf("open log %s: %w", l.chain.Dir, err)
 		}
@@ -176,11 +175,11 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	return l, nil
 }
 
-// Remove deletes the log. When it returns, the deletion is durable; the files
-// go after file.delete.delay.ms, for those who still read them.
+// Remove deletes the log, and returns when the deletion is durable. The files are removed after
+// file.delete.delay.ms, so that reads in progress can finish.
 //
-// The directory is renamed to <topic>-<partition>.<unique>-delete first, as in
-// Kafka, so that the name is free at once.
+// As in Kafka, the directory is first renamed to <topic>-<partition>.<unique>-delete, which frees
+// its name immediately.
 func (l *Log) Remove(t *task.Task) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
@@ -190,8 +189,8 @@ func (l *Log) Remove(t *task.Task) error {
 		l.chain.Deleting = false
 		return err
 	}
-	// The lock is free: the commit may have to wait for a file that is given up
-	// only after a checkpoint of this log.
+	// Wait without the lock: the commit may need a journal file that is recycled only after a
+	// checkpoint of this log.
 	if err := l.home.Journal.Await(t, deletion, kafka.Never); err != nil {
 		return err
 	}
@@ -199,8 +198,8 @@ func (l *Log) Remove(t *task.Task) error {
 		return nil
 	}
 	l.abandonFiles()
-	doomed := l.uniqueName(filename.DeleteSuffix)
-	err = l.home.Disk.Rename(l.chain.Dir, doomed)
+	renamed := l.uniqueName(filename.DeleteSuffix)
+	err = l.home.Disk.Rename(l.chain.Dir, renamed)
 	if err == nil {
 		err = l.home.Disk.SyncDir(t, "")
 	}
@@ -208,12 +207,12 @@ func (l *Log) Remove(t *task.Task) error {
 		l.home.Journal.Fail(err)
 		return fmt.Errorf("remove log %s: %w", l.chain.Dir, err)
 	}
-	l.home.Loop.Spawn("remove "+doomed, func(t *task.Task) { l.removeLater(t, doomed) })
+	l.home.Loop.Spawn("remove "+renamed, func(t *task.Task) { l.removeLater(t, renamed) })
 	return nil
 }
 
-// journalDeletion takes the log offline and appends its deletion. The sequence is
-// 0 for a log that was closed before.
+// journalDeletion takes the log offline and appends its Delete entry. It returns sequence 0 if the
+// log was already closed.
 func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()
@@ -224,8 +223,7 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	// Recovery identifies the directory of a deleted log by its partition.metadata.
-	if err := fileio.Retry(t, func() error { return l.chain.SyncCreation(t) }); errors.Is(err,
-		env.ErrIO) {
+	if err := fileio.Retry(t, func() error { return l.chain.SyncCreation(t) }); errors.Is(err, env.ErrIO) {
 		l.home.Journal.Fail(err)
 		return 0, err
 	}
@@ -233,9 +231,10 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 	return l.appendDeletion(), nil
 }
 
-// appendDeletion closes a log that is offline. The maintenance lock is held.
+// appendDeletion appends the Delete entry of an offline log, and marks the log as closed. The
+// caller holds the maintenance lock.
 func (l *Log) appendDeletion() journal.Sequence {
-	// The incarnation keeps the entry from meaning a later log of the same name.
+	// The incarnation keeps the entry from applying to a later log of the same partition.
 	incarnation := kafka.Offset(l.incarnation)
 	deletion := l.writer.Append(journal.Delete, incarnation, 0, nil, l.logEndOffset)
 	l.closed = true
@@ -243,27 +242,26 @@ func (l *Log) appendDeletion() journal.Sequence {
 	return deletion
 }
 
-// uniqueName is a name that the log's directory never had, for one that is no longer a
-// partition's: Kafka's for directories of deleted logs, and for those that it cannot place.
-func (l *Log) uniqueName(end string) string {
+// uniqueName returns an unused name for the log's directory, in the form that Kafka uses for
+// deleted and stray directories.
+func (l *Log) uniqueName(suffix string) string {
 	return filename.ExtendedDir(l.topic, l.partition.Partition,
-		fmt.Sprintf(".%032x%s", l.home.Journal.Unique(), end))
+		fmt.Sprintf(".%032x%s", l.home.Journal.Unique(), suffix))
 }
 
 func (l *Log) removeLater(t *task.Task, dir string) {
 	t.Sleep(kafka.Milliseconds(l.config.FileDeleteDelayMs))
-	for _, one := range l.doomed {
-		_ = one.segment.Retire() // the files are about to go
+	for _, one := range l.obsolete {
+		_ = one.segment.Retire() // the files are about to be removed
 	}
-	_ = l.chain.Close() // the same
-	l.dropMade()
+	_ = l.chain.Close() // likewise
+	l.discardOutput()
 	if err := RemoveLeftover(t, l.home.Disk, dir); err != nil {
 		l.home.Journal.Fail(err)
 	}
 }
 
-// RemoveLeftover removes a directory that Recover has listed among the
-// leftovers, file by file, with other work in between.
+// RemoveLeftover removes a directory from Recovered.Leftovers. It yields after each file.
 func RemoveLeftover(t *task.Task, disk env.Disk, dir string) error {
 	entries, err := fileio.List(t, disk, dir)
 	if err != nil {

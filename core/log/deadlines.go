@@ -57,7 +57,7 @@ func (l *Log) CompactionDeadline(now kafka.Timestamp, upTo kafka.Offset) kafka.T
 		return NeverDue
 	}
 	dirt, c := l.Dirt(now, upTo), &l.compaction
-	if dirt.Due() || c.held || c.uncleanable != nil || l.home.Clock.Now() < c.putOffUntil {
+	if dirt.Due() || c.held || c.uncleanable != nil || l.home.Clock.Now() < c.backoffUntil {
 		return AlwaysDue
 	}
 	deadline := NeverDue
@@ -72,7 +72,7 @@ func (l *Log) CompactionDeadline(now kafka.Timestamp, upTo kafka.Offset) kafka.T
 			deadlineAfter(s.MaxTimestamp, l.config.MinCompactionLagMs),
 			deadlineAfter(s.FirstTimestamp, l.config.MaxCompactionLagMs),
 		} {
-			if at >= now { // dirt reflects the earlier ones
+			if at >= now { // dirt already reflects past deadlines
 				deadline = min(deadline, at)
 			}
 		}

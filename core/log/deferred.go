@@ -13,7 +13,7 @@ import (
 // A partition directory costs five inodes and three syncs. A deferred log starts as a State in the
 // journal, and pays for its directory only when it is used:
 //
-//	dirAbsent --first append--> dirUnsynced --first checkpoint--> dirDurable
+//	DirAbsent --first append--> dirUnsynced --first checkpoint--> DirDurable
 //
 // Until the last step its States are marked as deferred. Their durable point is offset 0, and no
 // batch bypasses the journal, so recovery needs nothing from the directory: see

@@ -87,7 +87,7 @@ func TestLostDirectoryIsRestoredOnlyBeforeTheFirstCheckpoint(t *testing.T) {
 	})
 }
 
-func TestFirstAppendCanBeRetriedAfterAFullDisk(t *testing.T) {
+func TestFirstAppendCanBeRetriedAfterFullDisk(t *testing.T) {
 	for _, suffix := range []string{"orders-0", ".metadata", ".log", ".index", ".timeindex"} {
 		disk := disktest.New()
 		withNode(t, disk, func(tt *task.Task, n *node) {

@@ -9,12 +9,13 @@ import (
 	"odradek/core/task"
 )
 
-// LimitFiles sets how many files the home keeps open. It may briefly have a quarter more, and the
-// files of running checkpoints and of a compaction. Call it before there are logs.
-func (h *Home) LimitFiles(most int) {
-	if h.files.SetLimit(most, h.Loop, h.Journal); most > 0 {
-		h.dirty.kept = min(h.dirty.kept, most)
-		h.limits.grouped = min(h.limits.grouped, max(most/16, 2)) // a swap opens 4 files for each
+// LimitFiles sets how many files the home keeps open. It may briefly exceed that by a quarter, plus
+// the files of running checkpoints and of a compaction. Call it before any log is opened.
+func (h *Home) LimitFiles(limit int) {
+	if h.files.SetLimit(limit, h.Loop, h.Journal); limit > 0 {
+		h.dirty.kept = min(h.dirty.kept, limit)
+		// a swap opens 4 files per segment
+		h.limits.groupSegments = min(h.limits.groupSegments, max(limit/16, 2))
 	}
 }
 
@@ -46,15 +47,15 @@ func (r *Range) Lend() bool {
 	return r.segment == nil || r.segment.Lend()
 }
 
-// abandonFiles lets the closer close the files of a deleted log without syncing them.
+// abandonFiles lets the pool close the files of a deleted log without syncing them.
 func (l *Log) abandonFiles() {
 	for _, s := range l.chain.Segments {
 		s.Obsolete = true
 	}
 }
 
-// awaitShedding reports whether a read has failed for lack of descriptors, and if so lets the
-// closer run, so that one retry is worthwhile.
+// awaitShedding reports whether a read failed for lack of descriptors. If so it yields, so that the
+// pool closes files and one retry is worthwhile.
 func awaitShedding(t *task.Task, err error) bool {
 	if !errors.Is(err, env.ErrNoDescriptors) {
 		return false

@@ -12,7 +12,7 @@ import (
 )
 
 // A node with several log directories recovers each one separately. These functions compare the
-// results, and end the use of one directory.
+// results, and handle the failure of one directory.
 
 // Adopted reports whether the directory's journal has no record of the log: Kafka has written it,
 // or an operator has copied it there.
@@ -60,11 +60,11 @@ func (r *RecoveredLog) Released() bool { return r.state == nil }
 // RequireRecovery makes PutAway omit the clean shutdown marker.
 func RequireRecovery(logs []Left) {
 	for i := range logs {
-		logs[i].unsure = true
+		logs[i].unclean = true
 	}
 }
 
-// Abandon ends all waits for a log whose journal has failed.
+// Abandon takes a log whose journal has failed offline, and wakes the tasks that wait for it.
 func (l *Log) Abandon() {
 	assert.That(l.Failed() != nil, "only a failed log is abandoned")
 	if !l.move.frozen { // Move.Switch may still save it

@@ -13,11 +13,11 @@ import (
 )
 
 // A log with appends after its last checkpoint is dirty: its file is costly to close, and recovery
-// has to rewrite and sync it. The journal asks for checkpoints by bytes, which does not bound the
+// has to rewrite and sync it. The journal requests checkpoints by volume, which does not bound the
 // number of such logs. A shard with many of them therefore checkpoints the least recently written.
 
 const (
-	// dirtyLogsKept is the number of dirty logs that are left to the journal.
+	// dirtyLogsKept is the number of dirty logs whose checkpoints are left to the journal.
 	dirtyLogsKept = 512
 	// idleAfterMs is the time without appends after which the others are checkpointed.
 	idleAfterMs = 30_000

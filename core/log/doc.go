@@ -24,8 +24,8 @@
 //	  leader-epoch-checkpoint            start offset of each leader epoch
 //	  partition.metadata                 the topic ID
 //
-// A segment with aborted transactions also has a .txnindex. No file other than the segments decides
-// anything before it is checked against a checksum, the batches or the State (rebuild.go).
+// A segment with aborted transactions also has a .txnindex. Every file other than a .log file is
+// checked before use, against a checksum, the batches or the State (rebuild.go).
 //
 // A log from CreateDeferred has no directory until its first append (deferred.go).
 //

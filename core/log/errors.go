@@ -12,11 +12,11 @@ import (
 
 // Errors of a log.
 var (
-	// ErrOutOfRange: the offset is below logStartOffset or above logEndOffset.
+	// ErrOutOfRange means that an offset is below the log start offset or above the log end offset.
 	ErrOutOfRange = errors.New("offset out of range")
-	// ErrClosed: the log was closed or removed.
+	// ErrClosed means that the log was closed or removed.
 	ErrClosed = errors.New("the log is closed")
-	// ErrBadFollow: a batch of the leader does not begin where the log ends.
+	// ErrBadFollow means that a batch from the leader starts below the log end offset.
 	ErrBadFollow = errors.New("the batch starts before the log end offset")
 )
 

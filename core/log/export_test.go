@@ -14,10 +14,10 @@ func (l *Log) DeleteRecordsAndWait(t *task.Task, before kafka.Offset) error {
 	return l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never)
 }
 
-// BypassFrom has batches bypass the journal from a size on.
+// BypassFrom sets the size from which batches bypass the journal.
 func (h *Home) BypassFrom(bytes int) { h.limits.bypassedBytes = bytes }
 
-// CloseIdleFiles closes what the home would close if it had too many files open.
+// CloseIdleFiles closes the files that the pool would close if it were over its limit.
 func (l *Log) CloseIdleFiles() {
 	for _, s := range l.chain.Segments {
 		s.CloseIfIdle()

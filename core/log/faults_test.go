@@ -12,16 +12,16 @@ import (
 	"odradek/core/task"
 )
 
-// A full disk refuses the append and nothing else: no half batch, no fence, and
-// the next append that fits goes on where the log ended.
-func TestAFullDiskRefusesAnAppend(t *testing.T) {
+// A full disk fails only the append. It leaves no partial batch, the log stays online, and the next
+// append continues at the log end offset.
+func TestFullDiskFailsOnlyTheAppend(t *testing.T) {
 	for _, kind := range []string{"write", "create"} {
 		t.Run(kind, func(t *testing.T) { testFullDisk(t, kind) })
 	}
 }
 
-// Room is refused only if a write would be, and asking for it leaves nothing in the file.
-func TestTakeRoomWithoutAReservation(t *testing.T) {
+// Without a reservation, TakeRoom fails only if a write would, and leaves the file empty.
+func TestTakeRoomWithoutReservation(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		for _, want := range []error{nil, env.ErrNoSpace, nil} {
@@ -54,13 +54,13 @@ func testFullDisk(t *testing.T, kind string) {
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		full := false
 		disk.Before = func(op disktest.Op) error {
-			refuses := op.Kind == kind || kind == "write" && op.Kind == "reserve"
-			if full && refuses && strings.HasPrefix(op.Name, "orders") {
+			fails := op.Kind == kind || kind == "write" && op.Kind == "reserve"
+			if full && fails && strings.HasPrefix(op.Name, "orders") {
 				return env.ErrNoSpace
 			}
 			return nil
 		}
-		refused := 0
+		rejected := 0
 		for i := range 60 {
 			full = i/10%2 == 1
 			if err := n.home.Journal.AwaitReady(tt, 4000, kafka.Never); err != nil {
@@ -73,14 +73,14 @@ func testFullDisk(t *testing.T, kind string) {
 				want = append(want, string(b))
 				continue
 			}
-			refused++
+			rejected++
 			if !errors.Is(err, env.ErrNoSpace) || code != kafka.None || l.LogEndOffset() != end {
 				t.Fatalf("append: %v, %v, the log ends at %d", code, err, l.LogEndOffset())
 			}
 		}
 		full = false
-		if refused == 0 || l.Failed() != nil {
-			t.Fatalf("%d refused, failed: %v", refused, l.Failed())
+		if rejected == 0 || l.Failed() != nil {
+			t.Fatalf("%d refused, failed: %v", rejected, l.Failed())
 		}
 		checkContents(t, tt, l, want)
 		if err := l.AwaitFlushed(tt, l.LogEndOffset(), kafka.Never); err != nil {
@@ -93,15 +93,14 @@ func testFullDisk(t *testing.T, kind string) {
 	})
 }
 
-// An index whose bits have rotted is not believed: what it would skip is read all the
-// same, whichever bit it is.
-func TestARottenIndexIsNotBelieved(t *testing.T) {
+// Reads and lookups return the right batches whichever index byte is corrupt.
+func TestCorruptIndexIsNotTrusted(t *testing.T) {
 	for _, kind := range []string{"index", "timeindex"} {
-		t.Run(kind, func(t *testing.T) { testRottenIndex(t, "orders-0/00000000000000000000."+kind) })
+		t.Run(kind, func(t *testing.T) { testCorruptIndex(t, "orders-0/00000000000000000000."+kind) })
 	}
 }
 
-func testRottenIndex(t *testing.T, name string) {
+func testCorruptIndex(t *testing.T, name string) {
 	config := log.DefaultConfig()
 	config.IndexIntervalBytes = 2000
 	var want []string
@@ -144,9 +143,8 @@ func testRottenIndex(t *testing.T, name string) {
 	}
 }
 
-// A recovery that finds no room for an index goes without its last entries, and
-// whoever opens the log afterwards knows.
-func TestRecoverWithoutRoomForAnIndex(t *testing.T) {
+// Recovery on a full disk omits the last index entries, and the opened log accounts for that.
+func TestRecoveryWithoutSpaceForIndex(t *testing.T) {
 	disk := disktest.New()
 	var want []string
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
@@ -160,16 +158,16 @@ func TestRecoverWithoutRoomForAnIndex(t *testing.T) {
 		}
 	})
 	disk = disk.PowerLoss(func(int) int { return 0 })
-	refused := 0
+	rejected := 0
 	disk.Before = func(op disktest.Op) error {
 		if op.Kind == "write" && strings.HasSuffix(op.Name, "index") {
-			refused++
+			rejected++
 			return env.ErrNoSpace
 		}
 		return nil
 	}
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
-		if refused == 0 {
+		if rejected == 0 {
 			t.Error("recovery wrote no index")
 		}
 		for i := range 40 {
@@ -182,9 +180,9 @@ func TestRecoverWithoutRoomForAnIndex(t *testing.T) {
 	})
 }
 
-// Any other error of the disk ends the log directory's service: what was not
-// flushed never will be, whatever later calls return.
-func TestAFailingDiskIsFenced(t *testing.T) {
+// Any other disk error takes the log directory offline. Unflushed appends are never flushed, even
+// if later calls succeed.
+func TestIOErrorTakesDirectoryOffline(t *testing.T) {
 	for _, kind := range []string{"write", "through", "sync", "syncdir"} {
 		t.Run(kind, func(t *testing.T) {
 			disk := disktest.New()
@@ -226,8 +224,8 @@ func TestAFailingDiskIsFenced(t *testing.T) {
 	}
 }
 
-// When no more files may be open, a read fails and the log does not.
-func TestAReadWithoutDescriptors(t *testing.T) {
+// A read that runs out of resources fails, but the log stays online.
+func TestReadWithoutDescriptors(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		fill(t, tt, n, l, 40)
@@ -247,13 +245,13 @@ func TestAReadWithoutDescriptors(t *testing.T) {
 	})
 }
 
-// recoveryTest is something that happened to the files while nobody was there.
+// recoveryTest is a change to the files while the node is down.
 type recoveryTest struct {
 	name   string
-	crash  bool // before, instead of a clean shutdown
-	harm   func(disk *disktest.Disk) error
-	failed string // part of the log's failure
-	boot   string // part of Recover's error
+	crash  bool // instead of a clean shutdown
+	damage func(disk *disktest.Disk) error
+	failed string // expected in the log's error
+	boot   string // expected in Recover's error
 }
 
 func recoveryTests() []recoveryTest {
@@ -280,28 +278,28 @@ func recoveryTests() []recoveryTest {
 		}
 	}
 	return []recoveryTest{
-		{name: "nothing", harm: func(*disktest.Disk) error { return nil }},
-		{name: "index removed", harm: remove(first + ".index")},
-		{name: "time index removed", harm: remove(first + ".timeindex")},
-		{name: "index of the active segment removed", harm: remove(last + ".index")},
-		{name: "index cut", harm: cut(first+".index", 9)},
-		{name: "time index grown", harm: grow(first + ".timeindex")},
-		{name: "index removed before a crash", crash: true, harm: remove(first + ".index")},
-		{name: "rubbish behind the end", harm: grow(last + ".log")},
-		{name: "rubbish behind the end after a crash", crash: true, harm: grow(last + ".log")},
-		{name: "what is known of it damaged", harm: func(disk *disktest.Disk) error {
+		{name: "nothing", damage: func(*disktest.Disk) error { return nil }},
+		{name: "index removed", damage: remove(first + ".index")},
+		{name: "time index removed", damage: remove(first + ".timeindex")},
+		{name: "index of the active segment removed", damage: remove(last + ".index")},
+		{name: "index truncated", damage: cut(first+".index", 9)},
+		{name: "time index grown", damage: grow(first + ".timeindex")},
+		{name: "index removed before a crash", crash: true, damage: remove(first + ".index")},
+		{name: "trailing garbage", damage: grow(last + ".log")},
+		{name: "trailing garbage after a crash", crash: true, damage: grow(last + ".log")},
+		{name: "saved States corrupt", damage: func(disk *disktest.Disk) error {
 			return disk.Damage("odradek.log-states", 100)
 		}},
-		{name: "snapshot removed", harm: remove(last + ".snapshot")},
-		{name: "epochs removed", harm: remove("orders-0/leader-epoch-checkpoint")},
-		{name: "closed segment cut", harm: cut(first+".log", 15_000),
+		{name: "snapshot removed", damage: remove(last + ".snapshot")},
+		{name: "epochs removed", damage: remove("orders-0/leader-epoch-checkpoint")},
+		{name: "closed segment short", damage: cut(first+".log", 15_000),
 			failed: first + ".log has 15000 bytes, "},
-		{name: "active segment cut", harm: cut(last+".log", 10), failed: last + ".log has 10 bytes, "},
-		{name: "closed segment removed", harm: remove(first + ".log"),
+		{name: "short last segment", damage: cut(last+".log", 10), failed: last + ".log has 10 bytes, "},
+		{name: "closed segment removed", damage: remove(first + ".log"),
 			failed: first + ".log is missing"},
-		{name: "closed segment cut, and records to add", crash: true, harm: cut(first+".log", 15_000),
+		{name: "closed segment short, with replay", crash: true, damage: cut(first+".log", 15_000),
 			boot: "repair the directory, or move it away"},
-		{name: "base removed", crash: true, harm: remove("journal/base"),
+		{name: "base removed", crash: true, damage: remove("journal/base"),
 			boot: "but journal/base is missing"},
 	}
 }
@@ -318,7 +316,7 @@ func testRecovery(t *testing.T, test recoveryTest) {
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		for i := range 50 {
 			if i == 45 {
-				// What follows a crash is in the journal only.
+				// The later batches are durable only in the journal.
 				if err := l.Checkpoint(tt); err != nil {
 					t.Fatal(err)
 				}
@@ -337,7 +335,7 @@ func testRecovery(t *testing.T, test recoveryTest) {
 		}
 	})
 	disk = disk.Kill()
-	if err := test.harm(disk); err != nil {
+	if err := test.damage(disk); err != nil {
 		t.Fatal(err)
 	}
 	loop := task.NewLoop(0)
@@ -387,8 +385,8 @@ func checkRecovered(t *testing.T, tt *task.Task, l *log.Log, test recoveryTest, 
 	}
 }
 
-// A log that no journal knows, such as one of Apache Kafka's, is read through.
-func TestALogWithoutAJournal(t *testing.T) {
+// Recovery scans a log without a State, such as one from Apache Kafka.
+func TestLogWithoutJournal(t *testing.T) {
 	const last = "orders-0/00000000000000000064.log"
 	tests := []struct {
 		name   string
@@ -396,14 +394,14 @@ func TestALogWithoutAJournal(t *testing.T) {
 		end    kafka.Offset
 		failed string
 	}{
-		{"whole", func(*disktest.Disk) error { return nil }, 100, ""},
+		{"intact", func(*disktest.Disk) error { return nil }, 100, ""},
 		{"torn at its end", func(disk *disktest.Disk) error {
 			return disk.Damage(last, 17*623+100)
 		}, 98, ""},
-		{"damaged below its recovery point", func(disk *disktest.Disk) error {
+		{"corrupt below its recovery point", func(disk *disktest.Disk) error {
 			return disk.Damage(last, 3*623+100)
 		}, 0, last + " at 1869"},
-		{"damaged in front of another segment", func(disk *disktest.Disk) error {
+		{"corrupt before the last segment", func(disk *disktest.Disk) error {
 			return disk.Damage("orders-0/00000000000000000000.log", 500)
 		}, 0, "orders-0/00000000000000000000.log at 0"},
 	}
@@ -431,7 +429,7 @@ func TestALogWithoutAJournal(t *testing.T) {
 	}
 }
 
-// foreign is a log directory without a journal, whose recovery point is 90.
+// foreign returns a log directory without a journal, whose recovery point is 90.
 func foreign(t *testing.T) *disktest.Disk {
 	t.Helper()
 	disk := disktest.New()

@@ -18,9 +18,9 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// filed is a log with two segments that has every kind of file. Its timestamps repeat and go back,
+// filesTest is a log with two segments and every kind of file. Its timestamps repeat and decrease,
 // and its first segment ends within a transaction.
-type filed struct {
+type filesTest struct {
 	*testing.T
 	name    string
 	task    *task.Task
@@ -30,26 +30,26 @@ type filed struct {
 }
 
 const (
-	filedBatches, filedRoll = 60, 25
+	filesBatches, filesRoll = 60, 25
 	secondSegment           = "orders-0/00000000000000000025"
 )
 
-func filedConfig() log.Config {
+func filesConfig() log.Config {
 	config := log.DefaultConfig()
 	config.IndexIntervalBytes, config.FileDeleteDelayMs = 200, 0
 	return config
 }
 
-func (f *filed) must(err error) {
+func (f *filesTest) must(err error) {
 	f.Helper()
 	if err != nil {
 		f.Fatalf("%s: %v", f.name, err)
 	}
 }
 
-// run boots a node on a disk, and returns the disk as it is when body has killed or closed it.
-func (f *filed) run(disk *disktest.Disk, body func()) *disktest.Disk {
-	withLog(f.T, disk, filedConfig(), func(tt *task.Task, n *node, l *log.Log) {
+// run boots a node on a disk and runs body. It returns the disk as after a process kill.
+func (f *filesTest) run(disk *disktest.Disk, body func()) *disktest.Disk {
+	withLog(f.T, disk, filesConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		f.task, f.node, f.log = tt, n, l
 		f.must(l.Failed())
 		body()
@@ -57,7 +57,7 @@ func (f *filed) run(disk *disktest.Disk, body func()) *disktest.Disk {
 	return disk.Kill()
 }
 
-func (f *filed) append(count int) {
+func (f *filesTest) append(count int) {
 	for range count {
 		i := len(f.batches)
 		id, timestamp := transactional+kafka.ProducerID(i%2), kafka.Timestamp(1000+i/4*4-i%2*3)
@@ -77,21 +77,21 @@ func (f *filed) append(count int) {
 	}
 }
 
-func (f *filed) fill() {
+func (f *filesTest) fill() {
 	f.batches = nil
-	f.append(filedRoll)
+	f.append(filesRoll)
 	f.must(f.log.Roll())
-	f.append(filedBatches - filedRoll)
+	f.append(filesBatches - filesRoll)
 	f.checkpoint()
 }
 
-func (f *filed) checkpoint() {
+func (f *filesTest) checkpoint() {
 	f.must(f.log.Checkpoint(f.task))
 	j := f.node.home.Journal
 	f.must(j.Await(f.task, j.Appended(), kafka.Never))
 }
 
-func (f *filed) scrub() {
+func (f *filesTest) scrub() {
 	for scrub := f.log.NewScrub(0); !scrub.Done(); {
 		_, err := scrub.Step(f.task, 500)
 		f.must(err)
@@ -100,7 +100,7 @@ func (f *filed) scrub() {
 }
 
 // check compares every kind of lookup with the batches.
-func (f *filed) check() {
+func (f *filesTest) check() {
 	l, end := f.log, kafka.Offset(len(f.batches))
 	aborted, _ := transactionsOf(f.batches)
 	newest := kafka.NoTimestamp
@@ -134,19 +134,19 @@ func (f *filed) check() {
 	}
 }
 
-// harm is a way to corrupt a file. A nil result deletes it.
-type harm struct {
+// damage is a way to corrupt a file. A nil result deletes it.
+type damage struct {
 	name   string
 	change func([]byte) []byte
 }
 
-// harms lists a deletion, two truncations and flips in every step-th byte.
-func harms(size, step int) []harm {
-	all := []harm{{"missing", func([]byte) []byte { return nil }},
+// damages returns a deletion, two truncations and a bit flip in every step-th byte.
+func damages(size, step int) []damage {
+	all := []damage{{"missing", func([]byte) []byte { return nil }},
 		{"empty", func(b []byte) []byte { return b[:0] }},
 		{"halved", func(b []byte) []byte { return b[:len(b)/2] }}}
 	for at := 0; at < size; at += step {
-		all = append(all, harm{fmt.Sprint("byte ", at), func(b []byte) []byte {
+		all = append(all, damage{fmt.Sprint("byte ", at), func(b []byte) []byte {
 			b[at%len(b)] ^= 1 << (at % 3)
 			return b
 		}})
@@ -154,8 +154,8 @@ func harms(size, step int) []harm {
 	return all
 }
 
-// corrupt applies a harm, and returns the previous contents.
-func (f *filed) corrupt(disk *disktest.Disk, name string, h harm) []byte {
+// corrupt damages a file, and returns its previous contents.
+func (f *filesTest) corrupt(disk *disktest.Disk, name string, h damage) []byte {
 	good, err := disk.Bytes(name)
 	f.must(err)
 	if bad := h.change(bytes.Clone(good)); bad == nil {
@@ -168,19 +168,19 @@ func (f *filed) corrupt(disk *disktest.Disk, name string, h harm) []byte {
 	return bytes.Clone(good)
 }
 
-func eachHarm(t *testing.T, body func(f *filed, file string, h harm)) {
+func eachDamage(t *testing.T, body func(f *filesTest, file string, h damage)) {
 	for _, file := range []string{secondSegment + ".txnindex", secondSegment + ".index",
 		secondSegment + ".timeindex", secondSegment + ".snapshot", "orders-0/partition.metadata",
 		"orders-0/leader-epoch-checkpoint"} {
-		for _, h := range suite.Sample(harms(72, 5), 2) {
-			body(&filed{T: t, name: file + ", " + h.name}, file, h)
+		for _, h := range suite.Sample(damages(72, 5), 2) {
+			body(&filesTest{T: t, name: file + ", " + h.name}, file, h)
 		}
 	}
 }
 
-func TestCorruptFilesDecideNothingAndAreRebuilt(t *testing.T) {
+func TestCorruptFilesAreIgnoredAndRebuilt(t *testing.T) {
 	for _, when := range []string{"running", "crashed", "stopped", "without a journal"} {
-		eachHarm(t, func(f *filed, file string, h harm) {
+		eachDamage(t, func(f *filesTest, file string, h damage) {
 			if when == "without a journal" && strings.HasSuffix(file, ".metadata") {
 				return // see TestTopicIDIsCorrectedFromTheMetadata
 			}
@@ -224,7 +224,7 @@ func TestCorruptFilesDecideNothingAndAreRebuilt(t *testing.T) {
 }
 
 func TestTruncationAndAppendsSurviveCorruptFiles(t *testing.T) {
-	eachHarm(t, func(f *filed, file string, h harm) {
+	eachDamage(t, func(f *filesTest, file string, h damage) {
 		f.run(f.run(disktest.New(), func() {
 			f.fill()
 			f.log.CloseIdleFiles()
@@ -239,7 +239,7 @@ func TestTruncationAndAppendsSurviveCorruptFiles(t *testing.T) {
 }
 
 func TestMoveDoesNotHideCorruptFiles(t *testing.T) {
-	eachHarm(t, func(f *filed, file string, h harm) {
+	eachDamage(t, func(f *filesTest, file string, h damage) {
 		target := disktest.New()
 		f.run(disktest.New(), func() {
 			f.fill()
@@ -259,8 +259,8 @@ func TestMoveDoesNotHideCorruptFiles(t *testing.T) {
 
 func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 	var want []batch.Batch
-	for _, h := range slices.Insert(harms(34, 1), 0, harm{"intact", slices.Clone[[]byte]}) {
-		f := &filed{T: t, name: h.name}
+	for _, h := range slices.Insert(damages(34, 1), 0, damage{"intact", slices.Clone[[]byte]}) {
+		f := &filesTest{T: t, name: h.name}
 		withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			f.task, f.node, f.log = tt, n, l
 			for i, kind := range []batch.ControlType{batch.Commit, batch.Abort} {
@@ -286,7 +286,7 @@ func TestCompactionDoesNotTrustACorruptTransactionIndex(t *testing.T) {
 
 // An index of several blocks is checked block by block, also after appends and truncations.
 func TestLongTransactionIndex(t *testing.T) {
-	f := &filed{T: t}
+	f := &filesTest{T: t}
 	f.run(f.run(disktest.New(), func() {
 		f.fill()
 		f.append(1100)
@@ -299,7 +299,7 @@ func TestLongTransactionIndex(t *testing.T) {
 		}
 	}), func() {
 		f.check()
-		f.corrupt(f.node.disk, secondSegment+".txnindex", harms(5000, 4089)[4])
+		f.corrupt(f.node.disk, secondSegment+".txnindex", damages(5000, 4089)[4])
 		if f.check(); f.node.home.Rebuilt() != (log.RebuiltFiles{TransactionIndexes: 1}) {
 			t.Errorf("rebuilt %+v", f.node.home.Rebuilt())
 		}
@@ -308,13 +308,13 @@ func TestLongTransactionIndex(t *testing.T) {
 
 // The States of earlier versions have no checksums.
 func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
-	f := &filed{T: t}
+	f := &filesTest{T: t}
 	disk := f.run(disktest.New(), func() {
 		f.fill()
 		f.log.DropChecksums()
 		f.must(f.node.close(f.task, f.log))
 	})
-	f.corrupt(disk, secondSegment+".txnindex", harms(10, 9)[4])
+	f.corrupt(disk, secondSegment+".txnindex", damages(10, 9)[4])
 	f.run(disk, func() {
 		if _, err := f.log.AbortedTransactions(nil, nil, 30, 31); !errors.Is(err, env.ErrCold) {
 			t.Errorf("a lookup that cannot wait returns %v", err)
@@ -325,7 +325,7 @@ func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
 			f.must(err)
 			done = true
 		})
-		for !done { // the rebuild must not miss these
+		for !done { // the rebuild must not miss these appends
 			f.append(3)
 		}
 		f.check()
@@ -333,8 +333,8 @@ func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
 }
 
 func TestTopicIDIsCorrectedFromTheMetadata(t *testing.T) {
-	f, id := &filed{T: t}, partition(0)
-	for _, h := range harms(43, 1)[3:] {
+	f, id := &filesTest{T: t}, partition(0)
+	for _, h := range damages(43, 1)[3:] {
 		f.name = h.name
 		disk := f.run(disktest.New(), func() {
 			f.fill()
@@ -346,7 +346,7 @@ func TestTopicIDIsCorrectedFromTheMetadata(t *testing.T) {
 			for _, current := range []kafka.TopicID{{1, 2, 3, 4}, id.Topic} {
 				f.must(n.recovered.CorrectTopicIDs(tt, disk, func(string) kafka.TopicID { return current }))
 			}
-			_, err := n.openOne(tt, 0, filedConfig())
+			_, err := n.openOne(tt, 0, filesConfig())
 			f.must(err)
 		})
 		f.run(disk.Kill(), f.check)
@@ -355,11 +355,11 @@ func TestTopicIDIsCorrectedFromTheMetadata(t *testing.T) {
 
 func TestJournalIsScrubbedBeforeACrashNeedsIt(t *testing.T) {
 	for _, file := range []string{"base", "base.copy", "0-1", "0-2"} {
-		for _, h := range harms(3*env.BlockSize, env.BlockSize+40) {
+		for _, h := range damages(3*env.BlockSize, env.BlockSize+40) {
 			if file == "0-1" && (h.name == "empty" || h.name == "halved") {
 				continue // the test disk cannot commit beyond the end of a file
 			}
-			f := &filed{T: t, name: file + ", " + h.name}
+			f := &filesTest{T: t, name: file + ", " + h.name}
 			disk := f.run(disktest.New(), func() { f.append(1); f.checkpoint() })
 			f.run(f.run(disk, func() {
 				j := f.node.home.Journal

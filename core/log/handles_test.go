@@ -11,14 +11,13 @@ import (
 	"odradek/core/task"
 )
 
-// Of many logs, only so many have a file open as the home may have; each is there as soon as
-// somebody needs it.
-func TestLogsAtRestAreClosed(t *testing.T) {
-	const logs, most = 40, 5
+// The open files stay near the limit, and a closed one is reopened on demand.
+func TestIdleLogsAreClosed(t *testing.T) {
+	const logs, limit = 40, 5
 	disk := disktest.New()
 	for range 2 {
 		withNode(t, disk, func(tt *task.Task, n *node) {
-			n.home.LimitFiles(most)
+			n.home.LimitFiles(limit)
 			all, err := n.openAll(tt, logs, tiny())
 			if err != nil {
 				t.Fatal(err)
@@ -41,7 +40,7 @@ func TestLogsAtRestAreClosed(t *testing.T) {
 				tt.Yield()
 				open := slices.DeleteFunc(disk.Handles(),
 					func(name string) bool { return !strings.HasSuffix(name, ".log") })
-				if len(open) > 2*most {
+				if len(open) > 2*limit {
 					t.Errorf("after round %d, %d segments are open", round, len(open))
 				}
 			}
@@ -53,9 +52,9 @@ func TestLogsAtRestAreClosed(t *testing.T) {
 	}
 }
 
-// A node has many more partitions than it may have files open, unless one that is at
-// rest needs no more than its log.
-func TestALogAtRestHasOneFileOpen(t *testing.T) {
+// An idle log keeps only its .log file open, because a node has far more partitions than
+// descriptors.
+func TestIdleLogHasOneOpenFile(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		check := func(when string) {

@@ -19,9 +19,10 @@ type indexAudit struct {
 	offsets, times index.Audit
 	// size is the length of the segment that the audited entries refer to.
 	size int64
-	// rewrites is that of the segment when the indexes were read.
+	// rewrites is the segment's Rewrites when the indexes were read.
 	rewrites int
-	// newest, newestOffset and sinceEntry are as in segment, for the batches visited so far.
+	// newest, newestOffset and sinceEntry mirror the segment's MaxTimestamp, MaxTimestampOffset and
+	// sinceEntry for the batches visited so far.
 	newest       kafka.Timestamp
 	newestOffset kafka.Offset
 	sinceEntry   int64
@@ -38,7 +39,7 @@ func newIndexAudit(t *task.Task, l *Log, s *segment.Segment) (*indexAudit, error
 	return a, err
 }
 
-// visit takes the next batch. It places new entries as segment.note does.
+// visit audits the next batch. It places new entries as Segment.Track does.
 func (a *indexAudit) visit(position int64, h batchfile.Header) {
 	s := a.segment
 	entry := s.Offsets.Encode(h.Next-1, position)
@@ -91,7 +92,7 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 			return names, l.rebuildFailed(s.Times.Name, err)
 		}
 		if s.Times.Last = a.indexed; s != l.chain.Active() {
-			s.Times.Add(s.MaxTimestamp, s.MaxTimestampOffset) // as in seal
+			s.Times.Add(s.MaxTimestamp, s.MaxTimestampOffset) // as in Seal
 		}
 		names = append(names, s.Times.Name)
 		l.home.noteRebuilt(s.Times.Name)

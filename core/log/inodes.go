@@ -23,7 +23,7 @@ func (l *Log) checkInodes() error {
 	return nil
 }
 
-// replaceDerived is replaceFile for a file that can be rebuilt from the log or the journal.
+// replaceDerived is fileio.Replace for a file that can be rebuilt from the log or the journal.
 func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
 	if env.OutOfInodes(l.home.Disk) {
 		return env.ErrNoInodes

@@ -14,11 +14,10 @@ import (
 	"odradek/core/task"
 )
 
-// testdata/kafka-compacted.log was made by the cleaner of Apache Kafka 4.3.0: six times
-// some of key0 to key2999 were written, each time fewer, by six idempotent producers with
-// lz4 and zstd in turns, and compacted. The last generation is in another segment; of the
-// first five this is what stayed, up to offset 14000.
-func TestASegmentThatKafkaHasCompacted(t *testing.T) {
+// The cleaner of Apache Kafka 4.3.0 produced testdata/kafka-compacted.log. Six idempotent
+// producers, alternating lz4 and zstd, each wrote a smaller subset of key0 to key2999. The file has
+// the retained records of the first five, up to offset 14000; the sixth wrote to another segment.
+func TestSegmentCompactedByKafka(t *testing.T) {
 	disk := disktest.New()
 	bytes, err := os.ReadFile("testdata/kafka-compacted.log")
 	if err != nil {
@@ -44,7 +43,7 @@ func TestASegmentThatKafkaHasCompacted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := l.Dirt(n.clock.wall, l.FlushedEndOffset()); !d.Due() || d.Ratio() > 100_000 {
-			t.Errorf("what Kafka has compacted is taken for new: %+v", d)
+			t.Errorf("the part that Kafka compacted counts as dirty: %+v", d)
 		}
 		mustClean(t, tt, n, l)
 		if err := n.close(tt, l); err != nil {
@@ -53,7 +52,7 @@ func TestASegmentThatKafkaHasCompacted(t *testing.T) {
 	})
 	bytes, err = disk.Bytes("cleaner-offset-checkpoint")
 	if err != nil || string(bytes) != "0\n1\norders 0 14001\n" {
-		t.Fatalf("what Kafka is told: %q, %v", bytes, err)
+		t.Fatalf("cleaner checkpoint: %q, %v", bytes, err)
 	}
 	withLog(t, disk, compacted(), func(tt *task.Task, _ *node, l *log.Log) {
 		batches, err := contents(tt, l)
@@ -63,7 +62,7 @@ func TestASegmentThatKafkaHasCompacted(t *testing.T) {
 	})
 }
 
-// checkKafkaCompacted reads the segment from each of its offsets.
+// checkKafkaCompacted reads the segment, as a whole and at many offsets.
 func checkKafkaCompacted(t *testing.T, tt *task.Task, l *log.Log) {
 	t.Helper()
 	batches, err := contents(tt, l)
@@ -112,11 +111,10 @@ func put(t *testing.T, disk *disktest.Disk, name string, bytes []byte) {
 	}
 }
 
-// Without a journal, leader epochs are where leader-epoch-checkpoint says: compaction may
-// have taken the batches with which one began. One that contradicts the batches is not
-// believed.
-func TestEpochsOfACompactedLog(t *testing.T) {
-	for _, harm := range []string{"", "0\n2\n0 0\n1 9\n", "0\n1\nx 0\n", "0\n2\n0 0\n7 3\n"} {
+// Without a State, the leader epochs come from leader-epoch-checkpoint, because compaction may have
+// removed an epoch's first batches. A file that contradicts the batches is ignored.
+func TestEpochsOfCompactedLog(t *testing.T) {
+	for _, checkpoint := range []string{"", "0\n2\n0 0\n1 9\n", "0\n1\nx 0\n", "0\n2\n0 0\n7 3\n"} {
 		disk := disktest.New()
 		withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			mustAppend(t, l, keyed(1, "a=1", "b=1", "c=1"), 0)
@@ -127,7 +125,7 @@ func TestEpochsOfACompactedLog(t *testing.T) {
 				t.Fatal(err)
 			}
 			mustClean(t, tt, n, l)
-			if got, want := told(t, tt, l), "2:c=1 5:a=3 6:b=3 7:d=3"; got != want {
+			if got, want := dump(t, tt, l), "2:c=1 5:a=3 6:b=3 7:d=3"; got != want {
 				t.Fatalf("%s, want %s", got, want)
 			}
 			if err := n.close(tt, l); err != nil {
@@ -136,16 +134,16 @@ func TestEpochsOfACompactedLog(t *testing.T) {
 		})
 		removeJournal(t, disk)
 		want := kafka.Offset(3)
-		if harm != "" {
-			want = 5 // where the first batch of the epoch is
+		if checkpoint != "" {
+			want = 5 // the epoch's first remaining batch
 			if err := disk.Remove("orders-0/leader-epoch-checkpoint"); err != nil {
 				t.Fatal(err)
 			}
-			put(t, disk, "orders-0/leader-epoch-checkpoint", []byte(harm))
+			put(t, disk, "orders-0/leader-epoch-checkpoint", []byte(checkpoint))
 		}
 		withLog(t, disk, compacted(), func(tt *task.Task, _ *node, l *log.Log) {
 			if epoch, end := l.EndOffsetForEpoch(0); epoch != 0 || end != want {
-				t.Errorf("%q: epoch %d ends at %d, want %d", harm, epoch, end, want)
+				t.Errorf("%q: epoch %d ends at %d, want %d", checkpoint, epoch, end, want)
 			}
 		})
 	}

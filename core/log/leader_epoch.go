@@ -2,11 +2,10 @@ package log
 
 import "odradek/core/kafka"
 
-// BeginEpoch takes note that a new leader begins an epoch at the log's end,
-// before it has written anything: followers and consumers that ask where older
-// epochs end then get the right answer at once. An epoch that is not above the
-// newest changes nothing. It is called by the leader, and does not wait: a crash
-// before the first batch forgets it, and the next leader has a higher epoch.
+// BeginEpoch records that a new leader's epoch starts at the log end offset. The leader calls it
+// before its first append, so that OffsetForLeaderEpoch immediately returns the end of older
+// epochs. It ignores an epoch that is not above the latest, and does not block. A crash before the
+// first batch may lose the entry, which is safe because the next leader has a higher epoch.
 //
 // Source: KIP-101; Kafka's Partition.makeLeader, KAFKA-7415.
 func (l *Log) BeginEpoch(epoch kafka.LeaderEpoch) {

@@ -11,9 +11,9 @@ import (
 	"odradek/core/task"
 )
 
-// loadSnapshot loads the producers of the newest snapshot at or below an offset
-// and returns the offset it is of; the start of the first segment when there is
-// none. One that can't be read is passed over: its batches are still there.
+// loadSnapshot loads the producer state from the newest snapshot at or below end, and returns the
+// snapshot's offset. Without one it returns the base offset of the first segment. It skips corrupt
+// snapshots, because the state can be rebuilt from the batches.
 func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error) {
 	entries, err := l.home.Disk.List(l.chain.Dir)
 	if err != nil {
@@ -28,7 +28,7 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 		if err != nil {
 			return 0, err
 		}
-		// Only a replacement for the segment's own snapshot can predate the segment's compaction.
+		// An older snapshot than the segment's own may be followed by compacted batches.
 		own := offset >= l.chain.Segments[l.chain.Find(end)].Base
 		if intact && (own || l.canReplayFrom(offset, &known)) {
 			l.producers = known

@@ -17,62 +17,62 @@ import (
 	"odradek/core/task"
 )
 
-// Home is where the logs of one shard live.
+// Home holds the resources that a shard's logs in one log directory share.
 type Home struct {
 	Disk    env.Disk
 	Loop    *task.Loop
 	Clock   env.Clock
 	Random  env.Random
 	Journal *journal.Journal
-	// Beside is env.World's.
+	// Beside runs work on a worker thread, as env.World.Beside does.
 	Beside func(t *task.Task, work func())
 
-	// files has Disk, with the files of segments that are open.
-	files     *segment.Pool
-	gathering segment.WriteBuffer
-	writeback segment.Writeback
-	dirty     dirtyLogs
-	trace     env.Trace
-	// moved are the logs that movesAtTurnEnd was called for in this turn;
-	// movedBefore is the list of the turn before, to be used again.
-	moved, movedBefore []*Log
-	// searches is set while a compressed batch is searched; searched is notified afterwards.
-	searches bool
-	searched task.Signal
-	// waitsForRoom is set while a task waits to end a turn again.
-	waitsForRoom bool
-	limits       limits
+	// files wraps Disk, and tracks and limits the open files.
+	files       *segment.Pool
+	writeBuffer segment.WriteBuffer
+	writeback   segment.Writeback
+	dirty       dirtyLogs
+	trace       env.Trace
+	// flushQueue has the logs that flushAtTurnEnd was called for in this turn. spareQueue is the
+	// previous list, kept for reuse.
+	flushQueue, spareQueue []*Log
+	// searching is set while a compressed batch is searched, and searchDone signals the end.
+	searching  bool
+	searchDone task.Signal
+	// awaitsSpace is set while a task waits to retry the buffered writes on a full disk.
+	awaitsSpace bool
+	limits      limits
 	// newDirectories counts the directories created since the turn began or Pace last yielded.
 	newDirectories int
-	// verifyBuffer is reused by verifications; nil while one has it.
+	// verifyBuffer is reused by verifications. It is nil while in use.
 	verifyBuffer []byte
 	log          env.Log
 	rebuilt      RebuiltFiles
 }
 
-// limits are how much is done at once.
+// limits are step sizes and thresholds, which the simulator varies.
 type limits struct {
-	gatheredBytes, segmentsPerStep, producersPerStep       int
-	cleanStepBytes, cleanWriteBytes, cleanedBytes, grouped int
-	bypassedBytes, directoriesPerStep                      int
+	bufferedBytes, segmentsPerStep, producersPerStep             int
+	cleanStepBytes, cleanWriteBytes, cleanedBytes, groupSegments int
+	bypassedBytes, directoriesPerStep                            int
 }
 
 func limitsOf(w *env.World) limits {
 	return limits{
-		gatheredBytes:    w.Limit("gathered bytes", segment.BufferedBatchMax, segment.BufferBytesMax),
+		bufferedBytes:    w.Limit("gathered bytes", segment.BufferedBatchMax, segment.BufferBytesMax),
 		segmentsPerStep:  w.Limit("segments per step", 1, segmentsPerStep),
 		producersPerStep: w.Limit("producers per step", 1, producersPerStep),
 		cleanStepBytes:   w.Limit("cleaned bytes per step", 1, cleanStepBytes),
 		cleanWriteBytes:  w.Limit("cleaned bytes written at once", 1, cleanWriteBytes),
 		cleanedBytes:     w.Limit("cleaned bytes behind the device", 1, segment.WritebackBytesMax),
-		grouped:          w.Limit("segments cleaned together", 1, groupSegmentsMax),
+		groupSegments:    w.Limit("segments cleaned together", 1, groupSegmentsMax),
 		bypassedBytes:    w.Limit("bytes that bypass the journal", batch.HeaderSize, bypassedBytesMin),
 
 		directoriesPerStep: w.Limit("directories per step", 1, directoriesPerStep),
 	}
 }
 
-// NewHome makes a home in a shard's world.
+// NewHome returns a Home for the logs on the world's disk that share a journal.
 func NewHome(world *env.World, j *journal.Journal) *Home {
 	h := &Home{
 		Disk: world.Disk, Loop: world.Loop, Clock: world.Clock,
@@ -85,7 +85,7 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 		writeback: segment.NewWriteback(
 			world.Limit("bytes of a writeback step", 4096, segment.WritebackBytesMax), world.Loop.Now()),
 	}
-	h.gathering = segment.NewWriteBuffer(h.limits.gatheredBytes,
+	h.writeBuffer = segment.NewWriteBuffer(h.limits.bufferedBytes,
 		min(segment.BufferedBatchMax, h.limits.bypassedBytes))
 	h.Loop.AtTurnEnd(h.endTurn)
 	h.Loop.AtTurnEnd(func() { h.newDirectories = 0 })
@@ -107,21 +107,19 @@ type Log struct {
 	config    Config
 	chain     segment.Chain
 	writer    *journal.Writer
-	// incarnation is as in state.
+	// incarnation is as in logstate.State.
 	incarnation uint64
-	// failed is why the log is offline, or nil.
+	// failed is the error that took the log offline, or nil.
 	failed error
 
-	// logStartOffset is the first offset that can be read; logEndOffset the one
-	// the next record gets; flushedEndOffset the first one that is not flushed.
-	// logStartOffset <= logEndOffset, flushedEndOffset <= logEndOffset.
-	// logStartOffset may pass flushedEndOffset only up to what is appended.
+	// logStartOffset is the first readable offset. Invariant: logStartOffset <= logEndOffset. It may
+	// be above flushedEndOffset.
 	logStartOffset kafka.Offset
-	// flushedStartOffset is where the log starts for good: what clients are told,
-	// as a crash takes back what is not durable. Invariant: it is at or below
-	// logStartOffset. movedStarts are the moves on their way, in order.
+	// flushedStartOffset is the durable log start offset. Clients see this one, because a crash can
+	// revert logStartOffset. pendingStarts are the uncommitted advances, in order. Invariant:
+	// flushedStartOffset <= logStartOffset.
 	flushedStartOffset kafka.Offset
-	movedStarts        []movedStart
+	pendingStarts      []pendingStart
 	logEndOffset       kafka.Offset
 	flushedEndOffset   kafka.Offset
 
@@ -130,15 +128,15 @@ type Log struct {
 	cold      coldRange
 	epochs    leaderepoch.Cache
 	producers producer.Table
-	// hasEpochs is set once leader-epoch-checkpoint is known to be as the epochs say, but for what has
-	// changed since.
+	// hasEpochs is set once leader-epoch-checkpoint is known to match epochs, apart from the changes
+	// that epochs.Dirty indicates.
 	hasEpochs bool
 
-	// recentlyAborted are the aborted transactions that the .txnindex files may lack after a
-	// crash, in the order of their end markers: a State names them.
+	// recentlyAborted are the aborted transactions that the .txnindex files may lack after a crash, in
+	// the order of their markers. Each State includes them.
 	recentlyAborted []AbortedTransaction
 
-	// syncedSequence and durable are as in state.
+	// syncedSequence and durable are as in logstate.State.
 	syncedSequence journal.Sequence
 	durable        logstate.DurablePoint
 	bypass         bypass
@@ -146,21 +144,21 @@ type Log struct {
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
 	closed     bool
-	// snapshots wait to be written: one for each roll. snapshotAt is the offset of the newest that
-	// there is; a new log needs none.
+	// snapshots are the unwritten producer snapshots, one per roll. snapshotAt is the offset of the
+	// newest written one. A new log needs none.
 	snapshots  []pendingSnapshot
 	snapshotAt kafka.Offset
-	// doomed segments are no part of the log any more; their files go when the
-	// move of the logStartOffset is durable and nobody should be reading them.
-	doomed    []doomedSegment
+	// obsolete are the segments that were deleted or replaced. Their files are removed once that is
+	// durable and file.delete.delay.ms has passed.
+	obsolete  []obsoleteSegment
 	sweeping  bool
 	stateSize int
-	// lastState is the encoded state that the log was closed with.
+	// lastState is the encoded State of a closed log.
 	lastState []byte
-	// foundOffline is not nil for a log that recovery has found to be damaged.
+	// foundOffline is set if recovery found the log corrupt.
 	foundOffline *Left
-	// moves is set while the log is among its home's moved.
-	moves bool
+	// flushQueued is set while the log is in its home's flushQueue.
+	flushQueued bool
 	// listedDirty is set while the log is in its home's dirtyLogs.
 	listedDirty bool
 	appendedAt  kafka.Instant
@@ -174,11 +172,11 @@ type Log struct {
 	flushed   task.Signal
 }
 
-// Dir is the log's directory. That of a deferred log exists from its first append.
+// Dir returns the log's directory. A deferred log creates it at its first append.
 func (l *Log) Dir() string { return l.chain.Dir }
 
-// Failed is why the log is offline, or nil: it wraps ErrCorrupt, ErrClosed or,
-// when the whole log directory has failed, env.ErrIO.
+// Failed returns the error that took the log offline, or nil. It wraps ErrCorrupt, ErrClosed or, if
+// the whole log directory has failed, env.ErrIO.
 func (l *Log) Failed() error {
 	if l.failed != nil {
 		return l.failed
@@ -186,39 +184,38 @@ func (l *Log) Failed() error {
 	return l.home.Journal.Failed()
 }
 
-// LogStartOffset is the first offset that can be read. Only StartAt moves it down.
+// LogStartOffset returns the first readable offset. Only StartAt decreases it.
 func (l *Log) LogStartOffset() kafka.Offset { return l.logStartOffset }
 
-// FlushedStartOffset is where the log starts for good: at or below LogStartOffset
-// while a move of that is on its way to the disk. It is what clients are told.
+// FlushedStartOffset returns the durable log start offset, which is the one to report to clients.
+// It is below LogStartOffset while a deletion is not yet committed.
 func (l *Log) FlushedStartOffset() kafka.Offset { return l.flushedStartOffset }
 
-// LogEndOffset is the offset that the next record will get.
+// LogEndOffset returns the offset of the next record.
 func (l *Log) LogEndOffset() kafka.Offset { return l.logEndOffset }
 
-// FlushedEndOffset is the first offset that is not flushed: everything below it
-// survives what the FlushPolicy says. It moves down only by Truncate.
+// FlushedEndOffset returns the first offset that is not flushed, as defined by the FlushPolicy.
+// Only a truncation decreases it.
 func (l *Log) FlushedEndOffset() kafka.Offset { return l.flushedEndOffset }
 
-// SyncedEndOffset is the first offset that is not synced in the log's own files. Under Background
-// nothing else keeps what is above: a recovery after a power loss may find that it was torn.
+// SyncedEndOffset returns the first offset that is not synced in the log's own files. Under
+// Background, a power loss may lose or tear the records from there on.
 func (l *Log) SyncedEndOffset() kafka.Offset { return l.durable.Segment.Next }
 
-// LastLeaderEpoch is the newest leader epoch in the log, or NoLeaderEpoch.
+// LastLeaderEpoch returns the latest leader epoch in the log, or NoLeaderEpoch.
 func (l *Log) LastLeaderEpoch() kafka.LeaderEpoch { return l.epochs.Latest() }
 
-// EpochAt is the leader epoch under which an offset was written, or
-// NoLeaderEpoch where that is not known.
+// EpochAt returns the leader epoch of an offset, or NoLeaderEpoch if it is unknown.
 func (l *Log) EpochAt(offset kafka.Offset) kafka.LeaderEpoch { return l.epochs.At(offset) }
 
-// EndOffsetForEpoch returns the largest epoch of the log that is not above the
-// one asked for, and the offset it ends before; NoLeaderEpoch and NoOffset if
-// the epoch is newer than the log's. Source: KIP-101, KIP-279.
+// EndOffsetForEpoch returns the log's largest epoch that is not above the given one, and its end
+// offset. It returns NoLeaderEpoch and NoOffset if the given epoch is above the log's latest.
+// Source: KIP-101, KIP-279.
 func (l *Log) EndOffsetForEpoch(epoch kafka.LeaderEpoch) (kafka.LeaderEpoch, kafka.Offset) {
 	return l.epochs.EndOffsetFor(epoch, l.logEndOffset)
 }
 
-// SizeBytes is the size of the log's segments.
+// SizeBytes returns the total size of the log's segments.
 func (l *Log) SizeBytes() int64 {
 	if l.failed != nil {
 		return 0
@@ -226,40 +223,39 @@ func (l *Log) SizeBytes() int64 {
 	return l.chain.SizeBytes()
 }
 
-// Producers lists what the log knows of idempotent producers.
+// Producers returns the state of the log's idempotent and transactional producers.
 func (l *Log) Producers() []ProducerSnapshot { return l.producers.Snapshots() }
 
-// SetConfig gives the log another configuration; the FlushPolicy stays as it
-// was when the log was opened.
+// SetConfig changes the configuration, except for the FlushPolicy.
 func (l *Log) SetConfig(config Config) {
 	config.FlushPolicy = l.config.FlushPolicy
 	l.config = config
 	l.notifyChange()
 	if l.failed == nil {
-		l.chain.Active().Jitter = l.drawJitter()
+		l.chain.Active().Jitter = l.randomJitter()
 	}
 }
 
-// flushSubscriber is a function that OnFlushed was given; nil once that was stopped.
+// flushSubscriber is a callback of OnFlushed. fn is nil once it was stopped.
 type flushSubscriber struct{ fn func() }
 
-// OnFlushed has a function called whenever flushedEndOffset or flushedStartOffset has moved up,
-// until stop is called, and when the log went offline: then they never will again.
-// Under Durable it is called between tasks; under Background at the end of the turn, or by
-// FlushWritten. It must not wait. It may stop itself or others, who are not called any more.
+// OnFlushed registers a callback until stop is called. It runs whenever FlushedEndOffset or
+// FlushedStartOffset advances, and when the log goes offline. Under Durable it runs between tasks,
+// and under Background at the end of the turn or in FlushWritten. It must not block. It may stop
+// any callback, including itself, with immediate effect.
 func (l *Log) OnFlushed(fn func()) (stop func()) {
 	one := &flushSubscriber{fn}
 	l.onFlushed = append(l.onFlushed, one)
 	return func() {
 		one.fn = nil
-		// The list may be in use: it is not changed but replaced.
+		// Copy the list, because notifyFlushed may be iterating over it.
 		l.onFlushed = slices.DeleteFunc(slices.Clone(l.onFlushed),
 			func(other *flushSubscriber) bool { return other == one })
 	}
 }
 
-// AwaitFlushed waits until everything below end is flushed, but for what is cut off
-// meanwhile. It returns the log's failure, or task.ErrDeadline.
+// AwaitFlushed waits until all records below end are flushed or truncated. It returns the error of
+// Failed, or task.ErrDeadline.
 func (l *Log) AwaitFlushed(t *task.Task, end kafka.Offset, deadline kafka.Instant) error {
 	for l.flushedEndOffset < min(end, l.logEndOffset) {
 		if err := l.Failed(); err != nil {
@@ -281,28 +277,28 @@ func (l *Log) AwaitFlushed(t *task.Task, end kafka.Offset, deadline kafka.Instan
 // Flushed implements journal.Owner.
 func (l *Log) Flushed(end kafka.Offset) {
 	started := l.flushedStartOffset
-	for len(l.movedStarts) > 0 && l.movedStarts[0].after <= l.home.Journal.Committed() {
-		l.flushedStartOffset = l.movedStarts[0].to
-		l.movedStarts = l.movedStarts[1:]
+	for len(l.pendingStarts) > 0 && l.pendingStarts[0].after <= l.home.Journal.Committed() {
+		l.flushedStartOffset = l.pendingStarts[0].to
+		l.pendingStarts = l.pendingStarts[1:]
 	}
-	// A commit that was under way when the log was cut may speak of more.
-	if !l.moveFlushed(min(end, l.logEndOffset)) && l.flushedStartOffset > started {
-		l.tellFlushed()
+	// A commit that was in flight during a truncation may report a higher offset.
+	if !l.advanceFlushed(min(end, l.logEndOffset)) && l.flushedStartOffset > started {
+		l.notifyFlushed()
 	}
 }
 
-func (l *Log) moveFlushed(end kafka.Offset) (moved bool) {
+func (l *Log) advanceFlushed(end kafka.Offset) (moved bool) {
 	l.sweepSoon()
 	if end <= l.flushedEndOffset {
 		return false
 	}
 	l.flushedEndOffset = end
 	l.flushed.Broadcast()
-	l.tellFlushed()
+	l.notifyFlushed()
 	return true
 }
 
-func (l *Log) tellFlushed() {
+func (l *Log) notifyFlushed() {
 	for _, one := range l.onFlushed {
 		if one.fn != nil {
 			one.fn()
@@ -310,17 +306,17 @@ func (l *Log) tellFlushed() {
 	}
 }
 
-// goOffline stops the log for good, keeping its files as they are.
+// goOffline takes the log offline permanently. It does not change the files.
 func (l *Log) goOffline(reason error) {
 	if l.failed == nil {
 		l.failed = reason
 	}
 	l.flushed.Broadcast()
-	l.tellFlushed()
+	l.notifyFlushed()
 }
 
-// drawJitter draws how much earlier than segment.ms the active segment rolls.
-func (l *Log) drawJitter() int64 {
+// randomJitter returns how many milliseconds before segment.ms the active segment rolls.
+func (l *Log) randomJitter() int64 {
 	limit := min(l.config.SegmentJitterMs, l.config.SegmentMs)
 	if limit <= 0 {
 		return 0
@@ -328,7 +324,7 @@ func (l *Log) drawJitter() int64 {
 	return int64(l.home.Random.Uint64() % uint64(limit))
 }
 
-// state is the log as it is now.
+// state returns the log's current State. It shares memory with the log.
 func (l *Log) state() logstate.State {
 	active := l.chain.Active()
 	s := logstate.State{
@@ -360,5 +356,5 @@ func (l *Log) journalEncoded(bytes []byte) journal.Sequence {
 	return l.writer.Append(journal.State, 0, 0, bytes, l.logEndOffset)
 }
 
-// ProducerSnapshot is a log's state of one producer.
+// ProducerSnapshot is the state of one producer in a log.
 type ProducerSnapshot = producer.ProducerSnapshot

@@ -10,7 +10,7 @@ import (
 	"odradek/core/task"
 )
 
-// tiny is a configuration with small segments and dense indexes.
+// tiny returns a configuration with small segments and dense indexes.
 func tiny() log.Config {
 	config := log.DefaultConfig()
 	config.SegmentBytes = 20_000
@@ -55,7 +55,7 @@ func TestAppendReadCloseOpen(t *testing.T) {
 	}
 }
 
-// offsetOf is the base offset of batch i.
+// offsetOf returns the base offset of batch i.
 func offsetOf(batches []string, i int) kafka.Offset {
 	offset := kafka.Offset(0)
 	for _, b := range batches[:i] {
@@ -99,8 +99,7 @@ func TestReadBounds(t *testing.T) {
 	})
 }
 
-// checkRead compares a read with what it must be, from the batches of two
-// records and one size there are.
+// checkRead checks a read of a log whose batches all have two records and the same size.
 func checkRead(t *testing.T, l *log.Log, offset, upTo kafka.Offset, maxBytes int) {
 	t.Helper()
 	size := int64(len(records(2, 200, 1)))
@@ -110,26 +109,26 @@ func checkRead(t *testing.T, l *log.Log, offset, upTo kafka.Offset, maxBytes int
 			t.Fatal(err)
 		}
 		base := offset &^ 1
-		most := min(int64(maxBytes)/size, int64(min(upTo, l.LogEndOffset())-base)/2)
-		if most <= 0 && atLeastOne && base+2 <= upTo && offset < upTo {
-			most = 1
+		want := min(int64(maxBytes)/size, int64(min(upTo, l.LogEndOffset())-base)/2)
+		if want <= 0 && atLeastOne && base+2 <= upTo && offset < upTo {
+			want = 1
 		}
-		if most < 0 || offset >= upTo {
-			most = 0
+		if want < 0 || offset >= upTo {
+			want = 0
 		}
 		got := r.Length / size
-		ok := r.Length%size == 0 && got <= most && (got > 0) == (most > 0)
+		ok := r.Length%size == 0 && got <= want && (got > 0) == (want > 0)
 		if got > 0 {
 			ok = ok && r.BaseOffset == base && r.NextOffset == base+2*kafka.Offset(got)
 		}
-		if got < most && got > 0 {
-			// Only the end of a segment may cut a read short.
+		if got < want && got > 0 {
+			// A read may return less only at the end of a segment.
 			next, err := l.Read(r.NextOffset, upTo, maxBytes, true)
 			ok = ok && err == nil && next.Position == 0
 		}
 		if !ok {
 			t.Fatalf("Read(%d, %d, %d, %v) is %+v, want %d batches of %d bytes",
-				offset, upTo, maxBytes, atLeastOne, r, most, size)
+				offset, upTo, maxBytes, atLeastOne, r, want, size)
 		}
 	}
 }

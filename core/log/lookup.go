@@ -9,20 +9,20 @@ import (
 	"odradek/core/task"
 )
 
-// errStop ends a scan that has found what it was looking for.
+// errStop ends a scan early without an error.
 var errStop = errors.New("found")
 
-// Found is a record found by its timestamp.
+// Found is the result of a lookup by timestamp.
 type Found struct {
 	Offset    kafka.Offset
 	Timestamp kafka.Timestamp
 	// Epoch is the leader epoch of the record's batch.
 	Epoch kafka.LeaderEpoch
-	// Found is false where there is no such record; the rest is then -1.
+	// Found is false if no record matches. The other fields are then -1.
 	Found bool
 }
 
-func nothingFound() Found {
+func notFound() Found {
 	return Found{kafka.NoOffset, kafka.NoTimestamp, kafka.NoLeaderEpoch, false}
 }
 
@@ -32,10 +32,9 @@ func (l *Log) OffsetForTimestamp(
 	t *task.Task, timestamp kafka.Timestamp, upTo kafka.Offset,
 ) (Found, error) {
 	if err := l.Failed(); err != nil {
-		return nothingFound(), err
+		return notFound(), err
 	}
-	// Segments may come and go while this waits, and one may take the place of several:
-	// so what was searched is known by its offsets.
+	// Segments can be deleted or merged while this blocks, so track the progress by offset.
 	for next := l.logStartOffset; l.failed == nil && next < upTo; {
 		s := l.chain.From(next)
 		if s == nil || s.Base >= upTo {
@@ -52,15 +51,15 @@ func (l *Log) OffsetForTimestamp(
 		}
 		next = searched
 	}
-	return nothingFound(), l.failed
+	return notFound(), l.failed
 }
 
-// OffsetOfMaxTimestamp finds the first record that is as new as any, if that is
-// below upTo. As Kafka's, it speaks of what the segments hold, so the record may
-// lie before logStartOffset. Source: KIP-734.
+// OffsetOfMaxTimestamp returns the first record with the log's maximum timestamp, if that record is
+// below upTo. As in Kafka it considers whole segments, so the record may be below the log start
+// offset. Source: KIP-734.
 func (l *Log) OffsetOfMaxTimestamp(t *task.Task, upTo kafka.Offset) (Found, error) {
 	if err := l.Failed(); err != nil {
-		return nothingFound(), err
+		return notFound(), err
 	}
 	newest := l.chain.Segments[0]
 	for _, s := range l.chain.Segments {
@@ -70,7 +69,7 @@ func (l *Log) OffsetOfMaxTimestamp(t *task.Task, upTo kafka.Offset) (Found, erro
 	}
 	timestamp := newest.MaxTimestamp
 	if timestamp < 0 {
-		return nothingFound(), nil
+		return notFound(), nil
 	}
 	found, err := l.searchSegment(t, newest, func(r recordAt) bool {
 		return r.timestamp == timestamp
@@ -80,34 +79,33 @@ func (l *Log) OffsetOfMaxTimestamp(t *task.Task, upTo kafka.Offset) (Found, erro
 
 func (f Found) below(upTo kafka.Offset) Found {
 	if f.Found && f.Offset >= upTo {
-		return nothingFound()
+		return notFound()
 	}
 	return f
 }
 
-// recordAt is a record's place and time.
+// recordAt is a record's offset and timestamp.
 type recordAt struct {
 	offset    kafka.Offset
 	timestamp kafka.Timestamp
 }
 
-// searchSegment finds the first record of a segment that matches, from where
-// the time index says that records become as new as atLeast, and not in batches
-// that end before an offset.
+// searchSegment returns the first matching record of a segment. It starts where the time index
+// locates atLeast, and skips batches that end before start.
 func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
 	s.Acquire()
 	defer s.Release()
 	l.awaitFile(t, s)
 	if err := s.Open(); err != nil {
-		return nothingFound(), err
+		return notFound(), err
 	}
 	w := s.NewWalker(t)
 	position, err := s.PositionBeforeTime(&w, atLeast)
 	if l.rebuildSoon(s); err != nil {
-		return nothingFound(), err
+		return notFound(), err
 	}
-	found := nothingFound()
+	found := notFound()
 	err = s.Scan(t, position, func(b segment.Scanned) error {
 		if found.Found || b.Batch.MaxTimestamp() < atLeast || b.Batch.LastOffset() < start {
 			return nil
@@ -125,12 +123,13 @@ func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordA
 	return found, err
 }
 
-// searchBatch finds the first record of a batch that matches. Compressed records may be any
-// number, and are looked at beside the shard: by one task at a time, as each needs a window.
+// searchBatch returns the first matching record of a batch. A compressed batch can expand to any
+// size, so it is searched on a worker thread. Only one such search runs at a time, because each
+// needs a decompression window.
 func (l *Log) searchBatch(
 	t *task.Task, b batch.Batch, match func(recordAt) bool,
 ) (found Found, err error) {
-	found = nothingFound()
+	found = notFound()
 	search := func() {
 		var codecs batch.Codecs
 		var at recordAt
@@ -146,14 +145,14 @@ func (l *Log) searchBatch(
 		return found, err
 	}
 	h := l.home
-	for h.searches {
-		if err := h.searched.Wait(t, kafka.Never, "another timestamp lookup"); err != nil {
-			return nothingFound(), err
+	for h.searching {
+		if err := h.searchDone.Wait(t, kafka.Never, "another timestamp lookup"); err != nil {
+			return notFound(), err
 		}
 	}
-	h.searches = true
+	h.searching = true
 	h.Beside(t, search)
-	h.searches = false
-	h.searched.Notify()
+	h.searching = false
+	h.searchDone.Notify()
 	return found, err
 }

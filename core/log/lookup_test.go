@@ -13,9 +13,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Looking a timestamp up is the same as looking at every record, however the
-// timestamps go up and down, and whatever codec hides them.
-func TestTimestampsAreFound(t *testing.T) {
+// A lookup by timestamp equals a scan of all records, for any order of timestamps and any codec.
+func TestLookupByTimestamp(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	rapid.Check(t, func(t *rapid.T) {
 		config := log.DefaultConfig()
@@ -96,11 +95,11 @@ func checkLookups(t *rapid.T, tt *task.Task, l *log.Log, all []log.Found) {
 
 func TestEpochs(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, _ *node, l *log.Log) {
-		check := func(asked, epoch kafka.LeaderEpoch, end kafka.Offset) {
+		check := func(requested, epoch kafka.LeaderEpoch, end kafka.Offset) {
 			t.Helper()
-			gotEpoch, gotEnd := l.EndOffsetForEpoch(asked)
+			gotEpoch, gotEnd := l.EndOffsetForEpoch(requested)
 			if gotEpoch != epoch || gotEnd != end {
-				t.Errorf("epoch %d ends as %d at %d, want %d at %d", asked, gotEpoch, gotEnd, epoch, end)
+				t.Errorf("epoch %d ends as %d at %d, want %d at %d", requested, gotEpoch, gotEnd, epoch, end)
 			}
 		}
 		check(0, -1, -1)
@@ -108,9 +107,9 @@ func TestEpochs(t *testing.T) {
 			mustAppend(t, l, records(2, 100, 1), epoch)
 		}
 		check(-1, -1, -1)
-		check(0, 0, 0) // older than all: it ends where the first begins
+		check(0, 0, 0) // older than all: it ends where the first starts
 		check(2, 2, 4)
-		check(3, 2, 4) // the largest that is not above
+		check(3, 2, 4) // the largest epoch that is not above 3
 		check(5, 5, 10)
 		check(8, 5, 10)
 		check(9, 9, 12)
@@ -118,7 +117,7 @@ func TestEpochs(t *testing.T) {
 		if l.EpochAt(3) != 2 || l.EpochAt(4) != 5 || l.EpochAt(11) != 9 || l.LastLeaderEpoch() != 9 {
 			t.Error("EpochAt is wrong")
 		}
-		if err := l.Truncate(tt, 7); err != nil { // within a batch: the whole of it goes
+		if err := l.Truncate(tt, 7); err != nil { // within a batch, which is removed entirely
 			t.Fatal(err)
 		}
 		check(5, 5, 6)
@@ -126,16 +125,15 @@ func TestEpochs(t *testing.T) {
 		if err := l.DeleteRecords(5); err != nil {
 			t.Fatal(err)
 		}
-		check(2, 2, 5) // gone: it ends where the first begins
+		check(2, 2, 5) // deleted: it ends where the first starts
 		if l.EpochAt(4) != -1 || l.EpochAt(5) != 5 {
 			t.Error("EpochAt is wrong after DeleteRecords")
 		}
 	})
 }
 
-// An epoch that was begun and never written under leaves no trace, whether it is
-// cut off at its very start or overtaken by a batch of another leader.
-func TestEpochsWithoutABatch(t *testing.T) {
+// An epoch without a batch is removed by a truncation to its start, or by another leader's batch.
+func TestEpochWithoutBatchIsRemoved(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		mustAppend(t, l, records(2, 100, 1), 4)
@@ -144,7 +142,7 @@ func TestEpochsWithoutABatch(t *testing.T) {
 			t.Errorf("epoch 4 ends as %d at %d", epoch, end)
 		}
 		if err := l.Truncate(tt, 2); err != nil || l.LastLeaderEpoch() != 4 {
-			t.Errorf("after the cut the newest epoch is %d, %v", l.LastLeaderEpoch(), err)
+			t.Errorf("after the truncation the latest epoch is %d, %v", l.LastLeaderEpoch(), err)
 		}
 		l.BeginEpoch(8)
 		if err := l.Checkpoint(tt); err != nil {
@@ -167,9 +165,9 @@ func TestEpochsWithoutABatch(t *testing.T) {
 	})
 }
 
-// Nor does it after a restart, if the next batch came behind a gap of compaction, in the same
-// segment or in the next.
-func TestAGapIsOfTheEpochBeforeItAfterARestart(t *testing.T) {
+// Recovery also removes an epoch without a batch if the next batch follows a compaction gap, in the
+// same segment or the next.
+func TestGapKeepsItsEpochAfterRestart(t *testing.T) {
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		for _, config := range []log.Config{log.DefaultConfig(), tiny()} {
 			disk := disktest.New()

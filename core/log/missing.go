@@ -13,9 +13,9 @@ import (
 	"odradek/core/task"
 )
 
-// MissingError says why a partition that has no log must not be given an empty one: it has,
-// or may have, records elsewhere. It is an ErrCorrupt, of this partition alone.
-type MissingError struct{ why string }
+// MissingError explains why a partition without a log must not get an empty one: it has, or may
+// have, records elsewhere. It matches ErrCorrupt, and affects only that partition.
+type MissingError struct{ reason string }
 
 // Missing returns a MissingError with a formatted reason.
 func Missing(format string, args ...any) error {
@@ -23,12 +23,12 @@ func Missing(format string, args ...any) error {
 }
 
 // Error implements error.
-func (e *MissingError) Error() string { return e.why }
+func (e *MissingError) Error() string { return e.reason }
 
-// Is makes it an ErrCorrupt.
+// Is reports whether target is ErrCorrupt.
 func (e *MissingError) Is(target error) bool { return target == ErrCorrupt }
 
-// WhyMissing is why a partition is among the missing, nil if it is not.
+// WhyMissing returns the error of a partition in Missing, and nil for any other.
 func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 	for _, l := range r.missing {
 		if l.Partition == partition {
@@ -38,23 +38,22 @@ func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 	return nil
 }
 
-// Miss adds a partition to the missing ones, before any log is opened.
+// Miss adds a partition to Missing. Call it before any log is opened.
 func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format string, args ...any) {
 	l := &RecoveredLog{Topic: topic, Partition: partition, state: new(logstate.State),
 		Err: Missing(format, args...)}
-	l.kafkaLeft = r.kafka.left(topic, partition)
+	l.checkpointed = r.kafka.left(topic, partition)
 	r.missing = append(r.missing, l)
 	r.Missing = append(r.Missing, partition)
 }
 
-// ForgetLogs forgets the logs that were removed or set aside instead of being opened. If this node
-// gets such a partition again, it begins anew.
-func (r *Recovered) ForgetLogs(stays func(partition kafka.TopicPartition) bool) {
-	r.Logs = slices.DeleteFunc(r.Logs, func(l *RecoveredLog) bool { return !stays(l.Partition) })
+// ForgetLogs drops the logs that were removed or set aside instead of opened, for which keep
+// returns false. If such a partition is assigned to this node again, it starts empty.
+func (r *Recovered) ForgetLogs(keep func(partition kafka.TopicPartition) bool) {
+	r.Logs = slices.DeleteFunc(r.Logs, func(l *RecoveredLog) bool { return !keep(l.Partition) })
 }
 
-// ForgetMissing forgets the missing logs that nobody knows any more: there is nothing to
-// be missed of a topic that does not exist.
+// ForgetMissing drops the missing logs of partitions that no longer exist.
 func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bool) {
 	r.Missing = slices.DeleteFunc(r.Missing,
 		func(p kafka.TopicPartition) bool { return !exists(p) })
@@ -62,14 +61,14 @@ func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bo
 		func(l *RecoveredLog) bool { return !exists(l.Partition) })
 }
 
-// RecoveryPoint is up to where a partition's records were durable when the directory was left in
-// order last, by Apache Kafka or this node; NoOffset if the checkpoint does not say.
+// RecoveryPoint returns the offset up to which a partition was durable at the last clean shutdown
+// of Apache Kafka or this node, or NoOffset if the checkpoint has no entry for it.
 func (r *Recovered) RecoveryPoint(topic string, partition kafka.Partition) kafka.Offset {
 	return textfile.OffsetOf(r.kafka.recovery, topic, partition)
 }
 
-// ForgetNamesake forgets the recovery point of a partition that is yet to be made: it is that of a
-// deleted one with its name. It reports whether there was any.
+// ForgetNamesake drops the recovery point of a partition that has not been created yet, because it
+// belongs to a deleted partition of the same name. It reports whether there was one.
 func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool {
 	at, found := textfile.FindEntry(r.kafka.recovery, topic, partition)
 	if found {
@@ -78,8 +77,9 @@ func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool
 	return found
 }
 
-// RewriteRecoveryPoints writes the recovery points without those that were forgotten: later,
-// nothing tells that a partition was never made. A node starts even if its disk is too full for it.
+// RewriteRecoveryPoints writes the recovery point checkpoint after ForgetNamesake, because a later
+// startup could not recognize the stale entries. It ignores a full disk, so that the node still
+// starts.
 func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
 	err := textfile.WriteOffsets(t, disk, filename.RecoveryPoints, r.kafka.recovery)
 	if err == nil {
@@ -91,11 +91,10 @@ func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
 	return err
 }
 
-// checkpoints are Kafka's own, of the whole directory: they count for logs that the journal knows
-// nothing of.
+// checkpoints are Kafka's checkpoints of the log directory. They apply to logs without a State.
 type checkpoints struct{ recovery, starts, cleaned []PartitionOffset }
 
-// left is what they say of a partition.
+// left returns a partition's offsets from the checkpoints.
 func (c *checkpoints) left(topic string, partition kafka.TopicPartition) Left {
 	of := func(lines []PartitionOffset) kafka.Offset {
 		return textfile.OffsetOf(lines, topic, partition.Partition)

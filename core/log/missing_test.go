@@ -13,8 +13,8 @@ import (
 	"odradek/core/task"
 )
 
-// A log whose directory is gone stays missing, however often the node starts:
-// what made it anew would hide that records are lost.
+// A log whose directory was lost stays missing across restarts, because recreating it would hide
+// the data loss.
 func TestMissingLogStaysMissing(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
@@ -41,8 +41,8 @@ func TestMissingLogStaysMissing(t *testing.T) {
 	}
 }
 
-// What is left of an earlier log of the partition does not say that this one was deleted.
-func TestALogIsMissedBesideWhatIsLeftOfAnEarlierOne(t *testing.T) {
+// The leftover directory of a partition's earlier log does not mark its current log as deleted.
+func TestLeftoverDoesNotHideMissingLog(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		err := l.Remove(tt)
@@ -75,8 +75,8 @@ func (d unlistable) List(name string) ([]env.Entry, error) {
 	return d.Disk.List(name)
 }
 
-// Seed 13430 on 3 nodes: the name was given twice, and the second removal stopped the node.
-func TestTheNameOfALeftoverThatCannotBeListedIsNotFree(t *testing.T) {
+// In seed 13430 on 3 nodes, the name was assigned twice, and the second removal stopped the node.
+func TestUnlistableLeftoverNameIsNotReused(t *testing.T) {
 	disk := unlistable{disktest.New(), "orders-0.unfinished0-delete"}
 	if err := errors.Join(disk.MakeDir("orders-0"), disk.MakeDir(disk.dir)); err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestTheNameOfALeftoverThatCannotBeListedIsNotFree(t *testing.T) {
 	})
 }
 
-func TestTheNameOfALeftoverIsNotTooLong(t *testing.T) {
+func TestLeftoverNameIsShortened(t *testing.T) {
 	disk, topic := disktest.New(), strings.Repeat("o", kafka.TopicNameMax)
 	if err := disk.MakeDir(topic + "-12"); err != nil {
 		t.Fatal(err)
@@ -104,9 +104,9 @@ func TestTheNameOfALeftoverIsNotTooLong(t *testing.T) {
 	})
 }
 
-// A node that can't start gives the directory back before it knows what is missing: Kafka's word
-// for a log whose directory is gone stays there.
-func TestACheckpointOfAMissingLogStays(t *testing.T) {
+// A failed startup shuts the directory down before it knows which logs are missing. It must
+// preserve the checkpoint entry of a log without a directory.
+func TestCheckpointOfMissingLogIsPreserved(t *testing.T) {
 	disk := disktest.New()
 	const name, text = "recovery-point-offset-checkpoint", "0\n2\ntopic 1 9\norders 3 7\n"
 	file, err := disk.Create(name)
@@ -132,9 +132,9 @@ func TestACheckpointOfAMissingLogStays(t *testing.T) {
 	}
 }
 
-// A directory that no longer says whose it is stands in nobody's way: a new topic of the
-// name gets a directory of its own, and the old one keeps what is in it.
-func TestACreationSetsAStrayAside(t *testing.T) {
+// A directory with an unreadable topic ID does not block a new topic of that name. It is renamed to
+// a stray, and keeps its files.
+func TestCreateRenamesStray(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		mustAppend(t, l, records(3, 100, 1), 0)
@@ -186,13 +186,13 @@ func removeDirectory(t *testing.T, disk *disktest.Disk, dir string) {
 	}
 }
 
-// A checkpoint of Kafka's that nobody can read stops the start from a directory that
-// Kafka left. Where there is a journal, that knows better.
-func TestAMalformedCheckpoint(t *testing.T) {
+// A malformed checkpoint fails the startup on a directory from Kafka, but not on one with a
+// journal.
+func TestMalformedCheckpoint(t *testing.T) {
 	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint"} {
 		disk := disktest.New()
-		spoil := func() {
-			_ = disk.Remove(name) // there may be none
+		corrupt := func() {
+			_ = disk.Remove(name) // it may not exist
 			file, err := disk.Create(name)
 			if err != nil {
 				t.Fatal(err)
@@ -205,7 +205,7 @@ func TestAMalformedCheckpoint(t *testing.T) {
 			drive(task.NewLoop(0), 0, func(tt *task.Task) { _, err = log.Recover(tt, disk) })
 			return err
 		}
-		spoil()
+		corrupt()
 		if err := recovered(); !errors.Is(err, log.ErrTextFile) {
 			t.Errorf("%s without a journal: %v", name, err)
 		}
@@ -216,14 +216,14 @@ func TestAMalformedCheckpoint(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		spoil()
+		corrupt()
 		if err := recovered(); err != nil {
 			t.Errorf("%s with a journal: %v", name, err)
 		}
 	}
 }
 
-func TestAMalformedCheckpointThatIsNotNeeded(t *testing.T) {
+func TestUnneededMalformedCheckpointIsIgnored(t *testing.T) {
 	expectIgnored := func(disk *disktest.Disk, name string) {
 		put(t, disk, name, []byte("not a checkpoint"))
 		drive(task.NewLoop(0), 0, func(tt *task.Task) {
@@ -248,7 +248,7 @@ func TestAMalformedCheckpointThatIsNotNeeded(t *testing.T) {
 
 // A startup that crashes before it has written the journal note does not change whether the
 // directory counts as Kafka's.
-func TestACrashedStartupKeepsTheOrigin(t *testing.T) {
+func TestCrashedStartupKeepsFromKafka(t *testing.T) {
 	ours, kafkas := disktest.New(), kafkaDirectory(t)
 	withLog(t, ours, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		if err := n.close(tt, l); err != nil {

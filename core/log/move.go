@@ -39,7 +39,7 @@ type Move struct {
 	buffer []byte
 }
 
-// moveState is what a log knows about its move.
+// moveState is a log's state during a move.
 type moveState struct {
 	// copying interrupts compaction, which would replace the files that are copied.
 	copying bool

@@ -19,11 +19,11 @@ import (
 // stepsPerSync limits the unsynced data of a copy, which would delay the target's commits.
 const stepsPerSync = 32
 
-// segmentCopy is the progress of one segment. Its files only grow until rewrites changes.
+// segmentCopy is the progress of one segment. Its files only grow until its Rewrites changes.
 type segmentCopy struct {
 	segment  *segment.Segment
 	rewrites int
-	// copied has the durable length of each of the segment's contents; created, whether it has a file.
+	// copied has the durable length of each of the segment's files, and created whether it exists.
 	copied      [4]int64
 	created     [4]bool
 	hasSnapshot bool
@@ -122,8 +122,7 @@ func (m *Move) planCopies() error {
 			continue
 		}
 		for _, suffix := range []string{filename.LogSuffix, filename.IndexSuffix,
-			filename.TimeIndexSuffix,
-			filename.TransactionIndexSuffix, filename.SnapshotSuffix} {
+			filename.TimeIndexSuffix, filename.TransactionIndexSuffix, filename.SnapshotSuffix} {
 			if err := fileio.RemoveIfExists(m.target.Disk,
 				filename.Of(m.dir, c.segment.Base, suffix)); err != nil {
 				return m.targetError(err)
@@ -151,7 +150,7 @@ func (m *Move) copySegment(t *task.Task, c *segmentCopy, pace func(int64) error)
 			return m.targetError(err)
 		}
 		err = m.copyContent(t, from, to, &c.copied[i], pace)
-		// Also after an error: the kernel may forget a failed writeback once the file is closed.
+		// Sync even after an error: the kernel may drop a writeback error once the file is closed.
 		if err = errors.Join(err, m.targetError(errors.Join(to.Sync(t), to.Close()))); err != nil {
 			return err
 		}
@@ -160,7 +159,7 @@ func (m *Move) copySegment(t *task.Task, c *segmentCopy, pace func(int64) error)
 	return m.copySnapshot(t, c)
 }
 
-// copyContent appends what a file lacks, and advances its length, at.
+// copyContent copies a file from position *at to its end, and advances *at.
 func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
 	pace func(int64) error) error {
 	file, err := m.source.Disk.Open(from.name)
@@ -197,8 +196,8 @@ func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
 	return nil
 }
 
-// read reads stored bytes. What an index file lacks is copied as zeros, so the copy is found to be
-// corrupt and rebuilt, as the original would have been. file is nil if it is missing.
+// read reads stored bytes. Bytes missing from an index file are copied as zeros, so the copy is
+// found to be corrupt and rebuilt, as the original would have been. file is nil if it is missing.
 func (c content) read(t *task.Task, file env.File, data []byte, at int64) (err error) {
 	n := 0
 	if file != nil {

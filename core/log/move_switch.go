@@ -18,8 +18,8 @@ import (
 // Switch completes the copy and makes the log use it. After an error the log stays where it was,
 // and Copy and Switch may be called again. The leader epoch must not change during the call.
 //
-// After success, appends stay paused until End. If the source's journal has failed by then, the
-// old log may reappear at the next startup, so the caller must first record which one counts.
+// After success, appends stay paused until End. If the source's journal has failed by then, the old
+// log may reappear at the next startup, so the caller must first record which copy is current.
 func (m *Move) Switch(t *task.Task) error {
 	l := m.log
 	l.maintenance.Acquire(t)
@@ -42,7 +42,7 @@ func (m *Move) Switch(t *task.Task) error {
 	if l.Failed() != nil {
 		l.Abandon()
 	} else if l.logStartOffset > a.start {
-		l.moveStart(l.logStartOffset) // DeleteRecords has deferred this
+		l.advanceStart(l.logStartOffset) // DeleteRecords has deferred this
 	}
 	return err
 }
@@ -76,7 +76,8 @@ func (m *Move) completeCopy(t *task.Task) error {
 	return m.targetError(err)
 }
 
-// arrival is a log's first State in the target's journal, and owns it until the log has switched.
+// arrival is a log's first State in the target's journal. It is the entry's journal.Owner until the
+// log has switched, and then forwards to the log.
 type arrival struct {
 	log         *Log
 	writer      *journal.Writer
@@ -90,7 +91,7 @@ func (m *Move) newArrival() *arrival {
 	l, j := m.log, m.target.Journal
 	a := &arrival{log: l, incarnation: j.Unique(), synced: j.Appended(), start: l.logStartOffset}
 	s := l.state()
-	s.Incarnation, s.SyncedSequence, s.Durable = a.incarnation, a.synced, l.pointNow()
+	s.Incarnation, s.SyncedSequence, s.Durable = a.incarnation, a.synced, l.endPoint()
 	s.Deferred, s.Aborted = false, nil
 	for i, one := range l.chain.Segments {
 		s.Segments[i] = one.State()
@@ -119,8 +120,8 @@ func (a *arrival) Checkpoint(t *task.Task) error {
 	return nil
 }
 
-// bury appends the deletion of a log.
-func bury(w *journal.Writer, incarnation uint64) journal.Sequence {
+// appendDelete appends the Delete entry of a log.
+func appendDelete(w *journal.Writer, incarnation uint64) journal.Sequence {
 	deletion := w.Append(journal.Delete, kafka.Offset(incarnation), 0, nil, 0)
 	w.Bury(kafka.Offset(incarnation))
 	return deletion
@@ -138,7 +139,7 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 	}
 	if err != nil {
 		a.encoded = nil
-		bury(a.writer, a.incarnation)
+		appendDelete(a.writer, a.incarnation)
 		return err
 	}
 	if err := target.Disk.SyncDir(t, ""); err != nil {
@@ -150,7 +151,7 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 		return err
 	}
 	l.move.departed = true
-	deletion := bury(l.writer, l.incarnation)
+	deletion := appendDelete(l.writer, l.incarnation)
 	_ = m.source.Journal.Await(t, deletion, kafka.Never) // see Switch for a failure
 	obsolete := l.uniqueName(filename.DeleteSuffix)
 	m.switchSegments()
@@ -173,9 +174,9 @@ func (m *Move) switchSegments() {
 		next.Segments = append(next.Segments, s)
 	}
 	_ = l.chain.Close() // the files are obsolete
-	for i, one := range l.doomed {
-		_ = one.segment.Retire() // the same
-		l.doomed[i] = doomedSegment{segment: one.segment, replaced: true}
+	for i, one := range l.obsolete {
+		_ = one.segment.Retire() // likewise
+		l.obsolete[i] = obsoleteSegment{segment: one.segment, replaced: true}
 	}
 	l.chain, l.cold = next, coldRange{}
 	l.snapshots, l.snapshotAt, l.recentlyAborted = nil, kafka.NoOffset, nil
@@ -186,9 +187,9 @@ func (m *Move) switchJournal(a *arrival) {
 	l, dirty := m.log, &m.source.dirty
 	dirty.logs = slices.DeleteFunc(dirty.logs, func(other *Log) bool { return other == l })
 	l.home, l.writer, l.incarnation, l.listedDirty = m.target, a.writer, a.incarnation, false
-	l.syncedSequence, l.durable = a.synced, l.pointNow()
+	l.syncedSequence, l.durable = a.synced, l.endPoint()
 	l.bypass, l.stateSize, a.encoded = bypass{base: l.durable.Base}, len(a.encoded), nil
-	assert.That(len(l.movedStarts) == 0, "a log switches after its entries are committed")
+	assert.That(len(l.pendingStarts) == 0, "a log switches after its entries are committed")
 }
 
 // removeSource renames the old directory, and removes it in the background.

@@ -19,9 +19,9 @@ import (
 type scarceDisk struct {
 	*disktest.Disk
 	peak int
-	// refuse, if set, decides whether a call finds no descriptor.
-	refuse   func() bool
-	noInodes bool
+	// exhausted, if set, reports whether a call fails for lack of descriptors.
+	exhausted func() bool
+	noInodes  bool
 }
 
 func (d *scarceDisk) open() int {
@@ -31,7 +31,7 @@ func (d *scarceDisk) open() int {
 }
 
 func (d *scarceDisk) take(name string, open func(string) (env.File, error)) (env.File, error) {
-	if d.refuse != nil && d.refuse() {
+	if d.exhausted != nil && d.exhausted() {
 		return nil, env.ErrNoDescriptors
 	}
 	defer func() { d.peak = max(d.peak, d.open()) }()
@@ -43,30 +43,30 @@ func (d *scarceDisk) Create(name string) (env.File, error) { return d.take(name,
 func (d *scarceDisk) OutOfInodes() bool                    { return d.noInodes }
 
 func (d *scarceDisk) List(dir string) ([]env.Entry, error) {
-	if d.refuse != nil && d.refuse() {
+	if d.exhausted != nil && d.exhausted() {
 		return nil, env.ErrNoDescriptors
 	}
 	return d.Disk.List(dir)
 }
 
-func (d *scarceDisk) checkPeak(t *testing.T, what string, most int) {
+func (d *scarceDisk) checkPeak(t *testing.T, what string, limit int) {
 	t.Helper()
-	if d.peak > most {
-		t.Errorf("%s had %d files open, want at most %d", what, d.peak, most)
+	if d.peak > limit {
+		t.Errorf("%s had %d files open, want at most %d", what, d.peak, limit)
 	}
 	d.peak = 0
 }
 
-// limit gives the node a home that keeps so many files open.
-func (n *node) limit(most int) *scarceDisk {
+// limit gives the node a home with a limit of open files.
+func (n *node) limit(limit int) *scarceDisk {
 	disk := &scarceDisk{Disk: n.disk}
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
-		Random: &counterRandom{}, Beside: atOnce}, n.home.Journal)
-	n.home.LimitFiles(most)
+		Random: &counterRandom{}, Beside: runInline}, n.home.Journal)
+	n.home.LimitFiles(limit)
 	return disk
 }
 
-// appendWaiting appends a batch as a producer's request does.
+// appendWaiting appends a batch and retries on congestion, as the Produce handler does.
 func appendWaiting(t *testing.T, tt *task.Task, l *log.Log, size int) {
 	t.Helper()
 	b := records(1, size, 1000)
@@ -91,11 +91,11 @@ func writeToMany(t *testing.T, tt *task.Task, n *node, count int) []*log.Log {
 }
 
 func TestReadersAndWritersShareOneBound(t *testing.T) {
-	const most = 8
+	const limit = 8
 	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
-		disk := n.limit(most)
+		disk := n.limit(limit)
 		logs := writeToMany(t, tt, n, 60)
-		disk.checkPeak(t, "one writer", 2*most)
+		disk.checkPeak(t, "one writer", 2*limit)
 		n.disk.Cold = true
 		task.Each(tt, "client", 4*len(logs), 4*len(logs), func(tt *task.Task, i int) {
 			var err error
@@ -111,15 +111,15 @@ func TestReadersAndWritersShareOneBound(t *testing.T) {
 			}
 			noError(t, err)
 		})
-		disk.checkPeak(t, "concurrent clients", 2*most)
+		disk.checkPeak(t, "concurrent clients", 2*limit)
 		noError(t, n.close(tt, logs...))
 	})
 }
 
 func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
-	const most = 8
+	const limit = 8
 	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
-		disk := n.limit(most)
+		disk := n.limit(limit)
 		logs := writeToMany(t, tt, n, 30)
 		lend := func(logs []*log.Log) (pinned []env.File) {
 			for _, l := range logs {
@@ -133,29 +133,29 @@ func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
 			return pinned
 		}
 		pinned := lend(logs)
-		if len(pinned) != most/2 {
+		if len(pinned) != limit/2 {
 			t.Fatalf("%d files were lent", len(pinned))
 		}
 		noError(t, logs[0].Close(tt)) // a closed file keeps its descriptor while it is pinned
-		if more := lend(logs[most/2:]); len(more) > 0 {
+		if more := lend(logs[limit/2:]); len(more) > 0 {
 			t.Errorf("%d further files were lent", len(more))
 		}
 		pinned[0].Unpin()
 		pinned[1].Unpin()
-		if more := lend(logs[most/2:]); len(more) != 2 {
+		if more := lend(logs[limit/2:]); len(more) != 2 {
 			t.Errorf("%d files were lent after 2 were returned", len(more))
 		}
-		disk.checkPeak(t, "the node", 2*most)
+		disk.checkPeak(t, "the node", 2*limit)
 	})
 }
 
 func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
-	const most, generations = 16, 60
+	const limit, generations = 16, 60
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		config, disk := compacted(), disktest.New()
 		config.FileDeleteDelayMs, config.FlushPolicy = 60_000, policy
 		withNode(t, disk, func(tt *task.Task, n *node) {
-			scarce := n.limit(most)
+			scarce := n.limit(limit)
 			l, err := n.openOne(tt, 0, config)
 			noError(t, err)
 			for range generations {
@@ -164,7 +164,7 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 				noError(t, l.Checkpoint(tt))
 			}
 			mustClean(t, tt, n, l)
-			scarce.checkPeak(t, "compaction", 2*most)
+			scarce.checkPeak(t, "compaction", 2*limit)
 			fillCompacted(t, tt, l, 3)
 			disk = disk.Kill()
 		})
@@ -174,18 +174,18 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 				removeJournal(t, scarce.Disk)
 			}
 			drive(task.NewLoop(0), 0, func(tt *task.Task) {
-				found, err := log.RecoverWithin(tt, scarce, most)
+				found, err := log.RecoverWithin(tt, scarce, limit)
 				if noError(t, err); found.Logs[0].Err != nil ||
 					found.Logs[0].LogEndOffset() != 3*(generations+3) {
 					t.Errorf("recovered up to %d: %v", found.Logs[0].LogEndOffset(), found.Logs[0].Err)
 				}
 			})
-			scarce.checkPeak(t, "recovery", most)
+			scarce.checkPeak(t, "recovery", limit)
 		}
 	}
 }
 
-// Every call that needs a descriptor fails in turn, with the few after it.
+// Each call that needs a descriptor fails in turn, together with the next two.
 func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 	for first, calls := 0, 1; first < calls; first++ {
 		withNode(t, disktest.New(), func(tt *task.Task, n *node) {
@@ -197,7 +197,7 @@ func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 				appendWaiting(t, tt, l, 700)
 			}
 			flush(t, tt, l)
-			calls, disk.refuse = 0, func() bool { calls++; return calls > first && calls <= first+3 }
+			calls, disk.exhausted = 0, func() bool { calls++; return calls > first && calls <= first+3 }
 			noError(t, l.Truncate(tt, 9))
 			_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
 			if errors.Is(err, log.ErrUncleanable) || err != nil && !errors.Is(err, env.ErrNoSpace) {

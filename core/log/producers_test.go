@@ -12,21 +12,21 @@ import (
 	"odradek/core/task"
 )
 
-// sent is a batch of producer 7 and what must become of it.
+// sent is a batch of producer 7 and the expected result of appending it.
 type sent struct {
 	name  string
 	epoch kafka.ProducerEpoch
 	base  kafka.Sequence
 	count int
 	code  kafka.ErrorCode
-	// at is the base offset of the batch or, of a duplicate, of the first one.
+	// at is the base offset of the batch or, for a duplicate, of the original.
 	at        kafka.Offset
 	duplicate bool
 }
 
-// A snapshot that a cut has dropped does not come back with a crash: other batches
-// have its offsets by then, and another segment its name.
-func TestADroppedSnapshotStaysDropped(t *testing.T) {
+// A snapshot that a truncation has removed must not reappear after a crash, when its offsets belong
+// to other batches.
+func TestTruncatedSnapshotStaysRemoved(t *testing.T) {
 	disk := disktest.New()
 	var crashed *disktest.Disk
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
@@ -36,7 +36,7 @@ func TestADroppedSnapshotStaysDropped(t *testing.T) {
 		if err := l.Roll(); err != nil {
 			t.Fatal(err)
 		}
-		for range 50 { // the checkpoint that a roll asks for
+		for range 50 { // let the roll's checkpoint run
 			tt.Yield()
 		}
 		if err := errors.Join(l.Checkpoint(tt), l.Truncate(tt, 0)); err != nil {
@@ -69,7 +69,7 @@ func TestIdempotence(t *testing.T) {
 		oldEpoch   = kafka.ErrInvalidProducerEpoch
 	)
 	tests := map[string][]sent{
-		"a producer that is not known may begin anywhere": {
+		"an unknown producer may start at any sequence": {
 			{name: "first", base: 42, count: 2},
 			{name: "next", base: 44, count: 1, at: 2},
 		},
@@ -80,7 +80,7 @@ func TestIdempotence(t *testing.T) {
 			{name: "within", base: 1, count: 1, code: outOfOrder},
 			{name: "right", base: 3, count: 1, at: 3},
 		},
-		"the last five batches may come again": {
+		"the last five batches may be retried": {
 			{name: "1", base: 0, count: 1}, {name: "2", base: 1, count: 2, at: 1},
 			{name: "3", base: 3, count: 3, at: 3}, {name: "4", base: 6, count: 1, at: 6},
 			{name: "5", base: 7, count: 1, at: 7}, {name: "6", base: 8, count: 2, at: 8},
@@ -103,7 +103,7 @@ func TestIdempotence(t *testing.T) {
 			{name: "before", base: math.MaxInt32 - 1, count: 1},
 			{name: "across", base: math.MaxInt32, count: 3, at: 1},
 			{name: "across again", base: math.MaxInt32, count: 3, at: 1, duplicate: true},
-			{name: "behind", base: 2, count: 1, at: 4},
+			{name: "after", base: 2, count: 1, at: 4},
 			{name: "at 0", base: 0, count: 1, code: outOfOrder},
 		},
 	}
@@ -143,7 +143,7 @@ func (s *sent) send(t *testing.T, l *log.Log) {
 	}
 	if code != kafka.None {
 		if l.LogEndOffset() != end {
-			t.Fatalf("%s: refused, but the log has grown", s.name)
+			t.Fatalf("%s: rejected, but the log has grown", s.name)
 		}
 		return
 	}
@@ -181,9 +181,9 @@ func TestProducersExpireByTheirOwnTimestamps(t *testing.T) {
 	})
 }
 
-// A directory that Kafka has left names every producer that ever wrote to it: those that
-// have expired are not taken over.
-func TestExpiredProducersAreNotTakenOver(t *testing.T) {
+// Scanning a log without a State finds every producer that ever wrote to it. The expired ones are
+// dropped.
+func TestScanDropsExpiredProducers(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		for id := range kafka.ProducerID(5) {
@@ -205,9 +205,9 @@ func TestExpiredProducersAreNotTakenOver(t *testing.T) {
 	}
 }
 
-// After a cut a client may send again what is still there: also what came before the newest
-// snapshot, which has each producer's last batch alone.
-func TestACutForgetsNoDuplicate(t *testing.T) {
+// After a truncation a client may retry any remaining batch, although a snapshot has only each
+// producer's last one.
+func TestTruncationKeepsCachedBatches(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		batches := []sent{{name: "first", count: 1}, {name: "second", base: 1, count: 1, at: 1},
 			{name: "third", base: 2, count: 1, at: 2}}

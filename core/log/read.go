@@ -14,25 +14,24 @@ import (
 	"odradek/core/task"
 )
 
-// Range is some whole batches of a log, one after the other in one file.
+// Range is a sequence of complete batches in one segment file.
 type Range struct {
-	// File is where they are. It is open until the caller blocks, and longer if pinned; see Lend.
+	// File is the segment file. It stays open until the caller blocks, and longer if pinned; see Lend.
 	File     env.File
 	Position kafka.Position
-	// Length is in bytes; 0 when there is nothing to read.
+	// Length is in bytes. It is 0 if there is nothing to read.
 	Length int64
-	// BaseOffset is the first batch's base offset: at or below the offset that was asked
-	// for, or above it where compaction has left a gap. NextOffset is where the next read goes on.
+	// BaseOffset is the base offset of the first batch. It is at or below the requested offset, unless
+	// compaction has left a gap. NextOffset is the offset for the next read.
 	BaseOffset kafka.Offset
 	NextOffset kafka.Offset
-	// SegmentEnd is the offset behind the last batch of the batches' segment: at or
-	// above NextOffset. What is there or above is in a later segment.
+	// SegmentEnd is the end offset of the segment. Invariant: NextOffset <= SegmentEnd.
 	SegmentEnd kafka.Offset
 
 	segment *segment.Segment
 }
 
-// ReadAll reads the range, waiting for the disk. It returns less where the file was cut meanwhile.
+// ReadAll reads the range, blocking on the disk. It returns fewer bytes if the file was truncated.
 func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
 	r.File.Pin()
 	defer r.File.Unpin()
@@ -41,20 +40,20 @@ func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
 	return bytes[:n], err
 }
 
-// Read finds whole batches from the one that holds offset on: at most maxBytes,
-// all of them wholly below upTo. With atLeastOne the first batch comes whole even
-// if it is longer than maxBytes. It stops at the end of a segment, so there may
-// be more. It does not wait, allocate or copy.
+// Read locates complete batches, starting with the one that contains offset. They have at most
+// maxBytes in total, and all their records are below upTo. With atLeastOne, the first batch is
+// returned even if it exceeds maxBytes. The range stops at the end of a segment. Read does not
+// block, allocate or copy.
 //
-// There is nothing to read where records are being deleted and that is not yet
-// durable: they are not given any more, and not denied before it is certain.
+// While a deletion is not yet durable, a read of the deleted offsets returns an empty range: the
+// records are no longer served, but a crash could still restore them.
 //
-// ErrOutOfRange: the offset is below what FlushedStartOffset says or above
-// logEndOffset.
-// env.ErrCold: it would have to wait; ReadCold does. env.ErrNoDescriptors: nothing is wrong with
-// the log. env.ErrIO: the disk did not let it read, and may the next time. ErrCorrupt: a header is
-// invalid, or the offset is in a known Corruption.
-// Others: the log's failure.
+// The error is that of Failed, or one of:
+//   - ErrOutOfRange: offset is below FlushedStartOffset or above LogEndOffset.
+//   - env.ErrCold: the read would block. Use ReadCold.
+//   - env.ErrNoDescriptors: the file could not be opened, and the log stays online.
+//   - env.ErrIO: a disk read failed, and a retry may succeed.
+//   - ErrCorrupt: a header is invalid, or offset is in a known Corruption.
 func (l *Log) Read(
 	offset, upTo kafka.Offset, maxBytes int, atLeastOne bool,
 ) (Range, error) {
@@ -67,7 +66,7 @@ func (l *Log) Read(
 	upTo = min(upTo, l.logEndOffset)
 	q := query{offset: offset, upTo: upTo, maxBytes: int64(maxBytes), atLeastOne: atLeastOne}
 	if offset >= upTo || offset < l.logStartOffset {
-		return q.nothing(), nil
+		return q.emptyRange(), nil
 	}
 	if s := l.chain.Active(); s.BufferedBytes > 0 && upTo > s.FirstBuffered {
 		if err := s.Flush(); err != nil {
@@ -80,7 +79,7 @@ func (l *Log) Read(
 	return l.readSegments(&q)
 }
 
-// query is what a read asks for.
+// query holds the arguments of a read.
 type query struct {
 	offset     kafka.Offset
 	upTo       kafka.Offset
@@ -88,12 +87,12 @@ type query struct {
 	atLeastOne bool
 }
 
-func (q *query) nothing() Range {
+func (q *query) emptyRange() Range {
 	return Range{BaseOffset: q.offset, NextOffset: q.offset, SegmentEnd: q.offset}
 }
 
-// readTail answers from the marks in memory: what nearly every consumer that
-// keeps up, and every follower, gets. Batch i is the first.
+// readTail serves a read from the in-memory tail index, starting at its batch i. Followers and
+// consumers that are caught up almost always take this path.
 func (l *Log) readTail(i int, q *query) (Range, error) {
 	s := l.chain.Active()
 	first, end := l.tail.At(i), index.Boundary{Base: l.logEndOffset, Position: s.Size}
@@ -102,11 +101,11 @@ func (l *Log) readTail(i int, q *query) (Range, error) {
 		k = i + 1
 	}
 	if k <= i {
-		return q.nothing(), nil
+		return q.emptyRange(), nil
 	}
 	last := l.tail.Boundary(k, end)
 	if last.Base > q.upTo {
-		return q.nothing(), nil
+		return q.emptyRange(), nil
 	}
 	if err := l.openToRead(s); err != nil {
 		return Range{}, err
@@ -121,7 +120,7 @@ func (l *Log) openToRead(s *segment.Segment) error {
 	return s.Open()
 }
 
-// rangeOf is the range of the batches from one boundary to another.
+// rangeOf returns the batches between two boundaries.
 func rangeOf(s *segment.Segment, first, last index.Boundary) Range {
 	assert.That(last.Position <= s.Size-s.BufferedBytes, "reads do not include buffered appends")
 	return Range{
@@ -131,12 +130,12 @@ func rangeOf(s *segment.Segment, first, last index.Boundary) Range {
 	}
 }
 
-// readSegments answers from the files.
+// readSegments serves a read using the index files.
 func (l *Log) readSegments(q *query) (Range, error) {
 	for i := l.chain.Find(q.offset); i < len(l.chain.Segments); i++ {
 		s := l.chain.Segments[i]
 		if q.offset >= s.Next || s.Size == 0 {
-			continue // what was between this segment and the next is gone
+			continue // compaction removed the offsets up to the next segment
 		}
 		r, err := l.readSegment(s, q)
 		if err != nil {
@@ -145,7 +144,7 @@ func (l *Log) readSegments(q *query) (Range, error) {
 		l.rebuildSoon(s)
 		return r, err
 	}
-	return q.nothing(), nil
+	return q.emptyRange(), nil
 }
 
 func (l *Log) readSegment(s *segment.Segment, q *query) (Range, error) {
@@ -156,26 +155,25 @@ func (l *Log) readSegment(s *segment.Segment, q *query) (Range, error) {
 		return Range{}, err
 	}
 	w := s.CachedWalker()
-	first, size, err := l.locate(s, &w, q.offset)
+	first, header, err := l.locate(s, &w, q.offset)
 	if err != nil {
 		return Range{}, err
 	}
-	last, err := l.reach(s, &w, first, q)
+	last, err := l.findEnd(s, &w, first, q)
 	if err != nil {
 		return Range{}, err
 	}
 	if last.Position == first.Position && q.atLeastOne {
-		last = index.Boundary{Base: size.Next, Position: first.Position + size.Size}
+		last = index.Boundary{Base: header.Next, Position: first.Position + header.Size}
 	}
 	if last.Position == first.Position || last.Base > q.upTo {
-		return q.nothing(), nil
+		return q.emptyRange(), nil
 	}
 	l.reads.Add(s.Base, last)
 	return rangeOf(s, first, last), nil
 }
 
-// locate finds the batch that holds offset, or the next one where there is a
-// gap.
+// locate returns the batch that contains offset or, in a gap, the next batch.
 func (l *Log) locate(
 	s *segment.Segment, w *segment.Walker, offset kafka.Offset,
 ) (index.Boundary, batchfile.Header, error) {
@@ -198,8 +196,8 @@ func (l *Log) locate(
 	}
 }
 
-// reach finds the last boundary that is within the query's bounds.
-func (l *Log) reach(
+// findEnd returns the last batch boundary within the query's limits.
+func (l *Log) findEnd(
 	s *segment.Segment, w *segment.Walker, first index.Boundary, q *query,
 ) (index.Boundary, error) {
 	limit := first.Position + q.maxBytes
@@ -237,8 +235,8 @@ func (l *Log) reach(
 	return at, nil
 }
 
-// ReadCold is Read for those who can wait. What happens to the log meanwhile is
-// taken into account: the answer is true when it is given.
+// ReadCold is like Read, but blocks on the disk if necessary. The result reflects the log at the
+// time of the return.
 func (l *Log) ReadCold(
 	t *task.Task, offset, upTo kafka.Offset, maxBytes int, atLeastOne bool,
 ) (Range, error) {
@@ -252,24 +250,24 @@ func (l *Log) ReadCold(
 		}
 		if errors.Is(err, segment.AtBoundError{}) {
 			l.awaitFile(t, l.chain.BatchesFrom(offset))
-		} else if err := l.warm(t); err != nil {
+		} else if err := l.prefetchCold(t); err != nil {
 			return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.Dir, offset, err)
 		}
 	}
 	return Range{}, fmt.Errorf("read %s at %d: %w", l.chain.Dir, offset, env.ErrCold)
 }
 
-// coldTriesMax bounds how often a read tries again: an index is searched in some
-// twenty steps, each of which may be cold, and so may the headers behind it.
+// coldTriesMax limits the retries of a read. An index search takes about 20 steps, and each of them
+// can miss the page cache, as can the batch headers after it.
 const coldTriesMax = 64
 
-// coldRange is what the last read found missing.
+// coldRange is the file range at which the last read missed the page cache.
 type coldRange struct {
 	segment *segment.Segment
 	missing *fileio.ColdError
 }
 
-// noteCold remembers what a read has missed, for warm.
+// noteCold records a page cache miss for prefetchCold.
 func (l *Log) noteCold(s *segment.Segment, err error) {
 	var cold *fileio.ColdError
 	if errors.As(err, &cold) {
@@ -277,8 +275,8 @@ func (l *Log) noteCold(s *segment.Segment, err error) {
 	}
 }
 
-// warm brings what the last read missed into memory.
-func (l *Log) warm(t *task.Task) error {
+// prefetchCold loads the range that the last read missed into the page cache.
+func (l *Log) prefetchCold(t *task.Task) error {
 	c := l.cold
 	l.cold = coldRange{}
 	if c.missing == nil {
@@ -288,7 +286,7 @@ func (l *Log) warm(t *task.Task) error {
 	defer c.segment.Release()
 	err := c.missing.Prefetch(t)
 	if errors.Is(err, env.ErrClosed) {
-		return nil // given up since: the next try opens what it needs
+		return nil // the next attempt reopens the file
 	}
 	return err
 }

@@ -24,7 +24,7 @@ import (
 type RebuiltFiles struct {
 	OffsetIndexes, TimeIndexes, TransactionIndexes int64
 	Snapshots, LeaderEpochs, PartitionMetadata     int64
-	// Segments were restored from their open handles.
+	// Segments counts the unlinked .log files that were restored from their open handles.
 	Segments int64
 }
 
@@ -54,14 +54,14 @@ func (h *Home) noteRebuilt(name string) {
 
 // cursorAt returns the start of a segment.
 func (l *Log) cursorAt(s *segment.Segment) *cursor {
-	return &cursor{Boundary: index.Boundary{Base: s.Base}, segment: s, cuts: l.compaction.cuts}
+	return &cursor{Boundary: index.Boundary{Base: s.Base}, segment: s, generation: l.compaction.generation}
 }
 
-// scanVerified visits the batches of a segment, and checks what their CRC does not cover too. A
-// corrupt batch is recorded for repair. ErrInterrupted: the log has changed.
+// scanVerified visits the batches of a segment, and also checks the fields that their CRC does not
+// cover. It records a corrupt batch for repair, and returns ErrInterrupted if the log has changed.
 func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.Scanned)) error {
 	at, yielded := l.cursorAt(s), int64(0)
-	if !l.holds(at) {
+	if !l.isValid(at) {
 		return ErrInterrupted
 	}
 	if c := s.CorruptionFrom(max(l.logStartOffset, s.Base)); c != nil {
@@ -72,18 +72,18 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 			yielded = b.Position
 			t.Yield()
 		}
-		if !l.holds(at) {
+		if !l.isValid(at) {
 			return ErrInterrupted
 		}
 		h := batchfile.ReadHeader(b.Batch)
-		if err := l.checkPlace(h, at.Base, s.Next); err != nil {
+		if err := l.checkHeader(h, at.Base, s.Next); err != nil {
 			return fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, s.Name, b.Position, err)
 		}
 		at.Base = h.Next
 		visit(b)
 		return nil
 	})
-	if !l.holds(at) {
+	if !l.isValid(at) {
 		return ErrInterrupted
 	}
 	l.integrity.scanned += s.Size
@@ -101,18 +101,18 @@ const quietRetryInterval = time.Millisecond
 func (l *Log) acquireQuiet(t *task.Task, at *cursor) error {
 	for s := at.segment; ; t.Sleep(quietRetryInterval) {
 		l.maintenance.Acquire(t)
-		if !l.holds(at) || l.compaction.forbidden > 0 {
+		if !l.isValid(at) || l.compaction.forbidden > 0 {
 			l.maintenance.Release()
 			return ErrInterrupted
 		}
-		if !l.swaps() && !l.move.frozen && !s.IndexesInUse() {
+		if !l.isSwapping() && !l.move.frozen && !s.IndexesInUse() {
 			return nil
 		}
 		l.maintenance.Release()
 	}
 }
 
-// rebuildFailed returns the error of a write, and fails the disk unless it is only full.
+// rebuildFailed wraps the error of a write. An I/O error takes the log directory offline.
 func (l *Log) rebuildFailed(name string, err error) error {
 	err = fmt.Errorf("rebuild %s: %w", name, err)
 	if errors.Is(err, env.ErrIO) {
@@ -139,7 +139,7 @@ func (l *Log) rebuildSoon(s *segment.Segment) {
 	})
 }
 
-// takeOverRebuilds reports the files that recovery has rebuilt, and starts on the others.
+// takeOverRebuilds reports the files that recovery has rebuilt, and schedules the remaining ones.
 func (l *Log) takeOverRebuilds(found *RecoveredLog) {
 	for _, name := range found.rebuilt {
 		l.home.noteRebuilt(name)

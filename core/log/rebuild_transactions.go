@@ -26,7 +26,7 @@ func (l *Log) RepairTransactionIndex(t *task.Task) error {
 
 // verifyTransactionIndex reads a segment's whole .txnindex, and rebuilds it if necessary.
 func (l *Log) verifyTransactionIndex(t *task.Task, s *segment.Segment) error {
-	if !l.holds(l.cursorAt(s)) {
+	if !l.isValid(l.cursorAt(s)) {
 		return ErrInterrupted
 	}
 	s.Acquire()
@@ -65,7 +65,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 		return l.rebuildFailed(x.Name, err)
 	}
 	s.Rewrites++
-	// States name the transactions until a checkpoint has synced the new file.
+	// Each State includes the transactions until a checkpoint has synced the new file.
 	for _, a := range found {
 		x.Add(a)
 	}
@@ -82,7 +82,8 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 func (l *Log) traceAborted(
 	t *task.Task, s *segment.Segment,
 ) (found []AbortedTransaction, err error) {
-	// A transaction that only seems to be open has no records left, so it hides none.
+	// Any snapshot is usable: a transaction whose marker was compacted has no records left, so
+	// treating it as open hides none.
 	known, err := l.producersAtStart(t, s, func(kafka.Offset, *producer.Table) bool { return true })
 	if err != nil {
 		return nil, err

@@ -18,33 +18,34 @@ import (
 	"odradek/core/task"
 )
 
-// Recovered is what Recover found in a log directory.
+// Recovered is the result of recovering a log directory.
 type Recovered struct {
-	// Journal says what the journals held.
+	// Journal summarizes the contents of the journals.
 	Journal journal.Summary
-	// Logs are the partitions, by topic id and partition.
+	// Logs are the partitions, sorted by topic ID and partition.
 	Logs []*RecoveredLog
-	// Leftovers are directories that deletions or creations left unfinished:
-	// give them to RemoveLeftover.
+	// Leftovers are the directories of unfinished deletions and creations. Pass them to
+	// RemoveLeftover.
 	Leftovers []string
-	// Futures are the incomplete copies that Apache Kafka has left of replicas in other directories.
+	// Futures are the directories of Apache Kafka's future replicas, which are incomplete copies of
+	// logs in other directories.
 	Futures []string
-	// Strays are directories named like a partition's that could not be told
-	// whose they are. They are left alone.
+	// Strays are directories with a partition's name whose topic ID is unknown or duplicated. Recovery
+	// does not change them.
 	Strays []string
 	// TornSegments has one file name for each shard whose last commit was discarded because a batch
 	// in that file is incomplete.
 	TornSegments []string
-	// Missing are logs that have records in the journal but no directory. They
-	// stay missing in the runs to come: who made them anew would hide the loss.
+	// Missing are the logs that have a State in the journal but no directory. They stay missing in
+	// later runs, because recreating them would hide the data loss.
 	Missing []kafka.TopicPartition
-	// missing is what is known of them: it is kept from run to run.
+	// missing has their States, which are carried over from run to run.
 	missing []*RecoveredLog
 	kafka   checkpoints
-	// FromKafka is set when there were logs, and no run of this node has served them.
+	// FromKafka is set if the directory has logs that no run of this node has served.
 	FromKafka bool
-	// Clean is set when the directory was left in order, by Kafka or by a node of ours;
-	// BrokerEpoch is then that of the broker who did.
+	// Clean is set after a clean shutdown of Kafka or Odradek. BrokerEpoch is then the broker's epoch
+	// at that shutdown.
 	Clean       bool
 	BrokerEpoch kafka.BrokerEpoch
 	// Corrected names the checkpoint and marker files in which a flipped bit was corrected.
@@ -53,17 +54,15 @@ type Recovered struct {
 	Ignored []string
 	// Restored counts the deferred logs whose directories were completed from the journal.
 	Restored int
-	// Spent is how long it took.
+	// Spent is the duration of the recovery.
 	Spent Spent
 }
 
-// Spent is where a recovery's time went.
+// Spent breaks down the duration of a recovery.
 type Spent struct {
-	// Replay went into reading the journals, and putting into the files what
-	// they have beyond them.
+	// Replay is the time for reading the journals and writing their entries to the segments.
 	Replay time.Duration
-	// Logs went into finding the logs, looking at their files and making those
-	// durable that need it.
+	// Logs is the time for finding the logs, and for checking and syncing their files.
 	Logs time.Duration
 }
 
@@ -72,58 +71,56 @@ type RecoveredLog struct {
 	Topic     string
 	Partition kafka.TopicPartition
 	Dir       string
-	// Err is why the log must stay offline, or nil. It wraps ErrCorrupt and
-	// says which file and where.
+	// Err is set if the log must stay offline. It wraps ErrCorrupt, and names the file and position.
 	Err error
 
 	// state is nil after Release.
 	state *logstate.State
-	// stateBytes is how long the State is that Begin wrote.
+	// stateBytes is the size of the State that Begin wrote.
 	stateBytes int
-	// known is set when the journal or its base has a State of the log,
-	// deleted when the log was deleted after that.
+	// known is set if the journal or its base has a State of the log, and deleted if the log was
+	// deleted after that State.
 	known   bool
 	deleted bool
-	// newest is the log's newest entry that did something to its files: it is
-	// pending when it is above state.syncedSequence.
+	// newest is the last entry that changed the log's files. It needs replay if it is above
+	// state.SyncedSequence.
 	newest journal.Sequence
-	// bypassed is its newest Header entry, and bypassedTo where that batch ends in its segment.
+	// bypassed is the last Header entry, and bypassedTo the end position of its batch.
 	bypassed   journal.Sequence
 	bypassedTo int64
-	// bases are the base offsets of the log's segments, and start is its
-	// logStartOffset, when all of the journal is taken into account.
+	// bases are the base offsets of the segments, and start is the log start offset, as of the end of
+	// the journal.
 	bases []kafka.Offset
 	start kafka.Offset
-	// live is the log's state as far as replay has come; chain its files once
-	// they had to be opened.
+	// live is the State up to the entry being replayed. chain is nil until the files are opened.
 	live  *logstate.State
 	chain *segment.Chain
 	// listing is the directory as it was inspected, or nil. It and live are dropped after recovery.
 	listing files
 	// absent is set for a deferred log that has no directory and needs none.
 	absent bool
-	// shortIndex is set when a .txnindex does not have what it should.
+	// shortIndex is set if a .txnindex is missing or too short.
 	shortIndex bool
 	// rebuilt are the files that were rebuilt. renamed is set if the journal has another topic ID.
 	rebuilt []string
 	renamed bool
-	// passed are segments below the first one, from which its producers were learnt. They stay until
-	// the log is opened: before that, another recovery may need them again.
-	passed []kafka.Offset
-	// touched is set when files were changed or may not be durable.
+	// replayedDeleted are deleted segments from which the producer state was rebuilt. Their files stay
+	// until the log is opened, because a repeated recovery would need them again.
+	replayedDeleted []kafka.Offset
+	// touched is set if files were changed or may not be durable.
 	touched bool
-	// hasSnapshot is set when there is a producer snapshot of its end.
+	// hasSnapshot is set if there is a producer snapshot at the log end offset.
 	hasSnapshot bool
-	// hasEpochs is set when leader-epoch-checkpoint has the leader epochs of the state.
+	// hasEpochs is set if leader-epoch-checkpoint matches the State.
 	hasEpochs bool
-	// kafkaLeft is what Kafka's checkpoints say of a log that no journal knows.
-	kafkaLeft Left
+	// checkpointed has the offsets from Kafka's checkpoints, for a log without a State.
+	checkpointed Left
 }
 
-// LogStartOffset is the first offset of the recovered log.
+// LogStartOffset returns the first offset of the recovered log.
 func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.LogStartOffset }
 
-// LogEndOffset is the end of the recovered log.
+// LogEndOffset returns the end offset of the recovered log.
 func (r *RecoveredLog) LogEndOffset() kafka.Offset { return r.state.End.Offset }
 
 // Release frees the recovered state of a log that has been opened. Afterwards only the exported
@@ -142,16 +139,13 @@ func (r *Recovered) Find(partition kafka.TopicPartition) (*RecoveredLog, bool) {
 	return r.Logs[i], true
 }
 
-// Recover makes the log directory whole again after the last run, however it
-// ended: it gives the segments what the journals have beyond them, and makes
-// everything durable. It is called once at boot, before Begin and before any
-// shard opens a log. It changes nothing that a second call would miss, so it may
-// itself be cut short.
+// Recover restores a log directory after a shutdown or crash. It replays the journals into the
+// segments and syncs the result. Call it once at startup, before Begin and before any shard opens a
+// log. It is idempotent, so a crash during recovery is safe.
 //
-// A corrupted journal, and a log whose files are damaged while the journal has
-// records for it that can't be put anywhere, are errors: the node must not
-// start, or it would lose what it has acknowledged. The metadata log is only left
-// offline: the caller must not call Begin unless it can fetch that log again.
+// It fails if a journal is corrupt, or if a log is too corrupt to replay its journal entries. The
+// node must then not start, or it would lose acknowledged records. A corrupt metadata log is only
+// left offline: the caller must not call Begin unless it can fetch that log again.
 func Recover(t *task.Task, disk env.Disk) (*Recovered, error) { return RecoverWithin(t, disk, 0) }
 
 // RecoverWithin is Recover with a limit on the open files of logs, or 0 for none.
@@ -167,29 +161,29 @@ func RecoverWithin(t *task.Task, disk env.Disk, filesMax int) (*Recovered, error
 	return r.found, nil
 }
 
-// recovery is a Recover under way.
+// recovery is the state of a Recover call.
 type recovery struct {
 	disk  env.Disk
 	files *segment.Pool
 	task  *task.Task
 	found *Recovered
 	last  lastCommits
-	// lastUsed is the segment of this task's last call of use.
+	// lastUsed is the segment that this task last passed to use.
 	lastUsed *segment.Segment
-	// stopped is set when the last run ended in good order: see checkLeft.
+	// stopped is set if the last run shut down cleanly: see checkUnmodified.
 	stopped bool
 	// served is set if a run of this node has served the directory.
 	served bool
 	// marker is the text of the clean shutdown marker.
 	marker string
-	// known is the name of what the last run has left of the logs.
-	known string
-	// transactional is set when somebody may have written transactions to the directory.
+	// statePath names the file or directory with the last run's States, for error messages.
+	statePath string
+	// transactional is set if the directory may contain transactions.
 	transactional bool
-	// before has the States that are not believed any more; see rememberProducers.
-	before map[kafka.TopicPartition]*logstate.State
-	logs   *order.Map[kafka.TopicPartition, *RecoveredLog]
-	// byName is the index of namesakes, built at its first call.
+	// stale has the States that are no longer trusted; see saveStaleStates.
+	stale map[kafka.TopicPartition]*logstate.State
+	logs  *order.Map[kafka.TopicPartition, *RecoveredLog]
+	// byName is the index of logsNamed, built at its first call.
 	byName map[string][]*RecoveredLog
 }
 
@@ -200,7 +194,7 @@ func (r *recovery) run() (err error) {
 		return err
 	}
 	defer past.Close()
-	r.stopped, r.served, r.known = past.Stopped(), past.Served(), past.Name()
+	r.stopped, r.served, r.statePath = past.Stopped(), past.Served(), past.Name()
 	if err := r.readCleanShutdown(past); err != nil {
 		return err
 	}
@@ -220,11 +214,11 @@ func (r *recovery) run() (err error) {
 	if err := r.restoreDeferred(); err != nil {
 		return err
 	}
-	again, err := past.Visit(r.task, r.apply)
+	second, err := past.Visit(r.task, r.apply)
 	if err != nil {
 		return err
 	}
-	if !slices.Equal(again.Shards, r.found.Journal.Shards) {
+	if !slices.Equal(second.Shards, r.found.Journal.Shards) {
 		return fmt.Errorf("%w: two reads returned different contents", journal.ErrCorrupt)
 	}
 	applied := r.now()
@@ -247,22 +241,22 @@ func (r *recovery) run() (err error) {
 	return nil
 }
 
-// now is the time at the beginning of another turn: within one, it stands still.
+// now yields and returns the time, because the clock does not advance within a turn.
 func (r *recovery) now() kafka.Instant {
 	r.task.Yield()
 	return r.task.Now()
 }
 
-// findLogs finds out which logs there are, and what Kafka's checkpoints say.
+// findLogs reads Kafka's checkpoints and finds the partition directories.
 func (r *recovery) findLogs() (err error) {
-	said := &r.found.kafka
-	if said.recovery, err = r.readOffsets(filename.RecoveryPoints); err != nil {
+	checkpoints := &r.found.kafka
+	if checkpoints.recovery, err = r.readOffsets(filename.RecoveryPoints); err != nil {
 		return err
 	}
-	if said.starts, err = r.readOffsets(filename.LogStartOffsets); err != nil {
+	if checkpoints.starts, err = r.readOffsets(filename.LogStartOffsets); err != nil {
 		return err
 	}
-	if said.cleaned, err = r.readOffsets(filename.CleanerOffsets); err != nil {
+	if checkpoints.cleaned, err = r.readOffsets(filename.CleanerOffsets); err != nil {
 		return err
 	}
 	if err := r.readDirectories(); err != nil {
@@ -274,7 +268,7 @@ func (r *recovery) findLogs() (err error) {
 // finishAll finishes every log that was found.
 func (r *recovery) finishAll() error {
 	errs := make([]error, len(r.found.Logs))
-	task.Each(r.task, "recover a log", len(errs), r.finishedAtATime(), func(t *task.Task, i int) {
+	task.Each(r.task, "recover a log", len(errs), r.concurrentLogs(), func(t *task.Task, i int) {
 		own := *r
 		own.task, own.lastUsed = t, nil
 		l := r.found.Logs[i]
@@ -289,7 +283,7 @@ func (r *recovery) finishAll() error {
 	return nil
 }
 
-// survey is the first pass over the journals: it learns each log's last State.
+// survey is the first pass over the journals. It finds each log's last State and final segments.
 func (r *recovery) survey(e journal.Entry) error {
 	if e.InDoubt {
 		r.last.hold(e)
@@ -304,8 +298,7 @@ func (r *recovery) survey(e journal.Entry) error {
 		r.logs.Put(e.Log, l)
 	}
 	if e.Kind == journal.Delete {
-		// A live log has its newest State in the journal or the base, so one that
-		// has none is the one that was deleted.
+		// A live log always has a State in the journal or its base, so without one the entry applies.
 		l.deleted = l.deleted || !l.known || uint64(e.Base) == l.state.Incarnation
 		return nil
 	}
@@ -325,7 +318,7 @@ func (r *recovery) survey(e journal.Entry) error {
 		l.start, l.bases = max(l.start, s.LogStartOffset), l.bases[:0]
 		for _, known := range s.Segments {
 			if len(l.bases) == 1 && known.Base <= l.start {
-				l.bases = l.bases[:0] // the one before is wholly below the start
+				l.bases = l.bases[:0] // the previous segment is entirely below the log start offset
 			}
 			l.bases = append(l.bases, known.Base)
 		}
@@ -355,8 +348,8 @@ func (r *recovery) survey(e journal.Entry) error {
 	return nil
 }
 
-// apply is the second pass: it brings each log's state up to date and gives its
-// files what they lack.
+// apply is the second pass. It updates each log's live State, and writes to its files the entries
+// that they may lack.
 func (r *recovery) apply(e journal.Entry) error {
 	if e = unhide(e); e.Kind == journal.Nothing || r.last.discards(&e) {
 		return nil
@@ -375,7 +368,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		if s.Incarnation == l.live.Incarnation {
 			s.LogStartOffset = max(s.LogStartOffset, l.live.LogStartOffset)
 		}
-		s.Swapping = nil // finishSwaps has seen to the newest
+		s.Swapping = nil // finishSwaps has completed the last swap
 		*l.live = s
 		if pending && s.Truncated && FlushPolicy(s.Policy) == Durable {
 			l.Err = r.applyTruncate(l, s.End)
@@ -413,7 +406,7 @@ func (r *recovery) apply(e journal.Entry) error {
 	return r.files.Trim(r.task)
 }
 
-// applyData puts a batch where it was.
+// applyData writes a journaled batch at its original position.
 func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at logstate.Location) error {
 	c, err := r.open(l)
 	if err != nil {
@@ -442,17 +435,17 @@ func (r *recovery) applyTruncate(l *RecoveredLog, to logstate.Location) error {
 	if err != nil {
 		return err
 	}
-	// Segments that a killed process has removed are gone only from the page cache.
+	// If the process was killed, its removals of segments may not be durable.
 	l.touched, c.DirDirty = true, true
 	if first := l.bases[0]; to.Base < first {
-		// Where it was cut to has gone since: what was appended after the cut
-		// begins with the first segment there is.
+		// The segment of the truncation was deleted later, so the appends that matter start with the
+		// first remaining segment.
 		to = logstate.Location{Base: first, Offset: first}
 	}
 	return c.Truncate(r.task, to.Offset, to.Base, to.Position)
 }
 
-// open opens the files of a log where they are durable.
+// open opens a log's segments as of its durable point.
 func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 	if l.chain != nil {
 		return l.chain, l.chain.Active().Open()
@@ -464,7 +457,7 @@ func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 	at := l.state.Durable
 	for _, known := range l.state.Segments {
 		if known.Base > at.Base || known.Base < l.bases[0] {
-			continue // it has all its batches in the journal, or has gone
+			continue // replay recreates it, or it was deleted
 		}
 		s := segment.New(r.files, l.Dir, known.Base)
 		if known.Base == at.Base {
@@ -486,7 +479,7 @@ func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 		l.shortIndex = l.shortIndex || !whole
 	}
 	if at.Base < l.bases[0] {
-		// What was durable has gone since.
+		// The segment with the durable point was deleted later.
 		if err := r.openFirst(l, &c); err != nil {
 			return nil, err
 		}
@@ -499,8 +492,8 @@ func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 	return l.chain, nil
 }
 
-// openFirst begins a log's chain with the first segment that has not gone. Under
-// Durable all of it is in the journal; under Background it is what the file says.
+// openFirst starts a log's chain with the first segment that was not deleted. Under Durable, replay
+// recreates it from the journal. Under Background its file is scanned.
 func (r *recovery) openFirst(l *RecoveredLog, c *segment.Chain) error {
 	first := l.bases[0]
 	if FlushPolicy(l.state.Policy) == Durable {
@@ -510,7 +503,7 @@ func (r *recovery) openFirst(l *RecoveredLog, c *segment.Chain) error {
 	if err := r.producersBefore(l, first); err != nil {
 		return err
 	}
-	l.live.Aborted = nil // all that counts is read again
+	l.live.Aborted = nil // the scan finds all remaining ones
 	s := segment.New(r.files, l.Dir, first)
 	_, err := r.openForScan(s)
 	if errors.Is(err, env.ErrNotExist) {

@@ -19,7 +19,7 @@ import (
 //
 //	the batch                                  cause        the commit
 //	is intact                                               is replayed
-//	is cut short, or has new blank sectors     torn write   is discarded: it was not acknowledged
+//	is too short, or has new blank sectors     torn write   is discarded: it was not acknowledged
 //	is invalid in any other way                corruption   is replayed; see corruption.go
 //
 // An appended sector that did not reach the device reads as zeros. Records can contain zeros too,
@@ -76,7 +76,8 @@ func (r *recovery) resolveCommits() error {
 }
 
 // resolveBatch reports whether the batch of an UnsyncedHeader entry is torn, and makes it durable
-// if it is intact. Damage that a crash cannot cause is left for replay and verification to report.
+// if it is intact. Corruption that a crash cannot cause is left for replay and verification to
+// report.
 func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) (bool, error) {
 	header, size, err := headerOf(e)
 	if err != nil {
@@ -108,7 +109,7 @@ func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) 
 	return false, file.Sync(r.task)
 }
 
-// syncedBytes is the size that the segment with the durable point has at least after a crash.
+// syncedBytes returns the minimum size, after a crash, of the segment with the durable point.
 func (r *RecoveredLog) syncedBytes() int64 {
 	if r.bypassed > r.state.SyncedSequence {
 		return r.bypassedTo

@@ -28,7 +28,7 @@ func (b *bypassing) flushMixed() {
 	}
 }
 
-func TestRecoveryDistinguishesATornBatchFromACorruptOne(t *testing.T) {
+func TestRecoveryDistinguishesTornFromCorruptBatch(t *testing.T) {
 	const inLargeBatch = 80 * 512
 	write := func(p []byte) func(env.File) error {
 		return func(f env.File) error { return f.WriteAt(p, inLargeBatch) }
@@ -85,7 +85,7 @@ func TestRecoveryDistinguishesATornBatchFromACorruptOne(t *testing.T) {
 	}
 }
 
-func TestACommitWritesItsFrameWithoutWaitingForTheSegmentSync(t *testing.T) {
+func TestCommitOverlapsFrameWriteAndSegmentSync(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		n.home.BypassFrom(bypassFrom)

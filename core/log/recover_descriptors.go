@@ -6,16 +6,16 @@ import "odradek/core/log/internal/segment"
 // closes files between journal entries. After it, logs are finished concurrently, and each task
 // closes only the segment that it used last.
 
-// finishedAtATimeMax is how many logs are made durable concurrently. Each waits for a few syncs,
-// which the file system can combine.
-const finishedAtATimeMax = 128
+// concurrentLogsMax is how many logs are synced concurrently. Each waits for a few syncs, which the
+// file system can combine.
+const concurrentLogsMax = 128
 
-// finishedAtATime allows for a few files per log.
-func (r *recovery) finishedAtATime() int {
+// concurrentLogs lowers that limit so that each log has a few descriptors.
+func (r *recovery) concurrentLogs() int {
 	if r.files.Limit() == 0 {
-		return finishedAtATimeMax
+		return concurrentLogsMax
 	}
-	return min(max(r.files.Limit()/16, 1), finishedAtATimeMax)
+	return min(max(r.files.Limit()/16, 1), concurrentLogsMax)
 }
 
 // use opens a segment. If too many files are open, it first closes the one of the previous call.

@@ -15,8 +15,9 @@ import (
 	"odradek/core/log/internal/textfile"
 )
 
-// readOffsets reads one of Kafka's checkpoints of the log directory. A malformed one matters only
-// for logs without a State. The cleaner's never does: without it, compaction starts over.
+// readOffsets reads one of Kafka's checkpoints of the log directory. It ignores a malformed one
+// unless a log without a State needs it. The cleaner checkpoint is never needed: without it,
+// compaction starts over.
 func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
 	offsets, err := textfile.ReadOffsets(r.task, r.disk, name)
 	if !errors.Is(err, ErrTextFile) {
@@ -39,7 +40,7 @@ func (r *recovery) isEmpty() bool {
 	})
 }
 
-// files is what a log's directory holds, by name.
+// files is the listing of a partition directory, sorted by name.
 type files []env.Entry
 
 func (r *recovery) listFiles(dir string) (files, error) {
@@ -47,7 +48,7 @@ func (r *recovery) listFiles(dir string) (files, error) {
 	return files(entries), err
 }
 
-// size returns a file's length, -1 when there is none of that name.
+// size returns a file's length, or -1 if it does not exist.
 func (f files) size(name string) int64 {
 	name = name[strings.LastIndexByte(name, '/')+1:]
 	i, ok := slices.BinarySearchFunc(f, name,
@@ -68,14 +69,14 @@ func (f files) segments() (bases []kafka.Offset) {
 	return bases
 }
 
-// beyond reports whether there is anything behind a point.
-func (f files) beyond(at logstate.DurablePoint) bool {
+// extendBeyond reports whether the segments have data after a point.
+func (f files) extendBeyond(at logstate.DurablePoint) bool {
 	bases := f.segments()
 	return len(bases) > 0 && bases[len(bases)-1] > at.Base ||
 		f.size(filename.Of("", at.Base, filename.LogSuffix)) > at.Position
 }
 
-// needRepair reports whether a file of the log is not as long as it should be.
+// needRepair reports whether the size of a segment or index differs from the State.
 func (f files) needRepair(l *RecoveredLog) bool {
 	for _, s := range l.state.Segments {
 		if f.size(filename.Of("", s.Base, filename.LogSuffix)) != s.Size ||
@@ -91,11 +92,10 @@ func (f files) needRepair(l *RecoveredLog) bool {
 	return false
 }
 
-// openSegment opens a segment that has bytes known durable. What is behind them
-// stays for now: it is scanned, or written over by what the journal has, which
-// costs the file system less than if it had to find room for it again. settle
-// cuts off what is then left. Indexes that are missing or too short are made
-// again; recount has what is kept in memory worked out again.
+// openSegment opens a segment that is durable up to its restored size. It keeps any later bytes,
+// which are then scanned or overwritten by replay. Overwriting is cheaper than reallocating the
+// blocks, and syncRecovered truncates the rest. It rebuilds indexes that are missing or too short.
+// With recount, it recomputes the segment's timestamps.
 func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool) (err error) {
 	err = r.use(s)
 	if errors.Is(err, env.ErrNotExist) {
@@ -113,7 +113,7 @@ func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool
 		return err
 	}
 	if len(short) > 0 {
-		if r.stopped { // a crash can leave an index short, or a full disk before it
+		if r.stopped { // otherwise it is no corruption: a crash or a full disk can leave an index short
 			l.rebuilt = append(l.rebuilt, short...)
 		}
 		return s.RebuildIndexes(r.task, DefaultConfig().IndexIntervalBytes)
@@ -125,7 +125,7 @@ func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool
 	return errors.Join(s.Offsets.CloseIfIdle(), s.Times.CloseIfIdle())
 }
 
-// mustEndAt refuses a batch of the journal that does not follow the last one of the files.
+// mustEndAt fails unless a journaled batch directly follows the segment's last batch.
 func mustEndAt(s *segment.Segment, dir string, at logstate.Location) error {
 	if at.Base != s.Base || at.Position != s.Size || at.Offset < s.Next {
 		return fmt.Errorf("%w: %s: the journal has offset %d at byte %d of segment %d, but the files"+

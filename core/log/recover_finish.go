@@ -10,7 +10,8 @@ import (
 	"odradek/core/log/internal/logstate"
 )
 
-// finish makes a log's files durable and its state final.
+// finish syncs a log's files and computes its final State. A corrupt log stays offline, unless that
+// would lose journaled records: then recovery fails.
 func (r *recovery) finish(l *RecoveredLog) error {
 	if l.Err == nil {
 		l.Err = r.complete(l)
@@ -19,7 +20,7 @@ func (r *recovery) finish(l *RecoveredLog) error {
 		return nil
 	}
 	if l.chain != nil {
-		_ = l.chain.Close() // what was written to it does not count
+		_ = l.chain.Close() // the log stays offline, so errors do not matter
 	}
 	if fileio.IsDiskError(l.Err) || errors.Is(l.Err, ErrForeign) {
 		return l.Err
@@ -43,7 +44,7 @@ func (r *RecoveredLog) KnownEnd() (kafka.Offset, kafka.LeaderEpoch) {
 	return r.LogEndOffset(), r.LastLeaderEpoch()
 }
 
-// complete ends the recovery of a log that is well so far.
+// complete finishes a log that has no error so far.
 func (r *recovery) complete(l *RecoveredLog) error {
 	if !l.known {
 		return r.scanUnknown(l)
@@ -55,20 +56,20 @@ func (r *recovery) complete(l *RecoveredLog) error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkLeft(l, files); err != nil {
+	if err := r.checkUnmodified(l, files); err != nil {
 		return err
 	}
 	background := FlushPolicy(l.state.Policy) == Background
-	unsure := background &&
-		(files.beyond(l.state.Durable) || l.state.Durable.Offset != l.state.End.Offset)
-	if l.pending() || unsure || l.state.Deferred || files.needRepair(l) {
+	needsScan := background &&
+		(files.extendBeyond(l.state.Durable) || l.state.Durable.Offset != l.state.End.Offset)
+	if l.pending() || needsScan || l.state.Deferred || files.needRepair(l) {
 		if _, err := r.open(l); err != nil {
 			return err
 		}
 		l.touched = true
 	}
 	if background && l.chain != nil {
-		if err := r.scanBeyond(l, files); err != nil {
+		if err := r.scanUnsynced(l, files); err != nil {
 			return err
 		}
 	}
@@ -76,7 +77,7 @@ func (r *recovery) complete(l *RecoveredLog) error {
 		return err
 	}
 	if l.chain == nil {
-		if err := r.removeOthers(l, files); err != nil {
+		if err := r.removeOrphans(l, files); err != nil {
 			return err
 		}
 		*l.state = *l.live
@@ -89,14 +90,14 @@ func (r *recovery) complete(l *RecoveredLog) error {
 		return fmt.Errorf("%w: %s ends at offset %d, but the journal expects %d",
 			ErrCorrupt, l.Dir, l.chain.End(), l.live.End.Offset)
 	}
-	if err := r.removeOthers(l, files); err != nil {
+	if err := r.removeOrphans(l, files); err != nil {
 		return err
 	}
-	return r.settle(l)
+	return r.syncRecovered(l)
 }
 
-// settle makes an open log durable and writes down where it ends.
-func (r *recovery) settle(l *RecoveredLog) error {
+// syncRecovered truncates and syncs an opened log, records its final State and closes it.
+func (r *recovery) syncRecovered(l *RecoveredLog) error {
 	c := l.chain
 	for _, s := range c.Segments {
 		if err := r.use(s); err != nil {
@@ -109,12 +110,11 @@ func (r *recovery) settle(l *RecoveredLog) error {
 			s.MarkUnsynced()
 		}
 		if l.touched && s.Base >= l.state.Durable.Base {
-			s.MarkUnsynced() // written by the last run, perhaps not synced
+			s.MarkUnsynced() // the last run may not have synced it
 		}
 	}
-	// Under Durable every segment that the chain has is one whose name was durable
-	// before a State spoke of it, or was made just now. Otherwise it is what was
-	// found.
+	// Under Durable, each segment's name was synced before a State referred to it, or replay has just
+	// created the segment. Segments that were found by a scan may not be durable.
 	c.DirDirty = c.DirDirty || !l.known || FlushPolicy(l.state.Policy) == Background
 	if err := c.Sync(r.task); err != nil {
 		return err

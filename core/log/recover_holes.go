@@ -20,7 +20,7 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 		return nil // one of the entries belongs to a deleted topic whose log was missing
 	}
 	evidence := logholes.Log{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
-		RecoveryPoint: int64(l.kafkaLeft.recoveryPoint), Start: int64(l.kafkaLeft.logStartOffset)}
+		RecoveryPoint: int64(l.checkpointed.recoveryPoint), Start: int64(l.checkpointed.logStartOffset)}
 	for _, e := range list {
 		evidence.Files = append(evidence.Files, e.Name)
 	}

@@ -38,7 +38,7 @@ func (r *recovery) identify(
 	if _, known := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition}); known {
 		return id, false, err
 	}
-	for _, l := range r.namesakes(dir) {
+	for _, l := range r.logsNamed(dir) {
 		if l.isDeferred() && err != nil {
 			return l.Partition.Topic, false, nil // restoreDeferred writes the file
 		}
@@ -61,8 +61,8 @@ func (r *recovery) identify(
 	return id, corrupt, nil
 }
 
-// namesakes returns the logs in the journal that have a directory name.
-func (r *recovery) namesakes(dir string) []*RecoveredLog {
+// logsNamed returns the logs in the journal whose directory would have the given name.
+func (r *recovery) logsNamed(dir string) []*RecoveredLog {
 	if r.byName == nil {
 		r.byName = map[string][]*RecoveredLog{}
 		for id, l := range r.logs.Entries() {
@@ -80,7 +80,7 @@ func (r *recovery) namesakes(dir string) []*RecoveredLog {
 func (r *recovery) hasFilesOf(dir string, l *RecoveredLog) (bool, error) {
 	list, err := r.listFiles(dir)
 	if errors.Is(err, env.ErrNotExist) {
-		return false, nil // a link without a target
+		return false, nil // a dangling symbolic link
 	}
 	at := l.state.Durable.Location
 	if at.Base < l.bases[0] {

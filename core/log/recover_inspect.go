@@ -24,7 +24,7 @@ type inspector interface {
 	Inspect(t *task.Task, dirs []string, file string) (entries [][]env.Entry, contents [][]byte)
 }
 
-// inspection is what was read of a partition directory.
+// inspection is the listing and the partition.metadata of a directory.
 type inspection struct {
 	listing  files
 	metadata []byte
@@ -46,7 +46,7 @@ func (r *recovery) inspect(entries []env.Entry) map[string]inspection {
 	}
 	found := make(map[string]inspection, len(dirs))
 	calls := (len(dirs) + perCall - 1) / perCall
-	width := min(inspectionsMax, 2*r.finishedAtATime())
+	width := min(inspectionsMax, 2*r.concurrentLogs())
 	task.Each(r.task, "inspect directories", calls, width, func(t *task.Task, call int) {
 		part := dirs[call*perCall : min((call+1)*perCall, len(dirs))]
 		listings, contents := disk.Inspect(t, part, filename.PartitionMetadata)

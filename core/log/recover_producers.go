@@ -20,21 +20,21 @@ func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	if err != nil {
 		return err
 	}
-	at, whole := l.state.Durable.Location, true
+	at, contiguous := l.state.Durable.Location, true
 	for _, base := range list.segments() {
 		if base < at.Base || base >= first {
 			continue
 		}
 		if base > at.Base {
-			whole = whole && base == at.Offset
+			contiguous = contiguous && base == at.Offset
 			at = logstate.Location{Base: base, Offset: at.Offset}
 		}
-		l.passed = append(l.passed, base)
-		if at, err = r.followProducers(l, at); err != nil {
+		l.replayedDeleted = append(l.replayedDeleted, base)
+		if at, err = r.replayProducers(l, at); err != nil {
 			return err
 		}
 	}
-	if whole && at.Offset == first {
+	if contiguous && at.Offset == first {
 		return nil
 	}
 	// Batches are missing, as after a power loss, and may have had newer epochs. An outdated last
@@ -43,9 +43,9 @@ func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	return r.producersAt(l, first)
 }
 
-// followProducers applies the producers and epochs of a segment's batches from a place on, and
-// returns the place behind the last one that is whole.
-func (r *recovery) followProducers(
+// replayProducers applies a segment's batches from a location on to the producer state and the
+// leader epochs. It returns the end of the last intact batch.
+func (r *recovery) replayProducers(
 	l *RecoveredLog, at logstate.Location,
 ) (logstate.Location, error) {
 	file, err := r.disk.Open(filename.Of(l.Dir, at.Base, filename.LogSuffix))
@@ -73,10 +73,9 @@ func (r *recovery) followProducers(
 	return at, file.Close()
 }
 
-// producersAt makes a log's producers what they were when the segment with that
-// base was begun: the batches before it have gone, and were not journaled.
-// Without a snapshot nothing is known of them, which is better than something
-// old: a producer that is not known may begin anywhere.
+// producersAt loads the producer state from the snapshot at a segment's base offset, when the
+// earlier batches are deleted and were not journaled. Without a snapshot the state is empty. That
+// is safer than an outdated state, because an unknown producer may start at any sequence.
 func (r *recovery) producersAt(l *RecoveredLog, base kafka.Offset) (err error) {
 	l.live.Producers, err = producer.LoadSnapshot(r.task, r.disk, l.Dir, base)
 	return err

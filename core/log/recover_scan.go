@@ -19,7 +19,7 @@ import (
 	"odradek/internal/base/logholes"
 )
 
-// readDirectories finds out which directory is whose.
+// readDirectories matches the entries of the log directory to logs.
 func (r *recovery) readDirectories() error {
 	entries, err := r.disk.List("")
 	if err != nil {
@@ -56,7 +56,7 @@ func (r *recovery) readDirectories() error {
 	return nil
 }
 
-// readDeleted takes note that a log's directory was renamed for deletion.
+// readDeleted marks a log as deleted if its directory was renamed for deletion.
 func (r *recovery) readDeleted(dir string) error {
 	id, err := textfile.ReadMetadata(r.task, r.disk, dir)
 	if err != nil {
@@ -71,15 +71,15 @@ func (r *recovery) readDeleted(dir string) error {
 	if l == nil || l.Dir != "" || l.isDeferred() {
 		return nil
 	}
-	// A partition may have moved away and come back. Then the number that uniqueName has put into the
-	// name is from before the log was made. Kafka's are too long for one.
+	// If the partition was reassigned away and back, the number from uniqueName is older than the
+	// log's incarnation. Kafka's unique IDs do not fit into 64 bits.
 	unique, err := strconv.ParseUint(strings.TrimSuffix(dir[dot+1:], filename.DeleteSuffix), 16, 64)
 	l.deleted = l.deleted || err != nil || unique > l.state.Incarnation
 	return nil
 }
 
-// readDirectory finds the log of a directory; it renames those that a creation
-// or a deletion left unfinished, and reports whether it did.
+// readDirectory matches a directory to its log. It renames the directory of an unfinished creation
+// or deletion for removal, and reports whether it did.
 func (r *recovery) readDirectory(
 	dir, topic string, partition kafka.Partition, seen inspection,
 ) (renamed bool, err error) {
@@ -89,11 +89,11 @@ func (r *recovery) readDirectory(
 	case textfile.IsMissingOrMalformed(err):
 		empty, err := r.hasNoData(dir)
 		if errors.Is(err, env.ErrNotExist) {
-			empty, err = false, nil // a link, and what it leads to is not there
+			empty, err = false, nil // a dangling symbolic link
 		}
 		if err != nil || empty {
 			if err == nil {
-				err = r.doom(dir)
+				err = r.renameForRemoval(dir)
 			}
 			return empty, err
 		}
@@ -112,7 +112,7 @@ func (r *recovery) readDirectory(
 		r.found.Strays = append(r.found.Strays, dir)
 		return false, nil
 	case l.deleted:
-		return true, r.doom(dir)
+		return true, r.renameForRemoval(dir)
 	}
 	l.Dir, l.Topic, l.listing = dir, topic, seen.listing
 	r.transactional = r.transactional || topic == transactionTopic
@@ -133,33 +133,32 @@ func (r *recovery) hasNoData(dir string) (bool, error) {
 	return true, err
 }
 
-// doom renames a directory so that it is removed.
-func (r *recovery) doom(dir string) error {
+// renameForRemoval gives a directory a -delete name, and adds it to Leftovers.
+func (r *recovery) renameForRemoval(dir string) error {
 	topic, partition, _ := filename.ParseDir(dir)
 	for n := 0; ; n++ {
-		doomed := filename.ExtendedDir(topic, partition,
+		renamed := filename.ExtendedDir(topic, partition,
 			fmt.Sprintf(".unfinished%d%s", n, filename.DeleteSuffix))
-		_, err := r.disk.List(doomed)
+		_, err := r.disk.List(renamed)
 		if err == nil {
-			continue // an earlier start got no further
+			continue // left by an interrupted startup
 		}
 		if !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
-		r.found.Leftovers = append(r.found.Leftovers, doomed)
-		return r.disk.Rename(dir, doomed)
+		r.found.Leftovers = append(r.found.Leftovers, renamed)
+		return r.disk.Rename(dir, renamed)
 	}
 }
 
-// removeOthers removes files that are no part of the log: segments that were
-// begun and never committed, ones that were on their way out, half-written
-// replacements.
-func (r *recovery) removeOthers(l *RecoveredLog, list files) error {
+// removeOrphans removes the files that are not part of the log: uncommitted segments, deleted
+// segments and temporary files.
+func (r *recovery) removeOrphans(l *RecoveredLog, list files) error {
 	for _, e := range list {
-		if l.owns(e.Name) {
+		if l.keepsFile(e.Name) {
 			continue
 		}
-		// A .txnindex may have gone already: see retraceTransactions.
+		// retraceTransactions may already have removed a .txnindex.
 		if err := fileio.RemoveIfExists(r.disk, l.Dir+"/"+e.Name); err != nil {
 			return err
 		}
@@ -167,9 +166,8 @@ func (r *recovery) removeOthers(l *RecoveredLog, list files) error {
 	return nil
 }
 
-// owns reports whether a file belongs to the log as it is now, or is none of
-// our business.
-func (l *RecoveredLog) owns(name string) bool {
+// keepsFile reports whether a file is part of the recovered log, or is of an unknown kind.
+func (l *RecoveredLog) keepsFile(name string) bool {
 	for _, suffix := range []string{filename.LogSuffix, filename.IndexSuffix,
 		filename.TimeIndexSuffix} {
 		if base, ok := filename.Parse(name, suffix); ok {
@@ -180,7 +178,7 @@ func (l *RecoveredLog) owns(name string) bool {
 		return l.hasTransactionIndex(base)
 	}
 	if offset, ok := filename.Parse(name, filename.SnapshotSuffix); ok {
-		// One of a segment's start, or of a clean shutdown just now.
+		// Keep the snapshots of rolls, and that of the last clean shutdown.
 		return l.hasSegment(offset) || offset == l.live.End.Offset
 	}
 	return !strings.HasSuffix(name, ".tmp") && !strings.HasSuffix(name, filename.CleanedSuffix) &&
@@ -188,7 +186,7 @@ func (l *RecoveredLog) owns(name string) bool {
 }
 
 func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
-	if slices.Contains(l.passed, base) {
+	if slices.Contains(l.replayedDeleted, base) {
 		return true
 	}
 	if l.chain == nil {
@@ -199,24 +197,23 @@ func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
 		func(s *segment.Segment) bool { return s.Base == base })
 }
 
-// scanBeyond takes into a log what its files have behind what is durable: it is
-// all there is of a log whose appends are not journaled. The first batch that
-// is not whole ends it, as in Kafka.
-func (r *recovery) scanBeyond(l *RecoveredLog, list files) error {
+// scanUnsynced recovers the batches after the durable point of a log whose appends are not
+// journaled. As in Kafka, the log ends at the first incomplete or invalid batch.
+func (r *recovery) scanUnsynced(l *RecoveredLog, list files) error {
 	c := l.chain
-	whole, err := r.scanSegment(l, c.Active())
+	intact, err := r.scanSegment(l, c.Active())
 	if err != nil {
 		return err
 	}
 	for _, base := range list.segments() {
-		if !whole || base <= c.Active().Base {
+		if !intact || base <= c.Active().Base {
 			continue
 		}
 		if base < c.End() {
-			continue // left over from a roll that found the disk full
+			continue // left by a roll that failed on a full disk
 		}
 		if base > c.End() {
-			break // the end of the segment before was lost
+			break // the end of the previous segment was lost
 		}
 		s := segment.New(r.files, l.Dir, base)
 		if _, err := r.openForScan(s); err != nil {
@@ -224,14 +221,13 @@ func (r *recovery) scanBeyond(l *RecoveredLog, list files) error {
 		}
 		c.Active().Seal()
 		c.Segments = append(c.Segments, s)
-		if whole, err = r.scanSegment(l, s); err != nil {
+		if intact, err = r.scanSegment(l, s); err != nil {
 			return err
 		}
 	}
 	if c.End() < l.live.LogStartOffset {
-		// What survived ends before what may be read begins: go on from there.
-		// The old segments stay, wholly below the start, for retention to
-		// remove: this recovery may itself be cut short, and come again.
+		// The surviving records end below the log start offset, so continue from there. Leave the old
+		// segments to retention, because a crash may repeat this recovery.
 		if _, err := c.Add(l.live.LogStartOffset); err != nil {
 			return err
 		}
@@ -242,7 +238,7 @@ func (r *recovery) scanBeyond(l *RecoveredLog, list files) error {
 	return nil
 }
 
-// openForScan opens a segment of which nothing is known, with empty indexes.
+// openForScan opens a segment without a State, and empties its indexes.
 func (r *recovery) openForScan(s *segment.Segment) (size int64, err error) {
 	if err := r.use(s); err != nil {
 		return 0, err
@@ -253,9 +249,9 @@ func (r *recovery) openForScan(s *segment.Segment) (size int64, err error) {
 	return s.File.Size(), nil
 }
 
-// scanSegment takes in the batches of a segment behind its size, and cuts off
-// what follows the last whole one. It reports whether nothing was cut.
-func (r *recovery) scanSegment(l *RecoveredLog, s *segment.Segment) (whole bool, err error) {
+// scanSegment adds the batches after a segment's known size, and truncates the file after the last
+// intact one. It reports whether nothing was truncated.
+func (r *recovery) scanSegment(l *RecoveredLog, s *segment.Segment) (intact bool, err error) {
 	if err := r.use(s); err != nil {
 		return false, err
 	}
@@ -278,26 +274,26 @@ func (r *recovery) scanSegment(l *RecoveredLog, s *segment.Segment) (whole bool,
 	return true, nil
 }
 
-// scanUnknown recovers a log that no journal knows: one that Kafka has written,
-// or one whose journal was removed. All of it is read. Damage below Kafka's
-// recovery point, or in front of a later segment, is no torn tail.
+// scanUnknown recovers a log without a State by reading all of it. Either Kafka wrote the log, or
+// its journal was removed. An invalid batch below Kafka's recovery point, or before the last
+// segment, is corruption rather than a torn write.
 func (r *recovery) scanUnknown(l *RecoveredLog) error {
-	l.kafkaLeft = r.found.kafka.left(l.Topic, l.Partition)
-	l.kafkaLeft.unsure = !r.found.Clean
+	l.checkpointed = r.found.kafka.left(l.Topic, l.Partition)
+	l.checkpointed.unclean = !r.found.Clean
 	if s := r.formerMetadata(l.Partition); s != nil {
-		l.kafkaLeft.logStartOffset, l.kafkaLeft.recoveryPoint = s.LogStartOffset, s.End.Offset
+		l.checkpointed.logStartOffset, l.checkpointed.recoveryPoint = s.LogStartOffset, s.End.Offset
 	}
-	start := l.kafkaLeft.logStartOffset
+	start := l.checkpointed.logStartOffset
 	list, err := r.listFiles(l.Dir)
 	if err != nil {
 		return err
 	}
-	if err := list.mustBeWhole(l.Dir); err != nil {
+	if err := list.checkNoKafkaSwap(l.Dir); err != nil {
 		return err
 	}
 	c := segment.NewChain(r.files, l.Dir)
 	l.chain, l.touched = &c, true
-	bases, err := r.dropDeleted(l, list.segments(), start)
+	bases, err := r.removeBelowStart(l, list.segments(), start)
 	if err != nil {
 		return err
 	}
@@ -313,7 +309,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 			return err
 		}
 	}
-	if known := r.before[l.Partition]; known != nil {
+	if known := r.stale[l.Partition]; known != nil {
 		l.live.Producers.MergeOlderBatches(&known.Producers)
 	}
 	if err := r.readEpochs(l); err != nil {
@@ -322,16 +318,16 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if err := r.checkScannedMetadata(l); err != nil {
 		return err
 	}
-	if err := r.takeTransactionIndexes(l, list); err != nil {
+	if err := r.adoptTransactionIndexes(l, list); err != nil {
 		return err
 	}
-	l.live.Topic, l.live.FirstDirty = l.Topic, l.kafkaLeft.firstDirty
+	l.live.Topic, l.live.FirstDirty = l.Topic, l.checkpointed.firstDirty
 	l.live.LogStartOffset = max(c.Segments[0].Base, min(start, c.End()))
 	l.state.Durable.Base = c.Segments[0].Base
-	if err := r.settle(l); err != nil {
+	if err := r.syncRecovered(l); err != nil {
 		return err
 	}
-	return r.removeDeleted(l, list)
+	return r.removeKafkaDeleted(l, list)
 }
 
 // scanSegments reads the segments of a log without a State into its chain.
@@ -352,11 +348,11 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 		}
 		if size == 0 && len(c.Segments) > 0 && base < c.End() {
 			_ = s.CloseFiles() // they are empty
-			continue           // left over from a roll that found the disk full
+			continue           // left by a roll that failed on a full disk
 		}
 		c.Segments = append(c.Segments, s)
 		more := i+1 < len(bases)
-		keyless, err := r.scanSegmentKeeping(l, s, size, more)
+		keyless, err := r.scanAdopted(l, s, size, more)
 		if err != nil {
 			return nil, err
 		}
@@ -369,9 +365,9 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 	return scanned, nil
 }
 
-// removeDeleted removes segments that Kafka has deleted and not yet removed when it
-// stopped, which it does file.delete.delay.ms later or at its next start.
-func (r *recovery) removeDeleted(l *RecoveredLog, list files) error {
+// removeKafkaDeleted removes the .deleted files that Kafka would have removed after
+// file.delete.delay.ms or at its next startup.
+func (r *recovery) removeKafkaDeleted(l *RecoveredLog, list files) error {
 	for _, e := range list {
 		if strings.HasSuffix(e.Name, filename.KafkaDeletedSuffix) {
 			if err := r.disk.Remove(l.Dir + "/" + e.Name); err != nil {
@@ -382,9 +378,9 @@ func (r *recovery) removeDeleted(l *RecoveredLog, list files) error {
 	return nil
 }
 
-// dropDeleted removes the segments that are wholly below where the log starts. They
-// were on their way out when the node stopped, and nobody made them durable.
-func (r *recovery) dropDeleted(
+// removeBelowStart removes the segments that are entirely below the log start offset. They were
+// awaiting removal when the node stopped, and may never have been synced.
+func (r *recovery) removeBelowStart(
 	l *RecoveredLog, bases []kafka.Offset, start kafka.Offset,
 ) ([]kafka.Offset, error) {
 	for len(bases) > 1 && bases[1] <= start {
@@ -398,9 +394,9 @@ func (r *recovery) dropDeleted(
 	return bases, nil
 }
 
-// scanSegmentKeeping is scanSegment for a log of which some is known to have
-// been durable: it cuts nothing of that off. keyless describes the first batch.
-func (r *recovery) scanSegmentKeeping(
+// scanAdopted is scanSegment for a log without a State. It fails instead of truncating below the
+// recovery point, or if more segments follow. keyless reports whether the first record has no key.
+func (r *recovery) scanAdopted(
 	l *RecoveredLog, s *segment.Segment, size int64, more bool,
 ) (keyless bool, err error) {
 	reader := batchfile.Reader{File: s.File, End: size, Task: r.task}
@@ -417,7 +413,7 @@ func (r *recovery) scanSegmentKeeping(
 			if old := reader.LegacyMessage(s.Size); old != nil {
 				return false, fmt.Errorf("%s at %d: %w", s.Name, s.Size, old)
 			}
-			if fileio.IsDiskError(err) || more || s.Next < l.kafkaLeft.recoveryPoint {
+			if fileio.IsDiskError(err) || more || s.Next < l.checkpointed.recoveryPoint {
 				return false, batchfile.WrapError(s.Name, s.Size, err)
 			}
 			return keyless, s.File.Truncate(s.Size)

@@ -12,12 +12,11 @@ import (
 	"odradek/core/log/internal/textfile"
 )
 
-// finishSwaps gives the files of segments that a State has put into logs their own
-// names, where the last run did not get so far.
+// finishSwaps completes the renames of swaps that were committed before a crash.
 func (r *recovery) finishSwaps() error {
 	for _, l := range r.logs.Entries() {
 		if l.Dir == "" || l.deleted || len(l.state.Swapping) == 0 {
-			continue // nothing was swapped, or there is nothing to swap in
+			continue
 		}
 		if err := r.finishSwap(l); err != nil {
 			return err
@@ -33,7 +32,7 @@ func (r *recovery) finishSwap(l *RecoveredLog) error {
 	}
 	for _, base := range l.state.Swapping {
 		if base < l.bases[0] {
-			continue // it has gone since, below where the log starts
+			continue // retention has deleted it since
 		}
 		for _, suffix := range []string{filename.TransactionIndexSuffix, filename.TimeIndexSuffix,
 			filename.IndexSuffix, filename.LogSuffix} {
@@ -44,13 +43,13 @@ func (r *recovery) finishSwap(l *RecoveredLog) error {
 					return err
 				}
 			} else if suffix == filename.LogSuffix && list.size(name) != l.state.SizeOf(base) {
-				// Neither the new file nor what it would have become is there.
+				// The compacted file exists under neither name.
 				l.Err = fmt.Errorf("%w: %s is missing, and %s has %d bytes instead of %d",
 					ErrCorrupt, cleaned, name, list.size(name), l.state.SizeOf(base))
 			}
 		}
 	}
-	// Also when nothing was renamed: that may have been done and not be durable.
+	// Sync even without a rename here: the last run's renames may not be durable.
 	if err := r.disk.SyncDir(r.task, l.Dir); err != nil {
 		return err
 	}
@@ -58,9 +57,9 @@ func (r *recovery) finishSwap(l *RecoveredLog) error {
 	return nil
 }
 
-// mustBeWhole refuses a directory that Kafka has left in the middle of a compaction:
-// some of its records are in files that only Kafka gives their names.
-func (f files) mustBeWhole(dir string) error {
+// checkNoKafkaSwap rejects a directory in which Kafka was killed during a swap. Some records are
+// then in .swap files, which only Kafka can rename correctly.
+func (f files) checkNoKafkaSwap(dir string) error {
 	for _, e := range f {
 		if strings.HasSuffix(e.Name, filename.KafkaSwapSuffix) {
 			return fmt.Errorf("%w: %s/%s: Kafka was killed during compaction; start Kafka on this"+
@@ -71,9 +70,9 @@ func (f files) mustBeWhole(dir string) error {
 	return nil
 }
 
-// readEpochs takes leader-epoch-checkpoint in where no journal knows a log: compaction
-// may have taken the batches with which an epoch began. A file that can't be read, or
-// speaks of something else than the batches do, is passed over.
+// readEpochs loads leader-epoch-checkpoint for a log without a State, because compaction may have
+// removed the first batches of an epoch. It ignores a file that is malformed or contradicts the
+// batches.
 func (r *recovery) readEpochs(l *RecoveredLog) error {
 	name := l.Dir + "/" + filename.LeaderEpochs
 	text, err := textfile.Read(r.task, r.disk, name)

@@ -10,14 +10,14 @@ import (
 	"odradek/core/task"
 )
 
-// Recovery puts nothing into .txnindex files: what a State, and the batches after it, say
-// beyond them is in state.aborted, and goes there with the first checkpoint of the opened log.
+// Recovery does not append to .txnindex files. It collects the missing transactions, from the State
+// and the later batches, in State.Aborted. The first checkpoint of the opened log writes them.
 
-// transactionTopic is where Kafka's transaction coordinators write: without that topic nobody
-// has ever written a transaction to the log directory.
+// transactionTopic is the transaction coordinators' topic. A log directory without it is assumed to
+// have no transactions.
 const transactionTopic = "__transaction_state"
 
-// hasTransactionIndex reports whether the segment of that base has a .txnindex.
+// hasTransactionIndex reports whether the segment with a base offset should have a .txnindex.
 func (l *RecoveredLog) hasTransactionIndex(base kafka.Offset) bool {
 	if l.chain == nil {
 		return slices.ContainsFunc(l.live.Segments,
@@ -27,8 +27,8 @@ func (l *RecoveredLog) hasTransactionIndex(base kafka.Offset) bool {
 		func(s *segment.Segment) bool { return s.Base == base && s.Aborted.Count() > 0 })
 }
 
-// retraceTransactions finds the transactions of a log by reading all of it, where an earlier
-// version of this program passed over them.
+// retraceTransactions rebuilds the transaction state from all batches, if the log's State is of a
+// version that did not track transactions.
 func (r *recovery) retraceTransactions(l *RecoveredLog) error {
 	if l.state.Version == 0 || l.state.Version >= logstate.FirstTransactionalVersion ||
 		!r.transactional {
@@ -57,8 +57,8 @@ func (r *recovery) retrace(l *RecoveredLog) error {
 	return nil
 }
 
-// traceTransactions reads some segments from a log's first one on. It returns the transactions
-// that were aborted in there, in the order of their end markers, and the producers at their end.
+// traceTransactions scans a log's segments. It returns the aborted transactions in the order of
+// their markers, and the final producer state.
 //
 //sim:unreached only retrace calls it
 func traceTransactions(
@@ -82,10 +82,9 @@ func traceTransactions(
 	return found, known, nil
 }
 
-// takeTransactionIndexes checks the .txnindex files of a log that no journal knows, and that was
-// read as a whole. One that has exactly the transactions of the log stays. Others are removed, and
-// written again at the first checkpoint.
-func (r *recovery) takeTransactionIndexes(l *RecoveredLog, list files) error {
+// adoptTransactionIndexes checks the .txnindex files of a log without a State against the scan. It
+// keeps those that match exactly, and removes the others, which the first checkpoint rewrites.
+func (r *recovery) adoptTransactionIndexes(l *RecoveredLog, list files) error {
 	rest := l.live.Aborted
 	l.live.Aborted = nil
 	for i, s := range l.chain.Segments {
@@ -107,6 +106,6 @@ func (r *recovery) takeTransactionIndexes(l *RecoveredLog, list files) error {
 		}
 		l.live.Aborted = append(l.live.Aborted, found...)
 	}
-	l.live.Producers.MarkReplicated() // the highWatermark begins at the log's end
+	l.live.Producers.MarkReplicated() // the high watermark starts at the log end offset
 	return nil
 }

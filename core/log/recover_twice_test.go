@@ -13,12 +13,12 @@ import (
 	"odradek/core/task"
 )
 
-// Recovery reads the journal more than once: what it saw at first and not later
-// was acknowledged, so it must not go on as if it had never been.
-func TestAJournalThatRotsBetweenTwoReadings(t *testing.T) {
+// Recovery reads the journal twice. An entry that only the first read returns was acknowledged, so
+// recovery must fail.
+func TestJournalCorruptedBetweenReads(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
-		for range 40 { // more than one file, so that nothing is kept from one reading to the next
+		for range 40 { // fill more than one file, so that the second read is not served from memory
 			end := mustAppend(t, l, records(2, 300, 1), 0).LastOffset + 1
 			if err := l.AwaitFlushed(tt, end, kafka.Never); err != nil {
 				t.Error(err)
@@ -31,10 +31,10 @@ func TestAJournalThatRotsBetweenTwoReadings(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := len(bytes) - env.BlockSize
-	for bytes[last+1] == 0 { // the magic begins with a zero
+	for bytes[last+1] == 0 { // the magic starts with a zero byte
 		last -= env.BlockSize
 	}
-	// recovered tells how often the file was read, and damages it at a reading.
+	// recovered corrupts the file at the given read, and returns the number of reads.
 	recovered := func(damaged int) (readings int, err error) {
 		again := disk.Kill()
 		again.Before = func(op disktest.Op) error {
@@ -57,9 +57,9 @@ func TestAJournalThatRotsBetweenTwoReadings(t *testing.T) {
 	}
 }
 
-// A process that cuts a log and is killed has removed segments only from the page cache. If they
-// came back with a later loss of power, they would be taken for somebody else's records.
-func TestRecoveryMakesTheRemovalsOfACutDurable(t *testing.T) {
+// After a process kill, the segment removals of a truncation may not be durable. If a later power
+// loss restored them, they would look like another program's records.
+func TestRecoverySyncsRemovalsOfTruncation(t *testing.T) {
 	disk, dir := disktest.New(), ""
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
 		dir = l.Dir()

@@ -9,8 +9,7 @@ import (
 	"odradek/core/task"
 )
 
-// Whoever deletes a topic does not wait until a checkpoint has made all of its files
-// durable: there may be thousands of them, and nobody wants them any more.
+// Remove does not wait for a checkpoint to sync the log's files, of which there may be thousands.
 func TestRemoveDoesNotWaitForACheckpoint(t *testing.T) {
 	const rolls = 100
 	disk := disktest.New()
@@ -47,7 +46,7 @@ func TestRemoveDoesNotWaitForACheckpoint(t *testing.T) {
 			tt.Yield()
 		}
 		if after > 1 {
-			t.Errorf("%d files were synced after the removal had begun, want the one on its way", after)
+			t.Errorf("%d files were synced after the removal had begun, want at most 1", after)
 		}
 		if err := l.Checkpoint(tt); err != nil {
 			t.Error(err)

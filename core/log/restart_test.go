@@ -15,8 +15,8 @@ import (
 	"odradek/core/task"
 )
 
-// What is appended while a log is closed is on disk like the rest: the journal that had it is gone.
-func TestAnAppendDuringAClose(t *testing.T) {
+// A batch that is appended during Close is synced too, because the journal is then removed.
+func TestAppendDuringClose(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		mustAppend(t, l, records(3, 100, 1), 0)
@@ -40,9 +40,8 @@ func TestAnAppendDuringAClose(t *testing.T) {
 	})
 }
 
-// A restart reads the journal, and nothing of the logs themselves, however the
-// last run ended.
-func TestARestartReadsNoLog(t *testing.T) {
+// After any kind of crash, a restart reads the journal but no segment.
+func TestRestartReadsNoSegment(t *testing.T) {
 	const partitions = 60
 	disk := disktest.New()
 	var ends []kafka.Offset
@@ -90,9 +89,9 @@ func TestARestartReadsNoLog(t *testing.T) {
 	}
 }
 
-// What the files have beyond the journal is no part of the log, and goes: it was
-// never committed, and a tool that reads the files would take it for records.
-func TestARestartCutsOffWhatWasNotCommitted(t *testing.T) {
+// Recovery truncates bytes that the journal has not committed, because a tool that reads the files
+// would treat them as records.
+func TestRestartTruncatesUncommittedData(t *testing.T) {
 	disk := disktest.New()
 	var killed *disktest.Disk
 	committed := records(1, 900, 1)
@@ -101,12 +100,12 @@ func TestARestartCutsOffWhatWasNotCommitted(t *testing.T) {
 		if err := l.AwaitFlushed(tt, l.LogEndOffset(), kafka.Never); err != nil {
 			t.Fatal(err)
 		}
-		mustAppend(t, l, records(1, 7000, 2), 0) // too large to wait for the turn's end
+		mustAppend(t, l, records(1, 7000, 2), 0) // too large to be buffered
 		killed = disk.Kill()
 	})
 	const name = "orders-0/00000000000000000000.log"
 	if before, err := killed.Bytes(name); err != nil || len(before) <= len(committed) {
-		t.Fatalf("%d bytes after the kill, %v: the test has nothing to cut off", len(before), err)
+		t.Fatalf("%d bytes after the kill, %v: the test has nothing to truncate", len(before), err)
 	}
 	withLog(t, killed, tiny(), func(_ *task.Task, _ *node, l *log.Log) {
 		after, err := killed.Bytes(name)
@@ -117,9 +116,9 @@ func TestARestartCutsOffWhatWasNotCommitted(t *testing.T) {
 	})
 }
 
-// The number of shards may change from run to run: a log's entries are found in
-// whichever journal they are.
-func TestShardsComeAndGo(t *testing.T) {
+// The number of shards may change between runs. Recovery finds a log's entries in any shard's
+// journal.
+func TestShardCountChanges(t *testing.T) {
 	disk := disktest.New()
 	want := map[int][]string{}
 	for run, shards := range []int{3, 1, 2, 5, 1} {
@@ -142,7 +141,7 @@ func TestShardsComeAndGo(t *testing.T) {
 					t.Fatal(err)
 				}
 				homes = append(homes, log.NewHome(&env.World{Disk: disk, Loop: loop,
-					Clock: &clock{}, Random: &counterRandom{}, Beside: atOnce}, j))
+					Clock: &clock{}, Random: &counterRandom{}, Beside: runInline}, j))
 			}
 			for i := range 7 {
 				n := &node{recovered: recovered, home: homes[i%shards]}
@@ -171,16 +170,16 @@ func TestShardsComeAndGo(t *testing.T) {
 	}
 }
 
-// left is a directory of which something has changed since the node was stopped.
-type left struct {
+// foreignWriteTest is a directory that another program has written to since a clean shutdown.
+type foreignWriteTest struct {
 	name string
-	// since is what happened: journal has the files of the run's journal.
-	since func(t *testing.T, disk *disktest.Disk, journal map[string][]byte)
-	// refused is what the start then has to say.
-	refused string
+	// change modifies the directory. journal has the files of the last run's journal.
+	change func(t *testing.T, disk *disktest.Disk, journal map[string][]byte)
+	// wantErr is expected in the error of Recover. It is empty if the startup succeeds.
+	wantErr string
 }
 
-func leftTests() []left {
+func foreignWriteTests() []foreignWriteTest {
 	const marker = ".kafka_cleanshutdown"
 	kafka := func(t *testing.T, disk *disktest.Disk, _ map[string][]byte) {
 		put(t, disk, marker, []byte(`{"version":0,"brokerEpoch":99}`))
@@ -208,38 +207,38 @@ func leftTests() []left {
 			}
 		}
 	}
-	return []left{
+	return []foreignWriteTest{
 		{"Kafka was stopped", kafka, ""},
 		{"Kafka was killed", remove(marker), ""},
 		{"Kafka was stopped, and the journal put back", all(kafka, putBack), ""},
 		{"Kafka was killed, and the journal put back", all(remove(marker), putBack), ""},
-		// What a stop by the first release leaves has the journal, and no states.
+		// A shutdown of the first release leaves the journal, and no saved States.
 		{"Kafka was stopped, and only the journal is left",
 			all(kafka, remove("odradek.log-states"), putBack), "remove journal to recover"},
 		{"it was neither Kafka nor this node", all(), "remove odradek.log-states to recover"},
 	}
 }
 
-// Something has written to a directory that was stopped in good order. What Kafka wrote is
-// taken in. Where it looks like the rest of a crash, the start is refused, and without what the
-// node knew everything is there.
-func TestSomebodyElseHasWritten(t *testing.T) {
+// Recovery adopts records that Kafka has appended since a clean shutdown. If they look like the
+// leftovers of a crash instead, it fails, and succeeds with all records once the saved States are
+// removed.
+func TestForeignWrite(t *testing.T) {
 	for _, file := range []string{"orders-0/00000000000000000000.log",
 		"orders-0/00000000000000000003.log"} {
-		for _, test := range leftTests() {
-			t.Run(test.name+" "+file, func(t *testing.T) { writtenSince(t, test, file) })
+		for _, test := range foreignWriteTests() {
+			t.Run(test.name+" "+file, func(t *testing.T) { testForeignWrite(t, test, file) })
 		}
 	}
 }
 
-func writtenSince(t *testing.T, test left, name string) {
+func testForeignWrite(t *testing.T, test foreignWriteTest, name string) {
 	disk := disktest.New()
 	journal := map[string][]byte{}
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		mustAppend(t, l, records(3, 300, 1000), 1)
 		disk.Before = func(op disktest.Op) error {
 			if op.Kind == "rename" && op.Name == "odradek.log-states.new" {
-				keep(t, disk.Kill(), "journal", journal)
+				saveFiles(t, disk.Kill(), "journal", journal)
 			}
 			return nil
 		}
@@ -263,11 +262,11 @@ func writtenSince(t *testing.T, test left, name string) {
 		}
 	})
 	disk = disk.Kill()
-	test.since(t, disk, journal)
-	if test.refused != "" {
+	test.change(t, disk, journal)
+	if test.wantErr != "" {
 		drive(task.NewLoop(0), 0, func(tt *task.Task) {
 			_, err := log.Recover(tt, disk)
-			if !errors.Is(err, log.ErrForeign) || !strings.Contains(err.Error(), test.refused) {
+			if !errors.Is(err, log.ErrForeign) || !strings.Contains(err.Error(), test.wantErr) {
 				t.Errorf("recovered: %v", err)
 			}
 		})
@@ -280,8 +279,8 @@ func writtenSince(t *testing.T, test left, name string) {
 	})
 }
 
-// keep keeps the files of a directory.
-func keep(t *testing.T, disk *disktest.Disk, dir string, files map[string][]byte) {
+// saveFiles copies the files of a directory into a map.
+func saveFiles(t *testing.T, disk *disktest.Disk, dir string, files map[string][]byte) {
 	entries, err := disk.List(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -293,9 +292,9 @@ func keep(t *testing.T, disk *disktest.Disk, dir string, files map[string][]byte
 	}
 }
 
-// Where the mark of a stop in good order is gone, logs are read anew. Their files may have a
-// producer's last batch alone, and yet it may send those before it again.
-func TestBatchesThatOnlyAStateHas(t *testing.T) {
+// Without the clean shutdown marker the logs are scanned. Their files may have only a producer's
+// last batch, but it may still retry earlier ones.
+func TestScanKeepsCachedBatchesOfStaleState(t *testing.T) {
 	disk := disktest.New()
 	config := log.DefaultConfig()
 	config.FileDeleteDelayMs = 0
@@ -333,8 +332,8 @@ func TestBatchesThatOnlyAStateHas(t *testing.T) {
 	})
 }
 
-// A log that is offline stays offline over restarts, with its files as they are.
-func TestAnOfflineLogStaysOffline(t *testing.T) {
+// An offline log stays offline across restarts, and its files are not changed.
+func TestOfflineLogStaysOffline(t *testing.T) {
 	disk := foreign(t)
 	if err := disk.Damage("orders-0/00000000000000000000.log", 700); err != nil {
 		t.Fatal(err)

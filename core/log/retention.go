@@ -15,12 +15,12 @@ import (
 	"odradek/core/task"
 )
 
-// CatchUp brings what was found up to the wall clock, before Begin writes it down.
+// CatchUp updates the recovered logs to the wall clock. Call it before Begin.
 //
-// Segments of which nobody knows when they were made count as made now: retention.ms
-// counts from there when their records have no timestamps, and would else take them at
-// once. Producers that have expired are forgotten in logs that no journal knows, where all
-// that ever wrote were found; of other logs they go at the next RetentionSteps.
+// A segment with an unknown creation time counts as created now. Otherwise retention.ms would
+// immediately delete one whose records have no timestamps. CatchUp also expires the producers of
+// logs without a State, whose scan found every producer that ever wrote. RetentionStep expires
+// those of other logs.
 func (r *Recovered) CatchUp(now kafka.Timestamp, producerExpirationMs int64) {
 	for _, l := range r.Logs {
 		if l.Err != nil {
@@ -37,45 +37,45 @@ func (r *Recovered) CatchUp(now kafka.Timestamp, producerExpirationMs int64) {
 }
 
 const (
-	// segmentsPerStep is how many segments a RetentionStep lets go of.
+	// segmentsPerStep is the maximum number of segments that one RetentionStep deletes.
 	segmentsPerStep = 8
-	// producersPerStep is how many producers a RetentionStep looks at.
+	// producersPerStep is the maximum number of producers that one RetentionStep checks.
 	producersPerStep = 1024
 )
 
-// doomedSegment is a segment that is no part of the log any more.
-type doomedSegment struct {
+// obsoleteSegment is a segment that is no longer part of the log, and whose files await removal.
+type obsoleteSegment struct {
 	segment *segment.Segment
-	// replaced is set when another segment has taken its place, and the names of its
-	// files: only its own handles are left to go.
+	// replaced is set if a swap or move has taken care of the files, so only the handles are left to
+	// close.
 	replaced bool
-	// after is the journal entry that must be durable first.
+	// after is the journal entry that must be committed first.
 	after journal.Sequence
 }
 
-// afterNextState is after for a segment that has to stay until a later State of its log. As long as
-// appends are not journaled, only the files say what producers have sent since the last State.
+// afterNextState is the value of after for a segment that must stay until the log's next State.
+// Under Background, only the segments record the producers' batches since the last State.
 const afterNextState = journal.Sequence(math.MaxUint64)
 
-// freeDoomed lets segments go once a State is durable that begins behind them.
-func (l *Log) freeDoomed(behind kafka.Offset, state journal.Sequence) {
-	for i := range l.doomed {
-		if one := &l.doomed[i]; one.after == afterNextState && one.segment.Base < behind {
+// releaseObsolete allows the removal of the obsolete segments below base once a State is committed.
+func (l *Log) releaseObsolete(base kafka.Offset, state journal.Sequence) {
+	for i := range l.obsolete {
+		if one := &l.obsolete[i]; one.after == afterNextState && one.segment.Base < base {
 			one.after = state
 		}
 	}
 }
 
-// movedStart is a move of the logStartOffset that is durable after an entry.
-type movedStart struct {
+// pendingStart is a new log start offset, which is durable once the entry after is committed.
+type pendingStart struct {
 	to    kafka.Offset
 	after journal.Sequence
 }
 
-// DeleteRecords moves logStartOffset up to before; records below it are gone
-// for readers at once, and for good when the journal has committed. An offset
-// that is not above logStartOffset changes nothing; one above logEndOffset is
-// ErrOutOfRange. The caller bounds it by the highWatermark. It does not wait.
+// DeleteRecords advances the log start offset to before. Earlier records become unreadable
+// immediately, and the deletion is durable after the next journal commit. It ignores an offset that
+// is not above the log start offset, and returns ErrOutOfRange for one above the log end offset.
+// The caller must limit it to the high watermark. It does not block.
 func (l *Log) DeleteRecords(before kafka.Offset) error {
 	if err := l.Failed(); err != nil {
 		return err
@@ -86,13 +86,13 @@ func (l *Log) DeleteRecords(before kafka.Offset) error {
 	if l.move.frozen {
 		l.logStartOffset = max(l.logStartOffset, before) // Move.Switch does the rest
 	} else if before > l.logStartOffset {
-		l.moveStart(before)
+		l.advanceStart(before)
 	}
 	return nil
 }
 
-// moveStart moves logStartOffset and lets go of what is wholly below it.
-func (l *Log) moveStart(to kafka.Offset) {
+// advanceStart advances the log start offset and deletes the segments that are entirely below it.
+func (l *Log) advanceStart(to kafka.Offset) {
 	assert.That(to >= l.logStartOffset && to <= l.logEndOffset,
 		"deleting records advances logStartOffset within the log")
 	l.logStartOffset = to
@@ -100,20 +100,20 @@ func (l *Log) moveStart(to kafka.Offset) {
 	l.notifyChange()
 	first := l.firstLive()
 	after := l.journalStart()
-	l.movedStarts = append(l.movedStarts, movedStart{to, after})
+	l.pendingStarts = append(l.pendingStarts, pendingStart{to, after})
 	if l.config.FlushPolicy == Background && first > 0 {
 		after = afterNextState
 		l.writer.RequestCheckpoint()
 	}
 	for _, s := range l.chain.Segments[:first] {
-		l.doomed = append(l.doomed, doomedSegment{segment: s, after: after})
+		l.obsolete = append(l.obsolete, obsoleteSegment{segment: s, after: after})
 	}
 	l.chain.Segments = slices.Delete(l.chain.Segments, 0, first)
 	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, 0, l.chain.Segments[0].Base)
 	l.sweepSoon()
 }
 
-// firstLive is the first segment that has something at or above logStartOffset.
+// firstLive returns the index of the segment that contains the log start offset.
 func (l *Log) firstLive() int {
 	first := 0
 	for first+1 < len(l.chain.Segments) && l.chain.Segments[first+1].Base <= l.logStartOffset {
@@ -122,22 +122,20 @@ func (l *Log) firstLive() int {
 	return first
 }
 
-// journalStart appends where the log starts, and with which segment.
+// journalStart appends a LogStart entry with the log start offset and its segment.
 func (l *Log) journalStart() journal.Sequence {
 	base := l.chain.Segments[l.firstLive()].Base
 	return l.writer.Append(journal.LogStart,
 		l.logStartOffset, kafka.Position(base), nil, l.logEndOffset)
 }
 
-// RetentionStep lets go of some segments that retention.ms, retention.bytes or
-// logStartOffset no longer ask for, but of nothing at or above the
-// highWatermark, and forgets some producers that have expired. It reports
-// whether there is more to do at once. It does not wait.
+// RetentionStep deletes a limited number of segments that exceed retention.ms or retention.bytes or
+// are below the log start offset, and expires a limited number of producers. It deletes nothing at
+// or above the high watermark. It reports whether more work is due now, and does not block.
 //
-// The active segment is treated as the others: if all segments may go, it is rolled
-// first, and the log then begins at its end, with an empty segment. So a log never has
-// more than retention.bytes and its oldest segment, and with retention.bytes=0 nothing.
-// An empty active segment stays. Source: Kafka 4.3, UnifiedLog.deletableSegments.
+// If all segments are deletable, it first rolls the active one, unless that is empty. A log is
+// therefore never larger than retention.bytes plus its oldest segment, and is empty with
+// retention.bytes=0. Source: Kafka 4.3, UnifiedLog.deletableSegments.
 func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bool, error) {
 	if l.failed != nil || l.truncating || l.move.frozen {
 		return false, nil // the next round retries
@@ -157,12 +155,12 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 		}
 	}
 	limit := min(n, l.home.limits.segmentsPerStep)
-	// A start may have found segments below the logStartOffset: they go, and it stays.
-	l.moveStart(max(l.chain.Segments[limit].Base, l.logStartOffset))
+	// Recovery can leave segments below the log start offset, which must not decrease.
+	l.advanceStart(max(l.chain.Segments[limit].Base, l.logStartOffset))
 	return more || limit < n, nil
 }
 
-// deletable counts the segments from the oldest on that may go.
+// deletable returns how many of the oldest segments may be deleted.
 func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, error) {
 	excess := l.chain.SizeBytes() - l.config.RetentionBytes
 	for i, s := range l.chain.Segments {
@@ -185,55 +183,53 @@ func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, e
 func (l *Log) isTooOld(s *segment.Segment, now kafka.Timestamp) bool {
 	newest := s.MaxTimestamp
 	if newest < 0 {
-		newest = s.Created // Kafka takes the file's time
+		newest = s.Created // Kafka uses the file's modification time
 	}
 	return int64(now-newest) > l.config.RetentionMs
 }
 
-// sweepSoon starts a task that removes the files of doomed segments, if the
-// journal is as far.
+// sweepSoon starts a task that removes the files of obsolete segments, if their deletion is
+// committed.
 func (l *Log) sweepSoon() {
-	if l.sweeping || len(l.doomed) == 0 || l.swaps() ||
-		l.home.Journal.Committed() < l.doomed[0].after && l.home.Journal.Failed() == nil {
+	if l.sweeping || len(l.obsolete) == 0 || l.isSwapping() ||
+		l.home.Journal.Committed() < l.obsolete[0].after && l.home.Journal.Failed() == nil {
 		return
 	}
 	l.sweeping = true
 	l.home.Loop.Spawn("remove old segments of "+l.chain.Dir, l.sweep)
 }
 
-// sweep removes doomed segments one by one, once those who were reading have had
-// file.delete.delay.ms.
+// sweep removes the obsolete segments one by one, after giving readers file.delete.delay.ms.
 func (l *Log) sweep(t *task.Task) {
 	defer func() { l.sweeping = false }()
-	for len(l.doomed) > 0 {
+	for len(l.obsolete) > 0 {
 		t.Sleep(kafka.Milliseconds(l.config.FileDeleteDelayMs))
-		if l.closed || l.Failed() != nil || len(l.doomed) == 0 || l.swaps() ||
-			l.home.Journal.Committed() < l.doomed[0].after {
+		if l.closed || l.Failed() != nil || len(l.obsolete) == 0 || l.isSwapping() ||
+			l.home.Journal.Committed() < l.obsolete[0].after {
 			return
 		}
 		ready := 0
-		for ready < len(l.doomed) && l.home.Journal.Committed() >= l.doomed[ready].after {
+		for ready < len(l.obsolete) && l.home.Journal.Committed() >= l.obsolete[ready].after {
 			ready++
 		}
 		for range ready {
-			if err := l.removeDoomed(); err != nil {
+			if err := l.removeObsolete(); err != nil {
 				l.home.Journal.Fail(err)
 				return
 			}
 			t.Yield()
-			if l.closed || len(l.doomed) == 0 { // StartAt may have removed the others
+			if l.closed || len(l.obsolete) == 0 { // StartAt may have removed the others
 				return
 			}
 		}
 	}
 }
 
-// removeDoomed removes the files of the oldest doomed segment, and the producer
-// snapshot that went with it.
-func (l *Log) removeDoomed() error {
-	s, replaced := l.doomed[0].segment, l.doomed[0].replaced
-	l.doomed[0] = doomedSegment{}
-	l.doomed = l.doomed[1:]
+// removeObsolete removes the files of the oldest obsolete segment, including its producer snapshot.
+func (l *Log) removeObsolete() error {
+	s, replaced := l.obsolete[0].segment, l.obsolete[0].replaced
+	l.obsolete[0] = obsoleteSegment{}
+	l.obsolete = l.obsolete[1:]
 	if err := s.Retire(); err != nil {
 		return fmt.Errorf("close %s: %w", s.Name, err)
 	}

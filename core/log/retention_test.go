@@ -48,9 +48,9 @@ func retain(t *testing.T, l *log.Log, now kafka.Timestamp, highWatermark kafka.O
 	t.Fatal("retention does not end")
 }
 
-// What is being deleted is not given any more, and not denied before that is
-// durable: a client that was told of the start must not be sent back to it.
-func TestReadWhileADeletionIsOnItsWay(t *testing.T) {
+// Until a deletion is durable, reads of the deleted offsets are empty rather than out of range,
+// because a crash could revert the log start offset that a client has seen.
+func TestReadDuringUncommittedDeletion(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		for i := range 10 {
 			mustAppend(t, l, records(1, 100, kafka.Timestamp(i)), 0)
@@ -83,7 +83,7 @@ func TestRetention(t *testing.T) {
 	tests := []struct {
 		name   string
 		config func(c *log.Config)
-		// later is how long after the last record retention looks.
+		// later is the time between the last record and the retention check.
 		later kafka.Timestamp
 		high  kafka.Offset
 		start kafka.Offset
@@ -117,7 +117,7 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// What Kafka 4.3 leaves of one segment of 1000 and some bytes.
+// The expected results are those of Kafka 4.3, for one segment of a little over 1,000 bytes.
 func TestRetentionOfTheOnlySegment(t *testing.T) {
 	for _, test := range []struct {
 		name      string
@@ -151,9 +151,9 @@ func TestRetentionOfTheOnlySegment(t *testing.T) {
 	}
 }
 
-// Files go when the move of the logStartOffset is durable and the delay is over;
-// until then those who are reading them can go on.
-func TestFilesOutliveTheirSegmentForAWhile(t *testing.T) {
+// Files are removed after the deletion is durable and file.delete.delay.ms has passed. Reads in
+// progress continue until then.
+func TestFileDeleteDelay(t *testing.T) {
 	disk := disktest.New()
 	config := tiny()
 	config.FileDeleteDelayMs = 60_000
@@ -189,9 +189,8 @@ func TestFilesOutliveTheirSegmentForAWhile(t *testing.T) {
 	})
 }
 
-// Records may be deleted up to the end of the active segment, which stays. When the log has gone on
-// in another one, it goes, too.
-func TestAnActiveSegmentThatWasDeletedWholly(t *testing.T) {
+// Deleting all records keeps the active segment. Retention deletes it after a roll.
+func TestFullyDeletedActiveSegment(t *testing.T) {
 	config := tiny()
 	config.RetentionMs, config.FileDeleteDelayMs = -1, 0
 	withLog(t, disktest.New(), config, func(tt *task.Task, n *node, l *log.Log) {
@@ -212,8 +211,8 @@ func TestAnActiveSegmentThatWasDeletedWholly(t *testing.T) {
 	})
 }
 
-// A delay of Long.MAX is for ever, and not none.
-func TestFilesThatAreNeverRemoved(t *testing.T) {
+// A delay of Long.MAX_VALUE must not overflow.
+func TestMaximumFileDeleteDelay(t *testing.T) {
 	disk := disktest.New()
 	config := tiny()
 	config.FileDeleteDelayMs = math.MaxInt64
@@ -230,9 +229,9 @@ func TestFilesThatAreNeverRemoved(t *testing.T) {
 	})
 }
 
-// Records without timestamps are as old as their segment. Where nobody knows how old that
-// is, in a directory that Kafka has left or after a crash that came just after a roll,
-// retention.ms counts from the start that found them, over later starts, too.
+// Records without timestamps have the age of their segment. That is unknown in a directory from
+// Kafka, or after a crash just after a roll. retention.ms then counts from the first startup that
+// found them, across later restarts.
 func TestRecordsWithoutTimestamps(t *testing.T) {
 	config := tiny()
 	config.SegmentBytes = 10_000 // nine records
@@ -270,7 +269,7 @@ func TestRecordsWithoutTimestamps(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					// The first segment goes: it is known when that was made.
+					// Delete the first segment, whose creation time is known.
 					if err := l.DeleteRecordsAndWait(tt, 9); err != nil {
 						t.Fatal(err)
 					}
@@ -375,9 +374,9 @@ func bases(t *testing.T, disk *disktest.Disk) (bases []kafka.Offset) {
 	return bases
 }
 
-// An index holds offsets as 32 bits from the segment's base: a leader's log with
-// gaps can go further within one segment.
-func TestRollWhenOffsetsGoTooFar(t *testing.T) {
+// An index stores 32-bit offsets relative to the segment's base offset, which the gaps in a
+// leader's log can exceed.
+func TestRollOnRelativeOffsetOverflow(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
 		for _, at := range []kafka.Offset{0, math.MaxInt32, math.MaxInt32 + 1, 1 << 40} {
@@ -404,8 +403,8 @@ func TestRollWhenOffsetsGoTooFar(t *testing.T) {
 	})
 }
 
-// A follower that copies a compacted log has gaps in its active segment, and may lead later.
-func TestReadInAGapOfTheActiveSegment(t *testing.T) {
+// A follower of a compacted log has gaps in its active segment, and may become the leader.
+func TestReadInGapOfActiveSegment(t *testing.T) {
 	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
 		for _, at := range []kafka.Offset{0, 1, 4, 5, 7} {
 			b := records(1, 100, 1)

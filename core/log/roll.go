@@ -9,13 +9,13 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// pendingSnapshot is a producer snapshot that waits to be written.
+// pendingSnapshot is a producer snapshot that has not been written yet.
 type pendingSnapshot struct {
 	offset kafka.Offset
 	bytes  []byte
 }
 
-// rollIfDue begins a new segment if the batch must not go into the active one.
+// rollIfDue rolls the active segment if a batch does not fit into it.
 func (l *Log) rollIfDue(b batch.Batch) error {
 	if !mustRoll(l.chain.Active(), b, &l.config, l.home.Clock.Wall()) {
 		return nil
@@ -26,7 +26,7 @@ func (l *Log) rollIfDue(b batch.Batch) error {
 	return l.rollTo(b.BaseOffset())
 }
 
-// Roll begins a new segment at the log's end, unless the active one is empty or the log is
+// Roll starts a new segment at the log end offset, unless the active one is empty or the log is
 // switching disks.
 func (l *Log) Roll() error {
 	if err := l.Failed(); err != nil {
@@ -44,15 +44,14 @@ func (l *Log) Roll() error {
 	return err
 }
 
-// rollTo begins a new segment at base. The one that ends is made durable soon,
-// and the producers as they are at base are saved with it: that is from where
-// Kafka would rebuild them.
+// rollTo starts a new segment at base, and requests a checkpoint. That syncs the old segment and
+// writes a producer snapshot at base, from which Kafka would rebuild the producer state.
 func (l *Log) rollTo(base kafka.Offset) error {
 	s, err := l.chain.Add(base)
 	if err != nil {
 		return err
 	}
-	s.Created, s.Jitter = l.home.Clock.Wall(), l.drawJitter()
+	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
 	s.NoteRoll()
 	l.tail.Clear()
 	l.notifyChange()
@@ -71,14 +70,14 @@ func mustRoll(s *segment.Segment, b batch.Batch, config *Config, now kafka.Times
 	if s.Size > config.SegmentBytes-int64(len(b)) {
 		return true
 	}
-	waited := int64(now - s.Created)
+	age := int64(now - s.Created)
 	if s.FirstTimestamp >= 0 {
-		waited = int64(b.MaxTimestamp() - s.FirstTimestamp)
+		age = int64(b.MaxTimestamp() - s.FirstTimestamp)
 	}
-	if waited > config.rollMs()-s.Jitter {
+	if age > config.rollMs()-s.Jitter {
 		return true
 	}
-	// The time index keeps one place for the entry that seals it.
+	// The time index reserves one entry for Seal.
 	entriesMax := config.SegmentIndexBytes / index.OffsetEntrySize
 	timesMax := config.SegmentIndexBytes/index.TimeEntrySize - 1
 	return int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax ||

@@ -28,7 +28,7 @@ type Scrub struct {
 
 // Scrubbed is the result of a step.
 type Scrubbed struct {
-	// Bytes is how much was read.
+	// Bytes is the number of bytes read.
 	Bytes int64
 	// Indexes are the offset and time index files that were rebuilt.
 	Indexes []string
@@ -39,62 +39,62 @@ func (l *Log) NewScrub(from kafka.Offset) *Scrub {
 	return &Scrub{log: l, next: from, end: l.logEndOffset, filesFrom: from}
 }
 
-// Offset is where the next step starts.
-func (c *Scrub) Offset() kafka.Offset { return c.next }
+// Offset returns the offset at which the next step starts.
+func (sc *Scrub) Offset() kafka.Offset { return sc.next }
 
 // Done reports whether nothing is left to verify.
-func (c *Scrub) Done() bool {
-	l := c.log
+func (sc *Scrub) Done() bool {
+	l := sc.log
 	return l.Failed() != nil || l.chain.Status == segment.DirAbsent ||
-		c.filesFrom == math.MaxInt64 && !c.hasBatches()
+		sc.filesFrom == math.MaxInt64 && !sc.hasBatches()
 }
 
-func (c *Scrub) hasBatches() bool {
-	return c.next < c.end && c.log.chain.BatchesFrom(c.next) != nil
+func (sc *Scrub) hasBatches() bool {
+	return sc.next < sc.end && sc.log.chain.BatchesFrom(sc.next) != nil
 }
 
-// Step verifies about maxBytes; it must not be called once Done. What is corrupt appears in
+// Step verifies about maxBytes. It must not be called once Done. Corrupt ranges appear in
 // Corruptions. After a read error the scrub continues with the next segment.
-func (c *Scrub) Step(t *task.Task, maxBytes int) (done Scrubbed, err error) {
-	l, scanned := c.log, c.log.integrity.scanned
-	if c.hasBatches() {
-		done, err = c.verify(t, maxBytes)
+func (sc *Scrub) Step(t *task.Task, maxBytes int) (done Scrubbed, err error) {
+	l, scanned := sc.log, sc.log.integrity.scanned
+	if sc.hasBatches() {
+		done, err = sc.verify(t, maxBytes)
 	}
 	if l.Failed() != nil {
 		return done, err
 	}
-	if c.hasBatches() {
-		c.scrubFiles(t, c.next)
+	if sc.hasBatches() {
+		sc.scrubFiles(t, sc.next)
 	} else {
-		c.scrubFiles(t, math.MaxInt64)
+		sc.scrubFiles(t, math.MaxInt64)
 	}
 	done.Bytes += l.integrity.scanned - scanned
 	return done, err
 }
 
-// verify checks batches of one segment, and its indexes once it has seen all.
-func (c *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
-	l, s := c.log, c.log.chain.BatchesFrom(c.next)
-	if c.at.segment != s || !l.holds(&c.at) {
-		c.audit = nil
+// verify checks some batches of one segment, and its indexes after the last batch.
+func (sc *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
+	l, s := sc.log, sc.log.chain.BatchesFrom(sc.next)
+	if sc.at.segment != s || !l.isValid(&sc.at) {
+		sc.audit = nil
 	}
-	if c.next <= s.Base {
+	if sc.next <= s.Base {
 		var err error
-		if c.audit, err = newIndexAudit(t, l, s); err != nil || !l.holds(&c.audit.cursor) {
-			c.audit = nil
+		if sc.audit, err = newIndexAudit(t, l, s); err != nil || !l.isValid(&sc.audit.cursor) {
+			sc.audit = nil
 			l.warnNotRebuilt(err)
 		} else {
-			c.end = max(c.end, s.Next) // the audit needs every batch that has an entry
+			sc.end = max(sc.end, s.Next) // the audit needs every batch that has an entry
 		}
 	}
-	v := verifier{log: l, task: t, cursor: c.at}
-	if c.audit != nil {
-		v.visit = c.audit.visit
+	v := verifier{log: l, task: t, cursor: sc.at}
+	if sc.audit != nil {
+		v.visit = sc.audit.visit
 	}
-	err := v.run(c.next, int64(maxBytes))
+	err := v.run(sc.next, int64(maxBytes))
 	done := Scrubbed{Bytes: v.read}
 	if err != nil {
-		c.at, c.audit = cursor{}, nil
+		sc.at, sc.audit = cursor{}, nil
 		if errors.Is(err, ErrInterrupted) {
 			return done, nil
 		}
@@ -102,12 +102,12 @@ func (c *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
 			t.Sleep(fileio.RetryInterval)
 			return done, nil
 		}
-		c.next = max(c.next, s.Next)
+		sc.next = max(sc.next, s.Next)
 		return done, err
 	}
-	c.at, c.next = v.cursor, v.Base
-	if a := c.audit; a != nil && (v.Position >= v.end.Position || !c.hasBatches()) {
-		c.audit = nil
+	sc.at, sc.next = v.cursor, v.Base
+	if a := sc.audit; a != nil && (v.Position >= v.end.Position || !sc.hasBatches()) {
+		sc.audit = nil
 		done.Indexes, err = a.apply(t)
 		l.warnNotRebuilt(err)
 	}

@@ -107,34 +107,34 @@ func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offs
 	return offsets
 }
 
-// scrubFiles checks the files other than segments and their offset and time indexes, as far as the
-// scrub has come, and that open segments still have their names. Errors are only logged, because
-// they say nothing about the batches.
-func (c *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
-	l := c.log
-	if c.snapshots == nil {
-		c.filesFrom = l.chain.Segments[l.chain.Find(c.filesFrom)].Base
+// scrubFiles checks the text files, and the snapshots and transaction indexes below end. It also
+// checks that open segments were not unlinked. It only logs errors, because they do not affect the
+// batches.
+func (sc *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
+	l := sc.log
+	if sc.snapshots == nil {
+		sc.filesFrom = l.chain.Segments[l.chain.Find(sc.filesFrom)].Base
 		entries, err := l.home.Disk.List(l.chain.Dir)
-		snapshots := snapshotsFrom(entries, c.filesFrom)
-		c.snapshots = &snapshots
+		snapshots := snapshotsFrom(entries, sc.filesFrom)
+		sc.snapshots = &snapshots
 		if err == nil || errors.Is(err, env.ErrNotExist) {
 			err = l.scrubDetached(t, entries)
 		}
 		l.warnNotRebuilt(cmp.Or(err, l.scrubTextFiles(t)))
 	}
-	for left := *c.snapshots; len(left) > 0 && left[0] < end && l.Failed() == nil; left = left[1:] {
+	for left := *sc.snapshots; len(left) > 0 && left[0] < end && l.Failed() == nil; left = left[1:] {
 		l.warnNotRebuilt(l.scrubSnapshot(t, left[0]))
-		*c.snapshots = left[1:]
+		*sc.snapshots = left[1:]
 	}
-	if c.filesFrom >= end {
+	if sc.filesFrom >= end {
 		return
 	}
-	first, last := l.chain.Find(c.filesFrom), l.chain.Find(end-1)
+	first, last := l.chain.Find(sc.filesFrom), l.chain.Find(end-1)
 	for _, s := range slices.Clone(l.chain.Segments[first : last+1]) {
-		if s.Base >= c.filesFrom && s.Aborted.Count() > 0 {
+		if s.Base >= sc.filesFrom && s.Aborted.Count() > 0 {
 			l.integrity.scanned += s.Aborted.StoredBytes()
 			l.warnNotRebuilt(l.verifyTransactionIndex(t, s))
 		}
 	}
-	c.filesFrom = end
+	sc.filesFrom = end
 }

@@ -17,25 +17,25 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// Left is what a node that is stopped leaves of a log beside its files.
+// Left is the information about a log that a shutdown saves outside the log's directory.
 type Left struct {
 	topic     string
 	partition kafka.TopicPartition
-	// recoveryPoint, logStartOffset and firstDirty are what Kafka's checkpoints say, each
-	// NoOffset if they say nothing.
+	// recoveryPoint, logStartOffset and firstDirty are the entries of Kafka's checkpoints. NoOffset
+	// means no entry.
 	recoveryPoint  kafka.Offset
 	logStartOffset kafka.Offset
 	firstDirty     kafka.Offset
-	// state is the log's last State; nil for a log of which only its files are known.
+	// state is the log's last State, or nil if it has none.
 	state []byte
-	// unsure is set when Kafka had not left the log in order, and nobody has mended it since.
-	unsure bool
+	// unclean is set if the log needs a full recovery, as after a crash of Kafka.
+	unclean bool
 	// absent is set for a deferred log without a directory.
 	absent bool
 }
 
-// Left is what the log leaves, once it was closed. ok is false when the journal has to
-// stay for it: it has failed while it was open.
+// Left returns the shutdown information of a closed log. ok is false if the log failed while it was
+// open, in which case the journal must be kept.
 func (l *Log) Left() (left Left, ok bool) {
 	if l.foundOffline != nil {
 		return *l.foundOffline, true
@@ -45,9 +45,8 @@ func (l *Log) Left() (left Left, ok bool) {
 		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, l.lastState != nil
 }
 
-// Left is what there is to leave of the recovered logs while none was opened. Nobody may have found
-// out yet which ones are missing: what Kafka's checkpoints say of others than those that are there
-// is left as it was.
+// Left returns the shutdown information for a startup that has opened no log. The missing
+// partitions may not be known yet, so it preserves the checkpoint entries that have no log.
 func (r *Recovered) Left() []Left { return r.LeftWith(nil) }
 
 // LeftWith is like Left for a startup that has opened, released and closed some of the logs.
@@ -62,33 +61,33 @@ func (r *Recovered) LeftWith(closed []Left) []Left {
 		topic     string
 		partition kafka.Partition
 	}
-	there := map[name]bool{}
+	present := map[name]bool{}
 	for i := range all {
-		there[name{all[i].topic, all[i].partition.Partition}] = true
+		present[name{all[i].topic, all[i].partition.Partition}] = true
 	}
 	for _, line := range r.kafka.recovery {
-		if !there[name{line.Topic, line.Partition}] {
+		if !present[name{line.Topic, line.Partition}] {
 			all = append(all, r.kafka.left(line.Topic, kafka.TopicPartition{Partition: line.Partition}))
 		}
 	}
 	if r.FromKafka {
 		for i := range all {
-			all[i].state = nil // or the next start would take them for logs that this node has served
+			all[i].state = nil // or the next startup would treat them as served by this node
 		}
 	}
 	return all
 }
 
-// LeftMissing is what there is to leave of the logs that are missing: they are still missed
-// at the next start, but for those that were made anew and are among the opened.
+// LeftMissing returns the shutdown information of the missing logs, so that they are still missing
+// at the next startup. It omits those in opened, which were recreated.
 func (r *Recovered) LeftMissing(opened []Left) []Left {
-	again := map[kafka.TopicPartition]bool{}
+	recreated := map[kafka.TopicPartition]bool{}
 	for i := range opened {
-		again[opened[i].partition] = true
+		recreated[opened[i].partition] = true
 	}
 	var all []Left
 	for _, l := range r.missing {
-		if again[l.Partition] {
+		if recreated[l.Partition] {
 			continue
 		}
 		one := l.left()
@@ -102,7 +101,7 @@ func (r *Recovered) LeftMissing(opened []Left) []Left {
 
 func (r *RecoveredLog) left() Left {
 	if r.Err != nil && !r.known {
-		return r.kafkaLeft
+		return r.checkpointed
 	}
 	s := *r.state
 	s.SyncedSequence, s.Truncated = 0, false
@@ -111,14 +110,14 @@ func (r *RecoveredLog) left() Left {
 		absent: r.absent}
 }
 
-// PutAway leaves a log directory so that Apache Kafka can start on it as it is, and this
-// node again without reading the logs. It is called last, once every log and journal was
-// closed. brokerEpoch is that of the broker's registration: with another one, Kafka's
-// controller takes the stop for a crash and the broker's replicas for incomplete. Where a log
-// is offline that Kafka had not left in order, the next start, Kafka's or ours, reads all logs.
+// PutAway completes a clean shutdown of a log directory. Afterwards Apache Kafka can start on it,
+// and this node can restart without reading the logs. Call it after all logs and journals are
+// closed. brokerEpoch must be that of the broker's registration, or Kafka's controller treats the
+// shutdown as unclean and the replicas as incomplete. If an offline log was not shut down cleanly
+// by Kafka, PutAway omits the marker, so that the next startup of either broker scans all logs.
 //
-// The order is what a crash in between needs: while the journals are there, they count
-// and Kafka refuses the directory.
+// The journals are removed last, which makes a crash in between safe: while they exist, recovery
+// uses them and Kafka rejects the directory.
 func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.BrokerEpoch,
 	logs []Left) error {
 	mark, err := journal.WriteStates(t, disk, run, lastStates(logs))
@@ -126,7 +125,7 @@ func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.Bro
 	if err == nil {
 		sums, err = writeCheckpoints(t, disk, logs)
 	}
-	if err == nil && !slices.ContainsFunc(logs, func(l Left) bool { return l.unsure }) {
+	if err == nil && !slices.ContainsFunc(logs, func(l Left) bool { return l.unclean }) {
 		err = textfile.WriteCleanShutdown(t, disk, brokerEpoch, mark, sums)
 	}
 	if err == nil {
@@ -153,7 +152,7 @@ func lastStates(logs []Left) iter.Seq[journal.Entry] {
 	}
 }
 
-// writeCheckpoints writes the files by which Kafka knows how far each log goes.
+// writeCheckpoints writes Kafka's three offset checkpoints, and returns their checksums.
 func writeCheckpoints(
 	t *task.Task, disk env.Disk, logs []Left,
 ) (sums textfile.CheckpointSums, _ error) {

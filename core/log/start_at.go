@@ -11,10 +11,10 @@ import (
 	"odradek/core/task"
 )
 
-// StartAt drops all that the log has, and has it go on at an offset. A follower calls it when the
-// leader has nothing left of what comes next, or when their logs part before this one begins. It
-// waits until that is durable. As with Truncate, nothing may be appended meanwhile. On a full disk
-// it is ErrNoSpace and the log is empty, and the same may be asked again.
+// StartAt deletes all records and restarts the log at an offset. A follower calls it if the leader
+// has deleted the records that it needs next, or if the logs diverge before its log start offset.
+// It waits until the change is durable. As with Truncate, the caller must not append meanwhile. On
+// a full disk it returns env.ErrNoSpace and leaves the log empty, and the call may be retried.
 //
 // Source: Kafka's UnifiedLog.truncateFullyAndStartAt.
 func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
@@ -27,19 +27,20 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	l.truncating = true
 	defer func() { l.truncating = false }()
 	if offset < l.chain.Segments[0].Base {
-		if err := l.removeAllDoomed(t); errors.Is(err, env.ErrNoSpace) {
-			return err // a checkpoint may be refused, and has forgotten nothing then
+		if err := l.removeAllObsolete(t); errors.Is(err, env.ErrNoSpace) {
+			return err // a checkpoint that fails on a full disk loses nothing
 		} else if err != nil {
 			return l.startFailed(offset, err)
 		}
 	}
-	l.acquireToCut(t, max(offset, l.chain.Segments[0].Base))
+	l.acquireToTruncate(t, max(offset, l.chain.Segments[0].Base))
 	defer l.maintenance.Release()
 	if err := l.Failed(); err != nil {
 		return err
 	}
 	if l.chain.Segments[0].Base <= offset && offset < l.logStartOffset {
-		// The files still have that offset. Within a batch the log then ends where that begins.
+		// The segments still contain the offset. If it is within a batch, the log ends at that batch's
+		// base offset.
 		l.setStart(offset)
 		if err := l.truncate(t, offset); err != nil {
 			return l.startFailed(offset, err)
@@ -64,7 +65,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	return l.startFailed(offset, err)
 }
 
-// startFailed fails the journal, if there is an error.
+// startFailed takes the log directory offline if err is not nil.
 func (l *Log) startFailed(offset kafka.Offset, err error) error {
 	if err != nil && l.Failed() == nil {
 		err = fmt.Errorf("reset %s to start at offset %d: %w", l.chain.Dir, offset, err)
@@ -73,21 +74,22 @@ func (l *Log) startFailed(offset kafka.Offset, err error) error {
 	return err
 }
 
-// setStart moves logStartOffset either way. To a recovery it only moves up, so a log whose start
-// moves down is another incarnation.
+// setStart sets the log start offset. Recovery assumes that it never decreases, so a decrease
+// starts a new incarnation.
 func (l *Log) setStart(offset kafka.Offset) {
 	if offset < l.logStartOffset {
 		l.incarnation = l.home.Journal.Unique()
 	}
-	l.logStartOffset, l.flushedStartOffset, l.movedStarts = offset, offset, nil
+	l.logStartOffset, l.flushedStartOffset, l.pendingStarts = offset, offset, nil
 }
 
-// removeAllDoomed removes at once the files that would go later: new ones may get their names.
-func (l *Log) removeAllDoomed(t *task.Task) error {
-	for len(l.doomed) > 0 {
+// removeAllObsolete removes the obsolete segments without delay, because new segments may reuse
+// their names.
+func (l *Log) removeAllObsolete(t *task.Task) error {
+	for len(l.obsolete) > 0 {
 		err := l.Failed()
-		if err == nil && l.home.Journal.Committed() >= l.doomed[0].after {
-			err = l.removeDoomed()
+		if err == nil && l.home.Journal.Committed() >= l.obsolete[0].after {
+			err = l.removeObsolete()
 		} else if err == nil {
 			if err = l.checkpoint(t); err == nil {
 				err = l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never)
@@ -100,26 +102,27 @@ func (l *Log) removeAllDoomed(t *task.Task) error {
 	return nil
 }
 
-// startWith gives an empty log another first segment, which was just made. The journal comes after
-// the new files and before the old ones go: what a crash leaves is the log before it, or after it.
+// startWith replaces the segments of an empty log by a newly created one. It syncs the new files,
+// commits a State, and only then removes the old files, so that the change is atomic across a
+// crash.
 func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
-	s.Created, s.Jitter = l.home.Clock.Wall(), l.drawJitter()
+	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
 	sync := func() error { return l.chain.Sync(t) }
 	if err := fileio.Retry(t, sync); err != nil {
 		return err
 	}
-	before, back := l.chain.Segments[:len(l.chain.Segments)-1], s.Base < l.logEndOffset
+	before, backwards := l.chain.Segments[:len(l.chain.Segments)-1], s.Base < l.logEndOffset
 	l.chain.Segments = []*segment.Segment{s}
 	l.setStart(s.Base)
 	l.logEndOffset, l.flushedEndOffset = s.Base, s.Base
 	l.notifyChange()
 	l.snapshots, l.recentlyAborted = nil, nil
 	l.epochs.Entries, l.epochs.Dirty = nil, true
-	l.compaction.cut(kafka.NoOffset)
+	l.compaction.noteTruncation(kafka.NoOffset)
 	l.producers.Clear()
 	l.tail.Clear()
 	l.reads.Clear()
-	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.pointNow()
+	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.endPoint()
 	if err := l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 		return err
 	}
@@ -128,10 +131,10 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
 			return err
 		}
 	}
-	if !back {
+	if !backwards {
 		return nil
 	}
-	// The log will come to those offsets again: their files must not come back after a crash.
+	// The log will reuse these offsets, so their old files must not reappear after a crash.
 	if err := l.dropSnapshots(t, kafka.NoOffset); err != nil {
 		return err
 	}

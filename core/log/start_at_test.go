@@ -17,8 +17,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// A log that is given another beginning, a later or an earlier one, is after a crash at any moment
-// the one before or the one after it, and goes on.
+// StartAt is atomic across a crash at any point, for a higher or a lower offset, and the log
+// accepts appends afterwards.
 func TestStartAtCrashAnywhere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		config := tiny()
@@ -27,7 +27,7 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 		deleted := kafka.Offset(rapid.IntRange(0, 3*batches).Draw(t, "deleted"))
 		offset := kafka.Offset(rapid.OneOf(rapid.Just(1000), rapid.IntRange(0, int(deleted))).
 			Draw(t, "offset"))
-		keep, done := rapid.Bool().Draw(t, "kill"), false
+		kill, done := rapid.Bool().Draw(t, "kill"), false
 		disk, loop := disktest.New(), task.NewLoop(0)
 		drive(loop, rapid.IntRange(1, 400).Draw(t, "turns"), func(tt *task.Task) {
 			l := openForStart(t, tt, disk, config)
@@ -42,7 +42,7 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 			}
 		})
 		after := disk.Kill()
-		if !keep {
+		if !kill {
 			after = disk.PowerLoss(func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "fate") })
 		}
 		loop.Close()
@@ -82,7 +82,7 @@ func openForStart(t *rapid.T, tt *task.Task, disk *disktest.Disk, config log.Con
 	return l
 }
 
-// checkStart expects a log that ends at an offset, and appends what a leader has there.
+// checkStart checks the log end offset, and appends a fetched batch there.
 func checkStart(t *rapid.T, tt *task.Task, l *log.Log, end kafka.Offset) {
 	if l.LogEndOffset() != end || l.FlushedEndOffset() != end {
 		t.Fatalf("it ends at %d, flushed to %d, want %d", l.LogEndOffset(), l.FlushedEndOffset(), end)
@@ -101,9 +101,9 @@ func checkStart(t *rapid.T, tt *task.Task, l *log.Log, end kafka.Offset) {
 	}
 }
 
-// A disk that is full from any moment on refuses the new beginning at most, which is made when
-// there is room again.
-func TestStartAtOnAFullDisk(t *testing.T) {
+// If the disk fills up at any point, StartAt at most fails with env.ErrNoSpace, and a retry
+// succeeds.
+func TestStartAtOnFullDisk(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	rapid.Check(t, func(t *rapid.T) {
 		config := tiny()
@@ -113,7 +113,7 @@ func TestStartAtOnAFullDisk(t *testing.T) {
 		offset := kafka.Offset(rapid.OneOf(rapid.Just(1000), rapid.IntRange(0, int(deleted))).
 			Draw(t, "offset"))
 		room := rapid.IntRange(0, 12).Draw(t, "operations that have room")
-		// What a log says of so many needs a journal file of its own.
+		// The State of this many producers needs its own journal file.
 		producers := rapid.SampledFrom([]int{0, 0, 0, 4000}).Draw(t, "producers")
 		disk, loop := disktest.New(), task.NewLoop(0)
 		defer loop.Close()
@@ -125,7 +125,7 @@ func TestStartAtOnAFullDisk(t *testing.T) {
 				appendForStart(t, tt, l, b.Build())
 			}
 			fillForStart(t, tt, l, batches, deleted+kafka.Offset(producers))
-			until := tt.Now().Plus(10 * time.Second) // the journal may wait for room
+			until := tt.Now().Plus(10 * time.Second) // the journal may wait for free space
 			disk.Before = func(op disktest.Op) error {
 				if op.Kind == "create" || op.Kind == "write" || op.Kind == "preallocate" {
 					if room--; room < 0 && loop.Now() < until {

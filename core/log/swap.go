@@ -14,43 +14,39 @@ import (
 	"odradek/core/task"
 )
 
-// A swap puts compacted segments in the place of others. The journal says which of
-// them the log has, as it is the one order of durable events; the files' names follow:
+// A swap replaces segments by their compacted versions. A State in the journal commits the swap,
+// and the files are renamed afterwards:
 //
-//	files                            journal              a crash now gives
-//	------------------------------   ------------------   --------------------------
+//	files                            journal              after a crash
+//	------------------------------   ------------------   ---------------------------
 //	0.log  100.log  200.log          State: 0 100 200     the old segments
 //	+ 0.log.7.cleaned, synced                             the old ones; it is removed
-//	  names synced                                        the same
+//	  directory synced                                    the same
 //	                                 State: 0 200,        the new ones: recovery
-//	                                 swap 7 brings 0      renames what is left of them
-//	0.log.7.cleaned -> 0.log                              the new ones, as before
+//	                                 swap 7 adds 0        completes the renames
+//	0.log.7.cleaned -> 0.log                              the same
 //	100.log removed
-//	  names synced                                        the new ones
+//	  directory synced                                    the new ones
 //	                                 State: 0 200         the new ones
 //
-// The old files are whole until the State that does without them is committed, and no
-// longer needed from then on: what the journal has beyond the files goes behind the
-// durable point, which is in a later segment than those that are swapped. Until the
-// names are durable every State says again what the swap brings. The number in the
-// names keeps a State that was not written over yet from meaning the files of a later
-// swap, which may be half-written.
+// The old files are intact until that State is committed, and unnecessary afterwards: replay writes
+// only after the durable point, which is in a later segment. Every State repeats the swap until the
+// renames are durable. The swap's number in the temporary names keeps an old State from referring
+// to the incomplete files of a later swap.
 //
-// Readers are told of the new segments with the State, before it is committed: a crash
-// gives them back the old ones, which hold the same and more. Who has a range of an old
-// file reads it to its end, as with retention: the handles stay for
-// file.delete.delay.ms unless descriptors are short, and pinned ranges longer.
+// Readers see the new segments as soon as the State is appended. That is safe because a crash
+// restores the old ones, which have a superset of the records. Reads of an old file can finish, as
+// with retention: its handle stays open for file.delete.delay.ms unless descriptors are short, and
+// longer if it is pinned.
 //
-// Truncate, Close and Remove wait for a swap under way, and keep others from
-// beginning. A move of the logStartOffset does not: it lets go of old segments before
-// the swap, which is then given up, or of new ones after it, whose files keep their
-// names until the swap is over.
+// Truncate, Close and Remove wait for a swap in progress, and prevent new ones. Advancing the log
+// start offset does not wait. If it deletes old segments before the swap, the swap is abandoned. If
+// it deletes new ones, their files are not removed until the swap has finished.
 
-// swap puts the segments that were made in the place of a group, and waits until that
-// is durable. firstDirty is where the log is dirty then. ErrInterrupted: the group is
-// not in the log any more as it was.
+// swap replaces a group of segments by the output of a pass, and waits until that is durable.
+// firstDirty is the new first dirty offset. It returns ErrInterrupted if the group has changed.
 func (l *Log) swap(t *task.Task, p *pass, group []*segment.Segment, firstDirty kafka.Offset) error {
-	if err := l.awaitSwapRoom(t); err != nil {
+	if err := l.acquireForSwap(t); err != nil {
 		return err
 	}
 	sequence, err := l.beginSwap(t, p, group, firstDirty)
@@ -58,15 +54,15 @@ func (l *Log) swap(t *task.Task, p *pass, group []*segment.Segment, firstDirty k
 	if err != nil {
 		return err
 	}
-	// The lock is free: the commit may have to wait for a file that is given up only
-	// after a checkpoint of this log.
-	made := segmentsOf(l.chain.Segments, l.compaction.swapping)
+	// Wait without the lock: the commit may need a journal file that is recycled only after a
+	// checkpoint of this log.
+	output := segmentsOf(l.chain.Segments, l.compaction.swapping)
 	err = l.home.Journal.Await(t, sequence, kafka.Never)
 	if err == nil {
-		err = l.nameSwapped(t, group, made)
+		err = l.renameSwapped(t, group, output)
 	}
 	if err != nil {
-		l.home.Journal.Fail(err) // nothing may follow a swap that is not known to be durable
+		l.home.Journal.Fail(err) // no entry may follow a swap whose durability is unknown
 	}
 	for _, s := range group {
 		s.Obsolete = true
@@ -77,7 +73,7 @@ func (l *Log) swap(t *task.Task, p *pass, group []*segment.Segment, firstDirty k
 	return err
 }
 
-// segmentsOf finds segments by their bases.
+// segmentsOf returns the segments with the given base offsets.
 func segmentsOf(all []*segment.Segment, bases []kafka.Offset) []*segment.Segment {
 	var found []*segment.Segment
 	for _, s := range all {
@@ -88,8 +84,8 @@ func segmentsOf(all []*segment.Segment, bases []kafka.Offset) []*segment.Segment
 	return found
 }
 
-// awaitSwapRoom takes the maintenance lock when the journal has room for a State.
-func (l *Log) awaitSwapRoom(t *task.Task) error {
+// acquireForSwap takes the maintenance lock once the journal can accept a State.
+func (l *Log) acquireForSwap(t *task.Task) error {
 	for {
 		if err := l.home.Journal.AwaitReadyForSwap(t, l.stateSize); err != nil {
 			return err
@@ -102,16 +98,16 @@ func (l *Log) awaitSwapRoom(t *task.Task) error {
 	}
 }
 
-// beginSwap makes the new segments the log's, and appends the State that says so.
-// The maintenance lock is held.
+// beginSwap puts the output segments into the chain and appends the State. The caller holds the
+// maintenance lock.
 func (l *Log) beginSwap(
 	t *task.Task, p *pass, group []*segment.Segment, firstDirty kafka.Offset,
 ) (journal.Sequence, error) {
 	background := l.config.FlushPolicy == Background
 	before := l.state()
 	if background {
-		// As for a checkpoint: the State has to be that of the durable point.
-		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.pointNow()
+		// As in a checkpoint, the State must describe the durable point.
+		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.endPoint()
 		before.Producers = l.producers.Clone()
 		if err := l.syncFiles(t); err != nil {
 			return 0, err
@@ -121,55 +117,54 @@ func (l *Log) beginSwap(
 		return 0, err
 	}
 	if _, ok := l.chain.IndexOf(group); !ok {
-		return 0, ErrInterrupted // retention has let go of some
+		return 0, ErrInterrupted // retention has deleted part of the group
 	}
 	if group[len(group)-1].Base >= l.durable.Base {
-		return 0, ErrInterrupted // the log was cut, and has grown again
+		return 0, ErrInterrupted // the log was truncated and has grown again
 	}
-	if p.thin.ExpiredEnd > 0 && p.hold() {
+	if p.filter.ExpiredEnd > 0 && p.hold() {
 		return 0, ErrInterrupted // a replica has fallen behind during the pass
 	}
-	// From here on the names mean other files: whoever still reads the old ones has to
-	// have them open.
+	// The names are about to refer to the new files, so open the old ones for their readers.
 	if err := segment.KeepAllOpen(group); err != nil {
 		return 0, err
 	}
-	made := l.compaction.made
-	l.compaction.made = nil
-	for _, s := range made {
+	output := l.compaction.output
+	l.compaction.output = nil
+	for _, s := range output {
 		s.Compacting = false
 		l.compaction.swapping = append(l.compaction.swapping, s.Base)
 	}
 	l.compaction.firstDirty = firstDirty
 	l.compaction.noteSwap(p)
 	l.notifyChange()
-	behind := l.chain.EndOf(slices.Index(l.chain.Segments, group[len(group)-1]))
-	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, group[0].Base, behind)
-	before.Aborted = producer.DropAborted(before.Aborted, group[0].Base, behind)
-	l.chain.Replace(group, made)
+	end := l.chain.EndOf(slices.Index(l.chain.Segments, group[len(group)-1]))
+	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, group[0].Base, end)
+	before.Aborted = producer.DropAborted(before.Aborted, group[0].Base, end)
+	l.chain.Replace(group, output)
 	l.reads.Clear()
 	l.cold = coldRange{}
 	var sequence journal.Sequence
 	if background {
-		before.Swap(group, made)
+		before.Swap(group, output)
 		before.FirstDirty, before.Swapping = firstDirty, l.compaction.swapping
 		sequence = l.journalEncoded(before.Encode(make([]byte, 0, l.stateSize)))
 		if l.logStartOffset > before.LogStartOffset {
-			sequence = l.journalStart() // it has moved meanwhile
+			sequence = l.journalStart() // the log start offset advanced during the sync
 		}
 	} else {
 		sequence = l.journalState(l.state())
 	}
 	for _, s := range group {
-		l.doomed = append(l.doomed, doomedSegment{segment: s, replaced: true, after: sequence})
+		l.obsolete = append(l.obsolete, obsoleteSegment{segment: s, replaced: true, after: sequence})
 	}
 	return sequence, nil
 }
 
-// nameSwapped gives the new segments' files their names, and removes those of the old
-// ones. The State that says so is committed. Any error means that the device is going.
-func (l *Log) nameSwapped(t *task.Task, group, made []*segment.Segment) error {
-	err := l.renameMade(group, made)
+// renameSwapped renames the new segments' files and removes the old ones, after the State is
+// committed. Any error indicates a failing device.
+func (l *Log) renameSwapped(t *task.Task, group, output []*segment.Segment) error {
+	err := l.renameFiles(group, output)
 	if err == nil {
 		err = l.home.Disk.SyncDir(t, l.chain.Dir)
 	}
@@ -179,16 +174,16 @@ func (l *Log) nameSwapped(t *task.Task, group, made []*segment.Segment) error {
 	return nil
 }
 
-func (l *Log) renameMade(group, made []*segment.Segment) error {
-	for _, s := range made {
+func (l *Log) renameFiles(group, output []*segment.Segment) error {
+	for _, s := range output {
 		if err := s.RenameCleaned(l.chain.Dir); err != nil {
 			return err
 		}
 	}
 	for _, s := range group {
-		at := slices.IndexFunc(made, func(m *segment.Segment) bool { return m.Base == s.Base })
+		at := slices.IndexFunc(output, func(m *segment.Segment) bool { return m.Base == s.Base })
 		if at >= 0 {
-			if err := s.RemoveTransactionIndex(made[at]); err != nil {
+			if err := s.RemoveTransactionIndex(output[at]); err != nil {
 				return err
 			}
 			continue

@@ -16,9 +16,9 @@ import (
 // AbortedTransaction is a transaction whose records a read_committed consumer discards.
 type AbortedTransaction = producer.AbortedTransaction
 
-// LastStableOffset is the first offset that a read_committed consumer may not see, given the
-// highWatermark: that, or where the oldest transaction begins whose end marker is not
-// below it. It does not wait or allocate. Source: Kafka, UnifiedLog.lastStableOffset.
+// LastStableOffset returns the first offset that a read_committed consumer may not read. That is
+// the first offset of the oldest transaction without a marker below the high watermark, or else the
+// high watermark. It does not block or allocate. Source: Kafka, UnifiedLog.lastStableOffset.
 func (l *Log) LastStableOffset(highWatermark kafka.Offset) kafka.Offset {
 	first := l.producers.FirstUnstableOffset(highWatermark)
 	if first < 0 {
@@ -28,38 +28,38 @@ func (l *Log) LastStableOffset(highWatermark kafka.Offset) kafka.Offset {
 	return min(highWatermark, max(first, l.logStartOffset))
 }
 
-// OpenTransactions is how many transactions have no end marker.
+// OpenTransactions returns the number of transactions without a marker.
 func (l *Log) OpenTransactions() int { return l.producers.OpenTransactions() }
 
-// InTransaction reports whether a producer has an open transaction under an epoch.
+// InTransaction reports whether a producer has an open transaction in the given epoch.
 func (l *Log) InTransaction(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
 	return l.producers.InTransaction(id, epoch)
 }
 
-// HasLaterEpoch reports whether a producer is known by a later epoch than one.
+// HasLaterEpoch reports whether a producer's epoch in the log is higher than the given one.
 func (l *Log) HasLaterEpoch(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
 	return l.producers.HasLaterEpoch(id, epoch)
 }
 
-// KnowsProducer reports whether anything is remembered of a producer.
+// KnowsProducer reports whether the log has state for a producer.
 func (l *Log) KnowsProducer(id kafka.ProducerID) bool { return l.producers.Has(id) }
 
-// MayEnd tells whether a coordinator may append an end marker: INVALID_PRODUCER_EPOCH if the
-// producer is at a later epoch, TRANSACTION_COORDINATOR_FENCED if a later coordinator has ended a
-// transaction before. bumped is set where each transaction has an epoch of its own: the marker's
-// is then above that of the transaction, or equal when that was ended by the same marker before.
-// Source: Kafka, ProducerAppendInfo.appendEndTxnMarker.
+// MayEnd validates a transaction marker before it is appended. It returns INVALID_PRODUCER_EPOCH if
+// the producer has a higher epoch, and TRANSACTION_COORDINATOR_FENCED if a newer coordinator has
+// written a marker for it. bumped is set if each marker increments the producer epoch (KIP-890).
+// The marker's epoch must then be higher than that of an open transaction; an equal epoch is a
+// retry. Source: Kafka, ProducerAppendInfo.appendEndTxnMarker.
 func (l *Log) MayEnd(marker batch.Batch, bumped bool) kafka.ErrorCode {
 	return l.producers.CheckMarker(marker, bumped)
 }
 
-// AbortedTransactions appends those that have records or their end marker in [from, end) to
-// dst: who reads committed records in that range has to drop theirs. They come in the order
-// of their end markers. With a nil task it does not wait, and returns env.ErrCold if it would
-// have to. Source: Kafka, UnifiedLog.collectAbortedTransactions.
+// AbortedTransactions appends to dst the aborted transactions that overlap [from, end), in the
+// order of their markers. A read_committed consumer of that range must discard their records. With
+// a nil task it returns env.ErrCold instead of blocking. Source: Kafka,
+// UnifiedLog.collectAbortedTransactions.
 //
-// It rebuilds an index that is corrupt. ErrCorrupt: a corrupt batch prevents that. ErrInterrupted:
-// the log was truncated, compacted or deleted during a wait.
+// It rebuilds a corrupt index, and returns ErrCorrupt if a corrupt batch prevents that. It returns
+// ErrInterrupted if the log was truncated, compacted or deleted while it blocked.
 func (l *Log) AbortedTransactions(
 	t *task.Task, dst []AbortedTransaction, from, end kafka.Offset,
 ) ([]AbortedTransaction, error) {
@@ -93,14 +93,13 @@ func (l *Log) AbortedTransactions(
 	return dst, nil
 }
 
-// noteAborted takes an aborted transaction into the segment that has its end marker.
+// noteAborted adds an aborted transaction to the index of the segment with its marker.
 func (l *Log) noteAborted(s *segment.Segment, a AbortedTransaction) {
 	s.Aborted.Add(a)
 	l.recentlyAborted = append(l.recentlyAborted, a)
 }
 
-// restoreAborted takes over, when the log is opened, what a State says of aborted transactions
-// beyond the .txnindex files.
+// restoreAborted adds the transactions that the recovered State has and the .txnindex files lack.
 func (l *Log) restoreAborted(known []AbortedTransaction) {
 	for _, a := range known {
 		if a.LastOffset >= l.chain.Segments[0].Base {
@@ -109,16 +108,16 @@ func (l *Log) restoreAborted(known []AbortedTransaction) {
 	}
 }
 
-// forgetAborted drops what the .txnindex files certainly have now: they were synced, and had
-// all that was below end before.
-func (l *Log) forgetAborted(end kafka.Offset) {
+// trimRecentlyAborted drops the transactions below end from recentlyAborted, once a sync has made
+// them durable in the .txnindex files.
+func (l *Log) trimRecentlyAborted(end kafka.Offset) {
 	if len(l.recentlyAborted) == 0 {
 		return
 	}
 	for i, s := range l.chain.Segments {
 		newer := producer.CountAborted(l.recentlyAborted, max(end, s.Base), l.chain.EndOf(i))
 		if s.Aborted.Durable() < s.Aborted.Count()-newer {
-			return // the disk had no room for them
+			return // a full disk left entries unwritten
 		}
 	}
 	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, 0, end)

@@ -12,10 +12,10 @@ import (
 	"odradek/core/task"
 )
 
-// transcript takes down what is asked of a disk.
+// transcript records the disk operations of a test.
 type transcript struct{ lines []string }
 
-func (r *transcript) say(line string) { r.lines = append(r.lines, "", "# "+line) }
+func (r *transcript) heading(line string) { r.lines = append(r.lines, "", "# "+line) }
 
 func (r *transcript) listen(disk *disktest.Disk) *disktest.Disk {
 	disk.Before = func(op disktest.Op) error {
@@ -27,37 +27,37 @@ func (r *transcript) listen(disk *disktest.Disk) *disktest.Disk {
 	return disk
 }
 
-// What is asked of the disk through a log's life, in order: a missing sync is a
-// line that is missing.
+// The golden file has every disk operation in a log's life, in order, so a missing sync is a
+// missing line.
 func TestTranscript(t *testing.T) {
 	r := &transcript{}
 	disk := r.listen(disktest.New())
 	config := tiny()
 	config.FileDeleteDelayMs = 0
-	r.say("boot in an empty directory")
-	withNode(t, disk, func(tt *task.Task, n *node) { liveOnce(t, tt, n, config, r) })
-	r.say("boot after kill -9")
+	r.heading("boot in an empty directory")
+	withNode(t, disk, func(tt *task.Task, n *node) { exerciseLog(t, tt, n, config, r) })
+	r.heading("boot after kill -9")
 	disk.Before = nil
 	disk = r.listen(disk.Kill())
 	withNode(t, disk, func(tt *task.Task, n *node) {
-		r.say("open the log")
+		r.heading("open the log")
 		l, err := n.openOne(tt, 0, config)
 		if err != nil {
 			t.Fatal(err)
 		}
 		mustAppend(t, l, records(1, 700, 6), 2)
-		r.say("clean shutdown")
+		r.heading("clean shutdown")
 		if err := n.close(tt, l); err != nil {
 			t.Fatal(err)
 		}
 	})
-	r.say("boot after a clean shutdown")
+	r.heading("boot after a clean shutdown")
 	withNode(t, disk, func(tt *task.Task, n *node) {
 		l, err := n.openOne(tt, 0, config)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.say("remove the log")
+		r.heading("remove the log")
 		if err := l.Remove(tt); err != nil {
 			t.Fatal(err)
 		}
@@ -68,9 +68,9 @@ func TestTranscript(t *testing.T) {
 	golden.Check(t, "testdata/transcript.txt", strings.Join(r.lines, "\n")+"\n")
 }
 
-// liveOnce does to a new log what can be done to one.
-func liveOnce(t *testing.T, tt *task.Task, n *node, config log.Config, r *transcript) {
-	r.say("create a log")
+// exerciseLog creates a log, and appends, rolls, deletes and truncates.
+func exerciseLog(t *testing.T, tt *task.Task, n *node, config log.Config, r *transcript) {
+	r.heading("create a log")
 	l, err := n.openOne(tt, 0, config)
 	if err != nil {
 		t.Fatal(err)
@@ -80,27 +80,27 @@ func liveOnce(t *testing.T, tt *task.Task, n *node, config log.Config, r *transc
 			t.Fatal(err)
 		}
 	}
-	r.say("append two batches, one commit")
+	r.heading("append two batches, one commit")
 	mustAppend(t, l, records(1, 1000, 1), 0)
 	mustAppend(t, l, records(1, 1000, 2), 0)
 	flush()
-	r.say("roll")
+	r.heading("roll")
 	b := batch.NewBuilder().Producer(1, 0, 0)
 	b.Append(3, nil, make([]byte, 19_000))
 	mustAppend(t, l, b.Build(), 1)
 	flush()
-	r.say("the checkpoint that a roll asks for")
-	if err := l.Checkpoint(tt); err != nil { // waits for the one under way
+	r.heading("the checkpoint that a roll requests")
+	if err := l.Checkpoint(tt); err != nil { // waits for the running one
 		t.Fatal(err)
 	}
-	r.say("delete records")
+	r.heading("delete records")
 	if err := l.DeleteRecordsAndWait(tt, 2); err != nil {
 		t.Fatal(err)
 	}
 	for range 9 {
 		tt.Yield()
 	}
-	r.say("truncate")
+	r.heading("truncate")
 	mustAppend(t, l, records(1, 500, 4), 1)
 	if err := l.Truncate(tt, 3); err != nil {
 		t.Fatal(err)
@@ -109,7 +109,7 @@ func liveOnce(t *testing.T, tt *task.Task, n *node, config log.Config, r *transc
 	flush()
 }
 
-// Reads of segments that are not in memory wait; reads of the tail never do.
+// A read of a segment outside the page cache must block. A read of the tail never does.
 func TestColdReads(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {

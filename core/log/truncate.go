@@ -16,14 +16,14 @@ import (
 	"odradek/core/task"
 )
 
-// Truncate cuts off everything from offset on, and waits until that is durable:
-// a follower calls it when the new leader's log goes another way. Nothing may be
-// appended meanwhile, nothing read that is cut off, and the log not removed. What was read and
-// is still to be sent is waited for: a connection that does not take it is closed
-// after connections.max.idle.ms. An offset within a batch cuts the whole batch off;
-// one below logStartOffset means logStartOffset: StartAt can go further back.
+// Truncate removes all records from offset on, and waits until that is durable. A follower calls it
+// if its log diverges from the leader's. Meanwhile the caller must not append, read the truncated
+// records or remove the log. Truncate waits for responses that are still sending those records; a
+// stalled connection is closed after connections.max.idle.ms.
 //
-// ErrCorrupt: a batch that stays is corrupt; unless the log has failed, it is unchanged.
+// An offset within a batch removes the whole batch. An offset below the log start offset is raised
+// to it; use StartAt to go further back. ErrCorrupt means that a remaining batch is corrupt. The
+// log is then unchanged, unless it has failed.
 //
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
@@ -32,14 +32,14 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	l.acquireToCut(t, max(offset, l.logStartOffset))
+	l.acquireToTruncate(t, max(offset, l.logStartOffset))
 	defer l.maintenance.Release()
 	if err := l.Failed(); err != nil {
 		return err
 	}
 	if offset >= l.logEndOffset {
-		// There is nothing to cut but an epoch that this replica has led, or was
-		// about to, without a batch: KAFKA-10706.
+		// There are no records to remove, but this replica may have begun an epoch as the leader without
+		// writing a batch (KAFKA-10706).
 		l.epochs.Abandon(offset)
 		return nil
 	}
@@ -61,26 +61,26 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	return nil
 }
 
-// acquireToCut takes the maintenance lock when nothing is being sent from an offset on.
-func (l *Log) acquireToCut(t *task.Task, offset kafka.Offset) {
+// acquireToTruncate takes the maintenance lock once no response is sending records from offset on.
+func (l *Log) acquireToTruncate(t *task.Task, offset kafka.Offset) {
 	for l.maintenance.Acquire(t); l.isBeingSent(t, offset); l.maintenance.Acquire(t) {
-		l.maintenance.Release() // the journal needs checkpoints, however long this takes
+		l.maintenance.Release() // checkpoints must continue during the wait
 		t.Sleep(sentRetryInterval)
 	}
 }
 
-// sentRetryInterval is how long a truncation waits before it looks again whether connections
-// have sent what it cuts off. It is seldom anything, and then gone with the next packets.
+// sentRetryInterval is how often a truncation checks whether responses are still sending the
+// truncated records. That is rare, and usually ends with the next packets.
 const sentRetryInterval = 10 * time.Millisecond
 
-// isBeingSent reports whether connections have something to send of a file, behind the place
-// where it is to be cut. Files that are removed as a whole stay readable for them. An error is
-// left for the truncation to find.
+// isBeingSent reports whether a response has pinned the part of a segment that a truncation to
+// offset removes. Later segments are unlinked, and so stay readable. It ignores errors, which the
+// truncation encounters again.
 func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 	if l.Failed() != nil || offset >= l.logEndOffset {
 		return false
 	}
-	to, err := l.placeOf(t, offset)
+	to, err := l.locationOf(t, offset)
 	if err != nil {
 		return false
 	}
@@ -89,8 +89,8 @@ func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 
 func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if l.config.FlushPolicy == Background || l.bypass.last > l.syncedSequence {
-		// The state below must be that of the durable point: nothing else would
-		// tell what the producers were there, or give back a batch that has bypassed the journal.
+		// Advance the durable point first. The journal could not restore the producer state under
+		// Background, nor a batch that bypassed it.
 		if err := fileio.Retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			return err
 		}
@@ -98,12 +98,12 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if err := l.writeSnapshots(t); err != nil {
 		return err
 	}
-	to, err := l.placeOf(t, offset)
+	to, err := l.locationOf(t, offset)
 	if err != nil {
 		return err
 	}
-	// First the journal: were the files cut first, a crash would leave a log
-	// that lacks what its newest State says is durable.
+	// Commit the State before truncating the files. Otherwise a crash would leave files that are
+	// shorter than the last State's durable point.
 	before := l.state()
 	err = fileio.Retry(t, func() error {
 		err := l.rebuildProducers(t, to.Offset)
@@ -123,44 +123,44 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	l.flushedEndOffset = min(l.flushedEndOffset, to.Offset)
 	l.tail.Clear()
 	l.reads.Clear()
-	l.compaction.cut(to.Offset)
+	l.compaction.noteTruncation(to.Offset)
 	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, to.Offset, math.MaxInt64)
 	l.epochs.TruncateFromEnd(to.Offset)
-	var cut logstate.State
+	var truncated logstate.State
 	err = fileio.Retry(t, func() (err error) {
-		cut, err = l.cutState(t, before, to)
+		truncated, err = l.truncatedState(t, before, to)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	l.bypass.cut = l.journalState(cut)
+	l.bypass.truncation = l.journalState(truncated)
 	l.bypass.base = kafka.NoOffset
-	if err := l.home.Journal.Await(t, l.bypass.cut, kafka.Never); err != nil {
+	if err := l.home.Journal.Await(t, l.bypass.truncation, kafka.Never); err != nil {
 		return err
 	}
-	l.syncedSequence, l.durable = cut.SyncedSequence, cut.Durable
+	l.syncedSequence, l.durable = truncated.SyncedSequence, truncated.Durable
 	if err := l.chain.Truncate(t, to.Offset, to.Base, to.Position); err != nil {
 		return err
 	}
 	if l.config.FlushPolicy == Background {
-		// There are no entries to replay: without a sync the old bytes might
-		// come back behind the new end.
+		// Replay will not repeat the truncation, so without a sync the old bytes could reappear after a
+		// crash.
 		return fileio.Retry(t, func() error { return l.syncFiles(t) })
 	}
 	return nil
 }
 
-// placeOf finds the batch that holds offset.
-func (l *Log) placeOf(t *task.Task, offset kafka.Offset) (found logstate.Location, err error) {
+// locationOf returns the start of the batch that contains offset.
+func (l *Log) locationOf(t *task.Task, offset kafka.Offset) (found logstate.Location, err error) {
 	err = fileio.Retry(t, func() (err error) {
-		found, err = l.findPlace(t, offset)
+		found, err = l.findLocation(t, offset)
 		return err
 	})
 	return found, err
 }
 
-func (l *Log) findPlace(t *task.Task, offset kafka.Offset) (logstate.Location, error) {
+func (l *Log) findLocation(t *task.Task, offset kafka.Offset) (logstate.Location, error) {
 	s := l.chain.Segments[l.chain.Find(offset)]
 	if c := s.CorruptionFrom(offset); c != nil && c.Offset == offset {
 		return logstate.Location{Base: s.Base, Position: c.Position, Offset: offset}, nil
@@ -168,7 +168,7 @@ func (l *Log) findPlace(t *task.Task, offset kafka.Offset) (logstate.Location, e
 	if offset >= s.Next {
 		return logstate.Location{Base: s.Base, Position: s.Size, Offset: s.Next}, nil
 	}
-	s.Acquire() // else its file may be closed, as one at rest, while this waits for it
+	s.Acquire() // or the pool may close the file during a read
 	defer s.Release()
 	w := s.NewWalker(t)
 	position, err := s.PositionBefore(&w, max(offset, s.Base))
@@ -188,8 +188,8 @@ func (l *Log) findPlace(t *task.Task, offset kafka.Offset) (logstate.Location, e
 	}
 }
 
-// cutState is the state of the log when it ends at a place.
-func (l *Log) cutState(
+// truncatedState returns the log's State after a truncation to a location.
+func (l *Log) truncatedState(
 	t *task.Task, before logstate.State, to logstate.Location,
 ) (logstate.State, error) {
 	s := before
@@ -213,8 +213,8 @@ func (l *Log) cutState(
 	if to.Offset >= s.Durable.Offset {
 		return s, nil
 	}
-	// The files themselves are cut below what was durable, so the entries
-	// between are of no use any more.
+	// The truncation is below the durable point, so it becomes the durable point, and the earlier
+	// journal entries are obsolete.
 	offsetEntries, err := active.Offsets.CountBelow(t, to.Offset)
 	if err != nil {
 		return s, err
@@ -231,9 +231,8 @@ func (l *Log) cutState(
 	return s, nil
 }
 
-// rebuildProducers makes the producers what they were at an offset: what the
-// newest snapshot at or below it says, the batches behind that, and what is still known of
-// those before.
+// rebuildProducers restores the producer state as of end from the newest snapshot at or below it
+// and the later batches. It also keeps older cached batches, which the snapshot lacks.
 func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 	if l.topic == kafka.MetadataTopic {
 		return nil // it has no producers, and batches that a snapshot has replaced may be corrupt
@@ -245,8 +244,8 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 		return err
 	}
 	if first := l.chain.Segments[0].Base; from < first {
-		// Batches between the snapshot and the first segment have gone. A producer
-		// that is not known may begin anywhere; what is known of one must be true.
+		// The batches between the snapshot and the first segment were deleted. An empty state is safe,
+		// because an unknown producer may start at any sequence. An outdated one is not.
 		l.producers.Clear()
 		from = first
 	}
@@ -259,10 +258,10 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 				l.producers.Clear() // the scan skipped deleted batches
 			}
 			if b.Batch.BaseOffset() >= from && b.Batch.NextOffset() <= end {
-				_, _ = l.producers.Apply(b.Batch) // the .txnindex files have what was aborted
+				_, _ = l.producers.Apply(b.Batch) // the .txnindex files already have the aborts
 			}
 			if b.Batch.NextOffset() == end {
-				return errStop // what is truncated may be corrupt
+				return errStop // the truncated batches may be corrupt
 			}
 			return nil
 		})
@@ -274,9 +273,8 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 	return nil
 }
 
-// dropSnapshots removes the producer snapshots of offsets above end: they tell
-// of batches that are about to go. They must not come back after a crash, when
-// other batches have those offsets.
+// dropSnapshots durably removes the producer snapshots above end. They describe batches that are
+// being truncated, and must not reappear after a crash, when other batches have those offsets.
 func (l *Log) dropSnapshots(t *task.Task, end kafka.Offset) error {
 	l.snapshots = slices.DeleteFunc(l.snapshots,
 		func(s pendingSnapshot) bool { return s.offset > end })

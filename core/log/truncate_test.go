@@ -9,8 +9,8 @@ import (
 	"odradek/core/task"
 )
 
-// What was read is sent as it was, although the log is cut in the middle of it: the cut waits.
-func TestTruncateWaitsForWhatIsBeingSent(t *testing.T) {
+// A truncation waits while a response is sending the truncated records, so that they do not change.
+func TestTruncateWaitsForPinnedRange(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, n *node, l *log.Log) {
 		mustAppend(t, l, records(2, 100, 1), 0)
 		mustAppend(t, l, records(2, 100, 2), 0)
@@ -38,10 +38,10 @@ func TestTruncateWaitsForWhatIsBeingSent(t *testing.T) {
 		after := make([]byte, queued.Length)
 		_, err = queued.File.ReadNow(after, queued.Position)
 		if err != nil || string(after) != string(before) {
-			t.Errorf("what is sent changes on its way, %v", err)
+			t.Errorf("the pinned range changed, %v", err)
 		}
 		if ended || l.LogEndOffset() != 4 {
-			t.Fatalf("the log ends at %d while what was cut off is sent", l.LogEndOffset())
+			t.Fatalf("the log ends at %d while the truncated range is pinned", l.LogEndOffset())
 		}
 		queued.File.Unpin()
 		tt.Sleep(kafka.Milliseconds(500))
@@ -51,18 +51,17 @@ func TestTruncateWaitsForWhatIsBeingSent(t *testing.T) {
 	})
 }
 
-// Who was told of flushes and does not want to be any more is not, even if that is decided
-// while others are told.
-func TestFlushSubscribersCanLeave(t *testing.T) {
+// A stopped callback is not called again, even if another callback stops it during the same flush.
+func TestFlushCallbacksCanBeStopped(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, _ *node, l *log.Log) {
-		var told []string
+		var called []string
 		var stopSecond func()
 		stopFirst := l.OnFlushed(func() {
-			told = append(told, "first")
+			called = append(called, "first")
 			stopSecond()
 		})
-		stopSecond = l.OnFlushed(func() { told = append(told, "second") })
-		l.OnFlushed(func() { told = append(told, "third") })
+		stopSecond = l.OnFlushed(func() { called = append(called, "second") })
+		l.OnFlushed(func() { called = append(called, "third") })
 		flush := func() {
 			mustAppend(t, l, records(1, 100, 1), 0)
 			if err := l.AwaitFlushed(tt, l.LogEndOffset(), kafka.Never); err != nil {
@@ -73,8 +72,8 @@ func TestFlushSubscribersCanLeave(t *testing.T) {
 		stopFirst()
 		stopFirst()
 		flush()
-		if got := len(told); got != 3 || told[0] != "first" || told[1] != "third" || told[2] != "third" {
-			t.Errorf("told were %v", told)
+		if got := len(called); got != 3 || called[0] != "first" || called[1] != "third" || called[2] != "third" {
+			t.Errorf("called %v", called)
 		}
 	})
 }

@@ -8,61 +8,59 @@ import (
 	"odradek/core/task"
 )
 
-// FlushWritten has what was appended count as flushed now, and tells who waits for
-// it, where that would happen at the turn's end anyway: under Background, when
-// nothing of the log is gathered. Then the memory that a large batch came in is free
-// for the next one while it is still in the processor's cache.
+// FlushWritten advances FlushedEndOffset now instead of at the end of the turn, if the policy is
+// Background and the log has no buffered appends. The buffer of a large batch can then be reused
+// while it is still in the CPU cache.
 func (l *Log) FlushWritten() {
 	if l.config.FlushPolicy == Background && l.chain.Active().BufferedBytes == 0 && l.Failed() == nil {
-		l.moveFlushed(l.logEndOffset)
+		l.advanceFlushed(l.logEndOffset)
 	}
 }
 
-// endTurn writes what the turn has gathered. Then those logs are flushed whose
-// appends count as flushed once they are in the page cache, and whoever waited for
-// that may append again. Where a full disk does not keep its promise of room, all that
-// waits for it.
+// endTurn writes the turn's buffered appends, and then advances the flushed offset of the
+// Background logs. Their callbacks may append again, so it loops. If a write fails on a full disk
+// despite its reservation, all of this is retried later.
 func (h *Home) endTurn() {
-	for h.gathering.Pending() || len(h.moved) > 0 {
-		err := h.gathering.Flush()
+	for h.writeBuffer.Pending() || len(h.flushQueue) > 0 {
+		err := h.writeBuffer.Flush()
 		if errors.Is(err, env.ErrNoSpace) {
 			h.endTurnLater()
 			return
 		}
 		if err != nil {
 			h.Journal.Fail(err)
-			h.gathering.Discard()
+			h.writeBuffer.Discard()
 		}
-		moved := h.moved
-		h.moved = h.movedBefore[:0]
-		for i, l := range moved {
-			moved[i] = nil
-			l.moves = false
+		queue := h.flushQueue
+		h.flushQueue = h.spareQueue[:0]
+		for i, l := range queue {
+			queue[i] = nil
+			l.flushQueued = false
 			if l.Failed() == nil {
-				l.moveFlushed(l.logEndOffset)
+				l.advanceFlushed(l.logEndOffset)
 			}
 		}
-		h.movedBefore = moved[:0]
+		h.spareQueue = queue[:0]
 	}
 }
 
-// endTurnLater has a turn come, and so endTurn, when the disk may have room again.
+// endTurnLater schedules another turn, and so another endTurn, for when the disk may have free
+// space.
 func (h *Home) endTurnLater() {
-	if h.waitsForRoom {
+	if h.awaitsSpace {
 		return
 	}
-	h.waitsForRoom = true
+	h.awaitsSpace = true
 	h.Loop.Spawn("write what a full disk had no room for", func(t *task.Task) {
 		t.Sleep(segment.SpaceRetryInterval)
-		h.waitsForRoom = false
+		h.awaitsSpace = false
 	})
 }
 
-// movesAtTurnEnd has the log's flushedEndOffset follow its end when what the turn
-// brought has been written.
-func (l *Log) movesAtTurnEnd() {
-	if !l.moves {
-		l.moves = true
-		l.home.moved = append(l.home.moved, l)
+// flushAtTurnEnd makes endTurn advance the log's flushed offset to its end offset.
+func (l *Log) flushAtTurnEnd() {
+	if !l.flushQueued {
+		l.flushQueued = true
+		l.home.flushQueue = append(l.home.flushQueue, l)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"odradek/core/task"
 )
 
-// scrubDetached restores the detached segments if a listing suggests that there are any.
+// scrubDetached restores the open segments whose files were deleted or replaced, if a listing shows
+// any: see Segment.Relink.
 func (l *Log) scrubDetached(t *task.Task, entries []env.Entry) error {
 	if !slices.ContainsFunc(l.chain.Segments,
 		func(s *segment.Segment) bool { return s.IsDetached(entries) }) {

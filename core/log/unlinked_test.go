@@ -9,8 +9,8 @@ import (
 	"odradek/core/task"
 )
 
-// detach takes the active segment's file away from a running log.
-func (f *filed) detach(how string) {
+// detach deletes or replaces the active segment's file while the log is open.
+func (f *filesTest) detach(how string) {
 	disk, name := f.node.disk, secondSegment+".log"
 	switch how {
 	case "deleted":
@@ -28,7 +28,7 @@ func (f *filed) detach(how string) {
 func TestDetachedSegmentIsRestored(t *testing.T) {
 	for _, how := range []string{"deleted", "replaced", "directory deleted"} {
 		for _, by := range []string{"scrub", "scrub during appends", "shutdown"} {
-			f := &filed{T: t, name: how + ", " + by}
+			f := &filesTest{T: t, name: how + ", " + by}
 			disk := f.run(disktest.New(), func() {
 				f.fill()
 				f.check() // opens every segment
@@ -48,7 +48,7 @@ func TestDetachedSegmentIsRestored(t *testing.T) {
 	}
 }
 
-func (f *filed) scrubAndAppend(concurrently bool) {
+func (f *filesTest) scrubAndAppend(concurrently bool) {
 	scrub := f.log.NewScrub(0)
 	f.task.Loop().Spawn("scrub", func(t *task.Task) {
 		for !scrub.Done() {
@@ -58,7 +58,7 @@ func (f *filed) scrubAndAppend(concurrently bool) {
 		}
 	})
 	for !scrub.Done() {
-		if f.task.Yield(); concurrently && len(f.batches) < 2*filedBatches {
+		if f.task.Yield(); concurrently && len(f.batches) < 2*filesBatches {
 			f.append(1)
 		}
 	}
@@ -66,8 +66,8 @@ func (f *filed) scrubAndAppend(concurrently bool) {
 	f.checkpoint()
 }
 
-func TestLogFailsIfADetachedSegmentCannotBeRestored(t *testing.T) {
-	f := &filed{T: t}
+func TestFailedRestoreTakesLogOffline(t *testing.T) {
+	f := &filesTest{T: t}
 	f.run(disktest.New(), func() {
 		f.fill()
 		f.detach("deleted")

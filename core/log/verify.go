@@ -18,7 +18,7 @@ import (
 // Verification checks stored batches. The CRC does not cover the first 17 bytes of a batch, so
 // these are checked against their surroundings:
 //
-//	base offset   within the segment, and overlapping neither neighbor
+//	base offset   within the segment, and overlapping neither neighbour
 //	length        within the segment; a wrong one also fails the CRC
 //	leader epoch  as in the leader epoch cache
 //	magic         2
@@ -54,24 +54,24 @@ func isDefect(err error) bool {
 	return errors.As(err, &d)
 }
 
-// cursor is a batch boundary. Its base is the end of the batch before it.
+// cursor is a batch boundary in a segment. Its Base is the end offset of the previous batch.
 type cursor struct {
 	index.Boundary
-	segment *segment.Segment
-	cuts    int
+	segment    *segment.Segment
+	generation int
 }
 
-// holds reports whether a cursor is still valid: its segment is part of the log, which was not
-// truncated or repaired since.
-func (l *Log) holds(c *cursor) bool {
-	return c.segment != nil && l.Failed() == nil && !l.truncating && c.cuts == l.compaction.cuts &&
+// isValid reports whether a cursor's segment is still part of the log, and the log was not
+// truncated or repaired since the cursor was created.
+func (l *Log) isValid(c *cursor) bool {
+	return c.segment != nil && l.Failed() == nil && !l.truncating && c.generation == l.compaction.generation &&
 		l.chain.Segments[l.chain.Find(c.segment.Base)] == c.segment
 }
 
-// Verify checks the batches that Read would return for an offset and maxBytes, and records what is
-// corrupt: see Corruptions. It returns the offset at which to continue, which is not above from if
-// the log ends there. ErrInterrupted: the log changed, and the call can be retried. Other errors
-// mean that the disk cannot be read.
+// Verify checks the batches that Read would return for an offset and maxBytes, and records corrupt
+// ranges: see Corruptions. It returns the offset at which to continue, which is not above from if
+// the log ends there. ErrInterrupted means that the log changed, and the call can be retried. Other
+// errors mean that the disk cannot be read.
 func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offset, error) {
 	v := verifier{log: l, task: t, cursor: l.integrity.last}
 	err := v.run(from, int64(maxBytes))
@@ -111,8 +111,8 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 		v.cursor = cursor{Boundary: index.Boundary{Base: from}}
 		return nil
 	}
-	resumes := v.segment == s && v.Base == from && l.holds(&v.cursor)
-	v.segment, v.cuts, v.end = s, l.compaction.cuts, index.Boundary{Base: s.Next, Position: s.Size}
+	resumes := v.segment == s && v.Base == from && l.isValid(&v.cursor)
+	v.segment, v.generation, v.end = s, l.compaction.generation, index.Boundary{Base: s.Next, Position: s.Size}
 	s.Acquire()
 	defer s.Release()
 	if err := s.Open(); err != nil {
@@ -170,7 +170,7 @@ func (v *verifier) follows(h batchfile.Header, position int64) bool {
 // truncated meanwhile.
 func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, error) {
 	for range coldTriesMax {
-		if !v.log.holds(&v.cursor) {
+		if !v.log.isValid(&v.cursor) {
 			return 0, ErrInterrupted
 		}
 		position, err := search(&v.segment.Offsets)
@@ -178,7 +178,7 @@ func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, er
 			return position, err
 		}
 		v.log.noteCold(v.segment, err)
-		if err := v.log.warm(v.task); err != nil {
+		if err := v.log.prefetchCold(v.task); err != nil {
 			return 0, err
 		}
 	}
@@ -229,7 +229,7 @@ func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
 	v.window = v.window[:0]
 	n, err := v.segment.File.ReadAt(v.task, v.window[:want], kafka.Position(position))
 	switch {
-	case !v.log.holds(&v.cursor):
+	case !v.log.isValid(&v.cursor):
 		return nil, ErrInterrupted
 	case err != nil:
 		return nil, fmt.Errorf("read %s at %d: %w", v.segment.Name, position, err)
@@ -257,13 +257,13 @@ func (v *verifier) header(position int64) (batchfile.Header, uint32, error) {
 	case h.Size < batch.HeaderSize || position+h.Size > v.end.Position:
 		err = errLength
 	default:
-		err = v.log.checkPlace(h, v.segment.Base, v.end.Base)
+		err = v.log.checkHeader(h, v.segment.Base, v.end.Base)
 	}
 	return h, b.CRC(), err
 }
 
-// checkPlace checks that a batch lies between two offsets and has their leader epoch.
-func (l *Log) checkPlace(h batchfile.Header, from, end kafka.Offset) error {
+// checkHeader checks that a batch lies within [from, end) and has the leader epoch of its offsets.
+func (l *Log) checkHeader(h batchfile.Header, from, end kafka.Offset) error {
 	switch {
 	case h.Base < from || h.Next <= h.Base || h.Next > end:
 		return errOffsets
@@ -273,8 +273,8 @@ func (l *Log) checkPlace(h batchfile.Header, from, end kafka.Offset) error {
 	return nil
 }
 
-// epochFits reports whether the leader epoch cache allows an epoch at an offset. Without a peer to
-// settle a disagreement, only an impossible epoch counts against the batch.
+// epochFits reports whether the leader epoch cache allows an epoch at an offset. An unreplicated
+// log has no peer to settle a disagreement, so there only an impossible epoch is rejected.
 func (l *Log) epochFits(offset kafka.Offset, epoch kafka.LeaderEpoch) bool {
 	known := l.epochs.At(offset)
 	if known == epoch || known < 0 || epoch == kafka.NoLeaderEpoch || l.integrity.epochsDiffer {
@@ -331,7 +331,7 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 		}
 	}
 	end, err := v.nextIntact(position, h)
-	if err != nil || !v.log.holds(&v.cursor) {
+	if err != nil || !v.log.isValid(&v.cursor) {
 		return errors.Join(err, interruptedIf(err == nil))
 	}
 	if c := v.segment.CorruptionFrom(v.Base); c != nil && c.Position > v.Position &&
@@ -344,8 +344,8 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 	return nil
 }
 
-// nextIntact finds an intact batch after a corrupt one that claims a size: by that size, by that
-// size with one bit flipped, or by the offset index. It returns the segment's end if there is none.
+// nextIntact returns the first intact batch after a corrupt one, or else the segment's end. It
+// tries the corrupt batch's length, that length with one bit flipped, and the offset index.
 func (v *verifier) nextIntact(position int64, corrupt batchfile.Header) (index.Boundary, error) {
 	length := uint32(corrupt.Size - batch.PrefixSize)
 	candidates := []int64{position + corrupt.Size}
@@ -383,14 +383,14 @@ func (v *verifier) nextIntact(position int64, corrupt batchfile.Header) (index.B
 	return best, nil
 }
 
-// checkPlaces checks the offsets and leader epochs of whole batches that were read from a segment
-// at a boundary, and returns where they end. Compaction must not act on a corrupt base offset.
-func (l *Log) checkPlaces(
+// checkHeaders calls checkHeader for complete batches that were read at a boundary, and returns
+// their end offset. Compaction must not act on a corrupt base offset.
+func (l *Log) checkHeaders(
 	s *segment.Segment, at index.Boundary, batches []byte,
 ) (kafka.Offset, error) {
 	for len(batches) > 0 {
 		h := batchfile.ReadHeader(batches)
-		if err := l.checkPlace(h, at.Base, s.Next); err != nil {
+		if err := l.checkHeader(h, at.Base, s.Next); err != nil {
 			return 0, fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, s.Name, at.Position, err)
 		}
 		at, batches = index.Boundary{Base: h.Next, Position: at.Position + h.Size}, batches[h.Size:]
@@ -398,8 +398,8 @@ func (l *Log) checkPlaces(
 	return at.Base, nil
 }
 
-// NoteRead records a read of the offsets from from to end, and reports whether to verify them
-// first: they are in a closed segment, and were not passed to NoteVerifiedRead recently.
+// NoteRead records a read of [from, end), and reports whether to verify it first. That is the case
+// if the offsets are in a closed segment and were not recently passed to NoteVerifiedRead.
 func (l *Log) NoteRead(from, end kafka.Offset, now kafka.Instant) (verify bool) {
 	if active := l.chain.Segments[len(l.chain.Segments)-1]; end > active.Base {
 		active.NoteActiveRead(now)

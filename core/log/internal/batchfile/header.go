@@ -11,12 +11,13 @@ import (
 // ErrCorrupt means that stored batches are not what was written.
 var ErrCorrupt = errors.New("corrupt log")
 
-// Header is what a walker reads of a batch.
+// Header has the fields of a batch header that locate the batch. Its offsets are [Base, Next), and
+// Size is in bytes.
 type Header struct {
 	Base  kafka.Offset
 	Next  kafka.Offset
 	Epoch kafka.LeaderEpoch
-	// Timestamp is as newestOf has it.
+	// Timestamp is the result of MaxTimestamp.
 	Timestamp kafka.Timestamp
 	Size      int64
 }
@@ -27,8 +28,8 @@ func ReadHeader(b batch.Batch) Header {
 		Timestamp: MaxTimestamp(b), Size: b.SizeInHeader()}
 }
 
-// MaxTimestamp is the newest timestamp of a batch's records: a batch that compaction left
-// without records keeps one in its header that is nobody's any more.
+// MaxTimestamp returns the maximum timestamp of a batch's records. It returns NoTimestamp for a
+// batch that compaction has emptied, whose header still has the old value.
 func MaxTimestamp(b batch.Batch) kafka.Timestamp {
 	if b.RecordCount() == 0 {
 		return kafka.NoTimestamp
@@ -36,7 +37,7 @@ func MaxTimestamp(b batch.Batch) kafka.Timestamp {
 	return b.MaxTimestamp()
 }
 
-// WrapError turns what is wrong with a batch into what is wrong with the log.
+// WrapError adds the file and position to an error. That of an invalid batch becomes an ErrCorrupt.
 func WrapError(name string, at int64, err error) error {
 	if errors.Is(err, batch.ErrCorrupt) || errors.Is(err, batch.ErrShort) {
 		return fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, name, at, err)

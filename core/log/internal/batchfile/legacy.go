@@ -9,21 +9,21 @@ import (
 	"odradek/core/log/internal/fileio"
 )
 
-// Message formats v0 and v1 were Kafka's before 0.11, and for topics that asked for them
-// until 4.0. A message of theirs has its magic where a batch has it:
+// Kafka wrote message formats v0 and v1 before 0.11, and until 4.0 for topics configured so. The
+// magic byte is at the same position as in a batch:
 //
 //	offset 8 | size 4 | crc 4 | magic 1 | attributes, timestamp, key, value
 const (
 	oldPrefixSize = 12
 	oldMagicAt    = 16
 	oldHeaderSize = 17
-	// oldSizeMin is the size of a message of v0 without key and value.
+	// oldSizeMin is the size of a v0 message without key and value.
 	oldSizeMin = 14
 )
 
-// LegacyMessage is not nil when a whole message of an old format begins at a position: what
-// is there is no torn write, and must not be cut off as one. Its checksum tells, since the
-// header of a batch may be torn, too, and then has any magic.
+// LegacyMessage returns an error if an intact v0 or v1 message starts at a position, because
+// recovery must not truncate it as a torn write. It checks the CRC, since a torn batch header can
+// have any magic byte.
 func (r *Reader) LegacyMessage(position int64) error {
 	header := make([]byte, oldHeaderSize)
 	n, err := fileio.ReadAt(r.Task, r.File, header, kafka.Position(position))

@@ -10,24 +10,25 @@ import (
 	"odradek/core/task"
 )
 
-// StepBytes is how much is read at a time by those who read all of a file.
+// StepBytes is the default size of a Reader's reads.
 const StepBytes = 1 << 20
 
-// Reader reads whole batches of a file, in large steps.
+// Reader reads the complete batches of File below position End, in large steps. With a nil Task it
+// returns env.ErrCold instead of blocking.
 type Reader struct {
 	File env.File
 	End  int64
 	Task *task.Task
-	// Step is how much is read at a time; 0 means scanBytes.
+	// Step is the size of a read, or 0 for StepBytes.
 	Step   int64
 	Buffer []byte
 	from   int64
 	n      int
 }
 
-// At returns the batch that begins at position, valid until the next call.
-// batch.ErrShort: the bytes end before it does; batch.ErrCorrupt: its length
-// can't be true. It is not checked further.
+// At returns the batch at a position, which is valid until the next call. It returns batch.ErrShort
+// if the batch extends beyond the end, and batch.ErrCorrupt if its length is invalid. It checks
+// nothing else.
 func (r *Reader) At(position int64) (batch.Batch, error) {
 	b, _, err := batch.Next(r.Buffered(position))
 	if !errors.Is(err, batch.ErrShort) {
@@ -47,7 +48,7 @@ func (r *Reader) At(position int64) (batch.Batch, error) {
 	if !errors.Is(err, batch.ErrShort) {
 		return b, err
 	}
-	// The first reading only told how long the batch says it is.
+	// The batch is larger than a step, and its header now gives its size.
 	have := r.Buffered(position)
 	if len(have) < batch.HeaderSize {
 		return nil, batch.ErrShort
@@ -63,7 +64,7 @@ func (r *Reader) At(position int64) (batch.Batch, error) {
 	return b, err
 }
 
-// Buffered is what the buffer holds from position on.
+// Buffered returns the buffered bytes from a position on.
 func (r *Reader) Buffered(position int64) []byte {
 	if position < r.from || position >= r.from+int64(r.n) {
 		return nil
@@ -81,14 +82,14 @@ func (r *Reader) fill(position int64, want int) error {
 	return err
 }
 
-// CompletePrefix is what b begins with: as many batches as are whole.
+// CompletePrefix returns the longest prefix of b that consists of complete batches.
 func CompletePrefix(b []byte) []byte {
 	rest := b
 	for {
-		_, behind, err := batch.Next(rest)
+		_, after, err := batch.Next(rest)
 		if err != nil {
 			return b[:len(b)-len(rest)]
 		}
-		rest = behind
+		rest = after
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-// ReadAt reads, waiting when there is a task.
+// ReadAt reads from a file. With a nil task it returns a ColdError instead of blocking.
 func ReadAt(t *task.Task, file env.File, p []byte, at kafka.Position) (int, error) {
 	if t != nil {
 		return file.ReadAt(t, p, at)
@@ -20,7 +20,7 @@ func ReadAt(t *task.Task, file env.File, p []byte, at kafka.Position) (int, erro
 	return n, err
 }
 
-// ColdError is env.ErrCold, and what would have to be read first.
+// ColdError is an env.ErrCold with the range that is not in the page cache.
 type ColdError struct {
 	file     env.File
 	position kafka.Position
@@ -30,7 +30,7 @@ type ColdError struct {
 // Error implements error.
 func (e *ColdError) Error() string { return e.file.Name() + ": " + env.ErrCold.Error() }
 
-// Unwrap makes it an env.ErrCold.
+// Unwrap returns env.ErrCold.
 func (e *ColdError) Unwrap() error { return env.ErrCold }
 
 // Prefetch loads the range into the page cache.
@@ -38,5 +38,5 @@ func (e *ColdError) Prefetch(t *task.Task) error {
 	return e.file.Prefetch(t, e.position, int64(e.length))
 }
 
-// IsCold reports whether waiting would help.
+// IsCold reports whether a read failed only because it would have blocked.
 func IsCold(err error) bool { return errors.Is(err, env.ErrCold) }

@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-// ReadAll reads a file of at most max bytes.
+// ReadAll returns the contents of a file. It fails if that is larger than max bytes.
 func ReadAll(t *task.Task, disk env.Disk, name string, max int64) ([]byte, error) {
 	file, err := disk.Open(name)
 	if err != nil {
@@ -27,7 +27,7 @@ func ReadAll(t *task.Task, disk env.Disk, name string, max int64) ([]byte, error
 	return bytes[:n], nil
 }
 
-// Replace puts a file in place of what may be there. Its name is durable after SyncDir.
+// Replace atomically creates or replaces a file. The change is durable after SyncDir.
 func Replace(t *task.Task, disk env.Disk, name string, bytes []byte) error {
 	return env.ReplaceFile(t, disk, name, name+".tmp", bytes)
 }
@@ -58,7 +58,8 @@ func RemoveFiles(disk env.Disk, dir string) error {
 	return err
 }
 
-// IsDiskError reports whether an error is the disk's and not that of what is on it.
+// IsDiskError reports whether an error comes from a failed or full disk, rather than from corrupt
+// data.
 func IsDiskError(err error) bool {
 	return errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace)
 }

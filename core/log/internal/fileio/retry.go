@@ -8,16 +8,17 @@ import (
 	"odradek/core/task"
 )
 
-// RetryInterval is the pause after a call that failed with env.ErrNoDescriptors.
+// RetryInterval is the pause after a transient error.
 const RetryInterval = 20 * time.Millisecond
 
-// IsTransient reports whether a file could not be opened for a reason that says nothing about it.
+// IsTransient reports whether a call failed for lack of descriptors or on a hung file system,
+// rather than because of its file.
 func IsTransient(err error) bool {
 	return (errors.Is(err, env.ErrNoDescriptors) || errors.Is(err, env.ErrHung)) &&
 		!errors.Is(err, env.ErrIO)
 }
 
-// Retry repeats a step that must not be given up until it can open its files.
+// Retry repeats a step while it fails with a transient error.
 func Retry(t *task.Task, step func() error) error {
 	for {
 		if err := step(); !IsTransient(err) {
@@ -27,7 +28,7 @@ func Retry(t *task.Task, step func() error) error {
 	}
 }
 
-// List is List for a task that waits for a descriptor.
+// List is env.Disk.List with Retry.
 func List(t *task.Task, disk env.Disk, dir string) (entries []env.Entry, err error) {
 	err = Retry(t, func() (err error) {
 		entries, err = disk.List(dir)

@@ -9,30 +9,29 @@ import (
 	"odradek/core/kafka"
 )
 
-// Suffixes of the files of a partition's directory, and of directories that
-// are no longer a partition's.
+// Suffixes of a partition's files, and of deleted and stray directories.
 const (
 	LogSuffix       = ".log"
 	IndexSuffix     = ".index"
 	TimeIndexSuffix = ".timeindex"
-	// TransactionIndexSuffix is for files that only some segments have.
+	// Only a segment with aborted transactions has a TransactionIndexSuffix file.
 	TransactionIndexSuffix = ".txnindex"
 	SnapshotSuffix         = ".snapshot"
 	DeleteSuffix           = "-delete"
 	StraySuffix            = "-stray"
-	// CleanedSuffix ends the name of a file that a compaction has written and that is
-	// no part of the log yet. Kafka removes such files at a start, as we do.
+	// CleanedSuffix marks compaction output that is not part of the log yet. Both Kafka and Odradek
+	// remove uncommitted files of this kind at startup.
 	CleanedSuffix = ".cleaned"
-	// KafkaDeletedSuffix ends the name of a file of a segment that Kafka has deleted.
+	// KafkaDeletedSuffix marks the files of a segment that Kafka has deleted.
 	KafkaDeletedSuffix = ".deleted"
 	// KafkaSwapSuffix marks a compacted segment that Kafka was about to swap in when it was killed.
 	KafkaSwapSuffix = ".swap"
 )
 
-// offsetDigits is how many digits a file's name has for its offset.
+// offsetDigits is the width of the zero-padded offset in a file name.
 const offsetDigits = 20
 
-// Of is the name of a file of a log: its offset, zero-padded.
+// Of returns the path of a log's file for an offset.
 func Of(dir string, offset kafka.Offset, suffix string) string {
 	digits := make([]byte, offsetDigits)
 	for i := range digits {
@@ -42,13 +41,13 @@ func Of(dir string, offset kafka.Offset, suffix string) string {
 	return dir + "/" + string(digits) + suffix
 }
 
-// Cleaned is the name of a file of a segment that is to come in place of others:
-// the number, of the swap, tells it from what an earlier one has left behind.
+// Cleaned returns the temporary name of a compacted file. The swap's number distinguishes it from
+// the leftovers of earlier swaps.
 func Cleaned(name string, swap int64) string {
 	return fmt.Sprintf("%s.%d%s", name, swap, CleanedSuffix)
 }
 
-// Parse reads the last part of what fileName wrote.
+// Parse returns the offset in a file name that has the given suffix and no directory.
 func Parse(name, suffix string) (kafka.Offset, bool) {
 	digits, ok := strings.CutSuffix(name, suffix)
 	if !ok || len(digits) != offsetDigits {
@@ -58,19 +57,19 @@ func Parse(name, suffix string) (kafka.Offset, bool) {
 	return kafka.Offset(offset), err == nil && offset >= 0
 }
 
-// Dir is the name of a partition's directory.
+// Dir returns the name of a partition's directory.
 func Dir(topic string, partition kafka.Partition) string {
 	return topic + "-" + strconv.Itoa(int(partition))
 }
 
-// ExtendedDir is the name of a partition's directory with something behind it. The topic's name
-// is cut where that needs the room.
+// ExtendedDir returns Dir with an extension. It shortens the topic name if the result would be too
+// long.
 func ExtendedDir(topic string, partition kafka.Partition, extension string) string {
 	suffix := fmt.Sprintf("-%d%s", partition, extension)
 	return topic[:min(len(topic), env.NameBytesMax-len(suffix))] + suffix
 }
 
-// ParseDir reads what DirName wrote. A topic's name may have dashes in it.
+// ParseDir is the inverse of Dir. The topic name may contain dashes.
 func ParseDir(name string) (topic string, partition kafka.Partition, ok bool) {
 	at := strings.LastIndexByte(name, '-')
 	if at <= 0 {
@@ -94,8 +93,8 @@ const (
 	CleanShutdown     = ".kafka_cleanshutdown"
 )
 
-// IsDeletedDir reports whether a directory is that of a deleted partition, which has the name
-// <topic>-<partition>.<id>-delete. Any other that ends so is somebody's.
+// IsDeletedDir reports whether a name has the form <topic>-<partition>.<id>-delete. The suffix
+// alone is not enough, because an operator's directory could have it.
 func IsDeletedDir(name string) bool {
 	name, ok := strings.CutSuffix(name, DeleteSuffix)
 	dot := strings.LastIndexByte(name, '.')

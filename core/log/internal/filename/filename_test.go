@@ -8,17 +8,17 @@ func TestNames(t *testing.T) {
 		"orders-01": false, "orders-x": false, "orders-1.00-delete": false, "orders--1": true,
 	} {
 		if _, _, ok := ParseDir(name); ok != want {
-			t.Errorf("parseDirName(%q) is %v", name, ok)
+			t.Errorf("ParseDir(%q) is %v", name, ok)
 		}
 	}
 	if base, ok := Parse("00000000000000004711.log", ".log"); !ok || base != 4711 {
-		t.Errorf("parseName is %d, %v", base, ok)
+		t.Errorf("Parse returned %d, %v", base, ok)
 	}
 	for _, name := range []string{
 		"4711.log", "00000000000000004711.index", "-0000000000000000001.log",
 	} {
 		if _, ok := Parse(name, ".log"); ok {
-			t.Errorf("%q is taken for a segment", name)
+			t.Errorf("%q is parsed as a segment", name)
 		}
 	}
 }

@@ -12,19 +12,20 @@ import (
 
 // Audit compares the entries of an index with those that its batches yield, in order.
 type Audit struct {
-	// unmatched are the entries from the first one that no batch has matched.
+	// unmatched are the remaining entries, from the first one that no batch has matched.
 	unmatched []byte
 	// short is set if the file is missing or incomplete.
-	short   bool
+	short bool
+	// Rebuilt collects the entries for a replacement. The caller appends them.
 	Rebuilt []byte
 }
 
 // Load reads all entries of an index, including the pending ones.
-func (x *Audit) Load(t *task.Task, of *Index) error {
+func (a *Audit) Load(t *task.Task, of *Index) error {
 	size, pending := of.stored*of.entrySize, bytes.Clone(of.pending)
 	entries, err := fileio.ReadAll(t, of.disk, of.Name, math.MaxInt32)
-	if x.short = err != nil || len(entries) < size; !x.short {
-		x.unmatched = append(entries[:size], pending...)
+	if a.short = err != nil || len(entries) < size; !a.short {
+		a.unmatched = append(entries[:size], pending...)
 	}
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
@@ -33,9 +34,9 @@ func (x *Audit) Load(t *task.Task, of *Index) error {
 }
 
 // Match accepts the next entry if it is the given one.
-func (x *Audit) Match(entry []byte) {
-	x.unmatched, _ = bytes.CutPrefix(x.unmatched, entry)
+func (a *Audit) Match(entry []byte) {
+	a.unmatched, _ = bytes.CutPrefix(a.unmatched, entry)
 }
 
 // IsWrong reports whether the file is incomplete or has an entry that was not matched.
-func (x *Audit) IsWrong() bool { return x.short || len(x.unmatched) > 0 }
+func (a *Audit) IsWrong() bool { return a.short || len(a.unmatched) > 0 }

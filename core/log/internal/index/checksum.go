@@ -12,22 +12,22 @@ import (
 
 // A .txnindex decides which records a consumer and the cleaner discard, and Kafka's format has no
 // checksum. The log's State therefore has one for each file. The first use in a run checks the
-// whole file, and notes a checksum for each block, against which every later read is checked.
+// whole file, and records a checksum for each block, against which every later read is checked.
 //
 //	         load                 mismatch
 //	sealed --------> loaded -------------------> unverified <-- the State has no checksum
 //	                   ^                              |
 //	                   '--- rebuilt from the batches -'
 
-// trust is what is known about the contents of a transaction index.
+// trust is the verification state of a transaction index.
 type trust uint8
 
 const (
-	// loaded: sum and blocks are right. An index without entries is always loaded.
+	// loaded means that sum and blocks are valid. An empty index is always loaded.
 	loaded trust = iota
-	// sealed: sum is right, and the file has not been read yet.
+	// sealed means that sum is valid, and the file has not been checked against it yet.
 	sealed
-	// unverified: no entry may be used.
+	// unverified means that no entry may be used.
 	unverified
 )
 
@@ -104,8 +104,8 @@ func (x *Transactions) distrust() error {
 	return ErrUnverified
 }
 
-// checked returns entry i, from memory or from a block with the right checksum. ErrInterrupted: a
-// truncation has removed it.
+// checked returns entry i, from memory or from a block with a valid checksum. It returns
+// ErrInterrupted if a truncation has removed the entry.
 func (x *Transactions) checked(t *task.Task, i int) ([]byte, error) {
 	for {
 		if err := x.load(t); err != nil {
@@ -140,8 +140,8 @@ type prefix struct {
 	lastBlock Checksum
 }
 
-// below returns the entries of the markers below an offset. Of an unverified index it returns all
-// entries, which stay until it is rebuilt.
+// below returns the entries whose markers are below an offset. For an unverified index it returns
+// all entries, which stay until it is rebuilt.
 func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err error) {
 	p.entries, err = x.FirstFrom(t, offset)
 	whole := p.entries / transactionsPerBlock
@@ -163,7 +163,7 @@ func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err e
 	return p, err
 }
 
-// Exclude removes the transactions with a marker in [from, end) from what a segment's file has.
+// Exclude subtracts the listed transactions whose markers are in [from, end).
 func (s *TransactionsState) Exclude(list []producer.AbortedTransaction, from, end kafka.Offset) {
 	for _, a := range list {
 		if a.LastOffset >= from && a.LastOffset < end {
@@ -173,5 +173,5 @@ func (s *TransactionsState) Exclude(list []producer.AbortedTransaction, from, en
 	}
 }
 
-// ErrInterrupted means that the log changed during an operation that waits.
+// ErrInterrupted means that the log changed while an operation was blocked.
 var ErrInterrupted = errors.New("the compaction was interrupted")

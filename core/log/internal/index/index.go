@@ -13,63 +13,61 @@ import (
 	"odradek/core/task"
 )
 
-// pendingMax is how many bytes of entries an index keeps before it writes them
-// to its file: one write for about 2 MiB of log.
+// pendingMax is the size in bytes at which pending entries are written: one write for about 2 MiB
+// of batches.
 const pendingMax = 4096
 
-// Index is a file of entries of one size, sorted, that is only appended to and
-// cut: the common half of the offset index and the time index.
+// Index is a sorted file of fixed-size entries, which is only appended to and truncated. It is the
+// common part of Offsets, Times and Transactions.
 //
 //	| entry 0 | entry 1 |  ...  | entry stored-1 | pending: in memory only |
 //
-// It is looked into where it lies: one block of it is kept, as lookups of one
-// reader come close to each other.
+// Lookups search the file directly. One block is cached, because a reader's consecutive lookups are
+// close together.
 type Index struct {
 	disk      env.Disk
 	Name      string
 	entrySize int
-	// file is open while it has entries that are not durable, or somebody looks into
-	// it: see rest.
+	// file is open while it has unsynced entries or is being read: see CloseIfIdle.
 	file env.File
-	// readers are tasks that wait for the disk to read the file.
+	// readers counts the tasks that are blocked in a read of the file.
 	readers int
-	// optional is set for an index whose file is made with its first entry, Exists when there
-	// is a file, and Created until the directory durably has its name.
+	// optional is set if the file is created only with the first entry. Exists is set if the file is
+	// known to exist. Created is set from the creation of an optional file until its directory is
+	// synced.
 	optional, Exists, Created bool
-	// kept is set when the file is about to lose its name: it stays open until close.
+	// kept is set if the file is about to be removed or replaced, and so must stay open until Close.
 	kept bool
-	// Suspect is set when the file was found to be missing, short or wrong: see rebuildSoon.
+	// Suspect is set if the file was found missing, short or corrupt. The log then rebuilds it.
 	Suspect bool
-	// stored is how many entries the file has, pending what follows them.
+	// stored is the number of entries in the file, and pending has the later ones.
 	stored  int
 	pending []byte
-	// synced is how many entries are known durable, -1 while the file's length
-	// is not.
+	// synced is the number of durable entries, or negative while the file's length is not durable.
+	// Invariant: synced <= stored.
 	synced int
-	// cache is a block of the file from entry cachedFrom on.
+	// cache holds cached entries of the file, starting with entry cachedFrom.
 	cache      []byte
 	cachedFrom int
 	cached     int
 }
 
-// indexBlockBytes is how much of an index is read and kept at a time: whole
-// entries of both kinds.
+// indexBlockBytes is the size of a cached block. It is a multiple of all three entry sizes.
 const indexBlockBytes = 4080
 
 // Count returns the number of entries, including the pending ones.
 func (x *Index) Count() int { return x.stored + len(x.pending)/x.entrySize }
 
-// append adds an entry, in memory at first. An error of the file is not lost:
-// what could not be stored stays pending, and the next sync reports it.
+// append adds a pending entry, and writes the pending entries if there are enough.
 func (x *Index) append(entry []byte) {
 	assert.That(len(entry) == x.entrySize, "an index entry has the size of its index")
 	x.pending = append(x.pending, entry...)
 	if len(x.pending) >= pendingMax {
-		_ = x.store() // see above
+		_ = x.store() // after an error they stay pending, and Sync retries
 	}
 }
 
-// Create makes the file, empty.
+// Create creates the empty file.
 func (x *Index) Create() (err error) {
 	if x.file, err = x.disk.Create(x.Name); err != nil {
 		return err
@@ -77,9 +75,8 @@ func (x *Index) Create() (err error) {
 	return x.CloseIfIdle()
 }
 
-// CloseIfIdle closes the file unless somebody needs it to be open. A process may have some
-// thousand files open, and a broker many thousand partitions to which nothing comes:
-// each takes one of them, that of its log, not three.
+// CloseIfIdle closes the file unless it is unsynced, kept or being read. An idle partition then
+// needs one descriptor instead of three, which matters with many thousands of partitions.
 func (x *Index) CloseIfIdle() error {
 	if x.kept || x.readers > 0 || x.stored != x.synced {
 		return nil
@@ -87,8 +84,8 @@ func (x *Index) CloseIfIdle() error {
 	return x.Close()
 }
 
-// KeepOpen has the file open until close, for those who still read it when its name is
-// gone or means another one.
+// KeepOpen keeps the file open until Close, so that it stays readable after it is removed or
+// replaced.
 func (x *Index) KeepOpen() error {
 	x.kept = true
 	if err := x.open(); !errors.Is(err, env.ErrNotExist) {
@@ -97,8 +94,8 @@ func (x *Index) KeepOpen() error {
 	return nil // readers get zeros
 }
 
-// store writes what is pending to the file. What a full disk has taken of it is cut off again:
-// the entries may change before there is room, and recovery knows an index by its length.
+// store writes the pending entries. It truncates a partial write, because the entries may change
+// before the retry and recovery validates an index only by its length.
 func (x *Index) store() error {
 	if len(x.pending) == 0 {
 		return nil
@@ -139,7 +136,7 @@ func (x *Index) openToWrite() error {
 
 // Replace discards all entries, and writes the given ones. No task may be reading the file.
 func (x *Index) Replace(entries []byte) error {
-	_ = x.Close() // the name may mean another file, or none
+	_ = x.Close() // the file may have been replaced or removed
 	if err := x.openToWrite(); err != nil {
 		return err
 	}
@@ -152,8 +149,8 @@ func (x *Index) Replace(entries []byte) error {
 	return nil
 }
 
-// Sync makes every entry durable. Entries that a full disk has no room for stay
-// pending: recovery makes an index again that is too short.
+// Sync makes all entries durable. On a full disk they stay pending, which is safe because recovery
+// rebuilds a short index.
 func (x *Index) Sync(t *task.Task) error {
 	if err := x.store(); err != nil && !errors.Is(err, env.ErrNoSpace) {
 		return err
@@ -175,15 +172,15 @@ func (x *Index) Sync(t *task.Task) error {
 	return x.CloseIfIdle()
 }
 
-// DiscardPending drops what is pending, and reports whether there was anything.
+// DiscardPending drops the pending entries, and reports whether there were any.
 func (x *Index) DiscardPending() bool {
-	forgets := len(x.pending) > 0
+	had := len(x.pending) > 0
 	x.pending = x.pending[:0]
-	return forgets
+	return had
 }
 
-// entry returns entry i, valid until the next call. With a nil task it does
-// not wait: env.ErrCold when the file is not in memory.
+// entry returns entry i, which is valid until the next call. With a nil task it returns env.ErrCold
+// instead of blocking.
 func (x *Index) entry(t *task.Task, i int) ([]byte, error) {
 	assert.That(i >= 0 && i < x.Count(), "the index entry exists")
 	if i >= x.stored {
@@ -201,8 +198,8 @@ func (x *Index) entry(t *task.Task, i int) ([]byte, error) {
 
 func (x *Index) isCached(i int) bool { return i >= x.cachedFrom && i < x.cachedFrom+x.cached }
 
-// fill reads the block that entry i is in. What the file lacks reads as zeros, which are detected
-// like any other corrupt entry.
+// fill caches the block that contains entry i. Entries beyond the end of the file read as zeros,
+// which are detected like any other corrupt entry.
 func (x *Index) fill(t *task.Task, i int) error {
 	if err := x.open(); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
@@ -211,7 +208,7 @@ func (x *Index) fill(t *task.Task, i int) error {
 	from := i - i%perBlock
 	want := min(perBlock, x.stored-from)
 	block := slices.Grow(x.cache[:0], want*x.entrySize)[:want*x.entrySize]
-	x.DropCache() // the read may wait, and owns the block until it ends
+	x.DropCache() // the read may block, and owns the buffer meanwhile
 	at := kafka.Position(from * x.entrySize)
 	n, err := x.read(t, block, at)
 	if err != nil {
@@ -238,7 +235,7 @@ func (x *Index) read(t *task.Task, p []byte, at kafka.Position) (int, error) {
 	return fileio.ReadAt(t, x.file, p, at)
 }
 
-// search finds the first entry for which reached is true, count() if none is.
+// search returns the index of the first entry for which reached is true, or Count.
 func (x *Index) search(t *task.Task, reached func(entry []byte) bool) (int, error) {
 	low, high := 0, x.Count()
 	for low < high {
@@ -271,7 +268,7 @@ func (x *Index) TruncateEntries(n int) error {
 	return x.file.Truncate(int64(n) * int64(x.entrySize))
 }
 
-// Close gives the file up.
+// Close closes the file if it is open.
 func (x *Index) Close() error {
 	if x.file == nil {
 		return nil
@@ -322,7 +319,7 @@ func (x *Index) trim() (short bool, err error) {
 	return x.file.Size() < want, nil
 }
 
-// SyncStored makes an open file durable as it is. Pending entries are left to the next checkpoint.
+// SyncStored syncs the file if it is open. It leaves the pending entries to the next checkpoint.
 func (x *Index) SyncStored(t *task.Task) error {
 	const inFlight = -2 // any change other than an append overwrites it
 	stored := x.stored

@@ -8,9 +8,9 @@ import (
 	"odradek/core/journal/disktest"
 )
 
-// Half of what a full disk refused must not stay in an index: the entries may be cut off before
-// they are written again, and a start after a crash believes an index that is long enough.
-func TestAFullDiskLeavesNoHalfOfAnIndex(t *testing.T) {
+// A partial write must not stay in an index. Its entries may be truncated before the retry, and
+// recovery trusts any index that is long enough.
+func TestPartialWriteIsTruncated(t *testing.T) {
 	disk := disktest.New()
 	x := NewOffsets(disk, "orders-0", 0)
 	if err := errors.Join(disk.MakeDir("orders-0"), x.Create()); err != nil {
@@ -30,7 +30,7 @@ func TestAFullDiskLeavesNoHalfOfAnIndex(t *testing.T) {
 		x.Add(10, int64(100*i))
 	}
 	if err := x.store(); !errors.Is(err, env.ErrNoSpace) {
-		t.Fatalf("a full disk takes entries: %v", err)
+		t.Fatalf("store on a full disk: %v", err)
 	}
 	if size := x.file.Size(); size != OffsetEntrySize || x.Count() != 5 {
 		t.Fatalf("the file has %d bytes, want one entry; the index has %d entries", size, x.Count())

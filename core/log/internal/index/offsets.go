@@ -13,12 +13,12 @@ import (
 //
 //	0             4            8
 //	+-------------+------------+
-//	| lastOffset  | position   |   big-endian int32, the offset less the
-//	| of a batch  | of a batch |   segment's base; both rise strictly
+//	| last offset | position   |   big-endian int32; the offset is relative to the
+//	| of a batch  | of a batch |   segment's base offset; both increase strictly
 //	+-------------+------------+
 const OffsetEntrySize = 8
 
-// Offsets finds about where in a segment an offset is.
+// Offsets is a segment's sparse index from offsets to file positions.
 type Offsets struct {
 	Index
 	base kafka.Offset
@@ -58,8 +58,8 @@ func (x *Offsets) At(t *task.Task, i int) (kafka.Offset, int64, error) {
 	return lastOffset, position, nil
 }
 
-// Before returns where a batch begins from which on an offset is found: the
-// last entry's whose offset is not above it, or the start of the segment.
+// Before returns the position of the last entry whose offset is not above the given one, or 0. A
+// scan from there finds the offset.
 func (x *Offsets) Before(t *task.Task, offset kafka.Offset) (int64, error) {
 	i, err := x.search(t, func(entry []byte) bool {
 		lastOffset, _ := x.decode(entry)
@@ -72,8 +72,8 @@ func (x *Offsets) Before(t *task.Task, offset kafka.Offset) (int64, error) {
 	return position, err
 }
 
-// Floor returns the last batch start it knows that is not above limit and has
-// every batch before it below upTo; 0 when it knows none.
+// Floor returns the position of the last entry that is at or below limit and whose offset is below
+// upTo, or 0.
 func (x *Offsets) Floor(t *task.Task, limit int64, upTo kafka.Offset) (int64, error) {
 	i, err := x.CountWithin(t, limit, upTo)
 	if err != nil || i == 0 {
@@ -83,7 +83,7 @@ func (x *Offsets) Floor(t *task.Task, limit int64, upTo kafka.Offset) (int64, er
 	return position, err
 }
 
-// CountWithin is the number of entries up to the one that floor returns.
+// CountWithin returns the number of entries up to and including the one that Floor finds.
 func (x *Offsets) CountWithin(t *task.Task, limit int64, upTo kafka.Offset) (int, error) {
 	return x.search(t, func(entry []byte) bool {
 		lastOffset, position := x.decode(entry)
@@ -91,7 +91,7 @@ func (x *Offsets) CountWithin(t *task.Task, limit int64, upTo kafka.Offset) (int
 	})
 }
 
-// CountBelow is how many entries are of offsets below offset.
+// CountBelow returns the number of entries below an offset.
 func (x *Offsets) CountBelow(t *task.Task, offset kafka.Offset) (int, error) {
 	return x.search(t, func(entry []byte) bool {
 		lastOffset, _ := x.decode(entry)
@@ -99,7 +99,7 @@ func (x *Offsets) CountBelow(t *task.Task, offset kafka.Offset) (int, error) {
 	})
 }
 
-// Truncate removes the entries of offsets from offset on.
+// Truncate removes the entries from an offset on.
 func (x *Offsets) Truncate(t *task.Task, offset kafka.Offset) error {
 	n, err := x.CountBelow(t, offset)
 	if err != nil {
@@ -108,7 +108,7 @@ func (x *Offsets) Truncate(t *task.Task, offset kafka.Offset) error {
 	return x.TruncateEntries(n)
 }
 
-// After returns the first indexed position above the given one, or 0. It does not wait.
+// After returns the first indexed position above the given one, or 0. It does not block.
 func (x *Offsets) After(position int64) (int64, error) {
 	i, err := x.search(nil, func(entry []byte) bool {
 		_, at := x.decode(entry)

@@ -2,8 +2,8 @@ package index
 
 import "odradek/core/kafka"
 
-// RecentReads remembers where the last reads ended, since most readers of older
-// segments go on there.
+// RecentReads caches where the last reads ended, because most readers of closed segments continue
+// there.
 type RecentReads struct {
 	// ends is a ring, allocated at the first read.
 	ends []recentRead
@@ -37,5 +37,5 @@ func (r *RecentReads) Find(segment, offset kafka.Offset) (position int64, ok boo
 	return 0, false
 }
 
-// Clear forgets everything: the log was cut.
+// Clear empties the cache. Call it when batches change their positions.
 func (r *RecentReads) Clear() { *r = RecentReads{} }

@@ -6,21 +6,21 @@ import (
 )
 
 const (
-	// tailFirst is how many marks a tail begins with, tailMax how many it grows
-	// to while what is not yet flushed needs them. Both are powers of two.
+	// tailFirst is the initial capacity of a Tail. It grows up to tailMax to cover the unflushed
+	// batches. Both are powers of two.
 	tailFirst = 16
 	tailMax   = 1024
 )
 
-// Boundary is the start of a batch.
+// Boundary is the offset and file position at which a batch starts.
 type Boundary struct {
 	Base     kafka.Offset
 	Position int64
 }
 
-// Tail remembers where the last batches of the active segment begin, so that
-// those who read what was just written need no index and no file. It is a ring.
-// Invariant: its batches have no gaps between them, so each ends where the next begins.
+// Tail is a ring with the boundaries of the active segment's newest batches, so that reads at the
+// end of the log need no index or file access. Invariant: there is no offset gap between its
+// batches.
 type Tail struct {
 	ring  []Boundary
 	first int
@@ -28,42 +28,42 @@ type Tail struct {
 }
 
 // At returns the start of batch i, where 0 is the oldest.
-func (r *Tail) At(i int) Boundary { return r.ring[(r.first+i)&(len(r.ring)-1)] }
+func (t *Tail) At(i int) Boundary { return t.ring[(t.first+i)&(len(t.ring)-1)] }
 
-// Clear forgets everything: the next batch does not follow the last one in the same file.
-func (r *Tail) Clear() { r.first, r.count = 0, 0 }
+// Clear empties the ring. Call it if the next batch will not directly follow the last one.
+func (t *Tail) Clear() { t.first, t.count = 0, 0 }
 
-// Add remembers a batch. Marks below needed may be forgotten, the others only
-// when there are tailMax of them.
-func (r *Tail) Add(m Boundary, needed kafka.Offset) {
-	assert.That(r.count == 0 || r.At(r.count-1).Base < m.Base, "tail entries are in offset order")
-	if r.count == len(r.ring) {
-		if len(r.ring) == 0 || len(r.ring) < tailMax && r.At(1).Base > needed {
-			r.grow()
+// Add appends a batch. A full ring evicts its oldest batch if that ends at or below needed, or if
+// it cannot grow.
+func (t *Tail) Add(m Boundary, needed kafka.Offset) {
+	assert.That(t.count == 0 || t.At(t.count-1).Base < m.Base, "tail entries are in offset order")
+	if t.count == len(t.ring) {
+		if len(t.ring) == 0 || len(t.ring) < tailMax && t.At(1).Base > needed {
+			t.grow()
 		} else {
-			r.first = (r.first + 1) & (len(r.ring) - 1)
-			r.count--
+			t.first = (t.first + 1) & (len(t.ring) - 1)
+			t.count--
 		}
 	}
-	r.ring[(r.first+r.count)&(len(r.ring)-1)] = m
-	r.count++
+	t.ring[(t.first+t.count)&(len(t.ring)-1)] = m
+	t.count++
 }
 
-func (r *Tail) grow() {
-	grown := make([]Boundary, max(tailFirst, 2*len(r.ring)))
-	for i := range r.count {
-		grown[i] = r.At(i)
+func (t *Tail) grow() {
+	grown := make([]Boundary, max(tailFirst, 2*len(t.ring)))
+	for i := range t.count {
+		grown[i] = t.At(i)
 	}
-	r.ring, r.first = grown, 0
+	t.ring, t.first = grown, 0
 }
 
-// Find returns the number of the batch that holds offset, -1 if it is not among
-// those remembered.
-func (r *Tail) Find(offset kafka.Offset) int {
-	low, high := -1, r.count-1
+// Find returns the index of the batch that contains an offset, or -1 if that is older than the
+// ring.
+func (t *Tail) Find(offset kafka.Offset) int {
+	low, high := -1, t.count-1
 	for low < high {
 		middle := (low + high + 1) / 2
-		if r.At(middle).Base <= offset {
+		if t.At(middle).Base <= offset {
 			low = middle
 		} else {
 			high = middle - 1
@@ -72,21 +72,21 @@ func (r *Tail) Find(offset kafka.Offset) int {
 	return low
 }
 
-// Boundary returns where batch i begins, end for the one behind the last.
-func (r *Tail) Boundary(i int, end Boundary) Boundary {
-	if i == r.count {
+// Boundary returns the start of batch i, or end if i is one past the last batch.
+func (t *Tail) Boundary(i int, end Boundary) Boundary {
+	if i == t.count {
 		return end
 	}
-	return r.At(i)
+	return t.At(i)
 }
 
-// Floor returns the number of the last boundary that is neither above limit nor
-// above upTo, -1 if that is not among those remembered.
-func (r *Tail) Floor(limit int64, upTo kafka.Offset, end Boundary) int {
-	low, high := -1, r.count
+// Floor returns the index of the last boundary with a position <= limit and an offset <= upTo, or
+// -1 if that is older than the ring.
+func (t *Tail) Floor(limit int64, upTo kafka.Offset, end Boundary) int {
+	low, high := -1, t.count
 	for low < high {
 		middle := (low + high + 1) / 2
-		if m := r.Boundary(middle, end); m.Position <= limit && m.Base <= upTo {
+		if m := t.Boundary(middle, end); m.Position <= limit && m.Base <= upTo {
 			low = middle
 		} else {
 			high = middle - 1

@@ -13,16 +13,16 @@ import (
 //
 //	0                      8             12
 //	+----------------------+-------------+
-//	| the newest timestamp | offset of   |   big-endian; int64, and int32 less
-//	| up to the offset     | its batch   |   the segment's base; both rise
+//	| maximum timestamp up | offset of   |   big-endian int64 and int32; the offset is
+//	| to the offset        | its batch   |   relative to the base offset; both increase
 //	+----------------------+-------------+
 const TimeEntrySize = 12
 
-// Times finds about where in a segment records become as new as asked.
+// Times is a segment's sparse index from timestamps to offsets.
 type Times struct {
 	Index
 	base kafka.Offset
-	// Last is the timestamp of the last entry, NoTimestamp when there is none.
+	// Last is the timestamp of the last entry, or NoTimestamp.
 	Last kafka.Timestamp
 }
 
@@ -33,7 +33,7 @@ func NewTimes(disk env.Disk, dir string, base kafka.Offset) Times {
 	return Times{index, base, kafka.NoTimestamp}
 }
 
-// Add appends an entry unless its timestamp says nothing new.
+// Add appends an entry if its timestamp is above Last.
 func (x *Times) Add(timestamp kafka.Timestamp, offset kafka.Offset) {
 	if timestamp <= x.Last {
 		return
@@ -65,7 +65,7 @@ func (x *Times) At(t *task.Task, i int) (kafka.Timestamp, kafka.Offset, error) {
 	return timestamp, offset, nil
 }
 
-// CountUpTo is how many entries are not newer than timestamp.
+// CountUpTo returns the number of entries at or below a timestamp.
 func (x *Times) CountUpTo(t *task.Task, timestamp kafka.Timestamp) (int, error) {
 	return x.search(t, func(entry []byte) bool {
 		at, _ := x.decode(entry)
@@ -73,7 +73,7 @@ func (x *Times) CountUpTo(t *task.Task, timestamp kafka.Timestamp) (int, error) 
 	})
 }
 
-// CountBelow is how many entries are of offsets below offset.
+// CountBelow returns the number of entries below an offset.
 func (x *Times) CountBelow(t *task.Task, offset kafka.Offset) (int, error) {
 	return x.search(t, func(entry []byte) bool {
 		_, at := x.decode(entry)
@@ -81,7 +81,7 @@ func (x *Times) CountBelow(t *task.Task, offset kafka.Offset) (int, error) {
 	})
 }
 
-// Truncate removes the entries of offsets from offset on.
+// Truncate removes the entries from an offset on.
 func (x *Times) Truncate(t *task.Task, offset kafka.Offset) error {
 	n, err := x.CountBelow(t, offset)
 	if err != nil {
@@ -93,7 +93,7 @@ func (x *Times) Truncate(t *task.Task, offset kafka.Offset) error {
 	return x.ReloadLast(t)
 }
 
-// ReloadLast reads the last entry again.
+// ReloadLast sets Last from the last entry.
 func (x *Times) ReloadLast(t *task.Task) (err error) {
 	x.Last = kafka.NoTimestamp
 	if n := x.Count(); n > 0 {

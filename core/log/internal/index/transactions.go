@@ -21,12 +21,11 @@ import (
 //	| int16, 0 | int64       | int64       | int64      | int64            |
 //	+----------+-------------+-------------+------------+------------------+
 //
-// Entries are in the file of the segment that has the end marker, in the order of the
-// markers. Source: Kafka, AbortedTxn.
+// An entry belongs to the segment with the transaction's marker. Entries are in marker order.
+// Source: Kafka, AbortedTxn.
 const TransactionEntrySize = 34
 
-// Transactions tells the transactions that a segment's end markers have aborted. There is
-// a file only if it has an entry.
+// Transactions lists the transactions that a segment's markers abort. An empty index has no file.
 type Transactions struct {
 	Index
 	trust trust
@@ -76,7 +75,7 @@ func decodeAborted(entry []byte) producer.AbortedTransaction {
 	}
 }
 
-// At returns entry i. With a nil task it does not wait, as in index.entry.
+// At returns entry i. With a nil task it returns env.ErrCold instead of blocking.
 func (x *Transactions) At(t *task.Task, i int) (producer.AbortedTransaction, error) {
 	entry, err := x.checked(t, i)
 	if err != nil {
@@ -85,7 +84,7 @@ func (x *Transactions) At(t *task.Task, i int) (producer.AbortedTransaction, err
 	return decodeAborted(entry), nil
 }
 
-// FirstFrom finds the first entry of an end marker from offset on.
+// FirstFrom returns the index of the first entry whose marker is at or above an offset.
 func (x *Transactions) FirstFrom(t *task.Task, offset kafka.Offset) (int, error) {
 	low := 0
 	for high := x.Count(); low < high; {
@@ -103,7 +102,8 @@ func (x *Transactions) FirstFrom(t *task.Task, offset kafka.Offset) (int, error)
 	return low, nil
 }
 
-// Truncate removes the entries of end markers from offset on, and the file with the last one.
+// Truncate removes the entries whose markers are at or above an offset. It removes the file if none
+// remain.
 func (x *Transactions) Truncate(t *task.Task, offset kafka.Offset) error {
 	p, err := x.below(t, offset)
 	if err != nil || p.entries == x.Count() {
@@ -139,10 +139,10 @@ func (x *Transactions) Clear() error {
 	return err
 }
 
-// TransactionsState is what a State records about a .txnindex file.
+// TransactionsState is the part of a log's State that describes a .txnindex file.
 type TransactionsState struct {
 	Entries int
-	// Sum is their checksum, unless verified is false.
+	// Sum is the checksum of the entries. It is valid only if Verified is set.
 	Sum      Checksum
 	Verified bool
 }
@@ -152,7 +152,7 @@ func (x *Transactions) State() TransactionsState {
 	return TransactionsState{x.Count(), x.sum, x.IsVerified()}
 }
 
-// Restore takes over that the file has so many entries, all of them durable.
+// Restore sets the entry count and the checksum from a State. All entries count as durable.
 func (x *Transactions) Restore(known TransactionsState) {
 	x.Index.Restore(known.Entries)
 	if known.Entries > 0 && known.Verified {
@@ -162,7 +162,7 @@ func (x *Transactions) Restore(known TransactionsState) {
 	}
 }
 
-// KeepOpen is index.keep where there is a file, and nothing where there is none.
+// KeepOpen writes the pending entries and calls Index.KeepOpen, unless the index is empty.
 func (x *Transactions) KeepOpen() error {
 	if x.Count() == 0 {
 		return nil

@@ -6,75 +6,74 @@ import (
 	"odradek/core/kafka"
 )
 
-// Entry says at which offset a leader epoch began.
+// Entry is a leader epoch and its start offset.
 type Entry struct {
 	Epoch kafka.LeaderEpoch
 	Start kafka.Offset
 }
 
-// Cache is the history of a log's leader epochs: both columns rise strictly.
-// It is what the leader epochs in the batches say, shortened.
+// Cache summarizes the leader epochs of a log's batches.
 //
 // Source: KIP-101, KIP-279; Kafka's LeaderEpochFileCache.
 type Cache struct {
+	// Invariant: both the epochs and the start offsets increase strictly.
 	Entries []Entry
-	// Dirty is set when leader-epoch-checkpoint is behind. An epoch that has only begun can be
-	// missing there until it has a batch: begun says that the newest one has none.
+	// Dirty is set if leader-epoch-checkpoint is outdated. begun is set if the latest epoch has no
+	// batch yet, in which case the file need not have it.
 	Dirty, begun bool
 }
 
-// Begin takes note of an epoch that has nothing yet.
-func (e *Cache) Begin(epoch kafka.LeaderEpoch, end kafka.Offset) {
-	behind := e.Dirty
-	e.assign(epoch, end)
-	e.Dirty, e.begun = behind, true
+// Begin adds an epoch that starts at the log end offset and has no batch yet.
+func (c *Cache) Begin(epoch kafka.LeaderEpoch, end kafka.Offset) {
+	dirty := c.Dirty
+	c.assign(epoch, end)
+	c.Dirty, c.begun = dirty, true
 }
 
-// assign takes note that what begins at offset is written under an epoch. An
-// epoch that began there or later has left nothing in the log, or what it has
-// left was cut off: it is forgotten. So is one that contradicts, being newer.
-func (e *Cache) assign(epoch kafka.LeaderEpoch, offset kafka.Offset) {
+// assign records that the records from offset on belong to an epoch. It removes conflicting
+// entries: higher epochs, and lower ones that start at or after offset and so have no records.
+func (c *Cache) assign(epoch kafka.LeaderEpoch, offset kafka.Offset) {
 	if epoch < 0 {
 		return
 	}
-	e.Dirty, e.begun = e.Dirty || e.begun, false
-	n := len(e.Entries)
-	for n > 0 && (e.Entries[n-1].Epoch > epoch ||
-		e.Entries[n-1].Epoch < epoch && e.Entries[n-1].Start >= offset) {
+	c.Dirty, c.begun = c.Dirty || c.begun, false
+	n := len(c.Entries)
+	for n > 0 && (c.Entries[n-1].Epoch > epoch ||
+		c.Entries[n-1].Epoch < epoch && c.Entries[n-1].Start >= offset) {
 		n--
 	}
-	if n > 0 && e.Entries[n-1].Epoch == epoch && e.Entries[n-1].Start > offset {
-		n-- // it began earlier than was known
+	if n > 0 && c.Entries[n-1].Epoch == epoch && c.Entries[n-1].Start > offset {
+		n-- // the epoch starts earlier than recorded
 	}
-	if n < len(e.Entries) {
-		e.Entries, e.Dirty = e.Entries[:n], true
+	if n < len(c.Entries) {
+		c.Entries, c.Dirty = c.Entries[:n], true
 	}
-	if n == 0 || e.Entries[n-1].Epoch < epoch {
-		e.Entries, e.Dirty = append(e.Entries, Entry{epoch, offset}), true
+	if n == 0 || c.Entries[n-1].Epoch < epoch {
+		c.Entries, c.Dirty = append(c.Entries, Entry{epoch, offset}), true
 	}
 }
 
-// Extend takes note of a batch that comes behind a log's end. Where compaction has left a gap
-// between the two, an epoch that had only begun at the end is forgotten all the same: the gap is of
-// the epoch before it.
-func (e *Cache) Extend(end kafka.Offset, epoch kafka.LeaderEpoch, offset kafka.Offset) {
-	if n := len(e.Entries); n > 1 && e.Entries[n-1].Epoch < epoch && e.Entries[n-1].Start >= end {
-		e.Entries = e.Entries[:n-1]
+// Extend records a batch that is appended at offset to a log that ends at end. It removes an
+// earlier epoch that started at end without a batch, even if compaction has left a gap before
+// offset: the gap belongs to the epoch before that.
+func (c *Cache) Extend(end kafka.Offset, epoch kafka.LeaderEpoch, offset kafka.Offset) {
+	if n := len(c.Entries); n > 1 && c.Entries[n-1].Epoch < epoch && c.Entries[n-1].Start >= end {
+		c.Entries = c.Entries[:n-1]
 	}
-	e.assign(epoch, offset)
+	c.assign(epoch, offset)
 }
 
-// Latest is the newest epoch, or NoLeaderEpoch.
-func (e *Cache) Latest() kafka.LeaderEpoch {
-	if len(e.Entries) == 0 {
+// Latest returns the latest epoch, or NoLeaderEpoch.
+func (c *Cache) Latest() kafka.LeaderEpoch {
+	if len(c.Entries) == 0 {
 		return kafka.NoLeaderEpoch
 	}
-	return e.Entries[len(e.Entries)-1].Epoch
+	return c.Entries[len(c.Entries)-1].Epoch
 }
 
-// At is the epoch that an offset was written under, or NoLeaderEpoch.
-func (e *Cache) At(offset kafka.Offset) kafka.LeaderEpoch {
-	i, _ := slices.BinarySearchFunc(e.Entries, offset, func(s Entry, o kafka.Offset) int {
+// At returns the epoch of an offset, or NoLeaderEpoch.
+func (c *Cache) At(offset kafka.Offset) kafka.LeaderEpoch {
+	i, _ := slices.BinarySearchFunc(c.Entries, offset, func(s Entry, o kafka.Offset) int {
 		if s.Start <= o {
 			return -1
 		}
@@ -83,63 +82,62 @@ func (e *Cache) At(offset kafka.Offset) kafka.LeaderEpoch {
 	if i == 0 {
 		return kafka.NoLeaderEpoch
 	}
-	return e.Entries[i-1].Epoch
+	return c.Entries[i-1].Epoch
 }
 
-// EndOffsetFor returns the largest epoch known that is not above the one asked for,
-// and where it ends: where the next begins, or the log's end. It returns
-// NoLeaderEpoch and NoOffset for an epoch that is newer than all known. For one
-// that is older than all known it returns that epoch, and where the first known
-// begins.
-func (e *Cache) EndOffsetFor(
+// EndOffsetFor returns the largest cached epoch that is not above the given one, and its end
+// offset: the start of the next epoch, or logEnd. For an epoch above all cached ones it returns
+// NoLeaderEpoch and NoOffset. For one below them it returns that epoch and the first start offset.
+func (c *Cache) EndOffsetFor(
 	epoch kafka.LeaderEpoch, logEnd kafka.Offset,
 ) (kafka.LeaderEpoch, kafka.Offset) {
-	if epoch < 0 || epoch > e.Latest() {
+	if epoch < 0 || epoch > c.Latest() {
 		return kafka.NoLeaderEpoch, kafka.NoOffset
 	}
-	if epoch == e.Latest() {
+	if epoch == c.Latest() {
 		return epoch, logEnd
 	}
-	higher := slices.IndexFunc(e.Entries, func(s Entry) bool { return s.Epoch > epoch })
+	higher := slices.IndexFunc(c.Entries, func(s Entry) bool { return s.Epoch > epoch })
 	if higher == 0 {
-		return epoch, e.Entries[0].Start
+		return epoch, c.Entries[0].Start
 	}
-	return e.Entries[higher-1].Epoch, e.Entries[higher].Start
+	return c.Entries[higher-1].Epoch, c.Entries[higher].Start
 }
 
-// TruncateFromEnd forgets epochs that began at offset or later.
-func (e *Cache) TruncateFromEnd(offset kafka.Offset) {
-	n := len(e.Entries)
-	for n > 0 && e.Entries[n-1].Start >= offset {
+// TruncateFromEnd removes the epochs that start at or after offset.
+func (c *Cache) TruncateFromEnd(offset kafka.Offset) {
+	n := len(c.Entries)
+	for n > 0 && c.Entries[n-1].Start >= offset {
 		n--
 	}
-	if n < len(e.Entries) {
-		e.Entries, e.Dirty = e.Entries[:n], true
+	if n < len(c.Entries) {
+		c.Entries, c.Dirty = c.Entries[:n], true
 	}
 }
 
-// Abandon is cutEnd at the log end offset or later. Dropping an epoch that begin added does not
-// outdate leader-epoch-checkpoint: its readers ignore epochs without a batch.
-func (e *Cache) Abandon(offset kafka.Offset) {
-	behind := e.Dirty
-	if e.TruncateFromEnd(offset); e.begun {
-		e.Dirty = behind
+// Abandon is TruncateFromEnd for an offset at or after the log end offset. Removing an epoch that
+// Begin added does not set Dirty, because readers of leader-epoch-checkpoint ignore epochs without
+// a batch.
+func (c *Cache) Abandon(offset kafka.Offset) {
+	dirty := c.Dirty
+	if c.TruncateFromEnd(offset); c.begun {
+		c.Dirty = dirty
 	}
 }
 
-// TruncateFromStart forgets epochs that ended before offset; the one that holds it
-// begins there.
-func (e *Cache) TruncateFromStart(offset kafka.Offset) {
+// TruncateFromStart removes the epochs that end at or before offset, and makes the one that
+// contains offset start there.
+func (c *Cache) TruncateFromStart(offset kafka.Offset) {
 	n := 0
-	for n+1 < len(e.Entries) && e.Entries[n+1].Start <= offset {
+	for n+1 < len(c.Entries) && c.Entries[n+1].Start <= offset {
 		n++
 	}
-	if len(e.Entries) == 0 || n == 0 && e.Entries[0].Start >= offset {
+	if len(c.Entries) == 0 || n == 0 && c.Entries[0].Start >= offset {
 		return
 	}
-	e.Entries = slices.Delete(e.Entries, 0, n)
-	if e.Entries[0].Start < offset {
-		e.Entries[0].Start = offset
+	c.Entries = slices.Delete(c.Entries, 0, n)
+	if c.Entries[0].Start < offset {
+		c.Entries[0].Start = offset
 	}
-	e.Dirty = true
+	c.Dirty = true
 }

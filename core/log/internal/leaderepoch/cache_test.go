@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestEpochsStayInOrder(t *testing.T) {
+func TestAssignKeepsOrder(t *testing.T) {
 	known := []Entry{{2, 0}, {5, 10}, {7, 20}}
 	tests := []struct {
 		name  string
@@ -37,7 +37,7 @@ func TestEpochsStayInOrder(t *testing.T) {
 	}
 }
 
-func TestEpochsAreCut(t *testing.T) {
+func TestTruncate(t *testing.T) {
 	known := []Entry{{2, 0}, {5, 10}, {7, 20}}
 	for at, want := range map[kafka.Offset][]Entry{
 		0: known, 5: {{2, 5}, {5, 10}, {7, 20}}, 10: {{5, 10}, {7, 20}}, 25: {{7, 25}},
@@ -59,9 +59,9 @@ func TestEpochsAreCut(t *testing.T) {
 	}
 }
 
-// A leader of epoch 14 writes nothing. As a follower it gets the next batch, at 427, from a log in
-// which 424 to 426 of epoch 13 are compacted away.
-func TestAnEpochWithoutRecordsHasNoGap(t *testing.T) {
+// The leader of epoch 14 writes nothing. As a follower it then fetches offset 427 from a log in
+// which compaction has removed 424 to 426, which belong to epoch 13.
+func TestGapIsNotAssignedToEmptyEpoch(t *testing.T) {
 	var e Cache
 	e.Extend(0, 13, 0)
 	e.Begin(14, 424)

@@ -9,17 +9,18 @@ import (
 	"odradek/core/log/internal/textfile"
 )
 
-// Encode is the contents of leader-epoch-checkpoint: the version, the number of
-// lines, then an epoch and the offset it began at in each.
-func (e *Cache) Encode() []byte {
-	text := textfile.CheckpointHeader(len(e.Entries))
-	for _, s := range e.Entries {
+// Encode returns the text of leader-epoch-checkpoint, with an epoch and its start offset on each
+// line.
+func (c *Cache) Encode() []byte {
+	text := textfile.CheckpointHeader(len(c.Entries))
+	for _, s := range c.Entries {
 		text = fmt.Appendf(text, "%d %d\n", s.Epoch, s.Start)
 	}
 	return text
 }
 
-// Parse reads what epochs.encode wrote.
+// Parse decodes the text of leader-epoch-checkpoint. ok is false if it is malformed or out of
+// order.
 func Parse(text string) (entries []Entry, ok bool) {
 	lines, err := textfile.CheckpointLines(text)
 	if err != nil {
@@ -42,9 +43,8 @@ func Parse(text string) (entries []Entry, ok bool) {
 	return entries, true
 }
 
-// Covers reports whether a checkpoint agrees with what the batches say: every
-// epoch of theirs is in it, and begins there or earlier, behind where the one before
-// was still going on.
+// Covers reports whether a checkpoint is consistent with the epochs found in the batches. Both must
+// have the same latest epoch, and the checkpoint must give each epoch's first batch that epoch.
 func Covers(checkpoint, batches []Entry) bool {
 	known := Cache{Entries: checkpoint}
 	if known.Latest() != (&Cache{Entries: batches}).Latest() {

@@ -12,22 +12,22 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// stateVersion begins an encoded state; firstCompacted is the version that added what is
-// known of compaction, FirstTransactionalVersion that of transactions.
+// An encoded State starts with its version. firstCompactedVersion added the compaction fields, and
+// FirstTransactionalVersion the transactions.
 const (
 	stateVersion              = 3
-	firstCompacted            = 2
+	firstCompactedVersion     = 2
 	FirstTransactionalVersion = 3
 	// deferredVersion has the layout of version 3 and marks a deferred log. Older versions of the
 	// program, which would report its directory as lost, reject it.
 	deferredVersion = 4
 )
 
-// ErrState: a State entry can't be read.
+// ErrState means that a State entry is malformed.
 var ErrState = errors.New("malformed log state")
 
-// Encode writes the state; little-endian, every number as 8 bytes, since it is
-// read once at boot and written some times a minute.
+// Encode appends the encoded State to dst. Every number takes 8 little-endian bytes: size matters
+// little, since a State is written a few times a minute and read only at startup.
 func (s *State) Encode(dst []byte) []byte {
 	w := writer{slices.Grow(dst, smallStateSize)}
 	if s.Deferred {
@@ -40,11 +40,11 @@ func (s *State) Encode(dst []byte) []byte {
 	w.text(s.Topic)
 	w.number(int64(s.Incarnation))
 	w.number(int64(s.SyncedSequence))
-	w.place(s.Durable.Location)
+	w.location(s.Durable.Location)
 	w.segment(&s.Durable.Segment)
 	w.flag(s.Durable.Recount)
 	w.number(int64(s.LogStartOffset))
-	w.place(s.End)
+	w.location(s.End)
 	w.number(int64(len(s.Segments)))
 	for i := range s.Segments {
 		w.segment(&s.Segments[i])
@@ -65,7 +65,7 @@ func (s *State) Encode(dst []byte) []byte {
 	return w.bytes
 }
 
-// Decode reads what encode wrote.
+// Decode decodes a State of any supported version.
 func Decode(bytes []byte) (s State, err error) {
 	r := reader{bytes: bytes}
 	version := r.Number()
@@ -78,11 +78,11 @@ func Decode(bytes []byte) (s State, err error) {
 	s.Topic = r.text()
 	s.Incarnation = uint64(r.Number())
 	s.SyncedSequence = journal.Sequence(r.Number())
-	s.Durable.Location = r.place()
+	s.Durable.Location = r.location()
 	s.Durable.Segment = r.segment()
 	s.Durable.Recount = r.Number() != 0
 	s.LogStartOffset = kafka.Offset(r.Number())
-	s.End = r.place()
+	s.End = r.location()
 	for range r.Count(segmentStateSize) {
 		s.Segments = append(s.Segments, r.segment())
 	}
@@ -92,7 +92,7 @@ func Decode(bytes []byte) (s State, err error) {
 	}
 	s.Producers.ReadState(&r)
 	s.FirstDirty = kafka.NoOffset
-	if version >= firstCompacted {
+	if version >= firstCompactedVersion {
 		s.FirstDirty, s.Swaps = kafka.Offset(r.Number()), r.Number()
 		for range r.Count(8) {
 			s.Swapping = append(s.Swapping, kafka.Offset(r.Number()))
@@ -113,7 +113,7 @@ func Decode(bytes []byte) (s State, err error) {
 // smallStateSize is enough for the State of a log with one segment and one producer.
 const smallStateSize = 512
 
-// Sizes of the repeated parts, in bytes, to check counts against what is there.
+// Sizes of the list elements in bytes, for validating list lengths.
 const (
 	segmentStateSize = 11 * 8
 	epochStateSize   = 2 * 8
@@ -137,7 +137,7 @@ func (w *writer) text(s string) {
 	w.bytes = append(w.bytes, s...)
 }
 
-func (w *writer) place(p Location) {
+func (w *writer) location(p Location) {
 	w.number(int64(p.Base))
 	w.number(p.Position)
 	w.number(int64(p.Offset))
@@ -157,7 +157,7 @@ func (w *writer) segment(s *segment.State) {
 	w.number(s.SinceEntry)
 }
 
-// reader reads what a writer wrote; short is set when the bytes end early.
+// reader decodes the output of a writer. short is set if the input ends early.
 type reader struct {
 	bytes []byte
 	short bool
@@ -173,7 +173,7 @@ func (r *reader) Number() int64 {
 	return n
 }
 
-// Count reads how many elements of at least size bytes follow.
+// Count reads the length of a list whose elements have at least size bytes.
 func (r *reader) Count(size int) int {
 	n := r.Number()
 	if n < 0 || n > int64(len(r.bytes)/size) {
@@ -190,7 +190,7 @@ func (r *reader) text() string {
 	return s
 }
 
-func (r *reader) place() Location {
+func (r *reader) location() Location {
 	return Location{kafka.Offset(r.Number()), r.Number(), kafka.Offset(r.Number())}
 }
 

@@ -11,26 +11,24 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// State is all that must be known of a log to go on from where it was: what a
-// State entry of the journal holds.
+// State is the content of a journal State entry: everything needed to reopen a log.
 //
-// Recovery opens the segments at the durable point and applies, in order, the
-// log's entries that are newer than syncedSequence; those entries and this
-// state between them make the log exactly what it was, without reading it.
+// Recovery opens the segments at the durable point, and replays the log's entries after
+// SyncedSequence in order. That restores the log exactly, without reading its segments.
 type State struct {
 	// Policy is the log.FlushPolicy.
 	Policy uint8
-	// Truncated is set when the log was cut to end: entries before this one
-	// may have gone further.
+	// Truncated is set if the State records a truncation to End. Earlier entries may have higher
+	// offsets.
 	Truncated bool
-	// Deferred is set while the log's directory may be missing or incomplete: see deferred.go.
+	// Deferred is set while the log's directory may be missing or incomplete: see log.CreateDeferred.
 	Deferred bool
 	Topic    string
-	// Incarnation tells a log from one of the same name and id that was deleted
-	// before it was made: their entries must not be mixed up.
+	// Incarnation distinguishes the log's entries from those of a deleted log with the same topic ID
+	// and partition.
 	Incarnation uint64
-	// SyncedSequence is the last entry whose effect is durable in the files,
-	// and durable where they ended then.
+	// SyncedSequence is the last entry whose effect is durable in the files, and Durable is the end of
+	// the files after that entry.
 	SyncedSequence journal.Sequence
 	Durable        DurablePoint
 	LogStartOffset kafka.Offset
@@ -38,39 +36,41 @@ type State struct {
 	Segments       []segment.State
 	Epochs         []leaderepoch.Entry
 	Producers      producer.Table
-	// FirstDirty is as in compaction, and so are swaps and swapping.
+	// FirstDirty is the offset up to which the log is compacted. Swaps is the number of the last
+	// segment swap, and Swapping has its new segments while their files may have temporary names.
 	FirstDirty kafka.Offset
 	Swaps      int64
 	Swapping   []kafka.Offset
-	// Aborted are transactions that may not be in the segments' .txnindex files yet. They are
-	// not counted there.
+	// Aborted are the transactions that the .txnindex files may lack. Segments does not count them.
 	Aborted []producer.AbortedTransaction
-	// Version is that of the encoding that the state was read from.
+	// Version is the version that the State was decoded from.
 	Version int64
 }
 
-// Location is a place between two batches: an offset and where it is.
+// Location is a batch boundary: an offset, and its position in the segment with base offset Base.
 type Location struct {
 	Base     kafka.Offset
 	Position int64
 	Offset   kafka.Offset
 }
 
-// DurablePoint is a place, and what its segment was when it ended there.
+// DurablePoint is the location up to which a log is synced, and the state of its segment at that
+// point.
 type DurablePoint struct {
 	Location
 	Segment segment.State
-	// Recount is set when only the sizes in segment are right: the segment was
-	// cut, and its timestamps have to be read again.
+	// Recount is set after a truncation. Only the sizes in Segment are then valid, and its timestamps
+	// must be recomputed.
 	Recount bool
 }
 
-// EndPoint is the end of a state whose files are all durable.
+// EndPoint returns the durable point of a log that is synced up to its end.
 func EndPoint(s *State) DurablePoint {
 	return DurablePoint{Location: s.End, Segment: s.Segments[len(s.Segments)-1]}
 }
 
-// Apply takes in a batch that is behind all others, which end at an offset.
+// Apply updates the producers and leader epochs for a batch that is appended to a log ending at
+// end.
 func (s *State) Apply(b batch.Batch, end kafka.Offset) {
 	if aborted, ok := s.Producers.Apply(b); ok {
 		s.Aborted = append(s.Aborted, aborted)
@@ -80,14 +80,14 @@ func (s *State) Apply(b batch.Batch, end kafka.Offset) {
 	s.Epochs = e.Entries
 }
 
-// TrimEpochs forgets the epochs of records that are gone.
+// TrimEpochs removes the epochs below the log start offset.
 func (s *State) TrimEpochs() {
 	e := leaderepoch.Cache{Entries: s.Epochs}
 	e.TruncateFromStart(s.LogStartOffset)
 	s.Epochs = e.Entries
 }
 
-// SizeOf is the size of a segment; -1 when the state has none of that base.
+// SizeOf returns the size of the segment with a base offset, or -1 if there is none.
 func (s *State) SizeOf(base kafka.Offset) int64 {
 	for i := range s.Segments {
 		if s.Segments[i].Base == base {
@@ -97,12 +97,12 @@ func (s *State) SizeOf(base kafka.Offset) int64 {
 	return -1
 }
 
-// Swap puts segments in the place of others in a State that was made before.
-func (s *State) Swap(group, made []*segment.Segment) {
+// Swap replaces a group of segments by their compacted output.
+func (s *State) Swap(group, output []*segment.Segment) {
 	first := slices.IndexFunc(s.Segments,
 		func(known segment.State) bool { return known.Base == group[0].Base })
 	var states []segment.State
-	for _, one := range made {
+	for _, one := range output {
 		states = append(states, one.State())
 	}
 	s.Segments = slices.Replace(s.Segments, first, first+len(group), states...)

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func someState(t *rapid.T) State {
+func randomState(t *rapid.T) State {
 	s := State{
 		Policy: uint8(rapid.IntRange(0, 1).Draw(t, "policy")), Topic: "orders",
 		Truncated: rapid.Bool().Draw(t, "truncated"), Incarnation: 1 << 63,
@@ -41,9 +41,9 @@ func someState(t *rapid.T) State {
 	return s
 }
 
-func TestStateComesBack(t *testing.T) {
+func TestStateRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := someState(t)
+		s := randomState(t)
 		encoded := s.Encode(nil)
 		decoded, err := Decode(encoded)
 		if err != nil {
@@ -52,11 +52,10 @@ func TestStateComesBack(t *testing.T) {
 		if diff := cmp.Diff(encoded, decoded.Encode(nil)); diff != "" {
 			t.Fatal(diff)
 		}
-		// Bytes that somebody cut or changed are refused or read as another state,
-		// never worse than that.
+		// A truncated State is rejected. A corrupt one may be accepted, but must not cause a panic.
 		cut := encoded[:rapid.IntRange(0, len(encoded)-1).Draw(t, "cut")]
 		if _, err := Decode(cut); err == nil {
-			t.Fatal("a state that was cut is read")
+			t.Fatal("a truncated State was accepted")
 		}
 		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
 		encoded[at] ^= byte(rapid.IntRange(1, 255).Draw(t, "bits"))
@@ -64,10 +63,10 @@ func TestStateComesBack(t *testing.T) {
 	})
 }
 
-// States of versions that knew nothing of compaction, or of transactions, are read.
-func TestAStateOfAnEarlierVersion(t *testing.T) {
+// Versions 1 and 2 lack the compaction and transaction fields.
+func TestDecodeEarlierVersions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := someState(t)
+		s := randomState(t)
 		encoded := s.Encode(nil)
 		encoded = encoded[:len(encoded)-(2+len(s.Segments))*8]
 		encoded[0] = byte(rapid.IntRange(1, 2).Draw(t, "version"))
@@ -85,9 +84,9 @@ func TestAStateOfAnEarlierVersion(t *testing.T) {
 	})
 }
 
-func TestSnapshotComesBack(t *testing.T) {
+func TestSnapshotRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := someState(t)
+		s := randomState(t)
 		encoded := s.Producers.EncodeSnapshot()
 		var decoded producer.Table
 		if err := decoded.DecodeSnapshot(encoded); err != nil {
@@ -99,7 +98,7 @@ func TestSnapshotComesBack(t *testing.T) {
 		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
 		encoded[at] ^= 1
 		if err := new(producer.Table).DecodeSnapshot(encoded); err == nil {
-			t.Fatal("a snapshot that was changed is read")
+			t.Fatal("a corrupt snapshot was accepted")
 		}
 	})
 }

@@ -6,17 +6,17 @@ import (
 	"odradek/core/log/internal/producer"
 )
 
-// What a State has of transactions, behind all that earlier versions have:
+// Version 3 appends three lists to the fields of the earlier versions:
 //
-//	how many producers follow; each: producerId, coordinatorEpoch, transactionStart
-//	for each segment, in order: how many aborted transactions its .txnindex durably has
-//	how many aborted transactions follow; each: producerId, first, last, lastStableOffset
+//	the producers' transactions; see producer.Table.AppendTransactions
+//	for each segment, the number of durable entries in its .txnindex
+//	a count, and for each aborted transaction: producer ID, first, last and last stable offset
 //
-// Producers that never had a transaction are not among them. The last list starts with the
-// checksum of each verified .txnindex, as: entries, segment base, checksumMark, checksum. Versions
-// without checksums skip these, as they skip any transaction before the first segment.
+// The last list starts with a record for each verified .txnindex: entries, base offset,
+// checksumMark, checksum. Versions without checksums skip these as transactions that precede the
+// first segment.
 
-// checksumMark takes the place of a marker's offset in the record of a checksum.
+// checksumMark replaces the last offset in a checksum record.
 const checksumMark = -1
 
 func (w *writer) transactions(s *State) {

@@ -13,8 +13,8 @@ import (
 	"odradek/core/task"
 )
 
-// A .snapshot file holds the producers as they were at the offset that is its
-// name, in Kafka's format, big-endian:
+// A .snapshot file has the producer state at the offset in its name. The format is Kafka's,
+// big-endian:
 //
 //	0           2          6            10
 //	+-----------+----------+------------+---------+---------+
@@ -27,25 +27,25 @@ import (
 //	       10 lastSequence     int32     34 coordinatorEpoch       int32
 //	       14 lastOffset       int64     38 currentTxnFirstOffset  int64
 //
-// It has one batch of each producer; what recovery needs of the other four is
-// in the journal. Source: Kafka's ProducerStateManager.
+// It has only each producer's last batch; the journal's State also has the other four. Source:
+// Kafka's ProducerStateManager.
 const (
 	snapshotVersion    = 1
 	snapshotHeaderSize = 10
 	snapshotEntrySize  = 46
-	// snapshotBytesMax bounds what is read: some ten million producers.
+	// snapshotBytesMax is enough for about ten million producers.
 	snapshotBytesMax = 512 << 20
 )
 
-// ErrSnapshot: a producer snapshot can't be read.
+// ErrSnapshot means that a producer snapshot is corrupt.
 var ErrSnapshot = errors.New("corrupt producer snapshot")
 
-// EncodeSnapshot writes all producers as Kafka does.
-func (s *Table) EncodeSnapshot() []byte {
-	bytes := make([]byte, snapshotHeaderSize, snapshotHeaderSize+snapshotEntrySize*s.Len())
+// EncodeSnapshot returns the contents of a .snapshot file.
+func (tb *Table) EncodeSnapshot() []byte {
+	bytes := make([]byte, snapshotHeaderSize, snapshotHeaderSize+snapshotEntrySize*tb.Len())
 	binary.BigEndian.PutUint16(bytes, snapshotVersion)
-	binary.BigEndian.PutUint32(bytes[6:], uint32(s.Len()))
-	for p := s.oldest; p != nil; p = p.next {
+	binary.BigEndian.PutUint32(bytes[6:], uint32(tb.Len()))
+	for p := tb.oldest; p != nil; p = p.next {
 		last := CachedBatch{kafka.NoSequence, kafka.NoOffset, 0, p.lastTimestamp}
 		if known := p.last(); known != nil {
 			last = *known
@@ -68,7 +68,7 @@ func snapshotChecksum(bytes []byte) uint32 {
 }
 
 // DecodeSnapshot adds the producers of a snapshot file.
-func (s *Table) DecodeSnapshot(bytes []byte) error {
+func (tb *Table) DecodeSnapshot(bytes []byte) error {
 	if len(bytes) < snapshotHeaderSize || binary.BigEndian.Uint16(bytes) != snapshotVersion {
 		return fmt.Errorf("%w: expected version %d", ErrSnapshot, snapshotVersion)
 	}
@@ -80,7 +80,7 @@ func (s *Table) DecodeSnapshot(bytes []byte) error {
 		return fmt.Errorf("%w: %d producers in %d bytes", ErrSnapshot, count, len(bytes))
 	}
 	for e := bytes[snapshotHeaderSize:]; len(e) > 0; e = e[snapshotEntrySize:] {
-		p := s.get(kafka.ProducerID(binary.BigEndian.Uint64(e)))
+		p := tb.get(kafka.ProducerID(binary.BigEndian.Uint64(e)))
 		p.epoch = kafka.ProducerEpoch(binary.BigEndian.Uint16(e[8:]))
 		p.lastTimestamp = kafka.Timestamp(binary.BigEndian.Uint64(e[26:]))
 		last := CachedBatch{
@@ -93,7 +93,7 @@ func (s *Table) DecodeSnapshot(bytes []byte) error {
 			p.add(p.epoch, last)
 		}
 		p.coordinatorEpoch = kafka.LeaderEpoch(binary.BigEndian.Uint32(e[34:]))
-		s.restoreTransaction(p, kafka.Offset(binary.BigEndian.Uint64(e[38:])))
+		tb.restoreTransaction(p, kafka.Offset(binary.BigEndian.Uint64(e[38:])))
 	}
 	return nil
 }
@@ -103,8 +103,8 @@ func ReadSnapshot(t *task.Task, disk env.Disk, name string) ([]byte, error) {
 	return fileio.ReadAll(t, disk, name, snapshotBytesMax)
 }
 
-// LoadSnapshot are the producers as a snapshot has them; none where there is none, or one that
-// can't be read.
+// LoadSnapshot returns the producer state in the snapshot at an offset. The state is empty if the
+// file is missing or corrupt.
 func LoadSnapshot(
 	t *task.Task, disk env.Disk, dir string, offset kafka.Offset,
 ) (known Table, err error) {

@@ -38,9 +38,9 @@ func appendNumbers(dst []byte, numbers ...int64) []byte {
 }
 
 // AppendState appends the producers with all their cached batches.
-func (s *Table) AppendState(dst []byte) []byte {
-	dst = appendNumbers(dst, int64(s.Len()))
-	for p := s.oldest; p != nil; p = p.next {
+func (tb *Table) AppendState(dst []byte) []byte {
+	dst = appendNumbers(dst, int64(tb.Len()))
+	for p := tb.oldest; p != nil; p = p.next {
 		dst = appendNumbers(dst, int64(p.id), int64(p.epoch), int64(p.lastTimestamp), int64(p.count))
 		for i := range p.count {
 			b := p.batch(i)
@@ -52,9 +52,9 @@ func (s *Table) AppendState(dst []byte) []byte {
 }
 
 // ReadState reads the output of AppendState.
-func (s *Table) ReadState(r StateReader) {
+func (tb *Table) ReadState(r StateReader) {
 	for range r.Count(producerStateSize) {
-		p := s.get(kafka.ProducerID(r.Number()))
+		p := tb.get(kafka.ProducerID(r.Number()))
 		p.epoch = kafka.ProducerEpoch(r.Number())
 		timestamp := kafka.Timestamp(r.Number())
 		for range min(r.Count(batchStateSize), batchesKept) {
@@ -68,10 +68,10 @@ func (s *Table) ReadState(r StateReader) {
 }
 
 // AppendTransactions appends the coordinator epochs and open transactions.
-func (s *Table) AppendTransactions(dst []byte) []byte {
+func (tb *Table) AppendTransactions(dst []byte) []byte {
 	countAt, count := len(dst), uint64(0)
 	dst = appendNumbers(dst, 0)
-	for p := s.oldest; p != nil; p = p.next {
+	for p := tb.oldest; p != nil; p = p.next {
 		if p.coordinatorEpoch >= 0 || p.transactionStart >= 0 {
 			count++
 			dst = appendNumbers(dst, int64(p.id), int64(p.coordinatorEpoch), int64(p.transactionStart))
@@ -82,10 +82,10 @@ func (s *Table) AppendTransactions(dst []byte) []byte {
 }
 
 // ReadTransactions reads the output of AppendTransactions.
-func (s *Table) ReadTransactions(r StateReader) {
+func (tb *Table) ReadTransactions(r StateReader) {
 	for range r.Count(transactionStateSize) {
-		p := s.get(kafka.ProducerID(r.Number()))
+		p := tb.get(kafka.ProducerID(r.Number()))
 		p.coordinatorEpoch = kafka.LeaderEpoch(r.Number())
-		s.restoreTransaction(p, kafka.Offset(r.Number()))
+		tb.restoreTransaction(p, kafka.Offset(r.Number()))
 	}
 }

@@ -9,25 +9,26 @@ import (
 	"odradek/core/kafka"
 )
 
-// batchesKept is how many batches of a producer are remembered: as many as an
-// idempotent producer may have in flight, so that each may be sent again.
-// Source: KIP-98, ProducerStateEntry.NUM_BATCHES_TO_RETAIN.
+// batchesKept is the number of cached batches per producer. An idempotent producer may have this
+// many in flight, and may retry any of them. Source: KIP-98,
+// ProducerStateEntry.NUM_BATCHES_TO_RETAIN.
 const batchesKept = 5
 
-// ProducerSnapshot is what a log knows of one producer.
+// ProducerSnapshot is the state of one producer in a log.
 type ProducerSnapshot struct {
 	ID            kafka.ProducerID
 	Epoch         kafka.ProducerEpoch
 	LastSequence  kafka.Sequence
 	LastOffset    kafka.Offset
 	LastTimestamp kafka.Timestamp
-	// CoordinatorEpoch is that of the producer's last end marker, NoLeaderEpoch if there was
-	// none; TransactionStart the first offset of its open transaction, or NoOffset.
+	// CoordinatorEpoch is that of the producer's last transaction marker, or NoLeaderEpoch.
+	// TransactionStart is the first offset of its open transaction, or NoOffset.
 	CoordinatorEpoch kafka.LeaderEpoch
 	TransactionStart kafka.Offset
 }
 
-// CachedBatch is one batch of a producer, as far as a duplicate needs it.
+// CachedBatch has the fields of an appended batch that are needed to detect and acknowledge a
+// duplicate.
 type CachedBatch struct {
 	lastSequence kafka.Sequence
 	LastOffset   kafka.Offset
@@ -42,7 +43,7 @@ func (a *CachedBatch) BaseOffset() kafka.Offset {
 
 func (a *CachedBatch) baseSequence() kafka.Sequence { return a.lastSequence.Plus(-a.offsetDelta) }
 
-// entry is what is remembered of one producer in one log.
+// entry is the state of one producer.
 type entry struct {
 	id            kafka.ProducerID
 	epoch         kafka.ProducerEpoch
@@ -50,12 +51,11 @@ type entry struct {
 	// coordinatorEpoch and transactionStart are as in ProducerSnapshot.
 	coordinatorEpoch kafka.LeaderEpoch
 	transactionStart kafka.Offset
-	// batches holds the last count batches of the epoch, oldest first from
-	// first on, as a ring.
+	// batches is a ring with the last count batches of the epoch. The oldest is at index first.
 	batches [batchesKept]CachedBatch
 	first   int8
 	count   int8
-	// the list of all producers, in the order in which they came
+	// previous and next link all producers in insertion order.
 	previous *entry
 	next     *entry
 }
@@ -64,7 +64,7 @@ func (p *entry) batch(i int8) *CachedBatch {
 	return &p.batches[(p.first+i)%batchesKept]
 }
 
-// last is the newest batch of the epoch, nil if there is none.
+// last returns the latest batch of the epoch, or nil.
 func (p *entry) last() *CachedBatch {
 	if p.count == 0 {
 		return nil
@@ -72,16 +72,16 @@ func (p *entry) last() *CachedBatch {
 	return p.batch(p.count - 1)
 }
 
-// enter takes the producer to an epoch: batches of another one are no duplicates.
-func (p *entry) enter(epoch kafka.ProducerEpoch) {
+// setEpoch changes the producer's epoch. A new epoch clears the cached batches.
+func (p *entry) setEpoch(epoch kafka.ProducerEpoch) {
 	if epoch != p.epoch {
 		p.epoch, p.first, p.count = epoch, 0, 0
 	}
 }
 
-// add remembers a batch, forgetting the oldest.
+// add caches a batch, and evicts the oldest if the ring is full.
 func (p *entry) add(epoch kafka.ProducerEpoch, b CachedBatch) {
-	p.enter(epoch)
+	p.setEpoch(epoch)
 	if p.count == batchesKept {
 		p.first = (p.first + 1) % batchesKept
 		p.count--
@@ -91,7 +91,7 @@ func (p *entry) add(epoch kafka.ProducerEpoch, b CachedBatch) {
 	p.lastTimestamp = b.Timestamp
 }
 
-// duplicate returns the remembered batch that has the sequences of b.
+// duplicate returns the cached batch with the epoch and sequences of b, or nil.
 func (p *entry) duplicate(b batch.Batch) *CachedBatch {
 	if b.ProducerEpoch() != p.epoch {
 		return nil
@@ -105,33 +105,31 @@ func (p *entry) duplicate(b batch.Batch) *CachedBatch {
 	return nil
 }
 
-// Table is the state that makes producers idempotent: it is what the log's
-// batches say, so it is rebuilt from them where it was not saved.
+// Table is a log's producer state. The zero value is empty and ready to use.
 //
 // Source: KIP-98, KIP-360; Kafka's ProducerStateManager.
 type Table struct {
 	byID   map[kafka.ProducerID]*entry
 	oldest *entry
 	newest *entry
-	// cursor is where the next step of expiry begins.
+	// cursor is where the next ExpireStep starts.
 	cursor *entry
-	// transactions are those of the producers; each open one is its producer's
-	// transactionStart.
+	// Invariant: transactions.open has exactly the producers with transactionStart >= 0.
 	transactions transactions
 }
 
 // Len returns the number of producers.
-func (s *Table) Len() int { return len(s.byID) }
+func (tb *Table) Len() int { return len(tb.byID) }
 
-// Check says what becomes of a client's batch: it is a duplicate of a batch
-// that was appended before, or refused, or neither, and to be appended.
-func (s *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
-	p := s.byID[b.ProducerID()]
+// Check validates a client's batch before it is appended. It returns the original if the batch is a
+// duplicate, or an error code if it must be rejected.
+func (tb *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
+	p := tb.byID[b.ProducerID()]
 	if p == nil {
-		// Nothing is known: expired, deleted, or new. Any sequence will do.
+		// The producer is new, has expired or had its batches deleted, so accept any sequence.
 		return nil, kafka.None
 	}
-	if b.BaseSequence() == kafka.NoSequence { // a coordinator's: nobody sends it again
+	if b.BaseSequence() == kafka.NoSequence { // written by a coordinator, which does not retry it
 		if b.ProducerEpoch() < p.epoch {
 			return nil, kafka.ErrInvalidProducerEpoch
 		}
@@ -153,7 +151,7 @@ func (s *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
 	}
 	last := p.last()
 	if last == nil {
-		// The epoch is known without a batch: its first sequence is 0.
+		// The epoch has no batch yet, so its first sequence must be 0.
 		if b.BaseSequence() != 0 {
 			return nil, kafka.ErrOutOfOrderSequenceNumber
 		}
@@ -165,16 +163,16 @@ func (s *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
 	return nil, kafka.None
 }
 
-// Apply takes note of a batch that is in the log, behind all others. It returns the
-// transaction that the batch has aborted; ok is false where it has not aborted any.
-func (s *Table) Apply(b batch.Batch) (aborted AbortedTransaction, ok bool) {
+// Apply updates the state for an appended batch. If that is a marker which aborts a transaction
+// with records, Apply returns the transaction.
+func (tb *Table) Apply(b batch.Batch) (aborted AbortedTransaction, ok bool) {
 	if b.ProducerID() < 0 {
 		return AbortedTransaction{}, false
 	}
 	if b.IsControl() {
-		return s.applyMarker(b)
+		return tb.applyMarker(b)
 	}
-	p := s.get(b.ProducerID())
+	p := tb.get(b.ProducerID())
 	p.add(b.ProducerEpoch(), CachedBatch{
 		lastSequence: b.LastSequence(),
 		LastOffset:   b.LastOffset(),
@@ -183,54 +181,53 @@ func (s *Table) Apply(b batch.Batch) (aborted AbortedTransaction, ok bool) {
 	})
 	if b.IsTransactional() && p.transactionStart < 0 {
 		p.transactionStart = b.BaseOffset()
-		s.transactions.begin(openTransaction{p.transactionStart, p.id})
+		tb.transactions.begin(openTransaction{p.transactionStart, p.id})
 	}
 	return AbortedTransaction{}, false
 }
 
-// get returns a producer's entry, making one for a new producer.
-func (s *Table) get(id kafka.ProducerID) *entry {
-	if p := s.byID[id]; p != nil {
+// get returns a producer's entry, and creates it if necessary.
+func (tb *Table) get(id kafka.ProducerID) *entry {
+	if p := tb.byID[id]; p != nil {
 		return p
 	}
-	if s.byID == nil {
-		s.byID = map[kafka.ProducerID]*entry{}
+	if tb.byID == nil {
+		tb.byID = map[kafka.ProducerID]*entry{}
 	}
 	p := &entry{id: id, epoch: kafka.NoProducerEpoch, lastTimestamp: kafka.NoTimestamp,
 		coordinatorEpoch: kafka.NoLeaderEpoch, transactionStart: kafka.NoOffset}
-	s.byID[id] = p
-	p.previous = s.newest
-	if s.newest != nil {
-		s.newest.next = p
+	tb.byID[id] = p
+	p.previous = tb.newest
+	if tb.newest != nil {
+		tb.newest.next = p
 	} else {
-		s.oldest = p
+		tb.oldest = p
 	}
-	s.newest = p
+	tb.newest = p
 	return p
 }
 
-func (s *Table) remove(p *entry) {
-	delete(s.byID, p.id)
+func (tb *Table) remove(p *entry) {
+	delete(tb.byID, p.id)
 	if p.previous != nil {
 		p.previous.next = p.next
 	} else {
-		s.oldest = p.next
+		tb.oldest = p.next
 	}
 	if p.next != nil {
 		p.next.previous = p.previous
 	} else {
-		s.newest = p.previous
+		tb.newest = p.previous
 	}
-	if s.cursor == p {
-		s.cursor = p.next
+	if tb.cursor == p {
+		tb.cursor = p.next
 	}
 }
 
-// MergeOlderBatches adds the batches before those that a snapshot has, which is each
-// producer's last one:
-// others may be sent again, too.
-func (s *Table) MergeOlderBatches(known *Table) {
-	for p := s.oldest; p != nil; p = p.next {
+// MergeOlderBatches adds the earlier cached batches from known to a table that was loaded from a
+// snapshot. A snapshot has only each producer's last batch, but a client may retry the others too.
+func (tb *Table) MergeOlderBatches(known *Table) {
+	for p := tb.oldest; p != nil; p = p.next {
 		before := known.byID[p.id]
 		if before == nil || before.epoch != p.epoch || p.count == 0 {
 			continue
@@ -249,33 +246,33 @@ func (s *Table) MergeOlderBatches(known *Table) {
 	}
 }
 
-// Clear forgets everybody.
-func (s *Table) Clear() { *s = Table{} }
+// Clear removes all producers.
+func (tb *Table) Clear() { *tb = Table{} }
 
-// ExpireStep looks at up to max producers, where the last step ended, and
-// forgets those whose last batch is older than expirationMs by its own
-// timestamp, unless their transaction is open. It reports whether the round is not yet over.
-func (s *Table) ExpireStep(now kafka.Timestamp, expirationMs int64, max int) (more bool) {
-	if s.cursor == nil {
-		s.cursor = s.oldest
+// ExpireStep checks up to max producers, continuing after the previous call. It removes those
+// without an open transaction whose last timestamp is at least expirationMs old. It reports whether
+// the round has more producers.
+func (tb *Table) ExpireStep(now kafka.Timestamp, expirationMs int64, max int) (more bool) {
+	if tb.cursor == nil {
+		tb.cursor = tb.oldest
 	}
 	for range max {
-		p := s.cursor
+		p := tb.cursor
 		if p == nil {
 			return false
 		}
-		s.cursor = p.next
+		tb.cursor = p.next
 		if p.transactionStart < 0 && int64(now)-int64(p.lastTimestamp) >= expirationMs {
-			s.remove(p)
+			tb.remove(p)
 		}
 	}
-	return s.cursor != nil
+	return tb.cursor != nil
 }
 
-// Snapshots lists the producers in the order in which they came.
-func (s *Table) Snapshots() []ProducerSnapshot {
-	list := make([]ProducerSnapshot, 0, s.Len())
-	for p := s.oldest; p != nil; p = p.next {
+// Snapshots returns the state of each producer, in insertion order.
+func (tb *Table) Snapshots() []ProducerSnapshot {
+	list := make([]ProducerSnapshot, 0, tb.Len())
+	for p := tb.oldest; p != nil; p = p.next {
 		one := ProducerSnapshot{
 			ID: p.id, Epoch: p.epoch, LastTimestamp: p.lastTimestamp,
 			LastSequence: kafka.NoSequence, LastOffset: kafka.NoOffset,
@@ -291,8 +288,8 @@ func (s *Table) Snapshots() []ProducerSnapshot {
 }
 
 // OldestExpirable returns the oldest last timestamp of the producers without an open transaction.
-func (s *Table) OldestExpirable() (oldest kafka.Timestamp, ok bool) {
-	for p := s.oldest; p != nil; p = p.next {
+func (tb *Table) OldestExpirable() (oldest kafka.Timestamp, ok bool) {
+	for p := tb.oldest; p != nil; p = p.next {
 		if p.transactionStart < 0 && (!ok || p.lastTimestamp < oldest) {
 			oldest, ok = p.lastTimestamp, true
 		}
@@ -303,8 +300,8 @@ func (s *Table) OldestExpirable() (oldest kafka.Timestamp, ok bool) {
 // DependsOn reports whether compaction must keep the header of a batch, because it has a producer's
 // last committed sequence or is the marker with its last epoch. Batches from committedEnd on may
 // still be truncated. lastDirty is the producer's last offset in the dirty part of the log.
-func (s *Table) DependsOn(b batch.Batch, committedEnd, lastDirty kafka.Offset) bool {
-	known := s.byID[b.ProducerID()]
+func (tb *Table) DependsOn(b batch.Batch, committedEnd, lastDirty kafka.Offset) bool {
+	known := tb.byID[b.ProducerID()]
 	if known == nil {
 		return false
 	}
@@ -324,29 +321,29 @@ func (p *entry) isLastCommitted(b batch.Batch, committedEnd, lastDirty kafka.Off
 	return b.LastOffset() >= lastDirty
 }
 
-// Clone is a copy that goes on being what the producers are now.
-func (s *Table) Clone() Table {
+// Clone returns a deep copy.
+func (tb *Table) Clone() Table {
 	var copied Table
-	for p := s.oldest; p != nil; p = p.next {
+	for p := tb.oldest; p != nil; p = p.next {
 		other := copied.get(p.id)
 		previous, next := other.previous, other.next
 		*other = *p
 		other.previous, other.next = previous, next
 	}
-	copied.transactions = transactions{replicated: s.transactions.replicated,
-		open: slices.Clone(s.transactions.open), ended: slices.Clone(s.transactions.ended)}
+	copied.transactions = transactions{replicated: tb.transactions.replicated,
+		open: slices.Clone(tb.transactions.open), ended: slices.Clone(tb.transactions.ended)}
 	return copied
 }
 
-// Replace puts what is known of some producers in the place of what was, and leaves others.
+// Replace overwrites the entries of the producers in known, and all transactions.
 //
 //sim:unreached only an older version of this program leaves a State that calls for it
-func (s *Table) Replace(known *Table) {
+func (tb *Table) Replace(known *Table) {
 	for p := known.oldest; p != nil; p = p.next {
-		mine := s.get(p.id)
+		mine := tb.get(p.id)
 		previous, next := mine.previous, mine.next
 		*mine = *p
 		mine.previous, mine.next = previous, next
 	}
-	s.transactions = known.transactions
+	tb.transactions = known.transactions
 }

@@ -8,38 +8,38 @@ import (
 	"odradek/core/kafka"
 )
 
-// A transaction's records are in the log like any others, from the first one on. A
-// control batch of its producer's, the end marker, says what becomes of them:
+// A transaction's records are appended like any others. A control batch with the same producer ID,
+// the transaction marker, commits or aborts them:
 //
 //	offset   10       11       12       13       14        15
 //	        | a: x1 | b: y1 | a: x2 | b: y2 | a abort | b: y3 |
-//	          ^ firstUnstableOffset           ^ the highWatermark passes it: now 11,
-//	                                            the first offset of b's transaction
+//	          ^ first unstable offset         ^ once the high watermark passes this, it
+//	                                            becomes 11, the start of b's transaction
 //
-// What is below the lastStableOffset is decided. Where the decision was to abort, the
-// segment's .txnindex says so: readers are told which producer's records to drop, and from
-// where. Source: KIP-98; Kafka's ProducerStateManager.
+// Every transaction below the last stable offset is committed or aborted. The .txnindex files list
+// the aborted ones, and a Fetch response tells the consumer which records to discard. Source:
+// KIP-98; Kafka's ProducerStateManager.
 
-// openTransaction is one without an end marker.
+// openTransaction is a transaction without a marker.
 type openTransaction struct {
 	first    kafka.Offset
 	producer kafka.ProducerID
 }
 
-// endedTransaction is one whose end marker, at last, may still be taken back.
+// endedTransaction is a transaction whose marker, at offset last, may still be truncated.
 type endedTransaction struct{ first, last kafka.Offset }
 
-// transactions are those of a log that keep the lastStableOffset back.
+// transactions are the transactions that hold back the last stable offset.
 type transactions struct {
 	// open and ended are ordered by first.
 	open  []openTransaction
 	ended []endedTransaction
-	// replicated is the highWatermark as firstUnstable was last told: every marker
-	// below it is final, and no ended transaction has one there.
+	// replicated is the highest high watermark passed to firstUnstable. The transactions with a marker
+	// below it have been removed from ended.
 	replicated kafka.Offset
 }
 
-// begin notes the first batch of a producer's transaction. It nearly always is the last.
+// begin adds an open transaction. It almost always belongs at the end.
 func (s *transactions) begin(t openTransaction) {
 	i := len(s.open)
 	for i > 0 && s.open[i-1].first > t.first {
@@ -48,8 +48,8 @@ func (s *transactions) begin(t openTransaction) {
 	s.open = slices.Insert(s.open, i, t)
 }
 
-// end notes that a transaction's end marker is at last, and returns the offset up to which
-// all is decided once that is final: the first of the next open transaction.
+// end records a transaction's marker at offset last. It returns the last stable offset that applies
+// once the marker is replicated: the start of the oldest open transaction, or last+1.
 func (s *transactions) end(t openTransaction, last kafka.Offset) kafka.Offset {
 	i := slices.Index(s.open, t)
 	assert.That(i >= 0, "the log tracks each producer's open transaction")
@@ -65,8 +65,8 @@ func (s *transactions) end(t openTransaction, last kafka.Offset) kafka.Offset {
 	return last + 1
 }
 
-// firstUnstable is the first offset of the oldest transaction that is not decided below the
-// highWatermark; NoOffset if there is none.
+// firstUnstable implements Table.FirstUnstableOffset, and drops the transactions whose markers are
+// replicated.
 func (s *transactions) firstUnstable(highWatermark kafka.Offset) kafka.Offset {
 	if highWatermark > s.replicated {
 		s.replicated = highWatermark
@@ -83,66 +83,64 @@ func (s *transactions) firstUnstable(highWatermark kafka.Offset) kafka.Offset {
 	return first
 }
 
-// restoreTransaction takes over what was saved of a producer: where its open transaction
-// begins, if it has one.
-func (s *Table) restoreTransaction(p *entry, start kafka.Offset) {
+// restoreTransaction restores a producer's open transaction, unless start is negative.
+func (tb *Table) restoreTransaction(p *entry, start kafka.Offset) {
 	if p.transactionStart < 0 && start >= 0 {
 		p.transactionStart = start
-		s.transactions.begin(openTransaction{start, p.id})
+		tb.transactions.begin(openTransaction{start, p.id})
 	}
 }
 
-// applyMarker takes note of an end marker. It returns the transaction that it has aborted;
-// ok is false when that had no records, or was committed.
-func (s *Table) applyMarker(b batch.Batch) (aborted AbortedTransaction, ok bool) {
+// applyMarker is Apply for a transaction marker.
+func (tb *Table) applyMarker(b batch.Batch) (aborted AbortedTransaction, ok bool) {
 	marker, kind, found := batch.ReadEnd(b)
 	if !found {
 		return AbortedTransaction{}, false
 	}
-	p := s.get(b.ProducerID())
+	p := tb.get(b.ProducerID())
 	first := p.transactionStart
-	p.enter(b.ProducerEpoch())
+	p.setEpoch(b.ProducerEpoch())
 	p.coordinatorEpoch, p.lastTimestamp = marker.CoordinatorEpoch, b.MaxTimestamp()
 	if first < 0 {
-		return AbortedTransaction{}, false // the marker has gone on its way twice, or too late
+		return AbortedTransaction{}, false // a duplicate or late marker
 	}
 	p.transactionStart = kafka.NoOffset
-	stable := s.transactions.end(openTransaction{first, p.id}, b.LastOffset())
+	stable := tb.transactions.end(openTransaction{first, p.id}, b.LastOffset())
 	return AbortedTransaction{ProducerID: p.id, FirstOffset: first, LastOffset: b.LastOffset(),
 		LastStableOffset: stable}, kind == batch.Abort
 }
 
 // FirstUnstableOffset returns the first offset of the oldest transaction without a marker below
 // the high watermark, or NoOffset.
-func (s *Table) FirstUnstableOffset(highWatermark kafka.Offset) kafka.Offset {
-	return s.transactions.firstUnstable(highWatermark)
+func (tb *Table) FirstUnstableOffset(highWatermark kafka.Offset) kafka.Offset {
+	return tb.transactions.firstUnstable(highWatermark)
 }
 
 // MarkReplicated treats all transaction markers so far as below the high watermark.
-func (s *Table) MarkReplicated() { s.transactions.ended = nil }
+func (tb *Table) MarkReplicated() { tb.transactions.ended = nil }
 
 // OpenTransactions returns the number of transactions without a marker.
-func (s *Table) OpenTransactions() int { return len(s.transactions.open) }
+func (tb *Table) OpenTransactions() int { return len(tb.transactions.open) }
 
 // InTransaction reports whether a producer has an open transaction in the given epoch.
-func (s *Table) InTransaction(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
-	p := s.byID[id]
+func (tb *Table) InTransaction(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
+	p := tb.byID[id]
 	return p != nil && p.transactionStart >= 0 && p.epoch == epoch
 }
 
 // HasLaterEpoch reports whether a producer's epoch is higher than the given one.
-func (s *Table) HasLaterEpoch(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
-	p := s.byID[id]
+func (tb *Table) HasLaterEpoch(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
+	p := tb.byID[id]
 	return p != nil && p.epoch > epoch
 }
 
 // Has reports whether the table has an entry for a producer.
-func (s *Table) Has(id kafka.ProducerID) bool { return s.byID[id] != nil }
+func (tb *Table) Has(id kafka.ProducerID) bool { return tb.byID[id] != nil }
 
 // CheckMarker validates the producer epoch and the coordinator epoch of a transaction marker.
 // bumped is set if the coordinator increments the producer epoch with each marker (KIP-890).
-func (s *Table) CheckMarker(marker batch.Batch, bumped bool) kafka.ErrorCode {
-	p := s.byID[marker.ProducerID()]
+func (tb *Table) CheckMarker(marker batch.Batch, bumped bool) kafka.ErrorCode {
+	p := tb.byID[marker.ProducerID()]
 	m, _, ok := batch.ReadEnd(marker)
 	assert.That(ok, "a transaction ends with a transaction marker")
 	switch {
@@ -157,17 +155,17 @@ func (s *Table) CheckMarker(marker batch.Batch, bumped bool) kafka.ErrorCode {
 	return kafka.None
 }
 
-// AbortedTransaction is one whose records a read_committed consumer drops.
+// AbortedTransaction is a transaction whose records a read_committed consumer discards.
 type AbortedTransaction struct {
 	ProducerID kafka.ProducerID
-	// FirstOffset is that of its first batch, LastOffset that of its end marker.
+	// FirstOffset is the offset of its first record, and LastOffset that of its marker.
 	FirstOffset, LastOffset kafka.Offset
-	// LastStableOffset is up to where all was decided when the marker was: no transaction
-	// that is aborted later has anything below.
+	// LastStableOffset is the last stable offset after the marker. No transaction that is aborted
+	// later has records below it.
 	LastStableOffset kafka.Offset
 }
 
-// CountAborted is how many have their end marker in [from, end).
+// CountAborted returns the number of transactions whose markers are in [from, end).
 func CountAborted(list []AbortedTransaction, from, end kafka.Offset) (n int) {
 	for _, a := range list {
 		if a.LastOffset >= from && a.LastOffset < end {
@@ -177,13 +175,13 @@ func CountAborted(list []AbortedTransaction, from, end kafka.Offset) (n int) {
 	return n
 }
 
-// DropAborted returns those whose end marker is not in [from, end).
+// DropAborted returns a new list without the transactions whose markers are in [from, end).
 func DropAborted(list []AbortedTransaction, from, end kafka.Offset) []AbortedTransaction {
-	var left []AbortedTransaction
+	var kept []AbortedTransaction
 	for _, a := range list {
 		if a.LastOffset < from || a.LastOffset >= end {
-			left = append(left, a)
+			kept = append(kept, a)
 		}
 	}
-	return left
+	return kept
 }

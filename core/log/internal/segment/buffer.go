@@ -10,80 +10,77 @@ import (
 	"odradek/core/kafka"
 )
 
-// Handing a small batch to the kernel costs several times what copying it does.
-// So the small batches of a turn are copied to one place, one behind the other,
-// and at the turn's end each segment's are written with one call:
+// A write call for a small batch costs several times as much as copying it. The small batches of a
+// turn are therefore copied into one arena, and written at the end of the turn with one call per
+// segment:
 //
-//	arena      | a | b | b | a | c | b |          what came in this turn
+//	arena      | a | b | b | a | c | b |          the appends of this turn
 //	           +---+-------+---+---+---+
 //	segment a    1           2                    its spans, in order
 //	segment b        1               2
 //
-// Nothing of this shows: who reads a segment has it written first, and room for
-// the batches is taken before they are accepted, so that a full disk refuses an
-// append and never a batch that was accepted.
+// Buffering is invisible to callers. A read flushes the segment first. Disk space is reserved
+// before a batch is buffered, so a full disk fails the append itself and not the later write.
 const (
-	// BufferBytesMax is the size of the arena: some more than a turn brings,
-	// and little enough to stay in the second-level cache.
+	// BufferBytesMax is the size of the arena: more than a typical turn needs, and small enough for
+	// the L2 cache.
 	BufferBytesMax = 256 << 10
-	// BufferedBatchMax is the largest batch that is gathered: copying a larger
-	// one twice costs more than the call it saves.
+	// BufferedBatchMax is the largest batch that is buffered. Above it, the extra copy costs more than
+	// the call that it saves.
 	BufferedBatchMax = 4 << 10
-	// reserveBytesMin and reserveBytesMax bound how much room a segment reserves
-	// at a time: a quarter of its size. An idle partition keeps little, and a
-	// busy one seldom asks.
+	// A segment reserves a quarter of its size at a time, between reserveBytesMin and reserveBytesMax.
+	// An idle partition thus holds little space, and a busy one makes few calls.
 	reserveBytesMin = 64 << 10
 	reserveBytesMax = 8 << 20
-	// reservedBatchMin is from which size on a batch that is written at once gets its room first,
-	// too. Else ext4 books each block by itself, which is a quarter of what the write costs.
+	// reservedBatchMin is the size from which an unbuffered batch also reserves space first. Otherwise
+	// ext4 accounts for each block separately, which is a quarter of the cost of the write.
 	reservedBatchMin = 64 << 10
 )
 
-// WriteBuffer is what the turn has brought to a shard's segments.
+// WriteBuffer holds the small appends of the current turn, for all segments of a shard on one disk.
 type WriteBuffer struct {
-	// arena grows to bytesMax at most.
+	// Invariant: len(arena) <= bytesMax.
 	arena    []byte
 	bytesMax int
-	// batchMax is gatheredBatchMax, or less in a simulation in which small batches bypass the journal.
+	// batchMax is BufferedBatchMax, or less in a simulation in which small batches bypass the journal.
 	batchMax int
-	// segments have unwritten batches in the arena, or had.
+	// segments have used the arena since it was last emptied.
 	segments []*Segment
-	// pieces is what a segment's file is given, kept to be used again.
+	// pieces is the reused argument of WriteVector.
 	pieces [][]byte
 }
 
 // span is a range [from, to) of the arena.
 type span struct{ from, to int }
 
-// unwritten is the part of a segment that is not yet in its file.
+// unwritten is the part of a segment that is still in the write buffer.
 type unwritten struct {
-	// gathering is where they are.
-	gathering *WriteBuffer
-	// spans are the segment's last batches; waiting is their size in all, and
-	// first their lowest offset. Invariant: the file has size-waiting bytes.
+	buffer *WriteBuffer
+	// spans are the buffered batches, BufferedBytes their total size and FirstBuffered their first
+	// offset. Invariant: the file has Size-BufferedBytes bytes of batches.
 	spans         []span
 	BufferedBytes int64
 	FirstBuffered kafka.Offset
-	// reserved is up to where the file certainly has room on the device.
-	// Invariant: while anything waits, size <= reserved.
+	// reserved is the position up to which disk space is reserved. Invariant: Size <= reserved while
+	// BufferedBytes > 0.
 	reserved int64
-	// reserveAt is the size at which room is asked for again after it was refused.
+	// reserveAt is the segment size at which a failed reservation is retried.
 	reserveAt int64
 	listed    bool
 }
 
-// gather takes a batch that is to follow the last one, if it is small and there
-// is room for it. It reports false if the batch has to be written now.
-func (s *Segment) gather(b batch.Batch, g *WriteBuffer) bool {
-	if len(b) > g.batchMax || !s.reserve(int64(len(b))) {
+// tryBuffer buffers the segment's next batch if it is small and disk space can be reserved. It
+// returns false if the caller must write the batch directly.
+func (s *Segment) tryBuffer(b batch.Batch, w *WriteBuffer) bool {
+	if len(b) > w.batchMax || !s.reserve(int64(len(b))) {
 		return false
 	}
-	if len(g.arena)+len(b) > g.bytesMax && g.Flush() != nil {
-		return false // the error comes again
+	if len(w.arena)+len(b) > w.bytesMax && w.Flush() != nil {
+		return false // the direct write reports the error
 	}
-	from := len(g.arena)
-	g.arena = append(g.arena, b...)
-	to := len(g.arena)
+	from := len(w.arena)
+	w.arena = append(w.arena, b...)
+	to := len(w.arena)
 	if n := len(s.spans); n > 0 && s.spans[n-1].to == from {
 		s.spans[n-1].to = to
 	} else {
@@ -94,13 +91,13 @@ func (s *Segment) gather(b batch.Batch, g *WriteBuffer) bool {
 	}
 	s.BufferedBytes += int64(len(b))
 	if !s.listed {
-		s.listed, s.gathering = true, g
-		g.segments = append(g.segments, s)
+		s.listed, s.buffer = true, w
+		w.segments = append(w.segments, s)
 	}
 	return true
 }
 
-// reserve makes sure that the device has room for so many bytes more.
+// reserve reserves disk space for the next bytes, and reports whether it succeeded.
 func (s *Segment) reserve(bytes int64) bool {
 	if s.Size+bytes <= s.reserved {
 		return true
@@ -118,72 +115,73 @@ func (s *Segment) reserve(bytes int64) bool {
 	return true
 }
 
-// probeRoom writes so many zeros behind the last batch and cuts them off again. Unlike a
-// reservation, a write is given the room that the disk keeps aside. A crash in between leaves a
-// torn tail, which recovery cuts.
-func (s *Segment) probeRoom(bytes int64) error {
+// probeSpace writes zeros after the last batch and truncates them again. Unlike a reservation, a
+// write may use the disk's emergency reserve. A crash in between leaves a torn tail, which recovery
+// truncates.
+func (s *Segment) probeSpace(bytes int64) error {
 	if err := s.Flush(); err != nil {
 		return err
 	}
 	err := s.File.WriteAt(make([]byte, bytes), kafka.Position(s.Size))
-	s.reserved, s.synced = s.Size, -1 // the cut must be synced, too
+	s.reserved, s.synced = s.Size, -1 // the truncation must be synced too
 	return errors.Join(err, s.File.Truncate(s.Size))
 }
 
-// Flush writes what waits. An error leaves it waiting: there was room for it, so either
-// the device has failed or, env.ErrNoSpace, the file system does not keep its promises.
+// Flush writes the segment's buffered batches. After an error they stay buffered. Their space was
+// reserved, so an error means that the device has failed or, if it is env.ErrNoSpace, that the file
+// system did not honour the reservation.
 func (s *Segment) Flush() error {
 	if s.BufferedBytes == 0 {
 		return nil
 	}
 	assert.That(s.Size <= s.reserved, "disk space is reserved for buffered appends")
 	at := s.Size - s.BufferedBytes
-	g := s.gathering
-	g.pieces = g.pieces[:0]
+	w := s.buffer
+	w.pieces = w.pieces[:0]
 	for _, one := range s.spans {
-		g.pieces = append(g.pieces, g.arena[one.from:one.to])
+		w.pieces = append(w.pieces, w.arena[one.from:one.to])
 	}
-	if err := s.File.WriteVector(g.pieces, kafka.Position(at)); err != nil {
+	if err := s.File.WriteVector(w.pieces, kafka.Position(at)); err != nil {
 		return fmt.Errorf("write %s at %d: %w", s.Name, at, err)
 	}
-	s.forgetUnwritten()
+	s.clearBuffered()
 	return nil
 }
 
-// forgetUnwritten is for batches that were written, or whose file goes.
-func (s *Segment) forgetUnwritten() { s.spans, s.BufferedBytes = s.spans[:0], 0 }
+// clearBuffered drops the buffered batches, once they are written or the file is closed.
+func (s *Segment) clearBuffered() { s.spans, s.BufferedBytes = s.spans[:0], 0 }
 
-// giveBack returns room that the segment will not need.
-func (s *Segment) giveBack() {
+// releaseReservation frees the reserved space after the last batch.
+func (s *Segment) releaseReservation() {
 	if s.HasReservation() && s.BufferedBytes == 0 && s.Open() == nil {
-		_ = s.File.Truncate(s.Size) // it only matters to the disk's usage
+		_ = s.File.Truncate(s.Size) // a failure only wastes disk space
 		s.reserved = s.Size
 	}
 }
 
-// Flush writes what waits, of all segments.
-func (g *WriteBuffer) Flush() error {
-	for _, s := range g.segments {
+// Flush writes the buffered batches of all segments.
+func (w *WriteBuffer) Flush() error {
+	for _, s := range w.segments {
 		if err := s.Flush(); err != nil {
 			return err
 		}
 		s.listed = false
 	}
-	g.Discard()
+	w.Discard()
 	return nil
 }
 
-// Discard empties the arena.
-func (g *WriteBuffer) Discard() {
-	for _, s := range g.segments {
-		s.forgetUnwritten()
+// Discard empties the buffer without writing it.
+func (w *WriteBuffer) Discard() {
+	for _, s := range w.segments {
+		s.clearBuffered()
 		s.listed = false
 	}
-	clear(g.segments)
-	g.segments, g.arena = g.segments[:0], g.arena[:0]
+	clear(w.segments)
+	w.segments, w.arena = w.segments[:0], w.arena[:0]
 }
 
-// SpaceRetryInterval is how long a full disk is left alone before it is asked again.
+// SpaceRetryInterval is the pause before a write to a full disk is retried.
 const SpaceRetryInterval = 100 * time.Millisecond
 
 // EnsureSpace reserves disk space for the next bytes of an open segment or, if it cannot, checks
@@ -193,7 +191,7 @@ func (s *Segment) EnsureSpace(bytes int64) error {
 	if s.reserve(bytes) {
 		return nil
 	}
-	return s.probeRoom(bytes)
+	return s.probeSpace(bytes)
 }
 
 // HasReservation reports whether the segment has reserved disk space after its end.
@@ -205,4 +203,4 @@ func NewWriteBuffer(bytesMax, batchMax int) WriteBuffer {
 }
 
 // Pending reports whether a segment has used the buffer since the last Flush.
-func (g *WriteBuffer) Pending() bool { return len(g.segments) > 0 }
+func (w *WriteBuffer) Pending() bool { return len(w.segments) > 0 }

@@ -13,19 +13,17 @@ import (
 	"odradek/core/task"
 )
 
-// Chain is a log's segments, oldest first; the last is the active one, the only
-// one that is written to. It knows bytes and offsets, and nothing of
-// producers, epochs or the journal.
-//
-// Invariant: segments[i].next <= segments[i+1].base; there is at least one.
+// Chain is the list of a log's segments. It handles bytes and offsets, and does not track
+// producers, leader epochs or the journal.
 type Chain struct {
-	disk     *Pool
-	Dir      string
+	disk *Pool
+	Dir  string
+	// Segments are in offset order, and only the last one is appended to. Invariant: there is at least
+	// one, and Segments[i].Next <= Segments[i+1].Base.
 	Segments []*Segment
-	// DirDirty is set when the directory's entries are not durable.
+	// DirDirty is set while the directory has unsynced changes.
 	DirDirty bool
-	// Deleting is set while the log is being removed: nothing of it has to become
-	// durable any more, and a sync of the files ends early.
+	// Deleting is set while the log is being deleted. Sync then stops early, with ErrDeleting.
 	Deleting bool
 	// Status and created, the directory's number in rootSync, matter only to a deferred log.
 	Status  dirStatus
@@ -38,10 +36,10 @@ func NewChain(disk *Pool, dir string) Chain { return Chain{disk: disk, Dir: dir}
 // Active returns the last segment, which receives the appends.
 func (c *Chain) Active() *Segment { return c.Segments[len(c.Segments)-1] }
 
-// End is the offset behind the last batch.
+// End returns the offset after the last batch.
 func (c *Chain) End() kafka.Offset { return c.Active().Next }
 
-// SizeBytes is the size of all segments.
+// SizeBytes returns the total size of the segments.
 func (c *Chain) SizeBytes() int64 {
 	total := int64(0)
 	for _, s := range c.Segments {
@@ -50,8 +48,8 @@ func (c *Chain) SizeBytes() int64 {
 	return total
 }
 
-// Find returns the index of the segment that offset is in: the last one whose
-// base is not above it; the first one for lower offsets.
+// Find returns the index of the last segment whose base offset is not above offset, or 0 if there
+// is none.
 func (c *Chain) Find(offset kafka.Offset) int {
 	i, exact := slices.BinarySearchFunc(c.Segments, offset, func(s *Segment, o kafka.Offset) int {
 		switch {
@@ -68,7 +66,8 @@ func (c *Chain) Find(offset kafka.Offset) int {
 	return i
 }
 
-// EndOf is where the offsets of segment i end: where the next one begins.
+// EndOf returns the base offset of the segment after segment i, or the maximum offset for the
+// active one.
 func (c *Chain) EndOf(i int) kafka.Offset {
 	if i+1 < len(c.Segments) {
 		return c.Segments[i+1].Base
@@ -76,7 +75,7 @@ func (c *Chain) EndOf(i int) kafka.Offset {
 	return math.MaxInt64
 }
 
-// From is the first segment that has something at an offset or above, nil if none has.
+// From returns the first segment that ends after an offset, or nil.
 func (c *Chain) From(offset kafka.Offset) *Segment {
 	for i := c.Find(offset); i < len(c.Segments); i++ {
 		if s := c.Segments[i]; s.Next > offset {
@@ -86,15 +85,15 @@ func (c *Chain) From(offset kafka.Offset) *Segment {
 	return nil
 }
 
-// Add makes a new active segment. Files of that name may be left over from
-// before a crash, or from an attempt that found the disk full; every segment
-// that counts is in the chain, so they go.
+// Add creates a new active segment and seals the previous one. It replaces any files of that name,
+// which can only be left from a crash or from an attempt on a full disk.
 func (c *Chain) Add(base kafka.Offset) (*Segment, error) {
 	assert.That(len(c.Segments) == 0 || c.End() <= base, "segments are ordered and do not overlap")
 	return c.AddUnordered(base)
 }
 
-// AddUnordered is add for who drops all other segments next: the new one need not follow them.
+// AddUnordered is like Add, but allows any base offset. The caller must then remove all other
+// segments.
 func (c *Chain) AddUnordered(base kafka.Offset) (*Segment, error) {
 	if len(c.Segments) > 0 {
 		if err := c.Active().Flush(); err != nil {
@@ -103,7 +102,7 @@ func (c *Chain) AddUnordered(base kafka.Offset) (*Segment, error) {
 	}
 	s := New(c.disk, c.Dir, base)
 	if err := s.CreateReplacing(); err != nil {
-		// Best effort: whoever makes a segment of that base removes what is left.
+		// Best effort: the next attempt removes any leftovers.
 		_ = s.CloseFiles()
 		_ = s.Remove()
 		return nil, fmt.Errorf("create segment %s: %w", s.Name, err)
@@ -116,8 +115,8 @@ func (c *Chain) AddUnordered(base kafka.Offset) (*Segment, error) {
 	return s, nil
 }
 
-// Truncate cuts everything from offset on, which begins at position of the
-// segment with that base.
+// Truncate removes the records from offset on, which start at position in the segment with base
+// offset base.
 func (c *Chain) Truncate(
 	t *task.Task, offset, base kafka.Offset, position int64,
 ) error {
@@ -136,14 +135,14 @@ func (c *Chain) Truncate(
 			batchfile.ErrCorrupt, c.Dir, position, base, s.Size, s.Base)
 	}
 	scratch := make([]byte, scratchBytes)
-	if c.disk.loop == nil { // startup is retried as a whole
+	if c.disk.loop == nil { // during recovery, an error fails the whole startup
 		return s.truncate(t, position, offset, scratch)
 	}
 	return fileio.Retry(t, func() error { return s.truncate(t, position, offset, scratch) })
 }
 
-// IndexOf is where a run of segments is in the chain; ok is false when they are not all
-// there any more, one behind the other.
+// IndexOf returns the index of a run of segments. ok is false unless they are all still in the
+// chain, consecutively.
 func (c *Chain) IndexOf(run []*Segment) (first int, ok bool) {
 	first = slices.Index(c.Segments, run[0])
 	if first < 0 || first+len(run) > len(c.Segments) {
@@ -152,18 +151,18 @@ func (c *Chain) IndexOf(run []*Segment) (first int, ok bool) {
 	return first, slices.Equal(c.Segments[first:first+len(run)], run)
 }
 
-// Replace puts segments in the place of a run of others.
-func (c *Chain) Replace(run, made []*Segment) {
+// Replace replaces a run of closed segments by their compacted output.
+func (c *Chain) Replace(run, output []*Segment) {
 	first, ok := c.IndexOf(run)
 	assert.That(ok && first+len(run) < len(c.Segments),
 		"C-ActiveUntouched: replaced segments are in the chain and exclude the active segment")
-	c.Segments = slices.Replace(c.Segments, first, first+len(run), made...)
+	c.Segments = slices.Replace(c.Segments, first, first+len(run), output...)
 	for i := max(first, 1); i < len(c.Segments); i++ {
 		assert.That(c.Segments[i-1].Next <= c.Segments[i].Base, "segments are ordered and do not overlap")
 	}
 }
 
-// Sync makes everything in the files durable.
+// Sync makes all segments and their directory entries durable.
 func (c *Chain) Sync(t *task.Task) error {
 	segments := slices.DeleteFunc(slices.Clone(c.Segments), func(s *Segment) bool {
 		return !s.dirty() && !s.Aborted.Created
@@ -209,7 +208,7 @@ func (c *Chain) syncSegment(t *task.Task, s *Segment) error {
 	return nil
 }
 
-// Close gives all files up.
+// Close retires all segments.
 func (c *Chain) Close() error {
 	var err error
 	for _, s := range c.Segments {
@@ -218,15 +217,14 @@ func (c *Chain) Close() error {
 	return err
 }
 
-// ConcurrentSyncsMax is how many files of a log are written and synced at a time: a log of small
-// segments may have hundreds that wait, and the journal with them.
+// ConcurrentSyncsMax is the number of a log's files that are synced concurrently. With small
+// segments there can be hundreds, and the journal cannot recycle its files until they are synced.
 const ConcurrentSyncsMax = 16
 
-// ErrDeleting ends a sync of the files of a log that is being removed.
+// ErrDeleting means that a sync stopped because the log is being deleted.
 var ErrDeleting = errors.New("the log is being removed")
 
-// BatchesFrom returns the segment that Read uses for an offset, or nil. It skips segments that
-// compaction has emptied.
+// BatchesFrom is like From, but skips segments that compaction has emptied, as a read does.
 func (c *Chain) BatchesFrom(offset kafka.Offset) *Segment {
 	for _, s := range c.Segments[c.Find(offset):] {
 		if s.Next > offset && s.Size > 0 {

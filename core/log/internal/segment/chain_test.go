@@ -9,8 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// What is planted into a swap is found before it does harm.
-func TestWhatASwapMayNotDo(t *testing.T) {
+func TestReplaceAssertsActiveSegmentIsKept(t *testing.T) {
 	disk := disktest.New()
 	if err := disk.MakeDir("orders-0"); err != nil {
 		t.Fatal(err)
@@ -21,10 +20,10 @@ func TestWhatASwapMayNotDo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	caught(t, "C-ActiveUntouched", func() { c.Replace(c.Segments[1:], nil) })
+	mustPanic(t, "C-ActiveUntouched", func() { c.Replace(c.Segments[1:], nil) })
 }
 
-// nextBase is where a test's next segment begins.
+// nextBase returns a base offset for the next segment.
 func (c *Chain) nextBase() (base kafka.Offset) {
 	if len(c.Segments) > 0 {
 		base = c.Active().Base + 10
@@ -32,12 +31,12 @@ func (c *Chain) nextBase() (base kafka.Offset) {
 	return base
 }
 
-func caught(t *testing.T, name string, plant func()) {
+func mustPanic(t *testing.T, name string, call func()) {
 	t.Helper()
 	defer func() {
-		if said := fmt.Sprint(recover()); !strings.Contains(said, name) {
-			t.Errorf("%s: %q", name, said)
+		if message := fmt.Sprint(recover()); !strings.Contains(message, name) {
+			t.Errorf("%s: %q", name, message)
 		}
 	}()
-	plant()
+	call()
 }

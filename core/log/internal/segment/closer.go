@@ -10,12 +10,12 @@ import (
 	"odradek/core/task"
 )
 
-// While a home has too many files open, a task closes the least recently used, as in a clock cache:
+// While a pool has too many files open, a task closes the least recently used, as in a clock cache:
 //
 //	segments | a | b | c | d | ... |       the hand closes a segment that was not used since
 //	               ^ hand                  it last passed
 //
-// The kernel may forget a writeback error once a file is closed, so a segment with unsynced data is
+// The kernel may drop a writeback error once a file is closed, so a segment with unsynced data is
 // drained: synced, and then closed. That needs no descriptor, disk space or journal entry.
 
 const (
@@ -39,102 +39,103 @@ type closer struct {
 }
 
 // BeginWalk keeps replaced segments open until EndWalk, for a task that holds a list of segments.
-func (f *Pool) BeginWalk() { f.walks++ }
+func (p *Pool) BeginWalk() { p.walks++ }
 
 // EndWalk ends a BeginWalk.
-func (f *Pool) EndWalk() { f.walks-- }
+func (p *Pool) EndWalk() { p.walks-- }
 
-// noteError returns err. If the process is out of descriptors, it gives up half of the files.
-func (f *Pool) noteError(err error) error {
-	if f.most > 0 && f.loop != nil && errors.Is(err, env.ErrNoDescriptors) {
-		f.shed = (len(f.segments) + 1) / 2
-		f.suspendLoans()
-		f.startCloser()
+// noteError returns err. If the process is out of descriptors, it starts closing half of the
+// segments.
+func (p *Pool) noteError(err error) error {
+	if p.limit > 0 && p.loop != nil && errors.Is(err, env.ErrNoDescriptors) {
+		p.shed = (len(p.segments) + 1) / 2
+		p.suspendLoans()
+		p.startCloser()
 	}
 	return err
 }
 
 // wakeCloser is called when a file was opened or may have become idle.
-func (f *Pool) wakeCloser() {
-	if f.loop != nil && (f.closing || f.OverLimit()) {
-		f.startCloser()
+func (p *Pool) wakeCloser() {
+	if p.loop != nil && (p.closing || p.OverLimit()) {
+		p.startCloser()
 	}
 }
 
-func (f *Pool) startCloser() {
-	if f.changed.Notify(); !f.closing {
-		f.closing = true
-		f.loop.Spawn("close idle files", f.runCloser)
+func (p *Pool) startCloser() {
+	if p.changed.Notify(); !p.closing {
+		p.closing = true
+		p.loop.Spawn("close idle files", p.runCloser)
 	}
 }
 
-func (f *Pool) excess() int { return max(f.count()-f.most, f.shed) }
+func (p *Pool) excess() int { return max(p.count()-p.limit, p.shed) }
 
 // runCloser closes files and admits waiting tasks, until there is nothing left to wait for.
-func (f *Pool) runCloser(t *task.Task) {
+func (p *Pool) runCloser(t *task.Task) {
 	defer func() {
-		f.closing, f.shed = false, 0
-		f.queue.Broadcast()
+		p.closing, p.shed = false, 0
+		p.queue.Broadcast()
 	}()
-	for f.journal.Failed() == nil {
-		f.dropOrphans()
-		f.closeIdle()
-		f.startDrains()
-		if f.queue.Waiting() && !f.atBound() {
-			f.queue.Notify()
-		} else if !f.queue.Waiting() && f.drains == 0 {
+	for p.journal.Failed() == nil {
+		p.dropOrphans()
+		p.closeIdle()
+		p.startDrains()
+		if p.queue.Waiting() && !p.atBound() {
+			p.queue.Notify()
+		} else if !p.queue.Waiting() && p.drains == 0 {
 			return
 		}
 		// Unpinning is not signalled, so reaching the deadline is normal.
-		_ = f.changed.Wait(t, t.Now().Plus(closeRetryInterval), "files to become idle")
+		_ = p.changed.Wait(t, t.Now().Plus(closeRetryInterval), "files to become idle")
 	}
 }
 
 // next returns the segment at the hand.
-func (f *Pool) next() *Segment {
-	if f.hand >= len(f.segments) {
-		f.hand = 0
+func (p *Pool) next() *Segment {
+	if p.hand >= len(p.segments) {
+		p.hand = 0
 	}
-	return f.segments[f.hand]
+	return p.segments[p.hand]
 }
 
 // closeIdle closes synced files. The hand passes each at most twice.
-func (f *Pool) closeIdle() {
-	for looks := 2 * len(f.segments); looks > 0 && f.excess() > 0 && len(f.segments) > 0; looks-- {
-		if s := f.next(); s.used || !s.CloseIfIdle() {
+func (p *Pool) closeIdle() {
+	for steps := 2 * len(p.segments); steps > 0 && p.excess() > 0 && len(p.segments) > 0; steps-- {
+		if s := p.next(); s.used || !s.CloseIfIdle() {
 			s.used = false
-			f.hand++
+			p.hand++
 		} else {
-			f.shed = max(f.shed-1, 0)
+			p.shed = max(p.shed-1, 0)
 		}
 	}
 }
 
 // startDrains drains some more segments than are in excess, so that their syncs overlap.
-func (f *Pool) startDrains() {
-	if f.excess() <= f.drains {
+func (p *Pool) startDrains() {
+	if p.excess() <= p.drains {
 		return
 	}
-	wanted := min(f.excess()+f.most/8, drainsMax)
-	for looks := len(f.segments); looks > 0 && f.drains < wanted; looks-- {
-		s := f.next()
-		if f.hand++; !s.mayDrain() {
+	wanted := min(p.excess()+p.limit/8, drainsMax)
+	for steps := len(p.segments); steps > 0 && p.drains < wanted; steps-- {
+		s := p.next()
+		if p.hand++; !s.mayDrain() {
 			continue
 		}
 		s.draining = true
-		f.drains++
-		f.loop.Spawn("sync a segment to close it", func(t *task.Task) {
+		p.drains++
+		p.loop.Spawn("sync a segment to close it", func(t *task.Task) {
 			err := s.Drain(t)
 			s.draining = false
-			f.drains--
+			p.drains--
 			if errors.Is(err, env.ErrIO) {
-				f.journal.Fail(err)
+				p.journal.Fail(err)
 			} else if err != nil {
-				t.Sleep(SpaceRetryInterval) // a full disk has no room for buffered appends
+				t.Sleep(SpaceRetryInterval) // the disk is too full for the buffered appends
 			} else if s.File == nil {
-				f.shed = max(f.shed-1, 0)
+				p.shed = max(p.shed-1, 0)
 			}
-			f.changed.Notify()
+			p.changed.Notify()
 		})
 	}
 }
@@ -174,12 +175,12 @@ func (s *Segment) CloseIfIdle() bool {
 		x.DropCache()
 		_ = x.CloseIfIdle() // it is durable
 	}
-	_ = s.closeFile() // the same
+	_ = s.closeFile() // likewise
 	return true
 }
 
-// Drain syncs and closes the files, unless the segment is in use. It holds the lock of syncs
-// throughout, which keeps checkpoints and truncation out.
+// Drain syncs and closes the files, unless the segment is in use. It holds the syncing lock
+// throughout, which excludes checkpoints and truncation.
 func (s *Segment) Drain(t *task.Task) error {
 	if !s.isIdle() {
 		return nil
@@ -202,7 +203,8 @@ func (s *Segment) Drain(t *task.Task) error {
 	return err
 }
 
-// KeepAllOpen calls keepOpen for each segment of a log. After an error none is kept.
+// KeepAllOpen keeps the files of segments open until they are retired. After an error it keeps
+// none.
 func KeepAllOpen(segments []*Segment) (err error) {
 	for i := 0; i < len(segments) && err == nil; i++ {
 		err = segments[i].keepOpen()
@@ -217,11 +219,11 @@ func KeepAllOpen(segments []*Segment) (err error) {
 }
 
 // Trim closes half of the segments if too many files are open. Recovery calls it.
-func (f *Pool) Trim(t *task.Task) error {
-	if !f.OverLimit() {
+func (p *Pool) Trim(t *task.Task) error {
+	if !p.OverLimit() {
 		return nil
 	}
-	some := slices.Clone(f.segments[:(len(f.segments)+1)/2])
+	some := slices.Clone(p.segments[:(len(p.segments)+1)/2])
 	errs := make([]error, len(some))
 	task.Each(t, "sync a segment to close it", len(some), drainsMax, func(t *task.Task, i int) {
 		errs[i] = some[i].Drain(t)

@@ -7,7 +7,7 @@ import (
 	"odradek/core/log/internal/filename"
 )
 
-// UseCleanedNames gives the segment the names of files that a swap is to bring.
+// UseCleanedNames gives a segment without files the temporary names of a swap's output.
 func (s *Segment) UseCleanedNames(swap int64) {
 	s.Name = filename.Cleaned(s.Name, swap)
 	s.Offsets.Name = filename.Cleaned(s.Offsets.Name, swap)
@@ -34,10 +34,10 @@ func (s *Segment) RenameCleaned(dir string) error {
 	return nil
 }
 
-// RemoveTransactionIndex removes the .txnindex of a segment that another one has taken the place
-// of, unless that has one of its own: then it has its name.
-func (s *Segment) RemoveTransactionIndex(by *Segment) error {
-	if by.Aborted.Exists || !s.Aborted.HasFile() {
+// RemoveTransactionIndex removes the .txnindex of a replaced segment, unless the replacement has
+// renamed its own over it.
+func (s *Segment) RemoveTransactionIndex(replacement *Segment) error {
+	if replacement.Aborted.Exists || !s.Aborted.HasFile() {
 		return nil
 	}
 	return fileio.RemoveIfExists(s.Pool, s.Aborted.Name)

@@ -15,7 +15,8 @@ type Corruption struct {
 	File string
 	// Position and Length are in bytes. The range starts and ends at batch boundaries.
 	Position, Length int64
-	// Offset is the end of the batch before the range, and End the base of the batch after it.
+	// Offset is the end offset of the batch before the range, and End the base offset of the batch
+	// after it.
 	Offset, End kafka.Offset
 	Cause       error
 
@@ -27,11 +28,10 @@ type Corruption struct {
 // Error implements error.
 func (c *Corruption) Error() string {
 	return fmt.Sprintf("%v: %s at byte %d, offsets %d to %d: %v", batchfile.ErrCorrupt, c.File,
-		c.Position,
-		c.Offset, c.End-1, c.Cause)
+		c.Position, c.Offset, c.End-1, c.Cause)
 }
 
-// Unwrap makes it an ErrCorrupt.
+// Unwrap returns ErrCorrupt.
 func (c *Corruption) Unwrap() error { return batchfile.ErrCorrupt }
 
 func (c *Corruption) after() index.Boundary {
@@ -110,7 +110,7 @@ func (s *Segment) SkipCorruption(position int64) (end index.Boundary, ok bool) {
 	return index.Boundary{}, false
 }
 
-// IntactFrom is the end of the last corrupt range before an offset, or the segment's start.
+// IntactFrom returns the end of the last corrupt range before an offset, or the segment's start.
 func (s *Segment) IntactFrom(offset kafka.Offset) index.Boundary {
 	for _, c := range slices.Backward(s.corrupt) {
 		if c.End <= offset {
@@ -120,7 +120,7 @@ func (s *Segment) IntactFrom(offset kafka.Offset) index.Boundary {
 	return index.Boundary{Base: s.Base, Position: 0}
 }
 
-// dropCorruption discards the corrupt ranges that a truncation to position cuts.
+// dropCorruption discards the corrupt ranges that extend beyond position.
 func (s *Segment) dropCorruption(position int64) {
 	s.corrupt = slices.DeleteFunc(s.corrupt,
 		func(c *Corruption) bool { return c.after().Position > position })

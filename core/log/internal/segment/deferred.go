@@ -52,7 +52,7 @@ func (c *Chain) SyncCreation(t *task.Task) error {
 		err = errors.Join(file.Sync(t), file.Close())
 	}
 	if err == nil {
-		// The kernel may have forgotten a writeback error while the file was closed.
+		// The kernel may have dropped a writeback error while the file was closed.
 		_, err = textfile.ReadMetadata(t, c.disk, c.Dir)
 	}
 	if err == nil {
@@ -71,7 +71,7 @@ func (c *Chain) SyncCreation(t *task.Task) error {
 
 // rootSync shares syncs of the log directory among new partition directories.
 type rootSync struct {
-	// created counts those directories. The first synced of them are durable.
+	// created counts those directories, and synced those that are durable.
 	created, synced int
 	syncing         tasklock.Lock
 	failed          error

@@ -9,7 +9,7 @@ import (
 )
 
 // A response keeps the files of its records open until the client has read it, which a paused
-// client never does. So responses may hold only half of a home's files. Any further response
+// client never does. So responses may hold only half of a pool's files. Any further response
 // carries a copy of its records instead.
 
 // loansSuspendedFor is how long no file is lent after the process has run out of descriptors.
@@ -27,7 +27,7 @@ type loans struct {
 
 // Lend reports whether a response may pin the log file, and if so counts the file as lent.
 func (s *Segment) Lend() bool {
-	if s.Pool.most == 0 {
+	if s.Pool.limit == 0 {
 		return true
 	}
 	f := s.Pool
@@ -43,39 +43,39 @@ func (s *Segment) Lend() bool {
 	return true
 }
 
-func (f *Pool) mayLend(now kafka.Instant) bool {
-	if f.lent+len(f.orphans) >= f.most/2 && f.loansCheckedAt != now {
-		f.loansCheckedAt = now
-		f.dropOrphans()
-		for _, s := range f.segments {
+func (p *Pool) mayLend(now kafka.Instant) bool {
+	if p.lent+len(p.orphans) >= p.limit/2 && p.loansCheckedAt != now {
+		p.loansCheckedAt = now
+		p.dropOrphans()
+		for _, s := range p.segments {
 			// A file that was lent in this turn may be about to be pinned.
 			if s.lent && s.lentAt != now && !s.IsPinned(0) {
 				s.lent = false
-				f.lent--
+				p.lent--
 			}
 		}
 	}
-	return f.lent+len(f.orphans) < f.most/2 && now >= f.loansSuspendedUntil
+	return p.lent+len(p.orphans) < p.limit/2 && now >= p.loansSuspendedUntil
 }
 
-func (f *Pool) suspendLoans() { f.loansSuspendedUntil = f.loop.Now().Plus(loansSuspendedFor) }
+func (p *Pool) suspendLoans() { p.loansSuspendedUntil = p.loop.Now().Plus(loansSuspendedFor) }
 
 // endLoan is called before a segment's log file is closed.
-func (f *Pool) endLoan(s *Segment) {
+func (p *Pool) endLoan(s *Segment) {
 	if !s.lent {
 		return
 	}
 	s.lent = false
-	if f.lent--; s.IsPinned(0) {
-		f.orphans = append(f.orphans, s.File)
+	if p.lent--; s.IsPinned(0) {
+		p.orphans = append(p.orphans, s.File)
 	}
 }
 
-func (f *Pool) dropOrphans() {
-	f.orphans = slices.DeleteFunc(f.orphans, func(file env.File) bool { return !isPinned(file, 0) })
+func (p *Pool) dropOrphans() {
+	p.orphans = slices.DeleteFunc(p.orphans, func(file env.File) bool { return !isPinned(file, 0) })
 }
 
-// IsPinned reports whether a connection has something to send of the log file, after a position.
+// IsPinned reports whether a response has yet to send bytes of the log file after a position.
 func (s *Segment) IsPinned(position kafka.Position) bool { return isPinned(s.File, position) }
 
 func isPinned(file env.File, position kafka.Position) bool {

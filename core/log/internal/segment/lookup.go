@@ -14,18 +14,17 @@ import (
 	"odradek/core/task"
 )
 
-// scratchBytes is how much of a segment is read to look at headers: about the
-// bytes between two index entries.
+// scratchBytes is the size of a Walker's reads: about the distance between two index entries.
 const scratchBytes = 4096
 
-// Walker reads the headers of batches one after the other, without decoding or
-// checking what is in them.
+// Walker reads consecutive batch headers of a segment. It neither decodes the records nor checks
+// the CRC.
 type Walker struct {
 	segment *Segment
-	// task is nil for those who can't wait: they get env.ErrCold.
+	// task is nil if the caller cannot block, and gets env.ErrCold instead.
 	task    *task.Task
 	scratch []byte
-	// from and n say what of the file scratch holds.
+	// scratch holds n bytes of the file, from position from on.
 	from int64
 	n    int
 }
@@ -89,7 +88,7 @@ func (w *Walker) corrupt(position int64, what string) error {
 	return fmt.Errorf("%w: %s at %d: %s", batchfile.ErrCorrupt, w.segment.Name, position, what)
 }
 
-// PositionBefore is where a batch begins from which on an offset is found.
+// PositionBefore returns the position of a batch from which a forward scan finds an offset.
 func (s *Segment) PositionBefore(w *Walker, offset kafka.Offset) (int64, error) {
 	return s.IndexedBetween(w, s.IntactFrom(offset).Position,
 		index.Boundary{Base: offset + 1, Position: math.MaxInt64})
@@ -98,9 +97,10 @@ func (s *Segment) PositionBefore(w *Walker, offset kafka.Offset) (int64, error) 
 // entriesTriedMax is the number of offset index entries that a lookup tries.
 const entriesTriedMax = 4
 
-// IndexedBetween returns the last indexed batch that starts in (from, to.position] and ends below
-// to.base, or else from. The index has no checksum, so an entry counts only if the batch at its
-// position has its offset. Reading from an earlier position is slower, but gives the same result.
+// IndexedBetween returns the position of the last indexed batch that starts in (from, to.Position]
+// and ends below to.Base, or else from. The index has no checksum, so an entry is used only if the
+// batch at its position has its offset. Reading from an earlier position is slower, but gives the
+// same result.
 func (s *Segment) IndexedBetween(w *Walker, from int64, to index.Boundary) (int64, error) {
 	limit, upTo := to.Position, to.Base
 	n, err := s.Offsets.CountWithin(w.task, limit, upTo)
@@ -121,10 +121,10 @@ func (s *Segment) IndexedBetween(w *Walker, from int64, to index.Boundary) (int6
 	return from, err
 }
 
-// PositionBeforeTime is where a batch begins before which no record is as new as timestamp. A
-// corrupt
-// entry of the time index can refer to a later batch that happens to have its timestamp. So the
-// last two entries that qualify must both match their batches, and the earlier position counts.
+// PositionBeforeTime returns the position of a batch before which all records are older than
+// timestamp. A corrupt time index entry can refer to a later batch that happens to have its
+// timestamp. The last two qualifying entries must therefore both match their batches, and the
+// earlier position is used.
 func (s *Segment) PositionBeforeTime(w *Walker, timestamp kafka.Timestamp) (int64, error) {
 	n, err := s.Times.CountUpTo(w.task, timestamp)
 	if err != nil || n < 2 {
@@ -162,8 +162,8 @@ func (s *Segment) positionOfEntry(w *Walker, i int) (int64, error) {
 	return 0, nil
 }
 
-// AbortedIn is AbortedTransactions of one segment's end markers. It is done when none of a
-// later one can matter.
+// AbortedIn appends to dst the transactions that overlap [from, end) and that this segment's
+// markers abort. done is set if later segments cannot have any.
 func (s *Segment) AbortedIn(
 	t *task.Task, dst []producer.AbortedTransaction, from, end kafka.Offset,
 ) (found []producer.AbortedTransaction, done bool, err error) {

@@ -8,27 +8,28 @@ import (
 	"odradek/core/task"
 )
 
-// A process may have a few thousand files open, and a broker a hundred thousand partitions. So each
-// home has a budget of descriptors, which all readers and writers of its logs share:
+// A process may have a few thousand files open, and a broker a hundred thousand partitions. A pool
+// therefore has a budget of descriptors, which all readers and writers of its logs share:
 //
-//	0            most/2               most          bound
+//	0            limit/2              limit         bound
 //	| lent to responses |  cached      |  in transit  |
 //	  (lend.go)                        ^              ^
-//	    close_files.go closes files above this        opening another one waits, in FIFO order
+//	    closer.go closes files above this             opening another one waits, in FIFO order
 //
 // A caller that cannot block gets env.ErrCold or journal.ErrCongested at the bound, and then calls
-// ReadCold or AwaitReady. Only responses hold files for long, so the queue always advances. A file
-// stays open until its user blocks, and longer if that user acquires the segment or pins the file.
+// the log's ReadCold or AwaitReady. Only responses hold files for long, so the queue always
+// advances. A file stays open until its user blocks, and longer if that user acquires the segment
+// or pins the file.
 
-// Pool is a home's disk, with the accounts of the files that are open on it.
+// Pool is an env.Disk that tracks and limits its open files.
 type Pool struct {
 	env.Disk
-	// most is the number of files that stay open. 0 means no limit, and no segments are listed.
-	most int
+	// limit is the number of files that stay open. 0 means no limit, and segments then stays empty.
+	limit int
 	// segments are those whose log file is open. others counts the remaining handles.
 	segments []*Segment
 	others   int
-	// onlyCopies counts the segments that stay open because their file has no name.
+	// onlyCopies counts the segments that stay open because their file was unlinked.
 	onlyCopies int
 	// loop and journal are nil during recovery, which closes files itself.
 	loop    *task.Loop
@@ -41,7 +42,7 @@ type Pool struct {
 	syncerDone task.Signal
 	closer
 	loans
-	// scanBytes is how much of a segment is read at a time by those who read all of it.
+	// scanBytes is the size of the reads of a scan.
 	scanBytes int
 	scratch   []byte
 	root      rootSync
@@ -64,43 +65,43 @@ func NewPool(disk env.Disk, scanBytes int) *Pool {
 
 // SetLimit sets the number of files that stay open, before any is opened. loop runs the task that
 // closes the others, and a failed sync fails j. Both are nil during recovery.
-func (f *Pool) SetLimit(most int, loop *task.Loop, j *journal.Journal) {
-	f.most, f.loop, f.journal = most, loop, j
+func (p *Pool) SetLimit(limit int, loop *task.Loop, j *journal.Journal) {
+	p.limit, p.loop, p.journal = limit, loop, j
 }
 
 // Limit returns the number of files that stay open, or 0 if there is no limit.
-func (f *Pool) Limit() int { return f.most }
+func (p *Pool) Limit() int { return p.limit }
 
-func (f *Pool) count() int { return len(f.segments) + f.others + len(f.orphans) }
+func (p *Pool) count() int { return len(p.segments) + p.others + len(p.orphans) }
 
 // OverLimit reports whether more files are open than the limit.
-func (f *Pool) OverLimit() bool { return f.most > 0 && f.count() > f.most }
+func (p *Pool) OverLimit() bool { return p.limit > 0 && p.count() > p.limit }
 
 // UnderLimit reports whether another file can be opened within the limit.
-func (f *Pool) UnderLimit() bool { return f.most == 0 || f.count() < f.most }
+func (p *Pool) UnderLimit() bool { return p.limit == 0 || p.count() < p.limit }
 
 // atBound reports whether opening a segment must wait. Two segments beyond the lent ones are always
 // allowed, so that files which cannot be closed do not stop the queue.
-func (f *Pool) atBound() bool {
-	return f.most > 0 && f.count() >= f.most+max(f.most/4, 2) && len(f.segments) >= f.lent+2
+func (p *Pool) atBound() bool {
+	return p.limit > 0 && p.count() >= p.limit+max(p.limit/4, 2) && len(p.segments) >= p.lent+2
 }
 
 // Open implements env.Disk for any file but a segment's log file.
-func (f *Pool) Open(name string) (env.File, error) { return f.counted(f.Disk.Open(name)) }
+func (p *Pool) Open(name string) (env.File, error) { return p.counted(p.Disk.Open(name)) }
 
 // Create implements env.Disk for any file but a segment's log file.
-func (f *Pool) Create(name string) (env.File, error) { return f.counted(f.Disk.Create(name)) }
+func (p *Pool) Create(name string) (env.File, error) { return p.counted(p.Disk.Create(name)) }
 
-func (f *Pool) counted(file env.File, err error) (env.File, error) {
-	if err != nil || f.most == 0 {
-		return file, f.noteError(err)
+func (p *Pool) counted(file env.File, err error) (env.File, error) {
+	if err != nil || p.limit == 0 {
+		return file, p.noteError(err)
 	}
-	f.others++
-	f.wakeCloser()
-	return &countedFile{File: file, files: f}, nil
+	p.others++
+	p.wakeCloser()
+	return &countedFile{File: file, files: p}, nil
 }
 
-// countedFile is a handle that counts in openFiles.others.
+// countedFile is a handle that is counted in Pool.others.
 type countedFile struct {
 	env.File
 	files *Pool
@@ -112,15 +113,15 @@ func (c *countedFile) Close() error {
 	return c.File.Close()
 }
 
-// add gives a segment the result of opening its log file.
-func (f *Pool) add(s *Segment, file env.File, err error) error {
+// add registers a segment's newly opened log file, or handles the error of opening it.
+func (p *Pool) add(s *Segment, file env.File, err error) error {
 	if err != nil {
-		return f.noteError(err)
+		return p.noteError(err)
 	}
-	if s.File = file; f.most > 0 {
-		s.place = len(f.segments)
-		f.segments = append(f.segments, s)
-		f.wakeCloser()
+	if s.File = file; p.limit > 0 {
+		s.poolIndex = len(p.segments)
+		p.segments = append(p.segments, s)
+		p.wakeCloser()
 	}
 	return nil
 }
@@ -131,10 +132,10 @@ func (s *Segment) closeFile() error {
 	if file == nil {
 		return nil
 	}
-	if f.most > 0 {
-		assert.That(f.segments[s.place] == s, "an open segment's list index is correct")
+	if f.limit > 0 {
+		assert.That(f.segments[s.poolIndex] == s, "an open segment's list index is correct")
 		last := len(f.segments) - 1
-		f.segments[s.place], f.segments[last].place = f.segments[last], s.place
+		f.segments[s.poolIndex], f.segments[last].poolIndex = f.segments[last], s.poolIndex
 		f.segments[last] = nil
 		f.segments = f.segments[:last]
 		f.endLoan(s)
@@ -147,7 +148,7 @@ func (s *Segment) closeFile() error {
 // MayOpen reports whether the segment is open, or may be opened without waiting.
 func (s *Segment) MayOpen() bool {
 	f := s.Pool
-	return s.File != nil || f.most == 0 || f.admitted == s || !f.queue.Waiting() && !f.atBound()
+	return s.File != nil || f.limit == 0 || f.admitted == s || !f.queue.Waiting() && !f.atBound()
 }
 
 // MayAppend is MayOpen for the active segment. Appends also wait while it is drained, or busy
@@ -163,35 +164,37 @@ func (s *Segment) MayAppend() bool {
 func (s *Segment) NoteRoll() { s.overBound = s.Pool.atBound() }
 
 // Await waits in the queue, and then admits a segment.
-func (f *Pool) Await(t *task.Task, s *Segment, deadline kafka.Instant) error {
-	if f.journal.Failed() == nil {
-		f.startCloser()
-		defer f.startCloser() // it admits the next task
-		if err := f.queue.Wait(t, deadline, "a file descriptor"); err != nil {
+func (p *Pool) Await(t *task.Task, s *Segment, deadline kafka.Instant) error {
+	if p.journal.Failed() == nil {
+		p.startCloser()
+		defer p.startCloser() // it admits the next task
+		if err := p.queue.Wait(t, deadline, "a file descriptor"); err != nil {
 			return err
 		}
 	}
-	f.admitted, s.overBound = s, false
+	p.admitted, s.overBound = s, false
 	return nil
 }
 
-// Pace lets the closer run. Tasks that read one segment after the other call it.
-func (f *Pool) Pace(t *task.Task) {
-	if f.closing && f.OverLimit() {
+// Pace yields to the closer if too many files are open. Tasks that read one segment after another
+// call it.
+func (p *Pool) Pace(t *task.Task) {
+	if p.closing && p.OverLimit() {
 		t.Yield()
 	}
 }
 
-// BeginSync limits the tasks that write and sync a log's small files. endSync must follow.
-func (f *Pool) BeginSync(t *task.Task) {
-	for f.most > 0 && f.syncers >= max(f.most/8, 2) {
-		_ = f.syncerDone.Wait(t, kafka.Never, "other logs to be synced") // no deadline
+// BeginSync waits until another task may write and sync a log's small files. Call EndSync
+// afterwards.
+func (p *Pool) BeginSync(t *task.Task) {
+	for p.limit > 0 && p.syncers >= max(p.limit/8, 2) {
+		_ = p.syncerDone.Wait(t, kafka.Never, "other logs to be synced") // no deadline
 	}
-	f.syncers++
+	p.syncers++
 }
 
 // EndSync ends a BeginSync.
-func (f *Pool) EndSync() {
-	f.syncers--
-	f.syncerDone.Broadcast()
+func (p *Pool) EndSync() {
+	p.syncers--
+	p.syncerDone.Broadcast()
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/core/task"
 )
 
-// Scanned is a batch that a scan has found whole and unharmed.
+// Scanned is a batch with a valid CRC, and its position.
 type Scanned struct {
 	Batch    batch.Batch
 	Position int64
@@ -47,9 +47,8 @@ func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) erro
 	return nil
 }
 
-// RebuildIndexes makes the segment's indexes again from its batches, all of which are known to
-// be durable.
-// They end at a corrupt batch, which does not take the log offline.
+// RebuildIndexes rebuilds the offset and time indexes of a segment whose batches are all durable.
+// The indexes end at the first corrupt batch, which does not take the log offline.
 func (s *Segment) RebuildIndexes(t *task.Task, indexIntervalBytes int64) error {
 	if err := errors.Join(s.Offsets.TruncateEntries(0), s.Times.TruncateEntries(0)); err != nil {
 		return err

@@ -18,27 +18,28 @@ import (
 	"odradek/core/task"
 )
 
-// Segment is a run of a log's batches in one file, with its two indexes.
+// Segment is a file of consecutive batches of a log, with its indexes.
 //
 //	00000000000000004711.log        | batch | batch | ... | batch |
-//	00000000000000004711.index      one entry for about each 4096 bytes
+//	00000000000000004711.index      one entry for about every 4096 bytes
 //	00000000000000004711.timeindex  the same
+//	00000000000000004711.txnindex   only if a marker aborts a transaction
 //
-// What is beyond size in the file is no part of the log.
+// Bytes of the file beyond Size are not part of the log.
 type Segment struct {
 	Base kafka.Offset
 	Name string
 	Pool *Pool
-	// File is opened at the first use, and again after a rest: see openFiles. place is where it is
-	// among the open ones, used is set when somebody needed it, and kept when it is about to lose its
-	// name: then it stays open.
+	// File is nil until Open, and after the pool has closed it. poolIndex is the segment's index in
+	// Pool.segments, and used is the reference bit of the pool's clock. kept is set if the file is
+	// about to be removed or replaced, and so must stay open.
 	File       env.File
-	place      int
+	poolIndex  int
 	used, kept bool
 	// draining is set while the files are synced in order to be closed, Compacting while a
 	// compaction writes them, and Obsolete once the segment was replaced or its log deleted.
 	draining, Compacting, Obsolete bool
-	// onlyCopy is set while the log file stays open because it has no name. detached are the handles
+	// onlyCopy is set while the log file stays open because it was unlinked. detached are the handles
 	// that a restored file has replaced: see unlinked.go.
 	onlyCopy bool
 	detached []env.File
@@ -48,7 +49,7 @@ type Segment struct {
 	lent   bool
 	lentAt kafka.Instant
 	Size   int64
-	// Next is the offset behind the last batch; base when there is none.
+	// Next is the offset after the last batch, or Base if there is none.
 	Next kafka.Offset
 	// reads decides which reads are verified.
 	reads verifiedReads
@@ -56,34 +57,33 @@ type Segment struct {
 	Offsets index.Offsets
 	Times   index.Times
 	Aborted index.Transactions
-	// sinceEntry is how many bytes were written since the last index entry.
+	// sinceEntry counts the bytes appended since the last index entry.
 	sinceEntry int64
-	// MaxTimestamp is the newest there is, and maxTimestampOffset the last
-	// offset of the first batch that has it.
+	// MaxTimestamp is the highest timestamp, and MaxTimestampOffset the last offset of the first batch
+	// that has it.
 	MaxTimestamp       kafka.Timestamp
 	MaxTimestampOffset kafka.Offset
-	// FirstTimestamp is the first batch's maxTimestamp: rolling by time counts
-	// from it. NoTimestamp when there is none.
+	// FirstTimestamp is the maximum timestamp of the first batch, or NoTimestamp. segment.ms counts
+	// from it.
 	FirstTimestamp kafka.Timestamp
-	// Created is the wall time at which the segment was made: rolling by time
-	// counts from it when the records have no timestamps.
+	// Created is the wall time of the segment's creation. segment.ms counts from it if the records
+	// have no timestamps.
 	Created kafka.Timestamp
 	Jitter  int64
 
 	unwritten
-	// synced is how many bytes are known durable, -1 while the file's length is
-	// not; written is how many were handed to write-behind. Neither is above
-	// size.
+	// synced is the number of durable bytes, or -1 while the file's length is not durable. written is
+	// the position up to which writeback was started. Invariant: neither is above Size.
 	synced  int64
 	written int64
-	// syncing is held during a sync of the log file, and syncFailed is the error of one. The kernel
-	// tells a failure once: of two syncs at a time, the other would succeed.
+	// syncing is held during a sync of the log file, and syncFailed is the error of a failed one. The
+	// kernel reports a failure only once, so one of two concurrent syncs would succeed.
 	syncing    tasklock.Lock
 	syncFailed error
-	// BypassedTo is, during a recovery, up to where the file has batches that the journal has not.
+	// BypassedTo is, during recovery, the end position of the batches that bypassed the journal.
 	BypassedTo int64
-	// readers are tasks that wait for the disk on the segment; retired means
-	// that the last of them closes the files.
+	// readers counts the Acquire calls in effect. If Retired is set, the last Release closes the
+	// files.
 	readers int
 	Retired bool
 	// blankTail is set if the device cannot hold truncated data after the end of the file, so a torn
@@ -106,7 +106,7 @@ func New(disk *Pool, dir string, base kafka.Offset) *Segment {
 	}
 }
 
-// create makes the three files, empty.
+// create creates the empty log file and its offset and time indexes.
 func (s *Segment) create() error {
 	file, err := s.Pool.Disk.Create(s.Name)
 	if err := s.Pool.add(s, file, err); err != nil {
@@ -140,21 +140,21 @@ func (s *Segment) Open() error {
 	return s.Pool.add(s, file, err)
 }
 
-// keepOpen has all files open until they are closed for good.
+// keepOpen keeps all files open until CloseFiles.
 func (s *Segment) keepOpen() error {
 	s.kept = true
 	return errors.Join(s.Open(), s.Offsets.KeepOpen(), s.Times.KeepOpen(), s.Aborted.KeepOpen())
 }
 
-// Append puts a batch behind the last one: into the file or, if it is small and
-// turn is not nil, among what the turn gathers. On an error the segment is as it
-// was: half a batch in the file is beyond its size, and overwritten next time.
-func (s *Segment) Append(b batch.Batch, indexIntervalBytes int64, turn *WriteBuffer) error {
+// Append appends a batch. It buffers a small batch if buffer is not nil, and otherwise writes it.
+// An error leaves the segment unchanged: a partial write is beyond Size, and the next append
+// overwrites it.
+func (s *Segment) Append(b batch.Batch, indexIntervalBytes int64, buffer *WriteBuffer) error {
 	assert.That(b.BaseOffset() >= s.Next, "offsets increase within a segment")
 	if err := s.Open(); err != nil {
 		return err
 	}
-	if turn != nil && s.gather(b, turn) {
+	if buffer != nil && s.tryBuffer(b, buffer) {
 		s.Track(b, indexIntervalBytes)
 		return nil
 	}
@@ -162,11 +162,11 @@ func (s *Segment) Append(b batch.Batch, indexIntervalBytes int64, turn *WriteBuf
 		return err
 	}
 	if len(b) >= reservedBatchMin {
-		s.reserve(int64(len(b))) // without it the write finds out whether there is room
+		s.reserve(int64(len(b))) // if this fails, the write reports a full disk
 	}
 	if err := s.File.WriteAt(b, kafka.Position(s.Size)); err != nil {
 		if errors.Is(err, env.ErrNoSpace) {
-			// This gives back the room; it only matters to the disk's usage.
+			// Free the space of the partial write. A failure only wastes disk space.
 			_ = s.File.Truncate(max(s.Size, s.BypassedTo))
 			s.reserved, s.blankTail = s.Size, false
 		}
@@ -176,7 +176,8 @@ func (s *Segment) Append(b batch.Batch, indexIntervalBytes int64, turn *WriteBuf
 	return nil
 }
 
-// Track takes a batch into the sizes, indexes and timestamps. Its header is enough.
+// Track updates the size, indexes and timestamps for the next batch, without writing it. It needs
+// only the batch's header.
 func (s *Segment) Track(b batch.Batch, indexIntervalBytes int64) {
 	timestamp, size := batchfile.MaxTimestamp(b), b.SizeInHeader()
 	if s.Size == 0 {
@@ -195,17 +196,17 @@ func (s *Segment) Track(b batch.Batch, indexIntervalBytes int64) {
 	s.Next = b.NextOffset()
 }
 
-// Seal ends the segment's time as the active one: the time index gets its last
-// entry, so that it tells the segment's newest timestamp.
+// Seal is called when the segment stops being the active one. It adds a final time index entry with
+// the maximum timestamp, and frees the reserved space.
 func (s *Segment) Seal() {
 	if s.Size > 0 {
 		s.Times.Add(s.MaxTimestamp, s.MaxTimestampOffset)
 	}
-	s.giveBack()
+	s.releaseReservation()
 }
 
-// truncate cuts the segment to the batches before position, where the batch
-// with offset begins. It reads what follows the last index entry left.
+// truncate removes the batches from position on, where the batch with offset starts. It then
+// rereads the batches after the last remaining index entry.
 func (s *Segment) truncate(
 	t *task.Task, position int64, offset kafka.Offset, scratch []byte,
 ) error {
@@ -233,12 +234,12 @@ func (s *Segment) truncate(
 	}
 	s.reserved, s.blankTail = position, false
 	s.dropCorruption(position)
-	s.synced, s.written = -1, min(s.written, position) // the cut itself must be synced, too
+	s.synced, s.written = -1, min(s.written, position) // the truncation must be synced too
 	return s.reload(t, position, offset, scratch)
 }
 
-// reload works out again what is kept in memory of a segment that ends at
-// position, from its indexes and the batches behind their last entries.
+// reload recomputes the in-memory state of a segment that ends at position, from its indexes and
+// the batches after their last entries.
 func (s *Segment) reload(t *task.Task, position int64, next kafka.Offset, scratch []byte) error {
 	s.Size, s.Next, s.sinceEntry = position, next, position
 	s.MaxTimestamp, s.MaxTimestampOffset = kafka.NoTimestamp, s.Base
@@ -282,7 +283,7 @@ func (s *Segment) Recount(t *task.Task) error {
 	return s.reload(t, s.Size, s.Next, make([]byte, scratchBytes))
 }
 
-// loadFirstTimestamp reads the first batch's header for it.
+// loadFirstTimestamp sets FirstTimestamp from the first batch's header.
 func (s *Segment) loadFirstTimestamp(t *task.Task, scratch []byte) error {
 	s.FirstTimestamp = kafka.NoTimestamp
 	if s.Size == 0 {
@@ -297,7 +298,7 @@ func (s *Segment) loadFirstTimestamp(t *task.Task, scratch []byte) error {
 	return err
 }
 
-// SyncAll makes everything durable that is in the files now.
+// SyncAll flushes the buffered appends, and syncs the log file and all indexes.
 func (s *Segment) SyncAll(t *task.Task) error {
 	if err := s.Flush(); err != nil {
 		return err
@@ -314,7 +315,7 @@ func (s *Segment) SyncAll(t *task.Task) error {
 	return s.Aborted.Sync(t)
 }
 
-// SyncBatches makes the log file durable as far as it was written.
+// SyncBatches syncs the log file. It does not flush buffered appends.
 func (s *Segment) SyncBatches(t *task.Task) error {
 	s.syncing.Acquire(t)
 	defer s.syncing.Release()
@@ -334,9 +335,8 @@ func (s *Segment) syncLocked(t *task.Task) error {
 	return nil
 }
 
-// DiscardPendingEntries drops the index entries that a full disk had no room for: whoever
-// opens the segment anew finds what is in the files. An index with fewer entries
-// is as good, and only slower.
+// DiscardPendingEntries drops the index entries that did not fit on a full disk, so that State
+// matches the files. A sparser index is only slower.
 func (s *Segment) DiscardPendingEntries(t *task.Task) error {
 	s.Offsets.DiscardPending()
 	if !s.Times.DiscardPending() {
@@ -351,13 +351,13 @@ func (s *Segment) UnsyncedBytes() int64 { return s.Size - s.synced }
 // MarkUnsynced forces the next sync of the log file.
 func (s *Segment) MarkUnsynced() { s.synced = -1 }
 
-// dirty reports whether sync has something to do.
+// dirty reports whether SyncAll has work to do.
 func (s *Segment) dirty() bool {
 	return s.synced < s.Size || s.Offsets.Durable() < s.Offsets.Count() ||
 		s.Times.Durable() < s.Times.Count() || s.Aborted.Durable() < s.Aborted.Count()
 }
 
-// Acquire keeps the files open for a task that waits.
+// Acquire keeps the files open until Release, for a task that may block.
 func (s *Segment) Acquire() { s.readers++ }
 
 // Release ends an Acquire. The last call closes the files of a retired segment.
@@ -378,11 +378,11 @@ func (s *Segment) Release() {
 	}
 }
 
-// Retire gives the files up, once the last reader has.
+// Retire closes the files permanently, after the last Release if the segment is acquired.
 func (s *Segment) Retire() error {
 	s.Retired = true
 	if s.readers > 0 {
-		_ = s.keepOpen() // who then misses a file is told
+		_ = s.keepOpen() // a reader that needs a missing file gets its own error
 		return nil
 	}
 	return s.CloseFiles()
@@ -390,11 +390,11 @@ func (s *Segment) Retire() error {
 
 // CloseFiles closes all files immediately, and discards buffered appends.
 func (s *Segment) CloseFiles() error {
-	s.forgetUnwritten()
+	s.clearBuffered()
 	return errors.Join(s.Offsets.Close(), s.Times.Close(), s.Aborted.Close(), s.closeFile())
 }
 
-// Remove deletes the files. They stay readable for those who have them open.
+// Remove deletes the files. Open handles stay readable.
 func (s *Segment) Remove() error {
 	names := []string{s.Offsets.Name, s.Times.Name, s.Name}
 	if s.Aborted.HasFile() {
@@ -422,7 +422,7 @@ func (s *Segment) Sync(t *task.Task) error {
 	return s.SyncBatches(t)
 }
 
-// Bypassed describes a batch of the segment for the journal.
+// Bypassed returns the journal's description of a batch that bypasses it.
 func (s *Segment) Bypassed(position kafka.Position, b batch.Batch) journal.Bypassed {
 	header := b[:batch.HeaderSize:batch.HeaderSize]
 	if s.blankTail {

@@ -5,7 +5,8 @@ import (
 	"odradek/core/log/internal/index"
 )
 
-// State is what is known of a segment without opening it.
+// State has the fields of a segment that a log saves in the journal, so that it need not read the
+// files at startup.
 type State struct {
 	Base, Next         kafka.Offset
 	Size               int64
@@ -15,11 +16,11 @@ type State struct {
 	MaxTimestampOffset kafka.Offset
 	OffsetEntries      int
 	TimeEntries        int
-	// LastTimeEntry is the timestamp of the last entry of the time index, and
-	// sinceEntry how many bytes follow the last entry of the offset index.
+	// LastTimeEntry is the timestamp of the last time index entry, and SinceEntry the number of bytes
+	// after the last offset index entry.
 	LastTimeEntry kafka.Timestamp
 	SinceEntry    int64
-	// Aborted is what the .txnindex file durably has. In a point it says nothing.
+	// Aborted describes the durable entries of the .txnindex. It is not saved for the durable point.
 	Aborted index.TransactionsState
 }
 
@@ -35,7 +36,7 @@ func (s *Segment) State() State {
 	}
 }
 
-// Restore takes over what is known of a segment.
+// Restore initializes a segment from a State. All of its data counts as durable.
 func (s *Segment) Restore(known State) {
 	s.Next, s.Size, s.Created = known.Next, known.Size, known.Created
 	s.synced, s.written = known.Size, known.Size
@@ -54,8 +55,8 @@ func (s *State) DefaultCreated(now kafka.Timestamp) {
 	}
 }
 
-// OpenIndexes opens a segment's indexes and cuts them to the entries they
-// should have. It returns the names of those that have fewer.
+// OpenIndexes opens the offset and time indexes during recovery, and truncates them to the restored
+// entries. It returns the names of those that have fewer.
 func (s *Segment) OpenIndexes() (short []string, err error) {
 	for _, x := range []*index.Index{&s.Offsets.Index, &s.Times.Index} {
 		isShort, err := x.OpenAndTrim()

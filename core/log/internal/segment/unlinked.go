@@ -15,23 +15,23 @@ import (
 )
 
 // Another process may delete, rename or replace the file of an open segment. Reads and appends
-// still succeed, but the handle is then the only way to the data. The scrub and Close look for such
-// segments, and copy each from its handle to a new file of its name.
+// still succeed, but the handle is then the only way to the data. The log's scrub and Close check
+// for such segments, and copy each from its handle to a new file of its name.
 
 // restoreStepBytes is how much of a segment is copied at a time.
 const restoreStepBytes = 1 << 20
 
-// IsUnlinked reports whether the log file is open, and known to have no name.
+// IsUnlinked reports whether the log file is open and known to be unlinked.
 func (s *Segment) IsUnlinked() bool {
 	file, ok := s.File.(interface{ Unlinked() bool })
 	return ok && file.Unlinked()
 }
 
 // holdsOnlyCopy reports whether the open log file must stay open until it is restored. That applies
-// to at most a quarter of the home's files, so that the queue for descriptors still advances.
+// to at most a quarter of the pool's files, so that the queue for descriptors still advances.
 func (s *Segment) holdsOnlyCopy() bool {
 	f := s.Pool
-	if s.onlyCopy || f.onlyCopies >= f.most/4 || !s.IsUnlinked() {
+	if s.onlyCopy || f.onlyCopies >= f.limit/4 || !s.IsUnlinked() {
 		return s.onlyCopy
 	}
 	s.onlyCopy = true
@@ -91,12 +91,13 @@ type restoration struct {
 	segment *Segment
 	file    env.File
 	buffer  []byte
-	// copied and synced are sizes of the copy, which is valid while the segment has these rewrites.
+	// copied and synced are sizes of the copy. The copy is valid while the segment's Rewrites equals
+	// rewrites.
 	copied, synced int64
 	rewrites       int
 }
 
-// catchUp copies until nothing is left. It does not block after it has found that out.
+// catchUp copies until the copy is complete, and returns without blocking again.
 func (r *restoration) catchUp(t *task.Task) error {
 	for s := r.segment; ; {
 		if r.rewrites != s.Rewrites {
@@ -133,8 +134,8 @@ func (r *restoration) catchUpAndSync(t *task.Task) error {
 	return r.file.Sync(t)
 }
 
-// switchOver gives the copy the segment's name. It keeps syncs of the segment out, so that whatever
-// was durable in the old file is durable in the new one.
+// switchOver renames the copy to the segment's name. It excludes concurrent syncs of the segment,
+// so that all data that was durable in the old file is durable in the new one.
 func (r *restoration) switchOver(t *task.Task, live func() bool, switched func()) error {
 	s := r.segment
 	s.syncing.Acquire(t)

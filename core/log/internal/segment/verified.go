@@ -16,7 +16,8 @@ const (
 	rollGrace = time.Second
 )
 
-// verifiedReads is what a segment remembers to avoid verifying every read.
+// verifiedReads caches the recently verified offsets of a segment, so that not every read is
+// verified.
 type verifiedReads struct {
 	// verified are disjoint, least recently extended first. They all expire at once.
 	verified            []verifiedSpan

@@ -6,35 +6,36 @@ import (
 	"odradek/core/kafka"
 )
 
-// Commits of the journal wait while the device writes a step of a segment: over a millisecond for a
-// large one. Small steps cost more operations, of which many devices allow only so many a second,
-// and each delays a commit, too. So they pay only at a medium load: at a low one, large steps are
-// too rare to be felt, and at a high one, of bytes or of appends, the processor has no time to
-// spare for small ones.
+// Writeback is started in steps. Journal commits wait while the device writes one, which takes over
+// a millisecond for a large step. Small steps need more I/O operations, whose rate many devices
+// limit, and each also delays a commit. They therefore pay off only at a medium load. At a low load
+// large steps are too rare to matter, and at a high one, in bytes or in appends, there is no CPU
+// time to spare.
 const (
-	// WritebackBytesMax is the size of a large step, which is as much as smallSteps small ones.
+	// WritebackBytesMax is the size of a large step, which equals smallSteps small ones.
 	WritebackBytesMax = 1 << 20
 	smallSteps        = 32
-	// smallStepInterval is the least time from any step of a shard to a small one.
+	// smallStepInterval is the minimum time between any step and the next small one.
 	smallStepInterval = 2 * time.Millisecond
-	// A shard's load is medium while the time that a large step takes to fill is between these.
+	// The load is medium if the appends of a large step take between these two durations.
 	highLoadInterval = 50 * time.Millisecond
 	lowLoadInterval  = 500 * time.Millisecond
-	// appendInterval: the load is also high while appends follow each other faster than this.
+	// The load is also high if the mean time between appends is below appendInterval.
 	appendInterval = 100 * time.Microsecond
 )
 
-// Writeback hands a shard's segments to the device steadily, so that a sync later finds little to
-// do. Under Background the kernel writes when it thinks fit, as it does for Kafka.
+// Writeback starts the writeback of a shard's segments steadily, so that a later sync has little to
+// do. Logs with the Background policy leave writeback to the kernel, as Kafka does.
 type Writeback struct {
 	// large is the size of a large step.
 	large int
-	// smallFrom is when the next small step may be made.
+	// smallFrom is the earliest time of the next small step.
 	smallFrom kafka.Instant
-	// The shard has made so many appends of so many bytes since then, less than a large step.
+	// appends and bytes count the appends from the time since on. They are reset when bytes reaches a
+	// large step.
 	appends, bytes int
 	since          kafka.Instant
-	// mediumUntil is how long the load counts as medium, unless the next large step says otherwise.
+	// mediumUntil is when the load stops counting as medium, unless it is measured again before.
 	mediumUntil kafka.Instant
 }
 
@@ -43,7 +44,7 @@ func NewWriteback(stepBytes int, now kafka.Instant) Writeback {
 	return Writeback{large: stepBytes, since: now}
 }
 
-// Advance is called after an append of so many bytes.
+// Advance accounts for an append to a segment, and starts its writeback if a step is complete.
 func (w *Writeback) Advance(s *Segment, bytes int, now kafka.Instant) {
 	w.appends++
 	if w.bytes += bytes; w.bytes >= w.large {
@@ -63,8 +64,9 @@ func (w *Writeback) Advance(s *Segment, bytes int, now kafka.Instant) {
 	}
 }
 
-// WriteBehind hands what was written to the device, and reports whether that was anything. Only
-// whole steps go: a page on its way is locked for a while, and the next append goes on in the last.
+// WriteBehind starts the writeback of the complete steps written so far, and reports whether there
+// were any. It leaves out the partial step, because a page under writeback is locked and the next
+// append continues in the last page.
 func (s *Segment) WriteBehind(step int64) bool {
 	end := (s.Size - s.BufferedBytes) / step * step
 	if end <= s.written {

@@ -6,9 +6,9 @@ import (
 	"odradek/core/task"
 )
 
-// Lock keeps the tasks apart that change a log and wait in the middle of it:
-// checkpoints, truncation, closing, syncs. Appends and reads don't wait and need none.
+// Lock is a mutex for tasks. The zero value is free.
 type Lock struct {
+	// Held is set while a task has the lock. Callers must only read it.
 	Held bool
 	free task.Signal
 }
@@ -16,7 +16,7 @@ type Lock struct {
 // Acquire blocks until the lock is free, and takes it.
 func (l *Lock) Acquire(t *task.Task) {
 	for l.Held {
-		// Without a deadline the wait only ends by a notification.
+		// The wait cannot fail without a deadline.
 		_ = l.free.Wait(t, kafka.Never, "the log's maintenance lock")
 	}
 	l.Held = true

@@ -13,7 +13,7 @@ import (
 	"odradek/core/task"
 )
 
-// EncodeMetadata is the contents of partition.metadata.
+// EncodeMetadata returns the text of partition.metadata.
 func EncodeMetadata(id kafka.TopicID) []byte {
 	return fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", id)
 }
@@ -31,7 +31,7 @@ func WriteMetadata(disk env.Disk, dir string, id kafka.TopicID) error {
 	return errors.Join(err, file.Close())
 }
 
-// ReadMetadata reads the topic id of a partition's directory.
+// ReadMetadata returns the topic ID of a partition's directory.
 func ReadMetadata(t *task.Task, disk env.Disk, dir string) (kafka.TopicID, error) {
 	text, err := Read(t, disk, dir+"/"+filename.PartitionMetadata)
 	if err != nil {
@@ -70,8 +70,8 @@ func Resembles(a, b []byte) bool {
 	return differing <= corruptBytesMax
 }
 
-// SalvageTopicID reads a malformed partition.metadata in which few bytes are wrong. If these are in
-// the ID, the result only resembles the right one.
+// SalvageTopicID extracts the topic ID from a partition.metadata with a few corrupt bytes. If these
+// are in the ID, the result only Resembles the right one.
 func SalvageTopicID(text []byte) (id kafka.TopicID, ok bool) {
 	const idLength = 22
 	blank := bytes.TrimSuffix(EncodeMetadata(id), []byte("\n")) // Kafka writes no newline

@@ -15,7 +15,7 @@ import (
 	"odradek/core/task"
 )
 
-// PartitionOffset is a line of a checkpoint file of the log directory.
+// PartitionOffset is an entry of a checkpoint file of the log directory.
 type PartitionOffset struct {
 	Topic     string
 	Partition kafka.Partition
@@ -27,8 +27,8 @@ func ComparePartitions(o, other PartitionOffset) int {
 	return cmp.Or(strings.Compare(o.Topic, other.Topic), cmp.Compare(o.Partition, other.Partition))
 }
 
-// ReadOffsets reads a checkpoint of the log directory, in the order of the partitions; nothing if
-// there is none.
+// ReadOffsets returns the entries of a checkpoint of the log directory, sorted by partition. A
+// missing file has none.
 func ReadOffsets(t *task.Task, disk env.Disk, name string) ([]PartitionOffset, error) {
 	text, err := Read(t, disk, name)
 	if errors.Is(err, env.ErrNotExist) {
@@ -73,7 +73,7 @@ func EncodeOffsets(offsets []PartitionOffset) []byte {
 	return text
 }
 
-// OffsetOf finds a partition's line in a checkpoint; NoOffset when it has none.
+// OffsetOf returns a partition's offset in sorted entries, or NoOffset.
 func OffsetOf(lines []PartitionOffset, topic string, partition kafka.Partition) kafka.Offset {
 	at, found := FindEntry(lines, topic, partition)
 	if !found {
@@ -82,7 +82,8 @@ func OffsetOf(lines []PartitionOffset, topic string, partition kafka.Partition) 
 	return lines[at].Offset
 }
 
-// FindEntry finds where a partition's line is in a checkpoint.
+// FindEntry returns the index of a partition's first entry in sorted entries, and whether there is
+// one.
 func FindEntry(lines []PartitionOffset, topic string, partition kafka.Partition) (int, bool) {
 	return slices.BinarySearchFunc(lines, PartitionOffset{Topic: topic, Partition: partition},
 		ComparePartitions)

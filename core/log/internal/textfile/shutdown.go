@@ -12,10 +12,10 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// Kafka's checkpoint files have no room for a checksum, so the clean shutdown marker holds theirs.
-// Whichever broker starts removes the marker before it changes them.
+// Kafka's checkpoint format has no field for a checksum, so the clean shutdown marker holds the
+// checksums. Both Kafka and Odradek remove the marker at startup, before they change a checkpoint.
 
-// CheckpointSums are the checksums of the files in checkpointNames.
+// CheckpointSums are the checksums of the files in CheckpointNames.
 type CheckpointSums [3]uint32
 
 const checkpointSumsFormat = `"odradekCheckpoints":"%08x-%08x-%08x"`
@@ -38,9 +38,8 @@ func ParseCheckpointSums(marker string) (sums CheckpointSums, ok bool) {
 	return sums, n == len(sums)
 }
 
-// cleanShutdownFormat is the file by which Kafka knows that a log directory was left in order,
-// and need not look into its logs. Whoever starts on the directory removes it. It also has
-// the mark of the states that the run has left, and checksums: Kafka ignores those fields.
+// cleanShutdownFormat is the text of the clean shutdown marker, which lets Kafka skip log recovery.
+// It also has an identifier of the saved States, and checksums. Kafka ignores those fields.
 const cleanShutdownFormat = `{"version":0,"brokerEpoch":%d,"odradekStates":"%s",%s,` +
 	`"odradekChecksum":"` + textsum.Placeholder + `"}`
 
@@ -56,7 +55,7 @@ func WriteCleanShutdown(
 	return err
 }
 
-// CleanShutdownEpoch is the epoch of the broker who has written the file, -1 if it does not say.
+// CleanShutdownEpoch returns the broker epoch in a clean shutdown marker, or -1.
 func CleanShutdownEpoch(text string) kafka.BrokerEpoch {
 	epoch := kafka.BrokerEpoch(-1)
 	_, digits, found := strings.Cut(text, `"brokerEpoch":`)

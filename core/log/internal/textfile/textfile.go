@@ -14,7 +14,7 @@ import (
 // textBytesMax is enough for a checkpoint of a million partitions.
 const textBytesMax = 64 << 20
 
-// ErrTextFile: a checkpoint or partition.metadata can't be read.
+// ErrTextFile means that a checkpoint file or partition.metadata is malformed.
 var ErrTextFile = errors.New("malformed file")
 
 // Read returns the contents of a text file.
@@ -22,7 +22,7 @@ func Read(t *task.Task, disk env.Disk, name string) ([]byte, error) {
 	return fileio.ReadAll(t, disk, name, textBytesMax)
 }
 
-// IsMissingOrMalformed reports whether a text file is missing or malformed.
+// IsMissingOrMalformed reports whether an error means that a text file is missing or malformed.
 func IsMissingOrMalformed(err error) bool {
 	return errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrTextFile)
 }
@@ -30,8 +30,8 @@ func IsMissingOrMalformed(err error) bool {
 // CheckpointHeader returns the first two lines of a checkpoint: the version and the entry count.
 func CheckpointHeader(entries int) []byte { return fmt.Appendf(nil, "0\n%d\n", entries) }
 
-// CheckpointLines cuts a checkpoint file of version 0 into its lines. An empty file has
-// none: Kafka makes its checkpoints so, and reads them so.
+// CheckpointLines returns the entry lines of a version 0 checkpoint. An empty file has none,
+// because Kafka creates its checkpoints empty.
 func CheckpointLines(text string) ([]string, error) {
 	if text == "" {
 		return nil, nil

@@ -12,13 +12,12 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// A record is found by its time in a batch that holds far more than it takes, by several at
-// once, and after a start that recovers the log without its indexes.
-func TestTimestampsAreFoundInLongBatches(t *testing.T) {
+// Concurrent lookups by timestamp find records in highly compressed batches, also after a recovery.
+func TestLookupInCompressedBatches(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	const records, valueBytes = 9, 1 << 20
 	disk := disktest.New()
-	visit := func(look func(tt *task.Task, n *node, l *log.Log)) {
+	visit := func(body func(tt *task.Task, n *node, l *log.Log)) {
 		loop := task.NewLoop(0)
 		defer loop.Close()
 		drive(loop, 0, func(tt *task.Task) {
@@ -30,17 +29,17 @@ func TestTimestampsAreFoundInLongBatches(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			look(tt, n, l)
+			body(tt, n, l)
 		})
 	}
 	find := func(tt *task.Task, n *node, l *log.Log) {
-		under, left := 0, 2*records
+		running, left := 0, 2*records
 		n.home.Beside = func(tt *task.Task, work func()) {
-			if under++; under > 1 {
+			if running++; running > 1 {
 				t.Error("two batches are searched at once")
 			}
-			atOnce(tt, work)
-			under--
+			runInline(tt, work)
+			running--
 		}
 		for offset := range kafka.Offset(left) {
 			n.loop.Spawn("look up", func(tt *task.Task) {

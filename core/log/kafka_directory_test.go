@@ -13,9 +13,9 @@ import (
 	"odradek/core/task"
 )
 
-// oldMessage is a record as Kafka wrote it before format v2.
+// oldMessage returns a record in message format v0 or v1.
 func oldMessage(offset int64, magic byte) []byte {
-	message := []byte{magic, 0} // and no compression
+	message := []byte{magic, 0} // attributes: uncompressed
 	if magic == 1 {
 		message = binary.BigEndian.AppendUint64(message, 1_500_000_000_000)
 	}
@@ -26,8 +26,8 @@ func oldMessage(offset int64, magic byte) []byte {
 	return append(bytes, message...)
 }
 
-// Records in an old format are not taken for a torn write, wherever Kafka's recovery
-// point is: the partition goes offline, says why, and keeps them.
+// Records in an old format are not truncated as a torn write, regardless of the recovery point. The
+// log goes offline with an explanation, and keeps them.
 func TestOldMessageFormats(t *testing.T) {
 	torn := oldMessage(0, 1)
 	torn[len(torn)-1]++
@@ -38,7 +38,7 @@ func TestOldMessageFormats(t *testing.T) {
 	}{
 		{"v0", slices.Concat(oldMessage(0, 0), oldMessage(1, 0)), "at 0: "},
 		{"v1", slices.Concat(oldMessage(0, 1), oldMessage(1, 1)), "message format v1"},
-		{"v1 behind v2", slices.Concat(records(1, 100, 1), oldMessage(1, 1)), "message format v1"},
+		{"v1 after v2", slices.Concat(records(1, 100, 1), oldMessage(1, 1)), "message format v1"},
 		{"a torn one", torn, ""},
 		{"a torn header of v2", append(records(1, 100, 1)[:12:12], make([]byte, 500)...), ""},
 	}
@@ -70,7 +70,7 @@ func TestOldMessageFormats(t *testing.T) {
 	}
 }
 
-// kafkaDirectory is a log directory with one partition that has no files yet.
+// kafkaDirectory returns a log directory with one partition that has no segments.
 func kafkaDirectory(t *testing.T) *disktest.Disk {
 	t.Helper()
 	disk := disktest.New()
@@ -82,9 +82,8 @@ func kafkaDirectory(t *testing.T) *disktest.Disk {
 	return disk
 }
 
-// What Kafka has deleted and not yet removed goes at the start, at the first one as at
-// those that find it later.
-func TestWhatKafkaHasDeletedIsRemoved(t *testing.T) {
+// Every startup removes Kafka's .deleted files, not only the first.
+func TestKafkaDeletedFilesAreRemoved(t *testing.T) {
 	disk := kafkaDirectory(t)
 	put(t, disk, "orders-0/00000000000000000000.log", records(1, 100, 1))
 	for range 2 {
@@ -109,7 +108,7 @@ func TestWhatKafkaHasDeletedIsRemoved(t *testing.T) {
 	}
 }
 
-// Kafka makes its checkpoints empty, and some stay so.
+// Kafka creates its checkpoints empty, and some stay empty.
 func TestEmptyCheckpoints(t *testing.T) {
 	disk := kafkaDirectory(t)
 	put(t, disk, "orders-0/00000000000000000000.log", records(1, 100, 1))

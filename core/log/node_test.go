@@ -14,7 +14,7 @@ import (
 	"odradek/core/task"
 )
 
-// node is one run of a broker that has nothing but logs.
+// node is one run of a minimal broker that has only logs.
 type node struct {
 	disk      *disktest.Disk
 	loop      *task.Loop
@@ -32,14 +32,14 @@ type clock struct {
 func (c *clock) Now() kafka.Instant    { return c.now }
 func (c *clock) Wall() kafka.Timestamp { return c.wall }
 
-// counterRandom counts: enough for names and jitter.
+// counterRandom is a deterministic env.Random, which is enough for names and jitter.
 type counterRandom struct{ n uint64 }
 
 func (r *counterRandom) Uint64() uint64         { r.n++; return r.n * 0x9e3779b97f4a7c15 }
 func (r *counterRandom) Fork(string) env.Random { return &counterRandom{n: r.n} }
 
-// drive runs body as a task until it has ended or, when turns is positive, for
-// that many turns. Time passes when nothing else can happen.
+// drive runs body as a task until it returns or, if turns is positive, for that many turns. Time
+// advances when no task is runnable.
 func drive(loop *task.Loop, turns int, body func(t *task.Task)) (ended bool) {
 	handle := loop.Spawn("test", body)
 	for i := 0; handle.Alive() && (turns == 0 || i < turns); i++ {
@@ -52,7 +52,7 @@ func drive(loop *task.Loop, turns int, body func(t *task.Task)) (ended bool) {
 	return !handle.Alive()
 }
 
-// boot recovers a disk and begins a run with one shard.
+// boot recovers a disk and starts a run with one shard.
 func boot(t *task.Task, disk *disktest.Disk, options journal.Options) (*node, error) {
 	n := &node{disk: disk, loop: t.Loop(), clock: &clock{wall: 1_700_000_000_000}}
 	var err error
@@ -72,22 +72,22 @@ func boot(t *task.Task, disk *disktest.Disk, options journal.Options) (*node, er
 		return nil, err
 	}
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
-		Random: &counterRandom{}, Beside: atOnce}, j)
+		Random: &counterRandom{}, Beside: runInline}, j)
 	return n, nil
 }
 
-// atOnce is env.World's Beside where there is nothing else to do.
-func atOnce(t *task.Task, work func()) {
+// runInline implements env.World.Beside without a worker thread.
+func runInline(t *task.Task, work func()) {
 	work()
 	t.Yield()
 }
 
-// smallJournal makes files fill and be given up within a few appends.
+// smallJournal returns options under which a few appends fill and recycle a journal file.
 func smallJournal() journal.Options {
 	return journal.Options{FileBytes: 32 * env.BlockSize, CommitBytes: 4 * env.BlockSize}
 }
 
-// openAll opens what was recovered, and creates what was not.
+// openAll opens the recovered logs and creates the others.
 func (n *node) openAll(t *task.Task, partitions int, config log.Config) ([]*log.Log, error) {
 	var logs []*log.Log
 	for i := range partitions {
@@ -107,7 +107,7 @@ func (n *node) openOne(t *task.Task, i int, config log.Config) (*log.Log, error)
 	return log.Create(t, n.home, "orders", partition(i), config)
 }
 
-// close ends the run as a clean shutdown does.
+// close shuts the node down cleanly.
 func (n *node) close(t *task.Task, logs ...*log.Log) error {
 	left := n.recovered.LeftMissing(nil)
 	for _, l := range logs {
@@ -116,7 +116,7 @@ func (n *node) close(t *task.Task, logs ...*log.Log) error {
 		}
 		one, ok := l.Left()
 		if !ok {
-			return fmt.Errorf("%s leaves nothing", l.Dir())
+			return fmt.Errorf("%s has no shutdown state", l.Dir())
 		}
 		left = append(left, one)
 	}
@@ -166,7 +166,7 @@ func withLog(
 	})
 }
 
-// records builds a batch of n records of about size bytes in all.
+// records returns a batch of n records with about size bytes in total.
 func records(n, size int, timestamp kafka.Timestamp) batch.Batch {
 	b := batch.NewBuilder()
 	for i := range n {
@@ -179,7 +179,7 @@ func records(n, size int, timestamp kafka.Timestamp) batch.Batch {
 	return b.Build()
 }
 
-// mustAppend appends a batch that has no reason to fail.
+// mustAppend appends a batch, and fails the test on any error.
 func mustAppend(t *testing.T, l *log.Log, b batch.Batch, epoch kafka.LeaderEpoch) log.Appended {
 	t.Helper()
 	appended, code, err := l.Append(b, epoch)
@@ -214,14 +214,14 @@ func contents(t *task.Task, l *log.Log) (batches []batch.Batch, err error) {
 			batches, bytes = append(batches, b), rest
 		}
 		if r.NextOffset <= offset {
-			return nil, fmt.Errorf("read at %d goes on at %d", offset, r.NextOffset)
+			return nil, fmt.Errorf("read at %d continues at %d", offset, r.NextOffset)
 		}
 		offset = r.NextOffset
 	}
 	return batches, nil
 }
 
-// removeJournal leaves a directory as Apache Kafka would, or as whoever gives the journal up.
+// removeJournal removes the journal and the saved States, which leaves a directory like Kafka's.
 func removeJournal(t *testing.T, disk *disktest.Disk) {
 	t.Helper()
 	if _, err := disk.List("journal"); !errors.Is(err, env.ErrNotExist) {

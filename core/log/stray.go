@@ -12,10 +12,10 @@ import (
 	"odradek/core/task"
 )
 
-// SetAside closes the log and keeps its files: its directory becomes
-// <topic>-<partition>.<unique>-stray, as in Kafka, which recovery ignores. Under its old name it is
-// a partition's again. It returns the new name, durably. A deferred log without a directory is
-// removed, and the name is empty.
+// SetAside closes the log and keeps its files. As in Kafka, it durably renames the directory to
+// <topic>-<partition>.<unique>-stray, and returns that name. Recovery ignores the directory unless
+// an operator renames it back. A deferred log without a directory is removed, and the name is
+// empty.
 func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	if l.chain.Status == segment.DirAbsent {
 		return "", l.Remove(t)
@@ -29,7 +29,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("move %s aside: %w", l.chain.Dir, err)
 	}
-	for _, one := range l.doomed {
+	for _, one := range l.obsolete {
 		_ = one.segment.Retire() // its records are deleted
 	}
 	return dir, l.chain.Close()
@@ -42,7 +42,8 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 	err = l.home.Journal.Failed()
 	if err == nil && l.failed == nil {
 		l.goOffline(fmt.Errorf("%s was set aside: %w", l.chain.Dir, ErrClosed))
-		// The journal will not restore what the files lack. A full disk must not block the rename.
+		// Sync, because the journal will not be replayed into these files. A full disk must not prevent
+		// the rename.
 		if err = l.chain.Sync(t); errors.Is(err, env.ErrNoSpace) {
 			err = nil
 		}
@@ -51,19 +52,19 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 		dir, err = l.renameToStray(l.home.Disk)
 	}
 	if err == nil {
-		l.chain.Deleting = true // a task that still works on the log must not use its old name
+		l.chain.Deleting = true // running tasks must not use the old name
 		err = l.home.Disk.SyncDir(t, "")
 	}
 	if err != nil {
 		l.home.Journal.Fail(err)
 		return "", 0, err
 	}
-	// Only now: recovery deletes a directory that still has the name of a deleted log.
+	// The Delete entry comes last, because recovery removes the directory of a deleted log.
 	return dir, l.appendDeletion(), nil
 }
 
-// renameToStray renames the directory with the log's name on a disk. An older stray can have the
-// first name that it tries: unique numbers restart when the journal and the states are lost.
+// renameToStray gives the log's directory on a disk a stray name. It retries if that name exists,
+// because unique numbers restart when the journal and the saved States are lost.
 func (l *Log) renameToStray(disk env.Disk) (dir string, err error) {
 	for {
 		dir = l.uniqueName(filename.StraySuffix)

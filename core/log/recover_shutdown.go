@@ -17,12 +17,12 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// ErrForeign: the journal was put back, or left, in a directory that something else, such as
-// Apache Kafka, has written to since the node was stopped.
+// ErrForeign means that another program, such as Apache Kafka, has appended to a log since the node
+// shut down, and the directory still has the node's outdated journal.
 var ErrForeign = errors.New("log modified by another program")
 
-// readCleanShutdown finds out how the directory was left, and forgets what a run of this
-// node says of the logs if somebody else has had them since.
+// readCleanShutdown reads the clean shutdown marker. It discards the saved States if the marker
+// does not refer to them, which means that another broker has used the directory since.
 func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	text, err := textfile.Read(r.task, r.disk, filename.CleanShutdown)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
@@ -40,7 +40,7 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 		return err
 	}
 	if mark := past.Mark(); mark != "" && !strings.Contains(string(text), `"`+mark+`"`) {
-		if err := r.rememberProducers(past); err != nil {
+		if err := r.saveStaleStates(past); err != nil {
 			return err
 		}
 		past.Forget()
@@ -48,25 +48,25 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	return nil
 }
 
-// rememberProducers keeps what producers have sent, of all that is to be forgotten: a log's files
-// may have only the last batch of each, and others may be sent again, too. See recall.
-func (r *recovery) rememberProducers(past *journal.Past) error {
-	r.before = map[kafka.TopicPartition]*logstate.State{}
+// saveStaleStates keeps the States that are about to be discarded. A snapshot has only each
+// producer's last batch, but a client may retry earlier ones: see producer.Table.MergeOlderBatches.
+func (r *recovery) saveStaleStates(past *journal.Past) error {
+	r.stale = map[kafka.TopicPartition]*logstate.State{}
 	_, err := past.Visit(r.task, func(e journal.Entry) error {
 		if s, err := logstate.Decode(e.Data); err == nil && e.Kind == journal.State {
-			r.before[e.Log] = &s
+			r.stale[e.Log] = &s
 		}
 		return nil
 	})
 	return err
 }
 
-// checkLeft makes sure that a log ends where the journal says, if the last run ended in good
-// order: then nothing can follow that end but what somebody else has written. To the journal
-// it would be left over from a crash, and be cut off.
-func (r *recovery) checkLeft(l *RecoveredLog, list files) error {
+// checkUnmodified fails if a log has batches after the end in its State, although the last run shut
+// down cleanly. Another program must have written them, and recovery would otherwise truncate them
+// as the leftovers of a crash.
+func (r *recovery) checkUnmodified(l *RecoveredLog, list files) error {
 	end := l.live.End
-	if !r.stopped || !list.beyond(logstate.DurablePoint{Location: end}) {
+	if !r.stopped || !list.extendBeyond(logstate.DurablePoint{Location: end}) {
 		return nil
 	}
 	for _, base := range list.segments() {
@@ -84,13 +84,13 @@ func (r *recovery) checkLeft(l *RecoveredLog, list files) error {
 		if found != nil && found.BaseOffset() >= end.Offset {
 			return fmt.Errorf("%w: %s ended at offset %d when this node shut down, but now has records"+
 				" from offset %d, so the saved log state is stale; remove %s to recover from the segment files",
-				ErrForeign, l.Dir, end.Offset, found.BaseOffset(), r.known)
+				ErrForeign, l.Dir, end.Offset, found.BaseOffset(), r.statePath)
 		}
 	}
 	return nil
 }
 
-// batchAt returns the batch that begins at a position of a file, nil if no whole one does.
+// batchAt returns the batch at a position of a file, or nil if it is incomplete or corrupt.
 func (r *recovery) batchAt(name string, position int64) (batch.Batch, error) {
 	file, err := r.disk.Open(name)
 	if err != nil {
@@ -111,8 +111,8 @@ func (r *recovery) batchAt(name string, position int64) (batch.Batch, error) {
 	return b, err
 }
 
-// correctCheckpoints corrects a flipped bit in the checkpoints of a clean shutdown marker. It
-// leaves larger changes alone, because operators edit these files.
+// correctCheckpoints corrects a flipped bit in the checkpoints, using the checksums in the clean
+// shutdown marker. It accepts larger changes, because operators edit these files.
 func (r *recovery) correctCheckpoints(marker string) error {
 	sums, ok := textfile.ParseCheckpointSums(marker)
 	if !ok {

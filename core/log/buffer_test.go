@@ -26,9 +26,9 @@ func segmentWrites(disk *disktest.Disk) *int {
 	return writes
 }
 
-// The small batches of a turn are written with one call for each log, whatever
-// order they came in; a large one is written at once, behind what waits.
-func TestATurnsAppendsAreGathered(t *testing.T) {
+// The small batches of a turn are written with one call per log, in whatever order they arrived. A
+// large batch is written immediately, after the buffered ones.
+func TestSmallAppendsShareOneWrite(t *testing.T) {
 	disk := disktest.New()
 	withNode(t, disk, func(tt *task.Task, n *node) {
 		logs, err := n.openAll(tt, 3, log.DefaultConfig())
@@ -49,14 +49,14 @@ func TestATurnsAppendsAreGathered(t *testing.T) {
 			t.Errorf("%d writes before the turn's end", *writes)
 		}
 		tt.Yield()
-		if *writes != 2 { // squares leave 0 and 1 when they are divided by three
+		if *writes != 2 { // i*i%3 is 0 or 1
 			t.Errorf("%d writes for two logs", *writes)
 		}
 		*writes = 0
 		add(0, 100)
 		add(0, 10_000)
 		if *writes != 2 {
-			t.Errorf("%d writes for what waits and a large batch", *writes)
+			t.Errorf("%d writes for the buffer and a large batch", *writes)
 		}
 		add(0, 100)
 		for i, l := range logs {
@@ -65,8 +65,8 @@ func TestATurnsAppendsAreGathered(t *testing.T) {
 	})
 }
 
-// More than the arena holds in one turn is written on the way.
-func TestATurnLargerThanTheArena(t *testing.T) {
+// A full buffer is flushed within the turn.
+func TestTurnLargerThanBuffer(t *testing.T) {
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		disk := disktest.New()
 		config := log.DefaultConfig()
@@ -94,8 +94,8 @@ func TestATurnLargerThanTheArena(t *testing.T) {
 	}
 }
 
-// What was accepted is there for whoever reads before it was written.
-func TestReadWhatWaitsToBeWritten(t *testing.T) {
+// A buffered batch is readable immediately.
+func TestReadBufferedBatch(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		mustAppend(t, l, records(2, 300, 7), 0)
 		tt.Yield()
@@ -121,7 +121,7 @@ func TestReadWhatWaitsToBeWritten(t *testing.T) {
 }
 
 // Under Background nothing counts as flushed before it is in the page cache.
-func TestBackgroundIsFlushedAtTheTurnsEnd(t *testing.T) {
+func TestBackgroundFlushesAtTurnEnd(t *testing.T) {
 	disk := disktest.New()
 	config := tiny()
 	config.FlushPolicy = log.Background
@@ -148,8 +148,8 @@ func TestBackgroundIsFlushedAtTheTurnsEnd(t *testing.T) {
 	})
 }
 
-// A large batch is written at once, and may count as flushed before the turn ends; one
-// that is gathered may not.
+// A large batch is written immediately, and can count as flushed before the turn ends. A buffered
+// one cannot.
 func TestFlushWritten(t *testing.T) {
 	for _, c := range []struct {
 		policy log.FlushPolicy
@@ -159,20 +159,20 @@ func TestFlushWritten(t *testing.T) {
 		config := log.DefaultConfig()
 		config.FlushPolicy = c.policy
 		withLog(t, disktest.New(), config, func(_ *task.Task, _ *node, l *log.Log) {
-			told := kafka.Offset(0)
-			l.OnFlushed(func() { told = l.FlushedEndOffset() })
+			reported := kafka.Offset(0)
+			l.OnFlushed(func() { reported = l.FlushedEndOffset() })
 			mustAppend(t, l, records(1, c.size, 1), 0)
 			l.FlushWritten()
-			if l.FlushedEndOffset() != c.want || told != c.want {
-				t.Errorf("policy %d, %d bytes: flushed up to %d, told of %d, want %d",
-					c.policy, c.size, l.FlushedEndOffset(), told, c.want)
+			if l.FlushedEndOffset() != c.want || reported != c.want {
+				t.Errorf("policy %d, %d bytes: flushed up to %d, reported %d, want %d",
+					c.policy, c.size, l.FlushedEndOffset(), reported, c.want)
 			}
 		})
 	}
 }
 
-// Segments follow the journal to the device in whole steps, small ones at a medium load. Where
-// there is no journal to follow, the kernel writes when it thinks fit.
+// Writeback is started in whole steps, which are small at a medium load. Under Background it is
+// left to the kernel.
 func TestWriteBehind(t *testing.T) {
 	for _, c := range []struct {
 		policy  log.FlushPolicy
@@ -213,8 +213,8 @@ func TestWriteBehind(t *testing.T) {
 	}
 }
 
-// Who is told of a flush may append at once, and that is flushed as well.
-func TestAppendWhenToldOfAFlush(t *testing.T) {
+// An OnFlushed callback may append, and that batch is flushed in the same turn.
+func TestAppendFromFlushCallback(t *testing.T) {
 	config := tiny()
 	config.FlushPolicy = log.Background
 	withLog(t, disktest.New(), config, func(tt *task.Task, _ *node, l *log.Log) {
@@ -231,8 +231,8 @@ func TestAppendWhenToldOfAFlush(t *testing.T) {
 	})
 }
 
-// A full disk refuses appends; what was accepted has its room.
-func TestNoRoomToReserve(t *testing.T) {
+// A full disk fails new appends, but the buffered ones have reserved their space.
+func TestFailedReservation(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
 		full := map[string]bool{}
@@ -251,7 +251,7 @@ func TestNoRoomToReserve(t *testing.T) {
 			}
 			return err
 		}
-		full["reserve"] = true // but there is still room for a write or two
+		full["reserve"] = true // but writes still succeed
 		if err := add(); err != nil {
 			t.Fatal(err)
 		}
@@ -260,7 +260,7 @@ func TestNoRoomToReserve(t *testing.T) {
 			t.Fatal(err)
 		}
 		full = map[string]bool{}
-		for len(want) < 70 { // room is asked for again after 64 KiB
+		for len(want) < 70 { // the reservation is retried after 64 KiB
 			if err := add(); err != nil {
 				t.Fatal(err)
 			}
@@ -281,8 +281,8 @@ func TestNoRoomToReserve(t *testing.T) {
 	})
 }
 
-// A search by time goes on while it waits for the disk and others append.
-func TestSearchWhileOthersAppend(t *testing.T) {
+// A lookup by timestamp tolerates appends while it blocks on the disk.
+func TestLookupDuringAppends(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		for i := range 20 {
@@ -301,7 +301,7 @@ func TestSearchWhileOthersAppend(t *testing.T) {
 		if err := l.DeleteRecords(20); err != nil {
 			t.Fatal(err)
 		}
-		// The segment's newest record is gone, so the search reads to its end.
+		// The matching record was deleted, so the lookup reads to the segment's end.
 		found, err := l.OffsetForTimestamp(tt, 19, l.LogEndOffset())
 		if err != nil || found.Found {
 			t.Errorf("found %+v, %v", found, err)
