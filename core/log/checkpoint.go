@@ -103,8 +103,8 @@ func (l *Log) syncFiles(t *task.Task) error {
 // endPoint returns the current end of the log as a durable point.
 func (l *Log) endPoint() logstate.DurablePoint {
 	s := l.chain.Active()
-	return logstate.DurablePoint{Location: logstate.Location{Base: s.Base, Position: s.Size,
-		Offset: l.logEndOffset}, Segment: s.State()}
+	end := logstate.Location{Base: s.Base, Position: s.Size, Offset: l.logEndOffset}
+	return logstate.DurablePoint{Location: end, Segment: s.State()}
 }
 
 // Snapshots, leader-epoch-checkpoint and the indexes can be rebuilt from durable data. A full disk
@@ -139,8 +139,8 @@ func (l *Log) epochsAreStored(t *task.Task) (bool, error) {
 		return false, err
 	}
 	entries, ok := leaderepoch.Parse(string(text))
-	stored, known := leaderepoch.Cache{Entries: entries},
-		leaderepoch.Cache{Entries: slices.Clone(l.epochs.Entries)}
+	stored := leaderepoch.Cache{Entries: entries}
+	known := leaderepoch.Cache{Entries: slices.Clone(l.epochs.Entries)}
 	stored.TruncateFromEnd(l.logEndOffset)
 	known.TruncateFromEnd(l.logEndOffset)
 	return ok && slices.Equal(stored.Entries, known.Entries), nil
@@ -169,7 +169,8 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 				failed = cmp.Or(failed, err)
 			}
 		})
-	slices.SortFunc(unwritten, func(a, b pendingSnapshot) int { return cmp.Compare(a.offset, b.offset) })
+	slices.SortFunc(unwritten,
+		func(a, b pendingSnapshot) int { return cmp.Compare(a.offset, b.offset) })
 	l.snapshots = append(unwritten, l.snapshots...)
 	return failed
 }

@@ -92,8 +92,8 @@ func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
 		"C-NotAboveHW: only records below the high watermark are compacted")
-	p := &pass{cleaner: c, log: l, task: t, generation: l.compaction.generation, from: d.from, end: d.end,
-		upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}, hold: hold}
+	p := &pass{cleaner: c, log: l, task: t, generation: l.compaction.generation, from: d.from,
+		end: d.end, upTo: d.upTo, lastMapped: map[kafka.ProducerID]kafka.Offset{}, hold: hold}
 	l.compaction.running = true
 	err := p.run()
 	l.compaction.running = false
@@ -293,7 +293,8 @@ func (p *pass) scan(
 		}
 		chunk := batchfile.CompletePrefix(r.Buffered(at))
 		var err error
-		if next, err = p.log.checkHeaders(s, index.Boundary{Base: next, Position: at}, chunk); err != nil {
+		next, err = p.log.checkHeaders(s, index.Boundary{Base: next, Position: at}, chunk)
+		if err != nil {
 			return cmp.Or(p.check(), classifyReadError(err))
 		}
 		if err := visit(at, chunk); err != nil {

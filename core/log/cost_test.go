@@ -17,7 +17,9 @@ import (
 func isCold(err error) bool { return errors.Is(err, env.ErrCold) }
 
 // withFullSizeLog runs body on a log with the default segment size and a large journal.
-func withFullSizeLog(t testing.TB, policy log.FlushPolicy, body func(tt *task.Task, n *node, l *log.Log)) {
+func withFullSizeLog(
+	t testing.TB, policy log.FlushPolicy, body func(tt *task.Task, n *node, l *log.Log),
+) {
 	t.Helper()
 	config := log.DefaultConfig()
 	config.FlushPolicy = policy

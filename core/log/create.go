@@ -149,7 +149,8 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 		l.chain.Segments = append(l.chain.Segments, s)
 	}
 	for _, base := range found.replayedDeleted {
-		l.obsolete = append(l.obsolete, obsoleteSegment{segment: segment.New(home.files, l.chain.Dir, base)})
+		s := segment.New(home.files, l.chain.Dir, base)
+		l.obsolete = append(l.obsolete, obsoleteSegment{segment: s})
 	}
 	l.sweepSoon()
 	l.restoreAborted(known.Aborted)
@@ -223,7 +224,8 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	// Recovery identifies the directory of a deleted log by its partition.metadata.
-	if err := fileio.Retry(t, func() error { return l.chain.SyncCreation(t) }); errors.Is(err, env.ErrIO) {
+	err := fileio.Retry(t, func() error { return l.chain.SyncCreation(t) })
+	if errors.Is(err, env.ErrIO) {
 		l.home.Journal.Fail(err)
 		return 0, err
 	}

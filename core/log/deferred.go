@@ -31,8 +31,8 @@ func CreateDeferred(
 	}
 	l := newLog(home, dir, topic, partition, config)
 	l.incarnation = home.Journal.Unique()
-	l.chain.Status, l.chain.Segments = segment.DirAbsent,
-		[]*segment.Segment{segment.New(home.files, dir, 0)}
+	l.chain.Status = segment.DirAbsent
+	l.chain.Segments = []*segment.Segment{segment.New(home.files, dir, 0)}
 	if err := l.journalCreation(t); err != nil {
 		return nil, fmt.Errorf("create log %s: %w", dir, err)
 	}

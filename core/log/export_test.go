@@ -27,7 +27,7 @@ func (l *Log) CloseIdleFiles() {
 // SyncFiles makes the segments durable, after which they can be closed.
 func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }
 
-// DropChecksums makes the transaction indexes like those of a version without checksums. They
+// DropChecksums discards the checksums of the transaction indexes, which older versions lack. They
 // must have been synced.
 func (l *Log) DropChecksums() {
 	for _, s := range l.chain.Segments {

@@ -120,8 +120,10 @@ type Log struct {
 	// flushedStartOffset <= logStartOffset.
 	flushedStartOffset kafka.Offset
 	pendingStarts      []pendingStart
-	logEndOffset       kafka.Offset
-	flushedEndOffset   kafka.Offset
+	// logEndOffset is the offset of the next record, and flushedEndOffset the first offset that is
+	// not flushed. Invariant: flushedEndOffset <= logEndOffset.
+	logEndOffset     kafka.Offset
+	flushedEndOffset kafka.Offset
 
 	tail      index.Tail
 	reads     index.RecentReads
@@ -140,7 +142,9 @@ type Log struct {
 	syncedSequence journal.Sequence
 	durable        logstate.DurablePoint
 	bypass         bypass
-	maintenance    tasklock.Lock
+	// maintenance serializes the operations that block while they change the log: checkpoints,
+	// truncation, repair and closing. Appends and reads do not block, and do not need it.
+	maintenance tasklock.Lock
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
 	closed     bool

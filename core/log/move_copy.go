@@ -123,8 +123,8 @@ func (m *Move) planCopies() error {
 		}
 		for _, suffix := range []string{filename.LogSuffix, filename.IndexSuffix,
 			filename.TimeIndexSuffix, filename.TransactionIndexSuffix, filename.SnapshotSuffix} {
-			if err := fileio.RemoveIfExists(m.target.Disk,
-				filename.Of(m.dir, c.segment.Base, suffix)); err != nil {
+			name := filename.Of(m.dir, c.segment.Base, suffix)
+			if err := fileio.RemoveIfExists(m.target.Disk, name); err != nil {
 				return m.targetError(err)
 			}
 		}

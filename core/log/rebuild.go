@@ -54,7 +54,8 @@ func (h *Home) noteRebuilt(name string) {
 
 // cursorAt returns the start of a segment.
 func (l *Log) cursorAt(s *segment.Segment) *cursor {
-	return &cursor{Boundary: index.Boundary{Base: s.Base}, segment: s, generation: l.compaction.generation}
+	return &cursor{Boundary: index.Boundary{Base: s.Base}, segment: s,
+		generation: l.compaction.generation}
 }
 
 // scanVerified visits the batches of a segment, and also checks the fields that their CRC does not

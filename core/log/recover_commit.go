@@ -99,8 +99,8 @@ func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) 
 		return false, err
 	}
 	if !bytes.HasPrefix(b, header) || b.Check() != nil {
-		return batchfile.BlankSectors(b,
-			e.Position) > binary.LittleEndian.Uint32(e.Data[len(header):]), nil
+		blank := binary.LittleEndian.Uint32(e.Data[len(header):])
+		return batchfile.BlankSectors(b, e.Position) > blank, nil
 	}
 	// After a failed sync, the cached pages are clean although the device does not have them.
 	if err := file.WriteAt(b, e.Position); err != nil {

@@ -79,13 +79,12 @@ func (f files) extendBeyond(at logstate.DurablePoint) bool {
 // needRepair reports whether the size of a segment or index differs from the State.
 func (f files) needRepair(l *RecoveredLog) bool {
 	for _, s := range l.state.Segments {
-		if f.size(filename.Of("", s.Base, filename.LogSuffix)) != s.Size ||
-			f.size(filename.Of("", s.Base,
-				filename.IndexSuffix)) != int64(s.OffsetEntries*index.OffsetEntrySize) ||
-			f.size(filename.Of("", s.Base,
-				filename.TimeIndexSuffix)) != int64(s.TimeEntries*index.TimeEntrySize) ||
-			s.Aborted.Entries > 0 && f.size(filename.Of("", s.Base, filename.TransactionIndexSuffix)) !=
-				int64(s.Aborted.Entries*index.TransactionEntrySize) {
+		size := func(suffix string) int64 { return f.size(filename.Of("", s.Base, suffix)) }
+		if size(filename.LogSuffix) != s.Size ||
+			size(filename.IndexSuffix) != int64(s.OffsetEntries*index.OffsetEntrySize) ||
+			size(filename.TimeIndexSuffix) != int64(s.TimeEntries*index.TimeEntrySize) ||
+			s.Aborted.Entries > 0 &&
+				size(filename.TransactionIndexSuffix) != int64(s.Aborted.Entries*index.TransactionEntrySize) {
 			return true
 		}
 	}

@@ -237,8 +237,8 @@ func (l *Log) removeObsolete() error {
 		return nil
 	}
 	l.chain.DirDirty = true
-	if err := fileio.RemoveIfExists(l.home.Disk,
-		filename.Of(l.chain.Dir, s.Base, filename.SnapshotSuffix)); err != nil {
+	snapshot := filename.Of(l.chain.Dir, s.Base, filename.SnapshotSuffix)
+	if err := fileio.RemoveIfExists(l.home.Disk, snapshot); err != nil {
 		return err
 	}
 	return s.Remove()

@@ -59,8 +59,8 @@ func (l *Log) scrubMetadata(t *task.Task) error {
 // scrubSnapshot rebuilds the producer snapshot at an offset if it is corrupt. A missing one is not
 // an error: recovery writes none for the segments that it restores.
 func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
-	s, name := l.chain.Segments[l.chain.Find(offset)],
-		filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
+	s := l.chain.Segments[l.chain.Find(offset)]
+	name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
 	at := l.cursorAt(s)
 	stored, err := producer.ReadSnapshot(t, l.home.Disk, name)
 	l.integrity.scanned += int64(len(stored))

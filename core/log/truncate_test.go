@@ -72,7 +72,8 @@ func TestFlushCallbacksCanBeStopped(t *testing.T) {
 		stopFirst()
 		stopFirst()
 		flush()
-		if got := len(called); got != 3 || called[0] != "first" || called[1] != "third" || called[2] != "third" {
+		if got := len(called); got != 3 || called[0] != "first" || called[1] != "third" ||
+			called[2] != "third" {
 			t.Errorf("called %v", called)
 		}
 	})

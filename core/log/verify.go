@@ -64,7 +64,8 @@ type cursor struct {
 // isValid reports whether a cursor's segment is still part of the log, and the log was not
 // truncated or repaired since the cursor was created.
 func (l *Log) isValid(c *cursor) bool {
-	return c.segment != nil && l.Failed() == nil && !l.truncating && c.generation == l.compaction.generation &&
+	return c.segment != nil && l.Failed() == nil && !l.truncating &&
+		c.generation == l.compaction.generation &&
 		l.chain.Segments[l.chain.Find(c.segment.Base)] == c.segment
 }
 
@@ -112,7 +113,8 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 		return nil
 	}
 	resumes := v.segment == s && v.Base == from && l.isValid(&v.cursor)
-	v.segment, v.generation, v.end = s, l.compaction.generation, index.Boundary{Base: s.Next, Position: s.Size}
+	v.segment, v.generation = s, l.compaction.generation
+	v.end = index.Boundary{Base: s.Next, Position: s.Size}
 	s.Acquire()
 	defer s.Release()
 	if err := s.Open(); err != nil {

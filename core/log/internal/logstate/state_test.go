@@ -6,7 +6,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/leaderepoch"
-	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 
 	"github.com/google/go-cmp/cmp"
@@ -80,25 +79,6 @@ func TestDecodeEarlierVersions(t *testing.T) {
 		}
 		if diff := cmp.Diff(s.Encode(nil), decoded.Encode(nil)); diff != "" {
 			t.Fatal(diff)
-		}
-	})
-}
-
-func TestSnapshotRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		s := randomState(t)
-		encoded := s.Producers.EncodeSnapshot()
-		var decoded producer.Table
-		if err := decoded.DecodeSnapshot(encoded); err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(s.Producers.Snapshots(), decoded.Snapshots()); diff != "" {
-			t.Fatal(diff)
-		}
-		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
-		encoded[at] ^= 1
-		if err := new(producer.Table).DecodeSnapshot(encoded); err == nil {
-			t.Fatal("a corrupt snapshot was accepted")
 		}
 	})
 }

@@ -149,8 +149,8 @@ func (s *Segment) positionOfEntry(w *Walker, i int) (int64, error) {
 		return 0, err
 	}
 	position, err := s.PositionBefore(w, offset)
-	for h := (batchfile.Header{}); err == nil && position < s.Size &&
-		h.Next <= offset; position += h.Size {
+	var h batchfile.Header
+	for ; err == nil && position < s.Size && h.Next <= offset; position += h.Size {
 		if h, err = w.At(position); err == nil && h.Next-1 == offset && h.Timestamp == timestamp {
 			return position, nil
 		}

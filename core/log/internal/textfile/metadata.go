@@ -49,9 +49,8 @@ func ParseMetadata(dir string, text []byte) (kafka.TopicID, error) {
 	value, ok := strings.CutPrefix(lines[1], "topic_id:")
 	id, err := kafka.ParseTopicID(strings.TrimSpace(value))
 	if !ok || err != nil || id.IsZero() {
-		return kafka.TopicID{},
-			fmt.Errorf("%s/%s: %w: missing or invalid topic ID", dir, filename.PartitionMetadata,
-				ErrTextFile)
+		return kafka.TopicID{}, fmt.Errorf("%s/%s: %w: missing or invalid topic ID", dir,
+			filename.PartitionMetadata, ErrTextFile)
 	}
 	return id, nil
 }
