@@ -13,6 +13,27 @@ import (
 	"odradek/core/task"
 )
 
+// Corruption is a range of a segment that does not hold what was written. The log stays online:
+// reads stop before the range, fail inside it and work after it. Only memory records it, so after
+// a restart Verify has to find it again.
+//
+// File is the segment's file. Position and Length are in bytes, and cover whole batches. Offset is
+// the end offset of the batch before the range, and End the base offset of the batch after it.
+// Cause is the failed check.
+type Corruption segment.Corruption
+
+// Error implements error.
+func (c *Corruption) Error() string {
+	return fmt.Sprintf("%v: %s at byte %d, offsets %d to %d: %v", ErrCorrupt, c.File, c.Position,
+		c.Offset, c.End-1, c.Cause)
+}
+
+// Unwrap returns ErrCorrupt.
+func (c *Corruption) Unwrap() error { return ErrCorrupt }
+
+// stored returns the same value as the segment's type.
+func (c *Corruption) stored() *segment.Corruption { return (*segment.Corruption)(c) }
+
 // integrity is a log's verification state.
 type integrity struct {
 	// suspect is set once any corruption was found, so that healthy logs skip the lookups.
@@ -35,14 +56,16 @@ func (l *Log) Corruptions() (all []*Corruption) {
 		return nil
 	}
 	for _, s := range l.chain.Segments {
-		all = s.AppendCorruptions(all, l.logStartOffset)
+		s.EachCorruption(l.logStartOffset, func(c *segment.Corruption) {
+			all = append(all, (*Corruption)(c))
+		})
 	}
 	return all
 }
 
 // record adds a corrupt range, unless another task has found it in the meantime.
 func (l *Log) record(s *segment.Segment, c *Corruption) {
-	if !s.AddCorruption(c, l.logStartOffset) {
+	if !s.AddCorruption(c.stored(), c, l.logStartOffset) {
 		return
 	}
 	l.integrity.suspect = true
@@ -60,7 +83,7 @@ var ErrDifferentCopy = errors.New("the peer's batches differ from the local ones
 func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()
-	s := segment.Of(c)
+	s := segment.Of(c.stored())
 	if l.move.frozen || !slices.Contains(l.Corruptions(), c) {
 		return ErrInterrupted
 	}
@@ -83,7 +106,7 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 		return err
 	}
 	l.integrity.epochsDiffer = l.integrity.epochsDiffer || same && errors.Is(c.Cause, errEpoch)
-	s.RemoveCorruption(c)
+	s.RemoveCorruption(c.stored())
 	l.compaction.generation++ // a running compaction or verification may have read the old bytes
 	l.compaction.uncleanable = nil
 	return nil
@@ -115,9 +138,9 @@ func (l *Log) fits(c *Corruption, copies []batch.Batch, anyEpoch bool) bool {
 }
 
 func (l *Log) overwrite(t *task.Task, c *Corruption, good []byte) error {
-	s := segment.Of(c)
+	s := segment.Of(c.stored())
 	current := func() bool { return slices.Contains(l.Corruptions(), c) }
-	if err := s.Overwrite(t, c, good, current); err != nil {
+	if err := s.Overwrite(t, c.stored(), good, current); err != nil {
 		return fmt.Errorf("repair %s at %d: %w", s.Name, c.Position, err)
 	}
 	if err := s.SyncBatches(t); err != nil {
@@ -135,8 +158,3 @@ func (l *Log) RollPastCorruption() error {
 	}
 	return l.Roll()
 }
-
-// Corruption is a range of a segment that does not hold what was written. The log stays online:
-// reads stop before the range, fail inside it and work after it. Only memory records it, so after
-// a restart Verify has to find it again.
-type Corruption = segment.Corruption

@@ -136,7 +136,7 @@ type Log struct {
 
 	// recentlyAborted are the aborted transactions that the .txnindex files may lack after a crash, in
 	// the order of their markers. Each State includes them.
-	recentlyAborted []AbortedTransaction
+	recentlyAborted []producer.AbortedTransaction
 
 	// syncedSequence and durable are as in logstate.State.
 	syncedSequence journal.Sequence
@@ -228,7 +228,13 @@ func (l *Log) SizeBytes() int64 {
 }
 
 // Producers returns the state of the log's idempotent and transactional producers.
-func (l *Log) Producers() []ProducerSnapshot { return l.producers.Snapshots() }
+func (l *Log) Producers() []ProducerSnapshot {
+	list := make([]ProducerSnapshot, 0, l.producers.Len())
+	for _, p := range l.producers.Summaries() {
+		list = append(list, ProducerSnapshot(p))
+	}
+	return list
+}
 
 // SetConfig changes the configuration, except for the FlushPolicy.
 func (l *Log) SetConfig(config Config) {
@@ -361,4 +367,14 @@ func (l *Log) journalEncoded(bytes []byte) journal.Sequence {
 }
 
 // ProducerSnapshot is the state of one producer in a log.
-type ProducerSnapshot = producer.ProducerSnapshot
+type ProducerSnapshot struct {
+	ID            kafka.ProducerID
+	Epoch         kafka.ProducerEpoch
+	LastSequence  kafka.Sequence
+	LastOffset    kafka.Offset
+	LastTimestamp kafka.Timestamp
+	// CoordinatorEpoch is that of the producer's last transaction marker, or NoLeaderEpoch.
+	// TransactionStart is the first offset of its open transaction, or NoOffset.
+	CoordinatorEpoch kafka.LeaderEpoch
+	TransactionStart kafka.Offset
+}

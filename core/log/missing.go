@@ -92,11 +92,11 @@ func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
 }
 
 // checkpoints are Kafka's checkpoints of the log directory. They apply to logs without a State.
-type checkpoints struct{ recovery, starts, cleaned []PartitionOffset }
+type checkpoints struct{ recovery, starts, cleaned []textfile.PartitionOffset }
 
 // left returns a partition's offsets from the checkpoints.
 func (c *checkpoints) left(topic string, partition kafka.TopicPartition) Left {
-	of := func(lines []PartitionOffset) kafka.Offset {
+	of := func(lines []textfile.PartitionOffset) kafka.Offset {
 		return textfile.OffsetOf(lines, topic, partition.Partition)
 	}
 	return Left{topic: topic, partition: partition, recoveryPoint: of(c.recovery),
@@ -104,4 +104,4 @@ func (c *checkpoints) left(topic string, partition kafka.TopicPartition) Left {
 }
 
 // PartitionOffset is an entry of a checkpoint file of the log directory.
-type PartitionOffset = textfile.PartitionOffset
+type PartitionOffset textfile.PartitionOffset

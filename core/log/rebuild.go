@@ -66,7 +66,7 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 		return ErrInterrupted
 	}
 	if c := s.CorruptionFrom(max(l.logStartOffset, s.Base)); c != nil {
-		return c
+		return (*Corruption)(c)
 	}
 	err := s.Scan(t, 0, func(b segment.Scanned) error {
 		if b.Position-yielded >= verifyStepBytes {

@@ -47,7 +47,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	if x.IsVerified() {
 		return nil
 	}
-	var appended []AbortedTransaction
+	var appended []producer.AbortedTransaction
 	x.Appended = &appended
 	defer func() { x.Appended = nil }()
 	end := s.Next
@@ -81,7 +81,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 // traceAborted returns the transactions that a segment's markers have aborted, in their order.
 func (l *Log) traceAborted(
 	t *task.Task, s *segment.Segment,
-) (found []AbortedTransaction, err error) {
+) (found []producer.AbortedTransaction, err error) {
 	// Any snapshot is usable: a transaction whose marker was compacted has no records left, so
 	// treating it as open hides none.
 	known, err := l.producersAtStart(t, s, func(kafka.Offset, *producer.Table) bool { return true })

@@ -18,7 +18,7 @@ import (
 // readOffsets reads one of Kafka's checkpoints of the log directory. It ignores a malformed one
 // unless a log without a State needs it. The cleaner checkpoint is never needed: without it,
 // compaction starts over.
-func (r *recovery) readOffsets(name string) ([]PartitionOffset, error) {
+func (r *recovery) readOffsets(name string) ([]textfile.PartitionOffset, error) {
 	offsets, err := textfile.ReadOffsets(r.task, r.disk, name)
 	if !errors.Is(err, ErrTextFile) {
 		return offsets, err

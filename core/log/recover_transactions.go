@@ -63,7 +63,7 @@ func (r *recovery) retrace(l *RecoveredLog) error {
 //sim:unreached only retrace calls it
 func traceTransactions(
 	t *task.Task, dir string, segments []*segment.Segment,
-) (found []AbortedTransaction, known producer.Table, err error) {
+) (found []producer.AbortedTransaction, known producer.Table, err error) {
 	known, err = producer.LoadSnapshot(t, segments[0].Pool, dir, segments[0].Base)
 	if err != nil {
 		return nil, known, err

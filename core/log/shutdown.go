@@ -163,10 +163,11 @@ func writeCheckpoints(
 		}
 		return int(a.partition.Partition) - int(b.partition.Partition)
 	})
-	var recovery, start, cleaned []PartitionOffset
+	var recovery, start, cleaned []textfile.PartitionOffset
 	for _, l := range logs {
-		line := func(offset kafka.Offset) PartitionOffset {
-			return PartitionOffset{Topic: l.topic, Partition: l.partition.Partition, Offset: offset}
+		line := func(offset kafka.Offset) textfile.PartitionOffset {
+			return textfile.PartitionOffset{Topic: l.topic, Partition: l.partition.Partition,
+				Offset: offset}
 		}
 		if l.recoveryPoint >= 0 {
 			recovery = append(recovery, line(l.recoveryPoint))
@@ -178,7 +179,7 @@ func writeCheckpoints(
 			cleaned = append(cleaned, line(l.firstDirty))
 		}
 	}
-	for i, offsets := range [][]PartitionOffset{recovery, start, cleaned} {
+	for i, offsets := range [][]textfile.PartitionOffset{recovery, start, cleaned} {
 		text := textfile.EncodeOffsets(offsets)
 		if err := fileio.Replace(t, disk, textfile.CheckpointNames()[i], text); err != nil {
 			return sums, err

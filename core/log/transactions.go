@@ -14,7 +14,13 @@ import (
 )
 
 // AbortedTransaction is a transaction whose records a read_committed consumer discards.
-type AbortedTransaction = producer.AbortedTransaction
+type AbortedTransaction struct {
+	ProducerID kafka.ProducerID
+	// FirstOffset is the offset of its first record, and LastOffset that of its marker.
+	FirstOffset, LastOffset kafka.Offset
+	// lastStableOffset is as in producer.AbortedTransaction.
+	lastStableOffset kafka.Offset
+}
 
 // LastStableOffset returns the first offset that a read_committed consumer may not read. That is
 // the first offset of the oldest transaction without a marker below the high watermark, or else the
@@ -76,13 +82,13 @@ func (l *Log) AbortedTransactions(
 		if s.Aborted.Count() == 0 {
 			continue
 		}
-		found, done, err := s.AbortedIn(t, dst, from, end)
+		found, done, err := abortedIn(t, s, dst, from, end)
 		for errors.Is(err, index.ErrUnverified) {
 			if t == nil {
 				return dst, env.ErrCold
 			}
 			if err = l.rebuildTransactionIndex(t, s); err == nil {
-				found, done, err = s.AbortedIn(t, dst, from, end)
+				found, done, err = abortedIn(t, s, dst, from, end)
 			}
 		}
 		if err != nil || done {
@@ -93,14 +99,44 @@ func (l *Log) AbortedTransactions(
 	return dst, nil
 }
 
+// abortedIn appends to dst the transactions that overlap [from, end) and that a segment's
+// markers abort. done is set if later segments cannot have any.
+func abortedIn(
+	t *task.Task, s *segment.Segment, dst []AbortedTransaction, from, end kafka.Offset,
+) (found []AbortedTransaction, done bool, err error) {
+	if s.Retired {
+		return dst, false, ErrInterrupted
+	}
+	s.Acquire()
+	defer s.Release()
+	i, err := s.Aborted.FirstFrom(t, from)
+	for ; err == nil && i < s.Aborted.Count(); i++ {
+		var a producer.AbortedTransaction
+		if a, err = s.Aborted.At(t, i); err != nil {
+			break
+		}
+		if a.FirstOffset < end {
+			dst = append(dst,
+				AbortedTransaction{a.ProducerID, a.FirstOffset, a.LastOffset, a.LastStableOffset})
+		}
+		if a.LastStableOffset >= end {
+			return dst, true, s.Aborted.CloseIfIdle()
+		}
+	}
+	if err != nil {
+		return dst, false, err
+	}
+	return dst, false, s.Aborted.CloseIfIdle()
+}
+
 // noteAborted adds an aborted transaction to the index of the segment with its marker.
-func (l *Log) noteAborted(s *segment.Segment, a AbortedTransaction) {
+func (l *Log) noteAborted(s *segment.Segment, a producer.AbortedTransaction) {
 	s.Aborted.Add(a)
 	l.recentlyAborted = append(l.recentlyAborted, a)
 }
 
 // restoreAborted adds the transactions that the recovered State has and the .txnindex files lack.
-func (l *Log) restoreAborted(known []AbortedTransaction) {
+func (l *Log) restoreAborted(known []producer.AbortedTransaction) {
 	for _, a := range known {
 		if a.LastOffset >= l.chain.Segments[0].Base {
 			l.noteAborted(l.chain.Segments[l.chain.Find(a.LastOffset)], a)

@@ -24,7 +24,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 		if err := decoded.DecodeSnapshot(encoded); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(table.Snapshots(), decoded.Snapshots()); diff != "" {
+		if diff := cmp.Diff(table.Summaries(), decoded.Summaries()); diff != "" {
 			t.Fatal(diff)
 		}
 		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")

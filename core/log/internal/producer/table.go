@@ -14,8 +14,8 @@ import (
 // ProducerStateEntry.NUM_BATCHES_TO_RETAIN.
 const batchesKept = 5
 
-// ProducerSnapshot is the state of one producer in a log.
-type ProducerSnapshot struct {
+// Summary is the state of one producer, without its older batches.
+type Summary struct {
 	ID            kafka.ProducerID
 	Epoch         kafka.ProducerEpoch
 	LastSequence  kafka.Sequence
@@ -48,7 +48,7 @@ type entry struct {
 	id            kafka.ProducerID
 	epoch         kafka.ProducerEpoch
 	lastTimestamp kafka.Timestamp
-	// coordinatorEpoch and transactionStart are as in ProducerSnapshot.
+	// coordinatorEpoch and transactionStart are as in Summary.
 	coordinatorEpoch kafka.LeaderEpoch
 	transactionStart kafka.Offset
 	// batches is a ring with the last count batches of the epoch. The oldest is at index first.
@@ -269,11 +269,11 @@ func (tb *Table) ExpireStep(now kafka.Timestamp, expirationMs int64, max int) (m
 	return tb.cursor != nil
 }
 
-// Snapshots returns the state of each producer, in insertion order.
-func (tb *Table) Snapshots() []ProducerSnapshot {
-	list := make([]ProducerSnapshot, 0, tb.Len())
+// Summaries returns the state of each producer, in insertion order.
+func (tb *Table) Summaries() []Summary {
+	list := make([]Summary, 0, tb.Len())
 	for p := tb.oldest; p != nil; p = p.next {
-		one := ProducerSnapshot{
+		one := Summary{
 			ID: p.id, Epoch: p.epoch, LastTimestamp: p.lastTimestamp,
 			LastSequence: kafka.NoSequence, LastOffset: kafka.NoOffset,
 			CoordinatorEpoch: p.coordinatorEpoch, TransactionStart: p.transactionStart,

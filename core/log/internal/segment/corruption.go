@@ -1,11 +1,9 @@
 package segment
 
 import (
-	"fmt"
 	"slices"
 
 	"odradek/core/kafka"
-	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/index"
 	"odradek/core/task"
 )
@@ -21,18 +19,11 @@ type Corruption struct {
 	Cause       error
 
 	segment *Segment
+	// err is the error of a scan that reaches the range.
+	err error
 	// deleted is set when the whole range is below the log start offset.
 	deleted bool
 }
-
-// Error implements error.
-func (c *Corruption) Error() string {
-	return fmt.Sprintf("%v: %s at byte %d, offsets %d to %d: %v", batchfile.ErrCorrupt, c.File,
-		c.Position, c.Offset, c.End-1, c.Cause)
-}
-
-// Unwrap returns ErrCorrupt.
-func (c *Corruption) Unwrap() error { return batchfile.ErrCorrupt }
 
 func (c *Corruption) after() index.Boundary {
 	return index.Boundary{Base: c.End, Position: c.Position + c.Length}
@@ -44,8 +35,9 @@ func Of(c *Corruption) *Segment { return c.segment }
 // IsCorrupt reports whether the segment has a known corrupt range.
 func (s *Segment) IsCorrupt() bool { return len(s.corrupt) > 0 }
 
-// AddCorruption records a corrupt range. It returns false if that overlaps a known one.
-func (s *Segment) AddCorruption(c *Corruption, logStartOffset kafka.Offset) bool {
+// AddCorruption records a corrupt range, and the error that Scan returns for it. It returns false
+// if the range overlaps a known one.
+func (s *Segment) AddCorruption(c *Corruption, err error, logStartOffset kafka.Offset) bool {
 	at := 0
 	for at < len(s.corrupt) && s.corrupt[at].after().Position <= c.Position {
 		at++
@@ -53,20 +45,19 @@ func (s *Segment) AddCorruption(c *Corruption, logStartOffset kafka.Offset) bool
 	if at < len(s.corrupt) && s.corrupt[at].Position < c.after().Position {
 		return false
 	}
-	c.segment, c.deleted = s, c.End <= logStartOffset
+	c.segment, c.err, c.deleted = s, err, c.End <= logStartOffset
 	s.corrupt = slices.Insert(s.corrupt, at, c)
 	return true
 }
 
-// AppendCorruptions appends the corrupt ranges that end after the log start offset. It marks the
-// others as deleted, so that scans skip them.
-func (s *Segment) AppendCorruptions(dst []*Corruption, logStartOffset kafka.Offset) []*Corruption {
+// EachCorruption visits the corrupt ranges that end after the log start offset. It marks the others
+// as deleted, so that scans skip them.
+func (s *Segment) EachCorruption(logStartOffset kafka.Offset, visit func(*Corruption)) {
 	for _, c := range s.corrupt {
 		if c.deleted = c.End <= logStartOffset; !c.deleted {
-			dst = append(dst, c)
+			visit(c)
 		}
 	}
-	return dst
 }
 
 // RemoveCorruption discards a range that was repaired.

@@ -10,7 +10,6 @@ import (
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
-	"odradek/core/log/internal/producer"
 	"odradek/core/task"
 )
 
@@ -160,33 +159,4 @@ func (s *Segment) positionOfEntry(w *Walker, i int) (int64, error) {
 	}
 	s.Times.Suspect = true
 	return 0, nil
-}
-
-// AbortedIn appends to dst the transactions that overlap [from, end) and that this segment's
-// markers abort. done is set if later segments cannot have any.
-func (s *Segment) AbortedIn(
-	t *task.Task, dst []producer.AbortedTransaction, from, end kafka.Offset,
-) (found []producer.AbortedTransaction, done bool, err error) {
-	if s.Retired {
-		return dst, false, index.ErrInterrupted
-	}
-	s.Acquire()
-	defer s.Release()
-	i, err := s.Aborted.FirstFrom(t, from)
-	for ; err == nil && i < s.Aborted.Count(); i++ {
-		var a producer.AbortedTransaction
-		if a, err = s.Aborted.At(t, i); err != nil {
-			break
-		}
-		if a.FirstOffset < end {
-			dst = append(dst, a)
-		}
-		if a.LastStableOffset >= end {
-			return dst, true, s.Aborted.CloseIfIdle()
-		}
-	}
-	if err != nil {
-		return dst, false, err
-	}
-	return dst, false, s.Aborted.CloseIfIdle()
 }

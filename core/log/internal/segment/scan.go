@@ -30,7 +30,7 @@ func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) erro
 			at = c.after().Position
 			continue
 		} else if c != nil {
-			return c
+			return c.err
 		}
 		b, err := r.At(at)
 		if err == nil {
