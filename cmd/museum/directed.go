@@ -57,7 +57,7 @@ func (d *directedTests) run(b build, number int, path, name string) (string, err
 		command := exec.Command(binary, "-test.failfast", "-test.timeout", testsLast,
 			"-test.run", "^"+name+"$")
 		command.Dir = path
-		command.Env = append(command.Environ(), bugVariable+"="+strconv.Itoa(number))
+		command.Env = append(command.Environ(), longTests, bugVariable+"="+strconv.Itoa(number))
 		out, err := command.CombinedOutput()
 		if _, failed := errors.AsType[*exec.ExitError](err); failed {
 			return firstFailure(out), nil
