@@ -20,6 +20,9 @@ import (
 // testsLast is how long the tests of one package may take.
 const testsLast = "5m"
 
+// longTests makes tests run at full size; see internal/base/suite.
+const longTests = "LONG_TESTS=1"
+
 // otherTests judges mutations by the tests of the package that holds them and of those
 // that import it, without those of the simulator.
 type otherTests struct {
@@ -69,7 +72,7 @@ var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)|^(panic: .*)`)
 func runTests(ctx context.Context, path string, flags ...string) (string, error) {
 	args := append([]string{"test", "-failfast", "-timeout", testsLast}, flags...)
 	command := exec.CommandContext(ctx, "go", append(args, path)...)
-	command.Env = append(command.Environ(), "LONG_TESTS=1") // see internal/base/suite
+	command.Env = append(command.Environ(), longTests)
 	out, err := command.CombinedOutput()
 	var exited *exec.ExitError
 	switch {
