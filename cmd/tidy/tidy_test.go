@@ -211,6 +211,36 @@ func TestImportOrderHasNoCycle(t *testing.T) {
 	}
 }
 
+// TestInternalLayers checks the order itself, which imports then cannot violate: internal/base
+// imports only itself, the libraries in internal import only core and lower layers, and
+// nothing at or below the broker imports internal/app.
+func TestInternalLayers(t *testing.T) {
+	under := func(name string, dirs ...string) bool {
+		return slices.ContainsFunc(dirs, func(dir string) bool {
+			return strings.HasPrefix(name+"/", dir+"/")
+		})
+	}
+	library := func(name string) bool {
+		return under(name, "internal") && !under(name, "internal/base", "internal/app")
+	}
+	o := parseOrder(importOrder)
+	for _, from := range o.names {
+		for _, to := range o.names {
+			switch {
+			case !o.below[from][to]:
+			case under(from, "internal/base") && !under(to, "internal/base"):
+				t.Errorf("%s may import %s: internal/base imports no other layer", from, to)
+			case library(from) && !library(to) && !under(to, "core", "internal/base"):
+				t.Errorf("%s may import %s: a library imports nothing above core", from, to)
+			case library(to) && under(from, "core"):
+				t.Errorf("%s may import %s: of internal, core imports only internal/base", from, to)
+			case under(to, "internal/app") && (inBroker(from) || under(from, "netio", "diskio")):
+				t.Errorf("%s may import %s: internal/app is above the broker", from, to)
+			}
+		}
+	}
+}
+
 func TestCamelParts(t *testing.T) {
 	for name, want := range map[string]string{
 		"hw": "hw", "HW": "hw", "newHW": "new hw", "hwMark": "hw mark", "HTTPServer": "http server",
