@@ -9,6 +9,7 @@ import (
 	"odradek/core/log/internal/segment"
 
 	"github.com/google/go-cmp/cmp"
+	_ "odradek/internal/base/suite/fixedseed"
 	"pgregory.net/rapid"
 )
 

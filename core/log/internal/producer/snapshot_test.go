@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 
 	"github.com/google/go-cmp/cmp"
+	_ "odradek/internal/base/suite/fixedseed"
 	"pgregory.net/rapid"
 )
 
