@@ -7,9 +7,9 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/segment"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
-	_ "odradek/internal/base/suite/fixedseed"
 	"pgregory.net/rapid"
 )
 

@@ -5,9 +5,9 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
-	_ "odradek/internal/base/suite/fixedseed"
 	"pgregory.net/rapid"
 )
 
