@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// Settings are a node's settings that decisions depend on.
+// Settings holds a node's authorization settings.
 type Settings struct {
-	// SuperUsers is super.users: principals, as "User:admin", that may do everything.
+	// SuperUsers is super.users: principals, such as "User:admin", that are always allowed.
 	SuperUsers []string
 	// AllowIfNoACL is allow.everyone.if.no.acl.found.
 	AllowIfNoACL bool
 }
 
-// ParseSuperUsers splits the value of super.users at its semicolons, and drops blanks around them.
+// ParseSuperUsers splits the value of super.users at semicolons, and trims white space.
 func ParseSuperUsers(text string) (principals []string) {
 	for one := range strings.SplitSeq(text, ";") {
 		if one = strings.TrimSpace(one); one != "" {
@@ -23,10 +23,10 @@ func ParseSuperUsers(text string) (principals []string) {
 	return principals
 }
 
-// Authorizer decides by one set of entries.
+// Authorizer authorizes actions against one set of ACLs.
 type Authorizer struct {
 	Settings
-	// Entries is nil as long as a node has not loaded them: only super users are allowed then.
+	// Entries is nil until the node has loaded the ACLs. Only super users are allowed meanwhile.
 	Entries Index
 }
 
@@ -37,24 +37,24 @@ type Action struct {
 	Name      string
 }
 
-// Reason is the rule that decided.
+// Reason identifies the rule that determined a Decision.
 type Reason int8
 
-// The rules, in the order in which they are tried.
+// The rules, in order of evaluation.
 const (
-	// SuperUser allows.
+	// SuperUser allows a principal in super.users.
 	SuperUser Reason = iota + 1
-	// NotLoaded denies.
+	// NotLoaded denies because the ACLs are not loaded yet.
 	NotLoaded
-	// ByEntry: an entry denies, or none does and one allows.
+	// ByEntry means that an ACL matched. A deny takes precedence over an allow.
 	ByEntry
-	// NoACL: no entry covers the resource, so Settings.AllowIfNoACL decides.
+	// NoACL means that no ACL covers the resource, so Settings.AllowIfNoACL applies.
 	NoACL
-	// NoMatch denies: entries cover the resource, and none is about this subject and operation.
+	// NoMatch denies because ACLs cover the resource, but none matches the subject and operation.
 	NoMatch
 )
 
-// Decision is the answer to one question.
+// Decision is the result of an authorization check.
 type Decision struct {
 	Allowed bool
 	Reason  Reason
@@ -62,7 +62,7 @@ type Decision struct {
 	Entry *Entry
 }
 
-// Why tells the reason in words.
+// Why describes the reason, for log messages.
 func (d Decision) Why() string {
 	switch d.Reason {
 	case SuperUser:
@@ -80,20 +80,20 @@ func (d Decision) Why() string {
 	return "no ACL allows it"
 }
 
-// IsSuperUser reports whether a subject may do everything, whatever the entries say.
-func (s *Settings) IsSuperUser(who *Subject) bool {
-	return who.node || slices.Contains(s.SuperUsers, who.principal)
+// IsSuperUser reports whether a subject is always allowed, regardless of ACLs.
+func (s *Settings) IsSuperUser(subject *Subject) bool {
+	return subject.node || slices.Contains(s.SuperUsers, subject.principal)
 }
 
-// Authorize decides whether a subject may do an action. It does not allocate.
-func (a *Authorizer) Authorize(who *Subject, action Action) Decision {
+// Authorize decides whether a subject may perform an action. It does not allocate.
+func (a *Authorizer) Authorize(subject *Subject, action Action) Decision {
 	switch {
-	case a.IsSuperUser(who):
+	case a.IsSuperUser(subject):
 		return Decision{Allowed: true, Reason: SuperUser}
 	case a.Entries == nil:
 		return Decision{Reason: NotLoaded}
 	}
-	s := search{entries: a.Entries, who: who, operation: action.Operation}
+	s := search{entries: a.Entries, subject: subject, operation: action.Operation}
 	s.literal(action.Resource, action.Name)
 	s.literal(action.Resource, Wildcard)
 	s.prefixes(action.Resource, action.Name)
@@ -108,33 +108,33 @@ func (a *Authorizer) Authorize(who *Subject, action Action) Decision {
 	return Decision{Reason: NoMatch}
 }
 
-// Operations returns the sum of 1 << operation over the operations that a subject may do on a
-// resource: the "authorized operations" of KIP-430.
-func (a *Authorizer) Operations(who *Subject, resource ResourceType, name string) (bits int32) {
+// Operations returns the authorized operations (KIP-430) of a subject on a resource, as a bit set
+// indexed by Operation.
+func (a *Authorizer) Operations(subject *Subject, resource ResourceType, name string) (bits int32) {
 	for _, operation := range resource.Operations() {
-		if a.Authorize(who, Action{operation, resource, name}).Allowed {
+		if a.Authorize(subject, Action{operation, resource, name}).Allowed {
 			bits |= 1 << operation
 		}
 	}
 	return bits
 }
 
-// AuthorizeSome decides whether a subject may do an operation on at least one resource of a type,
-// existing or not. It looks at the entries of the subject's principal and of EveryUser only.
-func (a *Authorizer) AuthorizeSome(who *Subject, operation Operation,
+// AuthorizeSome decides whether a subject may perform an operation on at least one resource of a
+// type, existing or not. It scans only the ACLs of the subject's principal and of EveryUser.
+func (a *Authorizer) AuthorizeSome(subject *Subject, operation Operation,
 	resource ResourceType) Decision {
-	// No entry has the empty name: it stands for the resources that only wildcards cover.
-	unnamed := a.Authorize(who, Action{operation, resource, ""})
+	// No ACL has the empty name, so it represents the resources that only wildcards cover.
+	unnamed := a.Authorize(subject, Action{operation, resource, ""})
 	if unnamed.Allowed || unnamed.Reason == NotLoaded || unnamed.Reason == ByEntry {
 		return unnamed
 	}
-	for _, principal := range [...]string{who.principal, EveryUser} {
+	for _, principal := range [...]string{subject.principal, EveryUser} {
 		for e := range a.Entries.OfPrincipal(principal) {
 			if e.Resource != resource || e.Permission != Allow || !e.appliesTo(operation) ||
-				!slices.Contains(who.hosts, e.Host) {
+				!slices.Contains(subject.hosts, e.Host) {
 				continue
 			}
-			s := search{entries: a.Entries, who: who, operation: operation}
+			s := search{entries: a.Entries, subject: subject, operation: operation}
 			if e.Type == Literal {
 				s.literal(resource, e.Name)
 			}
@@ -146,12 +146,12 @@ func (a *Authorizer) AuthorizeSome(who *Subject, operation Operation,
 	return Decision{Reason: NoMatch}
 }
 
-// search collects what the entries say about one subject and operation.
+// search collects the ACLs that match one subject and operation.
 type search struct {
 	entries   Index
-	who       *Subject
+	subject   *Subject
 	operation Operation
-	// covered is set if any entry covers the resource, whomever it is about.
+	// covered is set if any ACL covers the resource, for any principal.
 	covered         bool
 	allowed, denied *Entry
 }
@@ -163,8 +163,8 @@ func (s *search) literal(resource ResourceType, name string) {
 	}
 }
 
-// prefixes visits the prefixed patterns that cover a name, shortest first. The pattern that a
-// search finds tells how many lengths can be skipped: a shorter prefix would have come before it.
+// prefixes visits the prefixed patterns that cover a name, shortest first. Each lookup skips the
+// lengths up to its common prefix with the result, because shorter prefixes would sort before it.
 func (s *search) prefixes(resource ResourceType, name string) {
 	for length := 0; length <= len(name); length++ {
 		e := s.entries.After(Entry{Pattern: Pattern{resource, Prefixed, name[:length]}})
@@ -180,11 +180,11 @@ func (s *search) prefixes(resource ResourceType, name string) {
 	}
 }
 
-// pattern visits those entries of a pattern that are about the subject.
+// pattern visits the ACLs of a pattern that match the subject.
 func (s *search) pattern(pattern Pattern) {
 	s.covered = true
-	for _, principal := range [...]string{s.who.principal, EveryUser} {
-		for _, host := range s.who.hosts {
+	for _, principal := range [...]string{s.subject.principal, EveryUser} {
+		for _, host := range s.subject.hosts {
 			e := s.entries.After(Entry{Pattern: pattern, Principal: principal, Host: host})
 			for e != nil && e.Pattern == pattern && e.Principal == principal && e.Host == host {
 				s.entry(e)
@@ -204,8 +204,8 @@ func (s *search) entry(e *Entry) {
 	}
 }
 
-// appliesTo reports whether the entry says something about an operation. Only an entry that allows
-// implies other operations.
+// appliesTo reports whether the entry applies to an operation. Only an Allow entry implies other
+// operations.
 func (e *Entry) appliesTo(operation Operation) bool {
 	switch e.Operation {
 	case operation, All:

@@ -17,7 +17,7 @@ func subject(name, host string) *Subject {
 	return &who
 }
 
-// naive decides for User:a from host 1 by looking at every entry.
+// naive authorizes User:a from host 1 by scanning every entry.
 func naive(entries []Entry, allowIfNoACL bool, action Action) bool {
 	impliedBy := map[Operation][]Operation{Describe: {Read, Write, Delete, Alter},
 		DescribeConfigs: {AlterConfigs}}[action.Operation]
@@ -43,7 +43,7 @@ func naive(entries []Entry, allowIfNoACL bool, action Action) bool {
 
 func oneOf[T any](t *rapid.T, values ...T) T { return rapid.SampledFrom(values).Draw(t, "") }
 
-func TestDecisionsAreThoseOfANaiveAuthorizer(t *testing.T) {
+func TestDecisionsMatchNaiveAuthorizer(t *testing.T) {
 	names := []string{"a", "aa", "ab", "aab", "aba", "abb", "abab", "b", "ba", "*"}
 	entry := rapid.Custom(func(t *rapid.T) Entry {
 		pattern := Pattern{oneOf(t, Topic, Topic, Group), oneOf(t, Prefixed, Literal), oneOf(t, names...)}
@@ -75,7 +75,7 @@ func TestDecisionsAreThoseOfANaiveAuthorizer(t *testing.T) {
 	})
 }
 
-func TestOnlySuperUsersPassDenialsAndEntriesThatAreNotLoaded(t *testing.T) {
+func TestOnlySuperUsersBypassDenialsAndUnloadedACLs(t *testing.T) {
 	node := NewSubject(Node(), "")
 	denyAll := List([]Entry{{Pattern{Topic, Literal, "*"}, EveryUser, "*", All, Deny}})
 	for _, entries := range []Index{nil, denyAll} {
@@ -110,7 +110,7 @@ func (c *countingIndex) After(key Entry) *Entry {
 	return c.Index.After(key)
 }
 
-func TestADecisionSearchesFewTimesAmongManyEntries(t *testing.T) {
+func TestAuthorizeNeedsFewLookups(t *testing.T) {
 	var entries []Entry
 	for i := range 50_000 {
 		entries = append(entries,

@@ -9,22 +9,22 @@ import (
 )
 
 const (
-	// Wildcard stands for every host, and as a literal name for every resource of a type.
+	// Wildcard matches every host and, as a literal name, every resource of a type.
 	Wildcard = "*"
-	// EveryUser is the principal of entries that hold for all principals.
+	// EveryUser is the principal of entries that apply to all principals.
 	EveryUser = "User:*"
 	// ClusterName is the name of the only resource of type Cluster.
 	ClusterName = "kafka-cluster"
 )
 
-// Pattern is the resources that an entry is about.
+// Pattern selects the resources that an entry applies to.
 type Pattern struct {
 	Resource ResourceType
 	Type     PatternType
 	Name     string
 }
 
-// Covers reports whether the resource of that name, and of the pattern's type, is among them.
+// Covers reports whether the pattern matches a resource name. It ignores the resource type.
 func (p Pattern) Covers(name string) bool {
 	if p.Type == Prefixed {
 		return strings.HasPrefix(name, p.Name)
@@ -35,7 +35,7 @@ func (p Pattern) Covers(name string) bool {
 // Entry is one ACL: it allows or denies an operation to a principal that connects from a host.
 type Entry struct {
 	Pattern
-	// Principal is a type and a name, as "User:alice".
+	// Principal is a type and a name, such as "User:alice".
 	Principal string
 	// Host is an IP address, or Wildcard.
 	Host       string
@@ -43,13 +43,13 @@ type Entry struct {
 	Permission Permission
 }
 
-// String shows the entry on one line, with its texts quoted.
+// String formats the entry on one line, with its strings quoted.
 func (e Entry) String() string {
 	return fmt.Sprintf("%s %q from %q %s on %s %s %q", e.Permission, e.Principal, e.Host, e.Operation,
 		e.Resource, e.Type, e.Name)
 }
 
-// Compare orders entries by their fields, in the order in which these are declared.
+// Compare orders entries by their fields, in declaration order.
 func (e *Entry) Compare(other *Entry) int {
 	switch {
 	case e.Resource != other.Resource:
@@ -69,7 +69,7 @@ func (e *Entry) Compare(other *Entry) int {
 
 // Index is a set of entries in the order of Entry.Compare.
 type Index interface {
-	// After returns the least entry that is greater than key, nil if there is none.
+	// After returns the least entry greater than key, or nil if there is none.
 	After(key Entry) *Entry
 	// OfPrincipal yields the entries that name a principal, in order.
 	OfPrincipal(principal string) iter.Seq[*Entry]
@@ -109,7 +109,7 @@ func (l list) OfPrincipal(principal string) iter.Seq[*Entry] {
 
 func compareEntries(a, b Entry) int { return a.Compare(&b) }
 
-// Filter selects entries, as in DescribeAcls and DeleteAcls. A nil text matches every text.
+// Filter selects entries, as in DescribeAcls and DeleteAcls. A nil string matches any value.
 type Filter struct {
 	Resource              ResourceType
 	Type                  PatternType

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Operation is what is done to a resource. The numbers are those of Kafka's AclOperation.
+// Operation is an operation on a resource, numbered as in Kafka's AclOperation.
 type Operation int8
 
-// The operations. AnyOperation is for filters only; All, in an entry, stands for each of the rest.
+// The operations. AnyOperation is only for filters. All, in an entry, matches every operation.
 const (
 	AnyOperation Operation = iota + 1
 	All
@@ -27,10 +27,10 @@ const (
 	TwoPhaseCommit
 )
 
-// ResourceType is a kind of resource. The numbers are those of Kafka's ResourceType.
+// ResourceType is a kind of resource, numbered as in Kafka's ResourceType.
 type ResourceType int8
 
-// The types of resources. AnyResource is for filters only.
+// The resource types. AnyResource is only for filters.
 const (
 	AnyResource ResourceType = iota + 1
 	Topic
@@ -41,11 +41,11 @@ const (
 	User
 )
 
-// PatternType says how an entry's name is compared. The numbers are those of Kafka's PatternType.
+// PatternType determines how an entry's name is matched. It is numbered as in Kafka's PatternType.
 type PatternType int8
 
-// The types of patterns. AnyPattern and Match are for filters only: Match selects the entries that
-// cover a resource of the filter's name.
+// The pattern types. AnyPattern and Match are only for filters. Match selects the entries that
+// cover a resource with the filter's name.
 const (
 	AnyPattern PatternType = iota + 1
 	Match
@@ -53,7 +53,7 @@ const (
 	Prefixed
 )
 
-// Permission says whether an entry allows or denies. The numbers are Kafka's AclPermissionType.
+// Permission is an entry's effect, numbered as in Kafka's AclPermissionType.
 type Permission int8
 
 // The permissions. AnyPermission is for filters only.
@@ -63,7 +63,7 @@ const (
 	Allow
 )
 
-// Kafka's names, in the order of their numbers from 1.
+// Kafka's names, in numeric order from 1.
 const (
 	operationNames = "ANY ALL READ WRITE CREATE DELETE ALTER DESCRIBE CLUSTER_ACTION " +
 		"DESCRIBE_CONFIGS ALTER_CONFIGS IDEMPOTENT_WRITE CREATE_TOKENS DESCRIBE_TOKENS TWO_PHASE_COMMIT"
@@ -72,31 +72,31 @@ const (
 	permissionNames = "ANY DENY ALLOW"
 )
 
-// String is Kafka's name of the operation, or UNKNOWN.
+// String returns Kafka's name for the operation, or UNKNOWN.
 func (o Operation) String() string { return nameOf(operationNames, o) }
 
-// String is Kafka's name of the type, or UNKNOWN.
+// String returns Kafka's name for the type, or UNKNOWN.
 func (r ResourceType) String() string { return nameOf(resourceNames, r) }
 
-// String is Kafka's name of the type, or UNKNOWN.
+// String returns Kafka's name for the type, or UNKNOWN.
 func (p PatternType) String() string { return nameOf(patternNames, p) }
 
-// String is Kafka's name of the permission, or UNKNOWN.
+// String returns Kafka's name for the permission, or UNKNOWN.
 func (p Permission) String() string { return nameOf(permissionNames, p) }
 
-// ParseOperation reads an operation's name. Case, dashes and underscores do not matter:
-// "describe-configs", "DescribeConfigs" and "DESCRIBE_CONFIGS" are the same. ANY is refused.
+// ParseOperation parses an operation's name, ignoring case, dashes and underscores:
+// "describe-configs", "DescribeConfigs" and "DESCRIBE_CONFIGS" are equivalent. It rejects ANY.
 func ParseOperation(text string) (Operation, error) {
 	return parseName[Operation]("operation", operationNames, text)
 }
 
-// ParseResourceType reads the name of a type of resources, as ParseOperation does.
+// ParseResourceType parses a resource type's name, as ParseOperation does.
 func ParseResourceType(text string) (ResourceType, error) {
 	return parseName[ResourceType]("resource type", resourceNames, text)
 }
 
-// Operations lists the operations that some request needs on resources of the type. Source:
-// Kafka, AclEntry.supportedOperations.
+// Operations lists the operations that apply to the resource type. Source: Kafka,
+// AclEntry.supportedOperations.
 func (r ResourceType) Operations() []Operation {
 	switch r {
 	case Topic:

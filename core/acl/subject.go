@@ -7,27 +7,27 @@ import (
 	"odradek/core/kafka"
 )
 
-// Node is the principal of requests that a node makes for itself; it may do everything. No client
-// can have it, since authentication only yields principals of type User.
+// Node returns the principal of a node's internal requests, which is always allowed. No client can
+// obtain it, because authentication only yields principals of type User.
 func Node() kafka.Principal { return kafka.Principal{Type: "Node", Name: "THIS_NODE"} }
 
-// Subject is who asks, in the forms that entries are compared with.
+// Subject is the principal and host of a request, in the forms that entries use.
 type Subject struct {
 	principal string
-	// hosts are Wildcard and the ways to write the subject's address.
+	// hosts holds Wildcard and each spelling of the subject's address.
 	hosts []string
 	node  bool
 }
 
-// NewSubject is a principal that connects from an IP address.
+// NewSubject returns the Subject for a principal that connects from an IP address.
 func NewSubject(principal kafka.Principal, host string) Subject {
 	host, _, _ = strings.Cut(host, "%") // the zone of a link-local address
 	return Subject{principal: principal.Type + ":" + principal.Name, node: principal == Node(),
 		hosts: slices.Compact([]string{Wildcard, host, javaAddress(host)})}
 }
 
-// javaAddress writes an address as Java does, and so as entries made for Apache Kafka have it: IPv6
-// with all eight groups, and an IPv4-mapped address as IPv4.
+// javaAddress formats an address as Java does, to match ACLs created for Apache Kafka: IPv6 with
+// all eight groups, and an IPv4-mapped address as IPv4.
 func javaAddress(host string) string {
 	if mapped, ok := strings.CutPrefix(host, "::ffff:"); ok && strings.Contains(mapped, ".") {
 		return mapped

@@ -1,28 +1,26 @@
 package assert
 
-// Violation is the value an assertion panics with, so that a test or the
-// simulator can tell "our own fault" from any other panic.
+// Violation is the panic value of a failed assertion. It lets tests and the simulator distinguish
+// assertions from other panics.
 type Violation struct {
-	// Sentence says what should have held.
+	// Sentence states the condition that should have held.
 	Sentence string
 }
 
-// Error makes a Violation readable in a panic message and usable as an error.
+// Error implements the error interface.
 func (v *Violation) Error() string { //sim:unreached a run that gets here has found a fault
 	return "assertion failed: " + v.Sentence
 }
 
-// That panics with a Violation when condition is false. The sentence states
-// what must hold, as a constant string: nothing is formatted or allocated
-// while the condition is true. It stays on in production.
+// That panics with a Violation if condition is false, in production too. sentence states what must
+// hold. It should be a constant, so that a passing assertion formats and allocates nothing.
 func That(condition bool, sentence string) {
 	if !condition { //sim:unreached a run that gets here has found a fault
 		fail(sentence)
 	}
 }
 
-// Unreachable panics: control reached a place that the program's own logic
-// excludes.
+// Unreachable panics with a Violation. Call it in code that the program's logic rules out.
 func Unreachable(sentence string) { //sim:unreached a run that gets here has found a fault
 	fail(sentence)
 }

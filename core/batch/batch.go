@@ -9,15 +9,13 @@ import (
 // HeaderSize is the size of a batch without its records, in bytes.
 const HeaderSize = 61
 
-// PrefixSize is the size of what precedes the bytes that the length field
-// counts: the base offset and the length itself.
+// PrefixSize is the size of the base offset and length fields, which the length excludes.
 const PrefixSize = 12
 
-// MagicV2 is the only format that is kept and spoken. Formats 0 and 1 went
-// with Kafka 4.0. Source: KIP-724.
+// MagicV2 is the only supported message format. Kafka 4.0 removed formats 0 and 1 (KIP-724).
 const MagicV2 = 2
 
-// Positions of the header's fields; doc.go draws them.
+// Byte positions of the header fields. See doc.go for the layout.
 const (
 	baseOffsetAt      = 0
 	lengthAt          = 8
@@ -34,8 +32,8 @@ const (
 	recordCountAt     = 57
 )
 
-// The bits of the attributes. Bits 7 to 15 are unused: Kafka does not look at
-// them, and clears those it finds when it stamps a timestamp.
+// Attribute bits. Bits 7 to 15 are unused: Kafka ignores them, and clears them when it sets a
+// timestamp.
 //
 //	15          7   6         5         4         3          2    0
 //	+------------+---------+---------+---------+-----------+------+
@@ -54,11 +52,10 @@ const (
 // Attributes are a batch's flags.
 type Attributes int16
 
-// Codec returns the codec that the records are compressed with. The three bits
-// hold more values than there are codecs: ask Codec.Valid.
+// Codec returns the compression codec. It may be an unknown one; check Codec.Valid.
 func (a Attributes) Codec() Codec { return Codec(a & codecMask) }
 
-// TimestampType says whose clock the records' timestamps are from.
+// TimestampType returns the batch's timestamp type.
 func (a Attributes) TimestampType() TimestampType {
 	if a&logAppendTimeFlag != 0 {
 		return LogAppendTime
@@ -66,7 +63,7 @@ func (a Attributes) TimestampType() TimestampType {
 	return CreateTime
 }
 
-// TimestampType says whose clock a record's timestamp is from. Source: KIP-32.
+// TimestampType identifies the clock that set a record's timestamp (KIP-32).
 type TimestampType int8
 
 const (
@@ -77,92 +74,92 @@ const (
 	LogAppendTime TimestampType = 1
 )
 
-// Batch is exactly one whole batch, its 12-byte prefix included. It aliases
-// whatever it was cut from. Its accessors may be called on any Batch from
-// Next, which has seen that a whole header is there; none of them allocates.
+// Batch is one complete encoded batch, including its 12-byte prefix. It aliases the buffer it came
+// from. Accessors do not allocate, and are safe on any Batch returned by Next, which checks that
+// the header is complete.
 type Batch []byte
 
-// BaseOffset is the offset of the first record that was written into the
-// batch. Compaction may have removed that record since.
+// BaseOffset returns the offset of the batch's original first record, which compaction may have
+// removed.
 func (b Batch) BaseOffset() kafka.Offset {
 	return kafka.Offset(binary.BigEndian.Uint64(b[baseOffsetAt:]))
 }
 
-// LastOffset is the offset of the last record that was written into the batch,
-// inclusive. Compaction keeps it even when it removes that record.
+// LastOffset returns the offset of the batch's original last record, which compaction may have
+// removed.
 func (b Batch) LastOffset() kafka.Offset {
 	return b.BaseOffset() + kafka.Offset(b.LastOffsetDelta())
 }
 
-// NextOffset is the offset after the batch's last one.
+// NextOffset returns LastOffset + 1.
 func (b Batch) NextOffset() kafka.Offset { return b.LastOffset() + 1 }
 
-// LeaderEpoch is the epoch of the leader that appended the batch.
+// LeaderEpoch returns the epoch of the leader that appended the batch.
 func (b Batch) LeaderEpoch() kafka.LeaderEpoch {
 	return kafka.LeaderEpoch(binary.BigEndian.Uint32(b[leaderEpochAt:]))
 }
 
-// Magic is the format's version.
+// Magic returns the message format version.
 func (b Batch) Magic() int8 { return int8(b[magicAt]) }
 
-// CRC is the checksum that the header holds; Check compares it with the bytes.
+// CRC returns the checksum stored in the header. Check verifies it.
 func (b Batch) CRC() uint32 { return binary.BigEndian.Uint32(b[crcAt:]) }
 
-// Attributes are the batch's flags.
+// Attributes returns the batch's flags.
 func (b Batch) Attributes() Attributes {
 	return Attributes(binary.BigEndian.Uint16(b[attributesAt:]))
 }
 
-// Codec is what the records are compressed with.
+// Codec returns the compression codec.
 func (b Batch) Codec() Codec { return b.Attributes().Codec() }
 
-// TimestampType says whose clock the timestamps are from.
+// TimestampType returns the batch's timestamp type.
 func (b Batch) TimestampType() TimestampType { return b.Attributes().TimestampType() }
 
 // IsTransactional reports whether the batch belongs to a transaction.
 func (b Batch) IsTransactional() bool { return b.Attributes()&transactionalFlag != 0 }
 
-// IsControl reports whether the batch's records are control records, which
-// brokers write and clients do not hand to their users.
+// IsControl reports whether the batch holds control records, which brokers write and consumers hide
+// from the application.
 func (b Batch) IsControl() bool { return b.Attributes()&controlFlag != 0 }
 
 // HasDeleteHorizon reports whether baseTimestamp is the time from which
 // compaction may drop the batch's tombstones and markers. Source: KIP-534.
 func (b Batch) HasDeleteHorizon() bool { return b.Attributes()&deleteHorizonFlag != 0 }
 
-// LastOffsetDelta is lastOffset less baseOffset.
+// LastOffsetDelta returns LastOffset - BaseOffset.
 func (b Batch) LastOffsetDelta() int32 {
 	return int32(binary.BigEndian.Uint32(b[lastOffsetDeltaAt:]))
 }
 
-// BaseTimestamp is what the records' timestamp deltas add to: the first
-// record's timestamp, or the delete horizon where HasDeleteHorizon holds.
+// BaseTimestamp returns the base of the timestamp deltas: the first record's timestamp, or the
+// delete horizon if HasDeleteHorizon is true.
 func (b Batch) BaseTimestamp() kafka.Timestamp {
 	return kafka.Timestamp(binary.BigEndian.Uint64(b[baseTimestampAt:]))
 }
 
-// MaxTimestamp is the newest record's timestamp as the writer of the batch
-// says, or the leader's clock under LogAppendTime.
+// MaxTimestamp returns the header's maximum record timestamp, which under LogAppendTime is the
+// leader's append time.
 func (b Batch) MaxTimestamp() kafka.Timestamp {
 	return kafka.Timestamp(binary.BigEndian.Uint64(b[maxTimestampAt:]))
 }
 
-// ProducerID is the idempotent producer, or kafka.NoProducerID.
+// ProducerID returns the idempotent producer's ID, or kafka.NoProducerID.
 func (b Batch) ProducerID() kafka.ProducerID {
 	return kafka.ProducerID(binary.BigEndian.Uint64(b[producerIDAt:]))
 }
 
-// ProducerEpoch is the producer's epoch, or kafka.NoProducerEpoch.
+// ProducerEpoch returns the producer's epoch, or kafka.NoProducerEpoch.
 func (b Batch) ProducerEpoch() kafka.ProducerEpoch {
 	return kafka.ProducerEpoch(binary.BigEndian.Uint16(b[producerEpochAt:]))
 }
 
-// BaseSequence is the first record's sequence, or kafka.NoSequence.
+// BaseSequence returns the first record's sequence number, or kafka.NoSequence.
 func (b Batch) BaseSequence() kafka.Sequence {
 	return kafka.Sequence(binary.BigEndian.Uint32(b[baseSequenceAt:]))
 }
 
-// LastSequence is the last record's sequence, or kafka.NoSequence. It wraps.
+// LastSequence returns the last record's sequence number, or kafka.NoSequence. It wraps around.
 func (b Batch) LastSequence() kafka.Sequence {
 	base := b.BaseSequence()
 	if base == kafka.NoSequence {
@@ -171,11 +168,10 @@ func (b Batch) LastSequence() kafka.Sequence {
 	return base.Plus(b.LastOffsetDelta())
 }
 
-// RecordCount is the number of records as the header says. Compaction may
-// leave a batch with none.
+// RecordCount returns the header's record count, which can be 0 after compaction.
 func (b Batch) RecordCount() int32 {
 	return int32(binary.BigEndian.Uint32(b[recordCountAt:]))
 }
 
-// RecordBytes are the records as they are stored: compressed, if they are.
+// RecordBytes returns the encoded records, without decompressing them.
 func (b Batch) RecordBytes() []byte { return b[HeaderSize:] }

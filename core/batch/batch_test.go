@@ -33,7 +33,7 @@ func TestStampingOffsetAndEpochKeepsTheChecksum(t *testing.T) {
 	}
 }
 
-func TestStampingATimeRenewsTheChecksum(t *testing.T) {
+func TestSetMaxTimestampUpdatesChecksum(t *testing.T) {
 	b := sample()
 	before := bytes.Clone(b)
 	b.SetMaxTimestamp(batch.CreateTime, b.MaxTimestamp())
@@ -50,7 +50,7 @@ func TestStampingATimeRenewsTheChecksum(t *testing.T) {
 	}
 }
 
-func TestCheckSaysWhatIsWrong(t *testing.T) {
+func TestCheckErrorMessages(t *testing.T) {
 	for want, b := range map[string]batch.Batch{
 		"shorter than the 61-byte header": sample()[:60],
 		"does not match the batch size":   append(sample(), 0),
@@ -67,20 +67,20 @@ func TestCheckSaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-// set changes bytes at a position.
+// set overwrites the bytes of b starting at index at.
 func set(b batch.Batch, at int, value ...byte) batch.Batch {
 	copy(b[at:], value)
 	return b
 }
 
-// resealed makes the CRC right.
+// resealed recomputes the CRC of b.
 func resealed(b batch.Batch) batch.Batch {
 	sum := crc32.Checksum(b[21:], crc32.MakeTable(crc32.Castagnoli))
 	binary.BigEndian.PutUint32(b[17:], sum)
 	return b
 }
 
-func TestNextRefusesImpossibleLengths(t *testing.T) {
+func TestNextRejectsInvalidLengths(t *testing.T) {
 	for _, length := range [][]byte{{0xff, 0xff, 0xff, 0xff}, {0x80}, {0, 0, 0, 48}, {0, 0, 0, 0}} {
 		b := set(sample(), 8, length...)
 		if _, rest, err := batch.Next(b); !errors.Is(err, batch.ErrCorrupt) ||
@@ -115,7 +115,7 @@ func TestABatchMaySpanMoreThanItsRecords(t *testing.T) {
 	}
 }
 
-func TestAnEmptyBuilderIsOurOwnFault(t *testing.T) {
+func TestBuildWithoutRecordsPanics(t *testing.T) {
 	defer func() {
 		if _, ok := recover().(*assert.Violation); !ok {
 			t.Error("a batch of nothing was built")
@@ -124,7 +124,7 @@ func TestAnEmptyBuilderIsOurOwnFault(t *testing.T) {
 	batch.NewBuilder().Build()
 }
 
-func TestControlRecordsThatAreNone(t *testing.T) {
+func TestMalformedControlRecords(t *testing.T) {
 	for _, key := range []string{"", "\x00\x00\x00", "\xff\xff\x00\x01"} {
 		if _, err := batch.ReadControl(batch.Record{Key: []byte(key)}); err == nil {
 			t.Errorf("key %x was taken", key)
@@ -135,7 +135,7 @@ func TestControlRecordsThatAreNone(t *testing.T) {
 			t.Errorf("value %x was taken", value)
 		}
 	}
-	// Later versions are longer, and their types are skipped, not refused.
+	// Records of later versions may be longer or have unknown types. Both are accepted.
 	later := batch.Record{Key: []byte{0, 1, 0, 99, 1, 2}, Value: []byte{0, 1, 0, 0, 0, 9, 8, 7}}
 	kind, err := batch.ReadControl(later)
 	marker, err2 := batch.ReadEndMarker(later)

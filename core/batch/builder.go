@@ -7,9 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Builder makes a batch out of records. It is for those who write records of
-// their own: clients, coordinators, the metadata log, compaction. A producer's
-// batches pass through the broker as they are.
+// Builder encodes records into a batch. Clients, coordinators, the metadata log and compaction use
+// it; a producer's batches pass through the broker unchanged.
 //
 //	b := batch.NewBuilder().
 //		Compress(batch.LZ4, batch.DefaultLevel).
@@ -17,18 +16,18 @@ import (
 //	b.Append(now, key, value)
 //	records := b.Build()
 //
-// Its arguments are the caller's own, so a wrong one is an assertion.
+// Its arguments are trusted, so an invalid one fails an assertion.
 type Builder struct {
 	header header
 	level  int
 	codecs *Codecs
-	// spanned is set where the last offset is fixed.
+	// spanned is set once Span has fixed the last offset.
 	spanned bool
 	plain   []byte
 }
 
-// NewBuilder returns a builder of an uncompressed batch with CreateTime and
-// without a producer, at offset 0 and of no leader epoch, as a client sends it.
+// NewBuilder returns a builder with a client's defaults: no compression, CreateTime, no producer
+// ID, base offset 0 and no leader epoch.
 func NewBuilder() *Builder {
 	return &Builder{level: DefaultLevel, header: header{
 		leaderEpoch:     kafka.NoLeaderEpoch,
@@ -41,7 +40,7 @@ func NewBuilder() *Builder {
 	}}
 }
 
-// Reset begins another batch, as NewBuilder does, in the memory of the last one.
+// Reset restores the state of a new builder, but keeps the buffers for reuse.
 func (b *Builder) Reset() *Builder {
 	plain, codecs := b.plain[:0], b.codecs
 	*b = *NewBuilder()
@@ -49,8 +48,7 @@ func (b *Builder) Reset() *Builder {
 	return b
 }
 
-// Compress makes Build compress the records. level is DefaultLevel or one of
-// the codec's own.
+// Compress sets the compression codec. level is DefaultLevel or a codec-specific level.
 func (b *Builder) Compress(codec Codec, level int) *Builder {
 	assert.That(codec.Valid(), "the batch's codec is valid")
 	b.header.attributes = b.header.attributes&^codecMask | Attributes(codec)
@@ -58,13 +56,13 @@ func (b *Builder) Compress(codec Codec, level int) *Builder {
 	return b
 }
 
-// Working gives Build working memory to reuse; without it, it uses its own.
+// Working sets the scratch memory for Build. By default the builder allocates its own.
 func (b *Builder) Working(codecs *Codecs) *Builder {
 	b.codecs = codecs
 	return b
 }
 
-// Producer makes the batch an idempotent producer's.
+// Producer sets the fields of an idempotent producer.
 func (b *Builder) Producer(
 	id kafka.ProducerID, epoch kafka.ProducerEpoch, baseSequence kafka.Sequence,
 ) *Builder {
@@ -73,26 +71,26 @@ func (b *Builder) Producer(
 	return b
 }
 
-// Transactional makes the batch part of its producer's open transaction.
+// Transactional marks the batch as part of its producer's open transaction.
 func (b *Builder) Transactional() *Builder {
 	b.header.attributes |= transactionalFlag
 	return b
 }
 
-// Control makes the records control records; control.go has their contents.
+// Control marks the batch as a control batch. See control.go.
 func (b *Builder) Control() *Builder {
 	b.header.attributes |= controlFlag
 	return b
 }
 
-// At puts the batch at an offset, under a leader epoch.
+// At sets the base offset and the leader epoch.
 func (b *Builder) At(offset kafka.Offset, epoch kafka.LeaderEpoch) *Builder {
 	b.header.baseOffset, b.header.leaderEpoch = offset, epoch
 	return b
 }
 
-// Span fixes the last offset, which is the last record's otherwise: a compacted
-// batch keeps its offsets when records go, even all of them.
+// Span fixes the last offset delta, which otherwise follows the last record. A compacted batch
+// keeps its offset range even if all its records are removed.
 func (b *Builder) Span(lastOffsetDelta int32) *Builder {
 	b.header.lastOffsetDelta, b.spanned = lastOffsetDelta, true
 	return b
@@ -107,8 +105,8 @@ func (b *Builder) Append(timestamp kafka.Timestamp, key, value []byte, headers .
 	b.AppendAt(next, timestamp, Record{Key: key, Value: value, Headers: headers})
 }
 
-// AppendAt adds a record at baseOffset+offsetDelta; r's own deltas are not
-// looked at. Offsets that go up without gaps are the caller's business.
+// AppendAt adds a record at baseOffset+offsetDelta, ignoring the deltas in r. It does not check
+// that offsets are consecutive.
 func (b *Builder) AppendAt(offsetDelta int32, timestamp kafka.Timestamp, r Record) {
 	h := &b.header
 	if h.recordCount == 0 {
@@ -126,14 +124,13 @@ func (b *Builder) AppendAt(offsetDelta int32, timestamp kafka.Timestamp, r Recor
 	b.plain = appendRecord(b.plain, r)
 }
 
-// Count is the number of records appended so far.
+// Count returns the number of records appended so far.
 func (b *Builder) Count() int32 { return b.header.recordCount }
 
-// Size is how long the batch would be now, uncompressed, in bytes.
+// Size returns the current uncompressed size of the batch, in bytes.
 func (b *Builder) Size() int { return HeaderSize + len(b.plain) }
 
-// Build returns the batch, in memory of its own; the builder may go on, and
-// build a longer one.
+// Build returns the batch in a new buffer. The caller may append more records and build again.
 func (b *Builder) Build() Batch {
 	assert.That(b.header.lastOffsetDelta >= 0, "a batch has records or spans offsets")
 	codecs := b.codecs
@@ -143,7 +140,7 @@ func (b *Builder) Build() Batch {
 	}
 	h := b.header
 	if h.recordCount == 0 {
-		// There is nothing to compress, and Kafka says so in the attributes.
+		// Like Kafka, mark an empty batch as uncompressed.
 		h.attributes &^= codecMask
 	}
 	codec := h.attributes.Codec()
@@ -151,9 +148,9 @@ func (b *Builder) Build() Batch {
 		bytes := make([]byte, HeaderSize, HeaderSize+len(b.plain))
 		return assemble(h, append(bytes, b.plain...))
 	}
-	// How much comes out is known afterwards, and often a small part of what goes in.
-	var room [HeaderSize]byte
-	packed := codecs.Compress(append(codecs.built[:0], room[:]...), codec, b.level, b.plain)
+	// The compressed size is unknown and often small, so compress into scratch memory and copy.
+	var reserved [HeaderSize]byte
+	packed := codecs.Compress(append(codecs.built[:0], reserved[:]...), codec, b.level, b.plain)
 	if codecs.built = packed; cap(packed) > plainKeptMax {
 		codecs.built = nil
 	}

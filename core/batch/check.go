@@ -6,23 +6,22 @@ import (
 	"fmt"
 )
 
-// ErrShort is returned where the bytes end before the batch does: the rest of
-// a fetch that was cut at its size limit, or a torn write.
+// ErrShort means that the input ends within a batch, as after a torn write or in a fetch response
+// truncated at its size limit.
 var ErrShort = errors.New("incomplete record batch")
 
-// ErrCorrupt is wrapped by every error that means: these bytes are not what
-// somebody wrote on purpose.
+// ErrCorrupt is wrapped by every error that reports malformed batch data.
 var ErrCorrupt = errors.New("corrupt record batch")
 
-// ErrTooLarge is wrapped where records would decompress to more than allowed.
+// ErrTooLarge is wrapped by errors for records that decompress to more than the limit.
 var ErrTooLarge = errors.New("decompressed records exceed the size limit")
 
-// Next cuts the first whole batch off b. The batch aliases b and ends exactly
-// where its length field says, so that writing to it cannot run into rest. Only
-// the length is looked at: Check does the rest.
+// Next splits off the first batch in b. The batch aliases b, and its capacity is clipped so that
+// appending to it cannot overwrite rest. Next checks only the length field; Check verifies the
+// other fields.
 //
-// ErrShort means that b, which may be empty, ends before its first batch does;
-// ErrCorrupt that the length field cannot be true.
+// It returns ErrShort if b is empty or ends within the batch, and ErrCorrupt if the length field is
+// invalid.
 func Next(b []byte) (batch Batch, rest []byte, err error) {
 	if len(b) < PrefixSize {
 		return nil, b, ErrShort
@@ -39,14 +38,12 @@ func Next(b []byte) (batch Batch, rest []byte, err error) {
 	return Batch(b[:size:size]), b[size:], nil
 }
 
-// Check finds out whether the batch is what was once written: its length, its
-// format, its checksum, and counts that can be true. It is for bytes from a
-// disk, a journal or another broker; what a client sends is for Validate,
-// which asks for more. It reads all of the batch once and allocates nothing
-// unless it fails. Every error wraps ErrCorrupt.
+// Check verifies the batch's length, magic, CRC and record count. Use it for data from a disk, a
+// journal or another broker; client data needs the stricter Validate. Check reads the batch once
+// and allocates only on failure. Every error wraps ErrCorrupt.
 //
-// A batch may hold fewer records than offsets, even none: compaction removes
-// records and keeps the offsets.
+// A batch may have fewer records than offsets, or none, because compaction removes records but
+// keeps the offset range.
 func (b Batch) Check() error {
 	if len(b) < HeaderSize {
 		return fmt.Errorf("%w: %d bytes is shorter than the %d-byte header", ErrCorrupt, len(b),
@@ -70,10 +67,10 @@ func (b Batch) Check() error {
 	return nil
 }
 
-// SizeInHeader is the length of the whole batch, by its header alone.
+// SizeInHeader returns the size of the whole batch according to its length field.
 func (b Batch) SizeInHeader() int64 { return PrefixSize + b.lengthField() }
 
-// lengthField is the length that the header holds: all but the prefix.
+// lengthField returns the header's length field, which excludes the prefix.
 func (b Batch) lengthField() int64 {
 	return int64(int32(binary.BigEndian.Uint32(b[lengthAt:])))
 }

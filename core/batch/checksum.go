@@ -5,14 +5,13 @@ import (
 	"hash/crc32"
 )
 
-// besideBytes is how many bytes are taken at a time where more than one look at
-// them is due: they are still in the first cache for the second look.
-const besideBytes = 32 << 10
+// chunkBytes is the chunk size of checksumAndScan. A chunk is still in the L1 cache when it is read
+// the second time.
+const chunkBytes = 32 << 10
 
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
-// checksum is the CRC-32C of what the batch's CRC covers: everything from the
-// attributes on.
+// checksum computes the batch's CRC-32C, which covers everything from the attributes onwards.
 func (b Batch) checksum() uint32 { return updateChecksum(0, b[attributesAt:]) }
 
 // checksumStepBytes is the most that is passed to hash/crc32 at once. From 4,032 bytes on, its
@@ -29,61 +28,59 @@ func updateChecksum(sum uint32, p []byte) uint32 {
 	return crc32.Update(sum, table, p)
 }
 
-// checksumBeside is checksum for a batch whose records a survey of is due: it
-// takes the survey along, so that a large batch is brought into the cache once.
-func (b Batch) checksumBeside(s *surveyor) (sum uint32) {
-	for from := attributesAt; from < len(b); from += besideBytes {
-		end := min(from+besideBytes, len(b))
+// checksumAndScan computes the checksum and scans the records in the same pass, so that a large
+// batch is loaded into the CPU cache only once.
+func (b Batch) checksumAndScan(s *scanner) (sum uint32) {
+	for from := attributesAt; from < len(b); from += chunkBytes {
+		end := min(from+chunkBytes, len(b))
 		sum = updateChecksum(sum, b[from:end])
 		s.walk(end - HeaderSize)
 	}
 	return sum
 }
 
-// seal writes the CRC of the batch's bytes into its header.
+// seal computes the CRC and stores it in the header.
 func (b Batch) seal() { binary.BigEndian.PutUint32(b[crcAt:], b.checksum()) }
 
-// headerSum is the CRC of those bytes of the header that the batch's CRC covers.
+// headerSum returns the CRC of just the header bytes that the batch's CRC covers.
 func (b Batch) headerSum() uint32 {
 	return crc32.Checksum(b[attributesAt:HeaderSize], castagnoli())
 }
 
-// resealMin is from which size on reseal does without the records.
+// resealMin is the smallest batch size for which reseal avoids reading the records.
 const resealMin = 16 << 10
 
-// reseal writes the CRC into the header of a batch whose CRC was right with
-// another header; before is what headerSum was then.
+// reseal updates the CRC after a header change. The CRC must have been valid before the change, and
+// before is the headerSum from that time.
 //
-// A CRC is linear: the CRCs of two texts of one length differ by what the bits
-// that differ, alone, contribute. Here those are in the header, so it is the
-// difference of the headers' own CRCs, moved by the length of the records.
+// A CRC is linear: the XOR of the CRCs of two equally long messages depends only on the bits that
+// differ. Only header bits differ here, so the correction is the XOR of the two header CRCs,
+// shifted by the length of the records.
 func (b Batch) reseal(before uint32) {
 	if len(b) < resealMin {
 		b.seal()
 		return
 	}
-	sum := b.CRC() ^ moved(before^b.headerSum(), len(b)-HeaderSize)
+	sum := b.CRC() ^ crcShift(before^b.headerSum(), len(b)-HeaderSize)
 	binary.BigEndian.PutUint32(b[crcAt:], sum)
 }
 
-// moved is what a CRC contributes when count zero bytes follow it: as a
-// polynomial it is multiplied by x for each bit of them. x to the power of
-// 8*count comes from the squares of x^8, so this takes a microsecond whatever
-// the count.
-func moved(sum uint32, count int) uint32 {
+// crcShift returns sum advanced over count zero bytes, that is, multiplied by x^(8*count). It
+// computes the power by repeated squaring, so it takes about a microsecond for any count.
+func crcShift(sum uint32, count int) uint32 {
 	const byOneByte = 1 << (31 - 8) // x^8
 	for power := uint32(byOneByte); count > 0; count >>= 1 {
 		if count&1 != 0 {
-			sum = multiplied(sum, power)
+			sum = crcMultiply(sum, power)
 		}
-		power = multiplied(power, power)
+		power = crcMultiply(power, power)
 	}
 	return sum
 }
 
-// multiplied is the product of two polynomials over GF(2), modulo CRC-32C's. The
-// highest bit is the coefficient of x^0, the lowest that of x^31.
-func multiplied(a, b uint32) (product uint32) {
+// crcMultiply multiplies two polynomials over GF(2), modulo the CRC-32C polynomial. The highest bit
+// is the coefficient of x^0, and the lowest is that of x^31.
+func crcMultiply(a, b uint32) (product uint32) {
 	for ; a != 0; a <<= 1 {
 		product ^= b & -(a >> 31)
 		b = b>>1 ^ crc32.Castagnoli&-(b&1) // times x

@@ -11,11 +11,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// large is a plain batch of about size bytes, of records that differ.
+// large returns an uncompressed batch of about size bytes, with varied records.
 func large(t *rapid.T, size int) Batch {
 	builder := NewBuilder()
 	value := rapid.SliceOfN(rapid.Byte(), 1, 50).Draw(t, "value")
-	repeat := rapid.IntRange(1, 2*besideBytes/len(value)).Draw(t, "repeat")
+	repeat := rapid.IntRange(1, 2*chunkBytes/len(value)).Draw(t, "repeat")
 	for i := 0; builder.Size() < size; i++ {
 		builder.Append(kafka.Timestamp(1_700_000_000_000+i%7), value[:i%len(value)],
 			bytes.Repeat(value, 1+i%repeat))
@@ -23,9 +23,9 @@ func large(t *rapid.T, size int) Batch {
 	return builder.Build()
 }
 
-// A stamp renews the CRC as if it had been computed anew, whatever the size.
-func TestAStampRenewsTheCRC(t *testing.T) {
-	if got := moved(0x12345678, 0); got != 0x12345678 {
+// For any batch size, SetMaxTimestamp gives the same CRC as a full recomputation.
+func TestResealMatchesFullCRC(t *testing.T) {
+	if got := crcShift(0x12345678, 0); got != 0x12345678 {
 		t.Errorf("moved by nothing: %x", got)
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -44,40 +44,39 @@ func TestAStampRenewsTheCRC(t *testing.T) {
 	})
 }
 
-// A survey taken beside the checksum finds what one of the whole finds, and the
-// checksum is the same, whatever the bytes and wherever the pieces end.
-func TestASurveyBesideTheChecksumIsTheSame(t *testing.T) {
-	sound := 0
+// checksumAndScan agrees with a separate checksum and scan, for any bytes and chunk boundaries.
+func TestChecksumAndScanMatchesSeparatePasses(t *testing.T) {
+	wellFormed := 0
 	rapid.Check(t, func(t *rapid.T) {
-		b := large(t, rapid.SampledFrom([]int{100, besideBytes, 3 * besideBytes}).Draw(t, "size"))
+		b := large(t, rapid.SampledFrom([]int{100, chunkBytes, 3 * chunkBytes}).Draw(t, "size"))
 		for range rapid.IntRange(0, 2).Draw(t, "changes") {
 			b[rapid.IntRange(attributesAt, len(b)-1).Draw(t, "position")] =
 				rapid.Byte().Draw(t, "byte")
 		}
-		var beside surveyor
-		beside.begin(b, b.RecordBytes())
-		if got := b.checksumBeside(&beside); got != b.checksum() {
+		var combined scanner
+		combined.begin(b, b.RecordBytes())
+		if got := b.checksumAndScan(&combined); got != b.checksum() {
 			t.Fatalf("checksum %08x, want %08x", got, b.checksum())
 		}
-		want, isSound := surveyPlainly(b)
-		if got := beside.sound(); got != isSound || beside.survey != want {
-			t.Fatalf("sound %v, %+v; want %v, %+v", got, beside.survey, isSound, want)
+		want, wantWellFormed := referenceScan(b)
+		if got := combined.wellFormed(); got != wantWellFormed || combined.scanResult != want {
+			t.Fatalf("sound %v, %+v; want %v, %+v", got, combined.scanResult, wantWellFormed, want)
 		}
-		if isSound {
-			sound++
+		if wantWellFormed {
+			wellFormed++
 		}
 	})
-	if sound == 0 {
+	if wellFormed == 0 {
 		t.Fatal("no batch was sound")
 	}
 }
 
-// surveyPlainly is a survey as it is defined: of one record after the other.
-func surveyPlainly(b Batch) (s survey, sound bool) {
-	s = survey{minTimestamp: noneSeen, maxTimestamp: kafka.NoTimestamp, dense: true, keyed: true}
+// referenceScan is a simple implementation of the scan, one record at a time.
+func referenceScan(b Batch) (s scanResult, wellFormed bool) {
+	s = scanResult{minTimestamp: noneSeen, maxTimestamp: kafka.NoTimestamp, dense: true, keyed: true}
 	rest, seen := b.RecordBytes(), int32(0)
 	for ; seen < b.RecordCount(); seen++ {
-		shape := carefulShape(rest)
+		shape := slowShape(rest)
 		if shape.size == 0 {
 			break
 		}

@@ -11,10 +11,10 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Codec is how a batch's records are compressed, as the attributes number it.
+// Codec is a compression codec, numbered as in the batch attributes.
 type Codec int8
 
-// The codecs, under Kafka's numbers.
+// Kafka's compression codecs.
 const (
 	Uncompressed Codec = 0
 	Gzip         Codec = 1
@@ -23,13 +23,13 @@ const (
 	Zstd         Codec = 4 // KIP-110
 )
 
-// ErrCodec is wrapped where a codec's number or name is not one of Kafka's.
+// ErrCodec is wrapped by errors for an unknown codec number or name.
 var ErrCodec = errors.New("unknown compression codec")
 
-// Valid reports whether c is a codec: the attributes have room for eight.
+// Valid reports whether c is a known codec. The attributes can encode eight values.
 func (c Codec) Valid() bool { return c >= Uncompressed && c <= Zstd }
 
-// String returns Kafka's name of the codec, as clients configure it.
+// String returns the codec's name in a client's compression.type.
 func (c Codec) String() string {
 	switch c {
 	case Uncompressed:
@@ -46,7 +46,8 @@ func (c Codec) String() string {
 	return fmt.Sprintf("codec-%d", int8(c))
 }
 
-// ParseCodec reads what String writes; a topic's "uncompressed" is "none".
+// ParseCodec is the inverse of String. It also accepts "uncompressed", the topic setting for
+// "none".
 func ParseCodec(name string) (Codec, error) {
 	switch name {
 	case "none", "uncompressed":
@@ -63,42 +64,40 @@ func ParseCodec(name string) (Codec, error) {
 	return 0, fmt.Errorf("%w: %q; use none, gzip, snappy, lz4 or zstd", ErrCodec, name)
 }
 
-// DefaultLevel stands for each codec's own default level. No codec of Kafka's
-// has a level 0 that means anything else. Snappy has no levels.
+// DefaultLevel selects the codec's default compression level. Level 0 has no other meaning in any
+// Kafka codec. Snappy has no levels.
 const DefaultLevel = 0
 
-// DefaultDecompressedMax bounds what a batch may decompress to where the caller knows no
-// better, in bytes: twice the longest record. It is no bound of memory, of which a window is
-// enough, but of time: a mebibyte of zstd can become eight times as much.
+// DefaultDecompressedMax is the default limit on a batch's decompressed size, in bytes: twice the
+// largest possible record. Records are read through a window, so this bounds CPU time, not memory.
+// 1 MiB of zstd can expand to eight times this limit.
 const DefaultDecompressedMax = 4 << 30
 
-// Codecs is the working memory of the codecs: what they would otherwise
-// allocate each time. The zero value is ready. It belongs to one shard, and
-// never affects what comes out: each call stands for itself.
+// Codecs holds reusable scratch memory for compression and decompression. The zero value is ready
+// to use. It belongs to one shard. Results never depend on earlier calls.
 type Codecs struct {
 	gzipReader *gzip.Reader
 	lz4Reader  *lz4.Reader
 	lz4Writer  *lz4.Writer
 	zstdReader *zstd.Decoder
-	// The writers are by level, the default of gzip at 0. A new one costs megabytes, and the topics
-	// of a shard have different levels.
+	// Writers are cached by level, with gzip's default at index 0. A new writer costs megabytes, and
+	// the topics of a shard may use different levels.
 	gzipWriters [gzip.BestCompression + 1]*gzip.Writer
 	zstdWriters [zstd.SpeedBestCompression + 1]*zstd.Encoder
-	// plain is where Validate and Outlines decompress to, chosen where a packer gathers what
-	// it compresses.
-	plain, chosen []byte
-	// kept is where records are decompressed to that get memory of their own then, and built
-	// where a Builder compresses to.
+	// plain is the decompression buffer of Validate and Outlines. pending collects a packer's input
+	// until it is compressed.
+	plain, pending []byte
+	// kept is the decompression buffer for records that are then copied for the caller to retain.
+	// built is a Builder's compression buffer.
 	kept, built []byte
 	packed      packer
-	// window is windowBytes if it is 0: tests have others.
+	// window overrides windowBytes in tests, unless it is 0.
 	window int
 }
 
-// Compress appends src to dst, compressed as Kafka's clients expect it, by a valid codec that
-// compresses. level is the codec's own, as Kafka's compression.*.level
-// number it, or DefaultLevel; levels beyond the codec's range become the
-// nearest one.
+// Compress compresses src in the format that Kafka clients expect, and appends it to dst. codec
+// must be valid and not Uncompressed. level is DefaultLevel or a value of Kafka's
+// compression.*.level, and is clamped to the codec's range.
 func (c *Codecs) Compress(dst []byte, codec Codec, level int, src []byte) []byte {
 	switch codec {
 	case Gzip:
@@ -114,15 +113,15 @@ func (c *Codecs) Compress(dst []byte, codec Codec, level int, src []byte) []byte
 	return nil
 }
 
-// DecompressAll returns what src decompresses to, at most maxBytes. Errors: ErrTooLarge,
-// ErrCorrupt, and ErrCodec for a codec that does not compress.
+// DecompressAll decompresses src to at most maxBytes. It fails with ErrTooLarge, with ErrCorrupt,
+// or with ErrCodec if codec is Uncompressed or unknown.
 func (c *Codecs) DecompressAll(codec Codec, src []byte, maxBytes int) ([]byte, error) {
 	return c.decompress(nil, codec, src, maxBytes)
 }
 
-// decompress appends what src decompresses to to dst. It never makes more than
-// maxBytes of it, whatever src claims: ErrTooLarge. ErrCorrupt means that src is
-// not what the codec writes, ErrCodec that no codec has that number.
+// decompress decompresses src and appends it to dst. It returns ErrTooLarge if the output exceeds
+// maxBytes, whatever size src declares, ErrCorrupt if src is malformed, and ErrCodec if codec is
+// Uncompressed or unknown.
 func (c *Codecs) decompress(dst []byte, codec Codec, src []byte, maxBytes int) ([]byte, error) {
 	switch codec {
 	case Gzip:

@@ -21,14 +21,13 @@ const (
 	xerialMagic      = "\x82SNAPPY\x00"
 	xerialHeaderSize = 16
 	xerialVersion    = 1
-	// xerialBlockSize is how much goes into one block before compression: the
-	// xerial library's default, which every reader has a buffer for.
+	// xerialBlockSize is the uncompressed size of a block. It is the xerial library's default, so
+	// every reader supports it.
 	xerialBlockSize = 32 << 10
 )
 
-// snappyExpansionMax bounds how much longer than its input a snappy block can
-// become: a copy of 64 bytes takes three. A longer claim is a lie, found out
-// before anything is allocated for it.
+// snappyExpansionMax bounds the compression ratio of a snappy block: a 64-byte copy takes 3 bytes.
+// A block that declares a higher ratio is rejected before anything is allocated.
 const snappyExpansionMax = 22
 
 // compressSnappy writes the xerial form.
@@ -56,18 +55,18 @@ func appendXerialBlock(dst, block []byte) []byte {
 	return dst[:lengthAt+4+len(encoded)]
 }
 
-// snappyWriter writes the xerial form of what is written to it, block by block.
+// snappyWriter compresses its input into the xerial form, one block at a time.
 type snappyWriter struct {
-	out   *appender
-	block []byte
-	begun bool
+	out         *appender
+	block       []byte
+	wroteHeader bool
 }
 
 // Write implements io.Writer. It cannot fail.
 func (w *snappyWriter) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
-		some := min(len(rest), xerialBlockSize-len(w.block))
-		w.block, rest = append(w.block, rest[:some]...), rest[some:]
+		n := min(len(rest), xerialBlockSize-len(w.block))
+		w.block, rest = append(w.block, rest[:n]...), rest[n:]
 		if len(w.block) == xerialBlockSize {
 			w.flush()
 		}
@@ -76,8 +75,8 @@ func (w *snappyWriter) Write(p []byte) (int, error) {
 }
 
 func (w *snappyWriter) flush() {
-	if !w.begun {
-		w.begun, w.out.bytes = true, appendXerialHeader(w.out.bytes)
+	if !w.wroteHeader {
+		w.wroteHeader, w.out.bytes = true, appendXerialHeader(w.out.bytes)
 	}
 	if len(w.block) > 0 {
 		w.out.bytes, w.block = appendXerialBlock(w.out.bytes, w.block), w.block[:0]
@@ -114,7 +113,7 @@ func decompressSnappy(dst, src []byte, maxBytes int) ([]byte, error) {
 	return dst, nil
 }
 
-// cutXerialBlock cuts the first block off the framed form.
+// cutXerialBlock splits off the first block of the framed form.
 func cutXerialBlock(src []byte) (block, rest []byte, err error) {
 	if len(src) < 4 {
 		return nil, nil, fmt.Errorf("%w: snappy block without a length", ErrCorrupt)
@@ -128,12 +127,12 @@ func cutXerialBlock(src []byte) (block, rest []byte, err error) {
 	return src[:length], src[length:], nil
 }
 
-// snappyReader decompresses either form block by block. A block is in memory as a whole, since
-// it may repeat any part of itself: that is snappyExpansionMax times its own size at the most.
+// snappyReader decompresses either form one block at a time. A block can refer back to any part of
+// itself, so it is held in memory whole: at most snappyExpansionMax times its compressed size.
 type snappyReader struct {
 	src    []byte
 	framed bool
-	// memory has the last block, of which rest was not read.
+	// memory holds the current decompressed block, and rest is its unread part.
 	memory, rest []byte
 }
 
@@ -168,7 +167,7 @@ func (r *snappyReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// decompressSnappyBlock appends one bare block.
+// decompressSnappyBlock decompresses one bare block and appends it to dst.
 func decompressSnappyBlock(dst, src []byte, maxBytes int) ([]byte, error) {
 	size, err := snappy.DecodedLen(src)
 	if err != nil {
@@ -189,7 +188,7 @@ func decompressSnappyBlock(dst, src []byte, maxBytes int) ([]byte, error) {
 	return dst[:len(dst)+len(decoded)], nil
 }
 
-// grow returns dst with room for n more bytes.
+// grow returns dst with capacity for n more bytes.
 func grow(dst []byte, n int) []byte {
 	if cap(dst)-len(dst) >= n {
 		return dst

@@ -11,19 +11,18 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// readStep is how much a decompressed stream's buffer grows by at first. It
-// doubles from there, so a claim in a header never decides an allocation, and
-// ends a step beyond the most that may come.
+// readStep is the initial growth of a decompression buffer. The buffer then doubles, up to one step
+// beyond the limit, so a size declared in a header never determines an allocation.
 const readStep = 16 << 10
 
-// readBounded appends all that r gives to dst, or fails with ErrTooLarge once
-// that is more than maxBytes.
+// readBounded reads r to the end and appends the data to dst. It returns ErrTooLarge once it has
+// read more than maxBytes.
 func readBounded(dst []byte, r io.Reader, maxBytes int) ([]byte, error) {
 	start := len(dst)
 	for {
 		if cap(dst)-len(dst) == 0 {
-			room := min(len(dst)+readStep, maxBytes-(len(dst)-start)+readStep)
-			grown := make([]byte, len(dst), len(dst)+room)
+			growth := min(len(dst)+readStep, maxBytes-(len(dst)-start)+readStep)
+			grown := make([]byte, len(dst), len(dst)+growth)
 			copy(grown, dst)
 			dst = grown
 		}
@@ -41,7 +40,7 @@ func readBounded(dst []byte, r io.Reader, maxBytes int) ([]byte, error) {
 	}
 }
 
-// appender collects what a compressor writes.
+// appender is an io.WriteCloser that appends to a slice.
 type appender struct{ bytes []byte }
 
 // Write appends p. It cannot fail.
@@ -71,21 +70,21 @@ func (c *Codecs) compressGzip(dst []byte, level int, src []byte) []byte {
 	return out.bytes
 }
 
-// gzipTo begins a member.
+// gzipTo returns the cached writer for level, reset to write a new member to out.
 func (c *Codecs) gzipTo(out *appender, level int) *gzip.Writer {
 	level = gzipLevel(level)
-	kept := &c.gzipWriters[max(level, 0)]
-	if *kept == nil {
+	cached := &c.gzipWriters[max(level, 0)]
+	if *cached == nil {
 		writer, err := gzip.NewWriterLevel(out, level)
 		assert.That(err == nil, "the gzip level is valid")
-		*kept = writer
+		*cached = writer
 	} else {
-		(*kept).Reset(out)
+		(*cached).Reset(out)
 	}
-	return *kept
+	return *cached
 }
 
-// decompressGzip reads one gzip member or several in a row.
+// decompressGzip reads one or more concatenated gzip members.
 func (c *Codecs) decompressGzip(dst, src []byte, maxBytes int) ([]byte, error) {
 	input := bytes.NewReader(src)
 	if c.gzipReader == nil {
@@ -97,13 +96,12 @@ func (c *Codecs) decompressGzip(dst, src []byte, maxBytes int) ([]byte, error) {
 	return readBounded(dst, c.gzipReader, maxBytes)
 }
 
-// lz4DefaultLevel is Kafka's default for compression.lz4.level, which means the
-// fast compressor; every other level means the thorough one. Source: KIP-390.
+// lz4DefaultLevel is Kafka's default for compression.lz4.level. It selects the fast compressor;
+// every other level selects the high-compression one (KIP-390).
 const lz4DefaultLevel = 9
 
-// compressLZ4 writes one LZ4 frame of independent 64 KiB blocks without
-// checksums of the content, which is what Kafka's own writer makes and the
-// least that every client's reader takes.
+// compressLZ4 writes one LZ4 frame with independent 64 KiB blocks and no content checksum. Kafka
+// writes the same format, and every client can read it.
 func (c *Codecs) compressLZ4(dst []byte, level int, src []byte) []byte {
 	out := &appender{dst}
 	w := c.lz4To(out, level)
@@ -113,7 +111,7 @@ func (c *Codecs) compressLZ4(dst []byte, level int, src []byte) []byte {
 	return out.bytes
 }
 
-// lz4To begins a frame.
+// lz4To returns the cached writer, reset to write a new frame to out.
 func (c *Codecs) lz4To(out *appender, level int) *lz4.Writer {
 	if c.lz4Writer == nil {
 		c.lz4Writer = lz4.NewWriter(out)
@@ -130,8 +128,8 @@ func (c *Codecs) lz4To(out *appender, level int) *lz4.Writer {
 	return c.lz4Writer
 }
 
-// lz4Level maps Kafka's levels, 1 to 17, to the library's: fast, and nine of
-// rising effort, which it numbers by powers of two.
+// lz4Level maps Kafka's levels, 1 to 17, to the library's: Fast and Level1 to Level9, which are
+// powers of two.
 func lz4Level(level int) lz4.CompressionLevel {
 	if level == DefaultLevel || level == lz4DefaultLevel {
 		return lz4.Fast

@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestWhatIsCompressedIsDecompressed(t *testing.T) {
+func TestCompressionRoundTrip(t *testing.T) {
 	var reused batch.Codecs
 	rapid.Check(t, func(t *rapid.T) {
 		codec, level := max(drawCodec(t), batch.Gzip), rapid.IntRange(-7, 22).Draw(t, "level")
@@ -41,9 +41,9 @@ func TestWhatIsCompressedIsDecompressed(t *testing.T) {
 	})
 }
 
-// What comes out may not depend on what the working memory did before, or a
-// restarted node would write other bytes than one that went on.
-func TestWorkingMemoryDoesNotShow(t *testing.T) {
+// Output must not depend on earlier use of Codecs, or a restart would change the bytes that a node
+// writes.
+func TestCodecsReuseDoesNotAffectOutput(t *testing.T) {
 	var reused batch.Codecs
 	for i, plain := range [][]byte{
 		bytes.Repeat([]byte("abcdefgh"), 3000), []byte("x"),
@@ -58,7 +58,7 @@ func TestWorkingMemoryDoesNotShow(t *testing.T) {
 	}
 }
 
-// otherWriters are what other clients send and this package does not write.
+// otherWriters compresses plain in formats that other clients send but this package does not write.
 func otherWriters(t testing.TB, plain []byte) map[string][]byte {
 	t.Helper()
 	must := func(err error) {
@@ -116,7 +116,7 @@ func TestOtherWritersAreRead(t *testing.T) {
 	}
 }
 
-// allocated is how many bytes f allocates.
+// allocated returns the number of bytes that f allocates.
 func allocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -125,10 +125,9 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// What little bytes may cost is bounded by the limit, whatever they claim and
-// whatever they would become.
+// The limit bounds the memory used for a decompression bomb.
 func TestBombsAreBounded(t *testing.T) {
-	const limit, most = 1 << 20, 16 << 20
+	const limit, allocatedMax = 1 << 20, 16 << 20
 	zeros := make([]byte, 64<<20)
 	var codecs batch.Codecs
 	for codec := batch.Gzip; codec <= batch.Zstd; codec++ {
@@ -138,14 +137,14 @@ func TestBombsAreBounded(t *testing.T) {
 				t.Errorf("%v: %v", codec, err)
 			}
 		})
-		if used > most {
+		if used > allocatedMax {
 			t.Errorf("%v: %d bytes became %d", codec, len(packed), used)
 		}
 	}
 }
 
-func TestClaimsAreNotBelieved(t *testing.T) {
-	const most = 10 << 20 // the LZ4 library's own buffers for blocks of 4 MiB
+func TestDeclaredSizesAreNotTrusted(t *testing.T) {
+	const allocatedMax = 10 << 20 // the LZ4 library's own buffers for blocks of 4 MiB
 	for name, claim := range map[string]struct {
 		codec  batch.Codec
 		packed []byte
@@ -165,7 +164,7 @@ func TestClaimsAreNotBelieved(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 		})
-		if used > most {
+		if used > allocatedMax {
 			t.Errorf("%s: %d bytes allocated for a claim", name, used)
 		}
 	}
@@ -239,7 +238,7 @@ func FuzzDecompress(f *testing.F) {
 }
 
 // Topics with different levels share a shard's codecs.
-func TestLevelsByTurnsMakeNoNewWriters(t *testing.T) {
+func TestAlternatingLevelsReuseWriters(t *testing.T) {
 	src, dst := bytes.Repeat([]byte("a record "), 100), make([]byte, 0, 1000)
 	for _, codec := range []batch.Codec{batch.Gzip, batch.Zstd} {
 		var codecs batch.Codecs

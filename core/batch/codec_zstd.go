@@ -10,16 +10,15 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// zstdWindowMax is the largest window a frame may ask for, in bytes: what
-// libzstd takes by default, since a Java producer at level 22 asks for it even
-// in a small batch. Decoding a whole buffer needs no window's memory.
+// zstdWindowMax is the largest window that a frame may declare, in bytes. It is libzstd's default
+// limit, which a Java producer at level 22 declares even for a small batch. Decoding a whole buffer
+// does not allocate the window.
 const zstdWindowMax = 128 << 20
 
 // zstdDefaultLevel is Kafka's default for compression.zstd.level. Source: KIP-390.
 const zstdDefaultLevel = 3
 
-// zstdBlockMax is the most that one block of a frame makes, in bytes.
-// Source: RFC 8878, 3.1.1.2.4.
+// zstdBlockMax is the maximum decompressed size of a block, in bytes (RFC 8878, 3.1.1.2.4).
 const zstdBlockMax = 128 << 10
 
 // compressZstd writes one zstd frame without a checksum: the batch has its own.
@@ -27,7 +26,7 @@ func (c *Codecs) compressZstd(dst []byte, level int, src []byte) []byte {
 	return c.zstdEncoder(level).EncodeAll(src, dst)
 }
 
-// zstdEncoder is an encoder of a level.
+// zstdEncoder returns the cached encoder for level.
 func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 	if level == DefaultLevel {
 		level = zstdDefaultLevel
@@ -35,7 +34,7 @@ func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 	effort := zstd.EncoderLevelFromZstd(level)
 	if c.zstdWriters[effort] == nil {
 		writer, err := zstd.NewWriter(nil,
-			zstd.WithEncoderConcurrency(1), // no goroutine of the library's
+			zstd.WithEncoderConcurrency(1), // start no goroutines
 			zstd.WithEncoderLevel(effort),
 			zstd.WithEncoderCRC(false),
 			zstd.WithLowerEncoderMem(true),
@@ -46,47 +45,46 @@ func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 	return c.zstdWriters[effort]
 }
 
-// streamZstd decompresses zstd frames on the way. The library then has the frame's window in
-// memory, which is zstdWindowMax at the most, and is not kept.
+// streamZstd returns a streaming decoder for src. The decoder allocates the frame's window, up to
+// zstdWindowMax, so it is not cached.
 func streamZstd(src []byte) io.Reader {
 	reader, err := zstd.NewReader(bytes.NewReader(src),
-		zstd.WithDecoderConcurrency(1), // no goroutine of the library's
+		zstd.WithDecoderConcurrency(1), // start no goroutines
 		zstd.WithDecoderLowmem(true),
 		zstd.WithDecoderMaxWindow(zstdWindowMax))
 	assert.That(err == nil, "the zstd reader options are valid")
 	return reader
 }
 
-// decompressZstd reads zstd frames, with or without a content size. The room for
-// them is made beforehand, and the library goes no further. Where the frames
-// might, and need not, make more than maxBytes, and then cannot be decoded into
-// that, the answer is ErrTooLarge.
+// decompressZstd reads zstd frames, with or without a content size. It allocates the output first,
+// and the library cannot exceed that capacity. If the frames' upper bound exceeds maxBytes, any
+// decoding failure is reported as ErrTooLarge.
 func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	if c.zstdReader == nil {
 		reader, err := zstd.NewReader(nil,
-			zstd.WithDecoderConcurrency(1), // no goroutine of the library's
+			zstd.WithDecoderConcurrency(1), // start no goroutines
 			zstd.WithDecoderLowmem(true),
 			zstd.WithDecoderMaxWindow(zstdWindowMax),
 			zstd.WithDecodeAllCapLimit(true))
 		assert.That(err == nil, "the zstd reader options are valid")
 		c.zstdReader = reader
 	}
-	most, err := zstdMost(src)
+	bound, err := zstdSizeBound(src)
 	if err != nil {
 		return dst, err
 	}
-	room := min(most, maxBytes)
-	dst = grow(dst, room)
+	capacity := min(bound, maxBytes)
+	dst = grow(dst, capacity)
 	start := len(dst)
-	out, err := c.zstdReader.DecodeAll(src, dst[start:start:start+room])
+	out, err := c.zstdReader.DecodeAll(src, dst[start:start:start+capacity])
 	switch {
-	case err == nil && len(out) <= room:
+	case err == nil && len(out) <= capacity:
 		if len(out) > 0 && &out[0] != &dst[:start+1][start] {
-			// The library found its own room after all.
+			// The library allocated its own buffer anyway.
 			copy(dst[start:start+len(out)], out)
 		}
 		return dst[:start+len(out)], nil
-	case most > maxBytes:
+	case bound > maxBytes:
 		return dst, ErrTooLarge
 	case err == nil:
 		return dst, fmt.Errorf("%w: zstd frames decompress to more than their declared size", ErrCorrupt)
@@ -94,16 +92,19 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	return dst, fmt.Errorf("%w: %w", ErrCorrupt, err)
 }
 
-// zstdMost is the most that the frames in src can decompress to, by the headers
-// of their blocks:
+// zstdSizeBound returns an upper bound on the decompressed size of src, from its block headers:
 //
 //	23                3 2     1    0
 //	+------------------+------+------+
-//	|       size       | type | last |   three bytes, the lowest first
+//	|       size       | type | last |   3 bytes, little-endian
 //	+------------------+------+------+
-//	type 0 raw: size bytes follow and come out; 1 repeated: one follows, size
-//	come out; 2 compressed: size follow, 128 KiB come out at most; 3 is not used
-func zstdMost(src []byte) (int, error) {
+//
+//	type          stored bytes  decompressed bytes
+//	0 raw         size          size
+//	1 RLE         1             size
+//	2 compressed  size          at most 128 KiB
+//	3 reserved
+func zstdSizeBound(src []byte) (int, error) {
 	total := 0
 	for len(src) > 0 {
 		var frame zstd.Header
@@ -136,7 +137,7 @@ func zstdMost(src []byte) (int, error) {
 	return total, nil
 }
 
-// zstdBlocks adds up the blocks of one frame, and returns what is behind them.
+// zstdBlocks returns the size bound of one frame's blocks, and the bytes after them.
 func zstdBlocks(b []byte) (size int, rest []byte, ok bool) {
 	for last := false; !last; {
 		if len(b) < 3 {
@@ -146,20 +147,20 @@ func zstdBlocks(b []byte) (size int, rest []byte, ok bool) {
 		b = b[3:]
 		last = head&1 != 0
 		kind, stored := head>>1&3, head>>3
-		made := stored
+		decoded := stored
 		switch kind {
 		case 1:
 			stored = 1
 		case 2:
-			made = zstdBlockMax
+			decoded = zstdBlockMax
 		case 3:
 			return 0, nil, false
 		}
-		if made > zstdBlockMax || stored > len(b) {
+		if decoded > zstdBlockMax || stored > len(b) {
 			return 0, nil, false
 		}
 		b = b[stored:]
-		size += made
+		size += decoded
 	}
 	return size, b, true
 }

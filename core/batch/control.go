@@ -7,15 +7,14 @@ import (
 	"odradek/core/kafka"
 )
 
-// ControlType says what a control record tells. Sources: KIP-98, KIP-595,
-// KIP-630, KIP-853.
+// ControlType is the type of a control record (KIP-98, KIP-595, KIP-630, KIP-853).
 type ControlType int16
 
-// The control records there are.
+// Control record types.
 const (
-	// Abort ends a producer's transaction: its records are to be skipped.
+	// Abort marks the end of an aborted transaction.
 	Abort ControlType = 0
-	// Commit ends a producer's transaction: its records count.
+	// Commit marks the end of a committed transaction.
 	Commit ControlType = 1
 	// LeaderChange opens a leader's epoch in the metadata log.
 	LeaderChange ControlType = 2
@@ -23,27 +22,26 @@ const (
 	SnapshotHeader ControlType = 3
 	// SnapshotFooter is the last record of a metadata snapshot.
 	SnapshotFooter ControlType = 4
-	// KRaftVersion tells the finalized kraft.version.
+	// KRaftVersion records the finalized kraft.version.
 	KRaftVersion ControlType = 5
-	// KRaftVoters tells the set of voters.
+	// KRaftVoters records the voter set.
 	KRaftVoters ControlType = 6
 )
 
-// controlKeySize is the size of a control record's key as this version writes
-// it: version int16, type int16. A longer key is a later version's, and is read.
+// controlKeySize is the size of a control record's key: version int16, type int16. Longer keys,
+// from later versions, are accepted.
 const controlKeySize = 4
 
-// AppendControl adds a control record. The value is the message that the type
-// calls for, EndMarker's for Abort and Commit, one of Kafka's schemas for the
-// others. The builder must be told Control, too.
+// AppendControl adds a control record. value is an EndMarker for Abort and Commit, and the
+// corresponding Kafka message for other types. The caller must also call Control.
 func (b *Builder) AppendControl(timestamp kafka.Timestamp, kind ControlType, value []byte) {
 	key := make([]byte, controlKeySize)
 	binary.BigEndian.PutUint16(key[2:], uint16(kind))
 	b.Append(timestamp, key, value)
 }
 
-// ReadControl returns the type that a control record's key names. Types beyond
-// those known here are returned as they are: readers skip them.
+// ReadControl returns the type in a control record's key. Unknown types are not an error; readers
+// skip them.
 func ReadControl(r Record) (ControlType, error) {
 	if len(r.Key) < controlKeySize {
 		return 0, fmt.Errorf("%w: control record key has only %d bytes", ErrCorrupt, len(r.Key))
@@ -54,27 +52,27 @@ func ReadControl(r Record) (ControlType, error) {
 	return ControlType(binary.BigEndian.Uint16(r.Key[2:])), nil
 }
 
-// EndMarker is the value of Abort and Commit.
+// EndMarker is the value of a transaction marker (Abort or Commit).
 //
 //	version           int16  0
 //	coordinatorEpoch  int32
 type EndMarker struct {
-	// CoordinatorEpoch is the leader epoch of the transaction coordinator's
-	// partition; an older coordinator's marker is refused.
+	// CoordinatorEpoch is the leader epoch of the transaction coordinator's partition. A marker from
+	// an older coordinator is rejected.
 	CoordinatorEpoch kafka.LeaderEpoch
 }
 
 // endMarkerSize is the size of an EndMarker's value.
 const endMarkerSize = 6
 
-// Append writes the marker's value.
+// Append appends the encoded marker to dst.
 func (m EndMarker) Append(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, 0)
 	return binary.BigEndian.AppendUint32(dst, uint32(m.CoordinatorEpoch))
 }
 
-// ReadEndMarker reads the value of a control record of type Abort or Commit. A
-// later version may be longer; what is known of it comes first.
+// ReadEndMarker decodes the value of an Abort or Commit record. It ignores trailing fields from
+// later versions.
 func ReadEndMarker(r Record) (EndMarker, error) {
 	if len(r.Value) < endMarkerSize {
 		return EndMarker{}, fmt.Errorf("%w: transaction marker has only %d bytes", ErrCorrupt,
@@ -87,8 +85,8 @@ func ReadEndMarker(r Record) (EndMarker, error) {
 	return EndMarker{CoordinatorEpoch: epoch}, nil
 }
 
-// ReadEnd reads a batch that ends a transaction; ok is false for any other. One without its
-// record is what compaction has left of an end marker, and ends nothing.
+// ReadEnd decodes a transaction marker batch. ok is false for any other batch, including a marker
+// batch that compaction has emptied.
 func ReadEnd(b Batch) (m EndMarker, kind ControlType, ok bool) {
 	if !b.IsControl() || b.RecordCount() == 0 {
 		return m, kind, false
@@ -105,8 +103,8 @@ func ReadEnd(b Batch) (m EndMarker, kind ControlType, ok bool) {
 	return m, kind, err == nil
 }
 
-// BuildEndMarker makes the batch that ends a producer's transaction: one
-// record, transactional, of the producer's, and without a sequence.
+// BuildEndMarker builds a transaction marker: a transactional control batch with one record, the
+// producer's ID and epoch, and no sequence number.
 func BuildEndMarker(
 	kind ControlType, m EndMarker,
 	id kafka.ProducerID, epoch kafka.ProducerEpoch, timestamp kafka.Timestamp,

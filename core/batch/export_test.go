@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Decompress is decompress with an error that says what could not be.
+// Decompress calls decompress and adds context to its error.
 func (c *Codecs) Decompress(dst []byte, codec Codec, src []byte, maxBytes int) ([]byte, error) {
 	out, err := c.decompress(dst, codec, src, maxBytes)
 	if err != nil {
@@ -15,28 +15,27 @@ func (c *Codecs) Decompress(dst []byte, codec Codec, src []byte, maxBytes int) (
 	return out, nil
 }
 
-// Compress is Codecs.Compress without working memory to reuse.
+// Compress calls Codecs.Compress with new scratch memory.
 func Compress(codec Codec, level int, src []byte) []byte {
 	return new(Codecs).Compress(nil, codec, level, src)
 }
 
-// Decompress is Codecs.Decompress without working memory to reuse.
+// Decompress calls Codecs.Decompress with new scratch memory.
 func Decompress(codec Codec, src []byte, maxBytes int) ([]byte, error) {
 	return new(Codecs).Decompress(nil, codec, src, maxBytes)
 }
 
-// Kafka's defaults of what Rules takes from a topic's configuration.
+// Kafka's defaults for the topic settings in Rules.
 const (
-	// DefaultMaxMessageBytes is 1 MiB of records and the twelve bytes before.
+	// DefaultMaxMessageBytes is 1 MiB plus the 12-byte prefix.
 	DefaultMaxMessageBytes = 1<<20 + PrefixSize
-	// DefaultBeforeMaxMs lets records be as old as they like.
+	// DefaultBeforeMaxMs allows records of any age.
 	DefaultBeforeMaxMs = 1<<63 - 1
 	// DefaultAfterMaxMs is an hour. Source: KIP-937.
 	DefaultAfterMaxMs = 60 * 60 * 1000
 )
 
-// DefaultRules are Kafka's for a topic without configuration, at a time and for
-// the newest request.
+// DefaultRules returns Kafka's default rules at time now, for a Produce version that allows zstd.
 func DefaultRules(now kafka.Timestamp) Rules {
 	return Rules{
 		Now:             now,

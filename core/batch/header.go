@@ -7,8 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// header is what a batch's first 61 bytes say, but for the length and the
-// checksum, which follow from the rest.
+// header is a decoded batch header, without the length and CRC, which assemble computes.
 type header struct {
 	baseOffset      kafka.Offset
 	leaderEpoch     kafka.LeaderEpoch
@@ -22,7 +21,6 @@ type header struct {
 	recordCount     int32
 }
 
-// header reads the batch's header.
 func (b Batch) header() header {
 	return header{
 		baseOffset:      b.BaseOffset(),
@@ -38,9 +36,8 @@ func (b Batch) header() header {
 	}
 }
 
-// assemble makes a batch of a header and records that are already compressed as
-// the header's attributes say. bytes has HeaderSize bytes of room, then the
-// records.
+// assemble writes h into the first HeaderSize bytes of bytes, and returns the sealed batch. The
+// records that follow must already be compressed with h's codec.
 func assemble(h header, bytes []byte) Batch {
 	assert.That(len(bytes)-HeaderSize <= recordsMax, "a batch's length fits its length field")
 	b := Batch(bytes)

@@ -8,25 +8,25 @@ import (
 	"odradek/core/kafka"
 )
 
-// recordErrorsMax bounds the records that an answer names: a batch can hold
-// records of seven bytes, and each error takes a hundred in the answer.
+// recordErrorsMax limits the record errors in a response. A record can be as small as 7 bytes,
+// while its error takes about 100.
 const recordErrorsMax = 1000
 
-// errorsShown is how many record errors are repeated in the answer's message.
+// errorsShown is the number of record errors quoted in the response's error message.
 const errorsShown = 3
 
-// plainKeptMax bounds the memory for decompressed records that is kept for the
-// next batch: a window, and the step by which it was seen to be full.
+// plainKeptMax is the largest decompression buffer kept for reuse: one window, plus the step that
+// detects an overflow.
 const plainKeptMax = windowBytes + readStep
 
-// rebuildAtOnceMax is up to how many bytes of records are compressed anew with AtOnce:
-// some milliseconds of gzip.
+// rebuildAtOnceMax is the most record bytes that are recompressed under Rules.AtOnce. It takes gzip
+// a few milliseconds.
 const rebuildAtOnceMax = 256 << 10
 
-// judge finishes Validate for a batch whose header is right: it looks at the records, and
-// compresses them anew if target is another codec. Of records that are plain the survey was
-// taken.
-func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
+// validateRecords finishes Validate for a batch with a valid header. It checks the records, and
+// rebuilds the batch if target is a different codec or the offsets have gaps. For an uncompressed
+// batch, s must already have scanned the records.
+func (v *Verdict) validateRecords(b Batch, s *scanner, target Codec, r *Rules) {
 	size := int64(len(b.RecordBytes()))
 	if b.Codec() != Uncompressed {
 		p := r.Codecs.open(b, false, r.DecompressedMax)
@@ -35,10 +35,10 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 			return
 		}
 		s.begin(b, p.window)
-		s.through(&p)
-		size = p.passed
+		s.scanAll(&p)
+		size = p.consumed
 		if p.err != nil {
-			v.refuse(p.fault())
+			v.reject(p.fault())
 			if v.Error == kafka.ErrMessageTooLarge {
 				v.Message = fmt.Sprintf("The decompressed records exceed the limit of %d bytes",
 					r.DecompressedMax)
@@ -46,11 +46,11 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 			return
 		}
 	}
-	if !s.sound() {
-		v.refuse(fault{kafka.ErrInvalidRecord, "the records do not match the batch header"})
+	if !s.wellFormed() {
+		v.reject(fault{kafka.ErrInvalidRecord, "the records do not match the batch header"})
 		return
 	}
-	if s.suspicious(b, r) && v.refuseRecords(b, r) {
+	if s.mayBreakRules(b, r) && v.rejectInvalidRecords(b, r) {
 		return
 	}
 	if s.dense && target == b.Codec() {
@@ -64,9 +64,9 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 		v.Deferred = true
 		return
 	}
-	rebuilt := r.Codecs.rebuild(b, size, &s.survey, target, r)
+	rebuilt := r.Codecs.rebuild(b, size, &s.scanResult, target, r)
 	if rebuilt == nil {
-		v.refuse(fault{kafka.ErrMessageTooLarge,
+		v.reject(fault{kafka.ErrMessageTooLarge,
 			"the batch is larger than max.message.bytes after recompression"})
 		v.Message = fmt.Sprintf("The batch is larger than the topic's max.message.bytes (%d) "+
 			"with its compression.type (%v)", r.MaxMessageBytes, r.Compression)
@@ -76,7 +76,7 @@ func (v *Verdict) judge(b Batch, s *surveyor, target Codec, r *Rules) {
 	v.Rebuilt = true
 }
 
-// fault is what a batch is refused for whose records do not decompress.
+// fault returns the rejection for records that failed to decompress.
 func (p *plain) fault() fault {
 	if errors.Is(p.err, ErrTooLarge) {
 		return fault{kafka.ErrMessageTooLarge, "the decompressed records are too large"}
@@ -84,41 +84,40 @@ func (p *plain) fault() fault {
 	return fault{kafka.ErrInvalidRecord, "the records cannot be decompressed"}
 }
 
-// suspicious reports whether some record may be against the rules, so that each
-// has to be looked at for itself.
-func (s *survey) suspicious(b Batch, r *Rules) bool {
+// mayBreakRules reports whether any record may break the rules, in which case each must be checked.
+func (s *scanResult) mayBreakRules(b Batch, r *Rules) bool {
 	if r.CompactedTopic && !s.keyed || b.TimestampType() == LogAppendTime {
 		return true
 	}
 	return r.TimestampType == CreateTime &&
-		(r.refusesTimestamp(s.minTimestamp) || r.refusesTimestamp(s.maxTimestamp))
+		(r.timestampOutOfRange(s.minTimestamp) || r.timestampOutOfRange(s.maxTimestamp))
 }
 
-// refuseRecords looks at each record, and refuses the batch if one is against
-// the rules. They have been surveyed, so that they are known to be sound.
-func (v *Verdict) refuseRecords(b Batch, r *Rules) (refused bool) {
+// rejectInvalidRecords checks each record, and rejects the batch if any breaks the rules. The scan
+// must have found the records well-formed.
+func (v *Verdict) rejectInvalidRecords(b Batch, r *Rules) (rejected bool) {
 	var found []RecordError
 	code, total := kafka.None, 0
 	records := r.Codecs.open(b, false, r.DecompressedMax)
 	for i := range b.RecordCount() {
 		record, keyBytes, valueBytes := records.lengths()
-		wrong := judgeRecord(b, &record, r)
-		if wrong == noFault {
+		violation := checkRecord(b, &record, r)
+		if violation == noFault {
 			continue
 		}
 		if total++; total <= recordErrorsMax {
 			lengths := [2]int32{keyBytes, valueBytes}
-			found = append(found, RecordError{i, wrong.message(b, &record, lengths, r)})
+			found = append(found, RecordError{i, violation.message(b, &record, lengths, r)})
 		}
-		// One wrong timestamp decides what the batch is refused for.
+		// INVALID_TIMESTAMP takes precedence over other errors.
 		if code != kafka.ErrInvalidTimestamp {
-			code = wrong.code()
+			code = violation.code()
 		}
 	}
 	if code == kafka.None {
 		return false
 	}
-	v.refuse(fault{code, "some records fail the topic's validation"})
+	v.reject(fault{code, "some records fail the topic's validation"})
 	v.RecordErrors = found
 	v.Message = "One or more records have been rejected due to invalid timestamp"
 	if code == kafka.ErrInvalidRecord {
@@ -127,7 +126,7 @@ func (v *Verdict) refuseRecords(b Batch, r *Rules) (refused bool) {
 	return true
 }
 
-// recordFault is what a record can be refused for.
+// recordFault is a reason to reject a record.
 type recordFault int8
 
 const (
@@ -144,27 +143,26 @@ func (f recordFault) code() kafka.ErrorCode {
 	return kafka.ErrInvalidTimestamp
 }
 
-// judgeRecord finds the first fault of a record.
-func judgeRecord(b Batch, record *shape, r *Rules) recordFault {
+// checkRecord returns the first rule that a record breaks, or noFault.
+func checkRecord(b Batch, record *shape, r *Rules) recordFault {
 	switch {
 	case r.CompactedTopic && !record.keyed:
 		return noKey
 	case b.TimestampType() == LogAppendTime:
 		return markedLogAppendTime
-	case r.TimestampType == CreateTime && r.refusesTimestamp(timestampAt(b, record)):
+	case r.TimestampType == CreateTime && r.timestampOutOfRange(timestampAt(b, record)):
 		return timestampOutOfBounds
 	}
 	return noFault
 }
 
-// timestampAt is what a record's timestamp reads as.
+// timestampAt returns a record's absolute timestamp.
 func timestampAt(b Batch, s *shape) kafka.Timestamp {
 	return b.Timestamp(Record{TimestampDelta: s.timestampDelta})
 }
 
-// message tells the client of the fault in Kafka's words, which some clients
-// show to their users and some tools look for. lengths are those of the record's key and
-// value, -1 for null.
+// message returns Kafka's error message for the fault, which some clients display and some tools
+// match. lengths holds the key and value lengths, -1 for null.
 func (f recordFault) message(b Batch, record *shape, lengths [2]int32, r *Rules) string {
 	timestamp := timestampAt(b, record)
 	switch f {
@@ -172,8 +170,8 @@ func (f recordFault) message(b Batch, record *shape, lengths [2]int32, r *Rules)
 		return "Compacted topic cannot accept message without key in topic partition " +
 			r.Partition
 	case markedLogAppendTime:
-		// Kafka names the class that it reads records with: another one where it
-		// skips keys and values, which has -1 for null.
+		// Kafka's message includes the record's class. It uses PartialDefaultRecord when it skips keys
+		// and values, and that class prints -1 for null.
 		class, least := "DefaultRecord", int32(0)
 		if b.Codec() != Uncompressed && r.Compression.target(b.Codec()) == b.Codec() {
 			class, least = "PartialDefaultRecord", -1
@@ -188,7 +186,7 @@ func (f recordFault) message(b Batch, record *shape, lengths [2]int32, r *Rules)
 		int64(r.Now)-r.BeforeMaxMs, int64(r.Now)+r.AfterMaxMs)
 }
 
-// summary is the message for the batch as a whole, in Kafka's words.
+// summary returns Kafka's error message for the whole batch.
 func summary(found []RecordError, total int) string {
 	shown := make([]string, 0, errorsShown)
 	for _, e := range found[:min(len(found), errorsShown)] {

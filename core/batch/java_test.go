@@ -14,8 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// javaBatches reads what Kafka's own classes built; testdata/KafkaOracle.java
-// says how.
+// javaBatches loads the batches that testdata/KafkaOracle.java built with Kafka's classes.
 func javaBatches(t *testing.T) (names []string, batches []batch.Batch) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/java.txt")
@@ -40,7 +39,7 @@ func javaBatches(t *testing.T) (names []string, batches []batch.Batch) {
 	return names, batches
 }
 
-// javaBatch is the one of a name.
+// javaBatch returns the Java-built batch with the given name.
 func javaBatch(t *testing.T, name string) batch.Batch {
 	t.Helper()
 	names, batches := javaBatches(t)
@@ -53,7 +52,7 @@ func javaBatch(t *testing.T, name string) batch.Batch {
 	return nil
 }
 
-// javaEntries are the records that KafkaOracle.java puts into batches.
+// javaEntries returns the records that KafkaOracle.java puts into batches.
 func javaEntries() []entry {
 	entries := []entry{
 		{1700000000000, batch.Record{Key: []byte("key"), Value: []byte("value")}},
@@ -68,7 +67,7 @@ func javaEntries() []entry {
 	return entries
 }
 
-// summaryOf is all of a batch's header, as text.
+// summaryOf formats a batch's header.
 func summaryOf(b batch.Batch) string {
 	return fmt.Sprintf("%d..%d next %d epoch %d %v appended %v transactional %v control %v "+
 		"horizon %v time %d..%d producer %d/%d sequence %d..%d count %d",
@@ -107,8 +106,8 @@ const (
 	seven = "producer 4711/3 sequence 7..10"
 )
 
-// A plain batch has only one form, so it is the same byte by byte.
-func TestPlainBatchesAreWhatJavaBuilds(t *testing.T) {
+// An uncompressed batch has only one encoding, so the bytes must be identical.
+func TestUncompressedBatchesMatchJava(t *testing.T) {
 	for name, builder := range map[string]*batch.Builder{
 		"none":               batch.NewBuilder(),
 		"none idempotent":    batch.NewBuilder().Producer(4711, 3, 1<<31-2),
@@ -145,7 +144,7 @@ func TestLogAppendTimeIsStampedAsJavaDoes(t *testing.T) {
 	}
 }
 
-func TestControlBatchesAreWhatJavaBuilds(t *testing.T) {
+func TestControlBatchesMatchJava(t *testing.T) {
 	const now = kafka.Timestamp(1700000000000)
 	marker := batch.EndMarker{CoordinatorEpoch: 77}
 	kinds := map[string]batch.ControlType{"ABORT": batch.Abort, "COMMIT": batch.Commit}

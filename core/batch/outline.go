@@ -5,22 +5,22 @@ import (
 	"fmt"
 )
 
-// Outline is what is to be known of a record to decide whether it stays: where it is, its
-// key, and whether it has a value.
+// Outline holds the parts of a record that compaction needs: its position, its key and whether it
+// is a tombstone.
 type Outline struct {
-	// Key aliases what the Outlines walk on; nil is null. Of a key beyond keyBytesMax it is
-	// the first bytes and a digest of all: equal where the keys are.
+	// Key aliases the iterator's buffer, and is nil for a null key. A key longer than keyBytesMax is
+	// replaced by its prefix and a digest, which preserves equality.
 	Key []byte
 	// OffsetDelta and TimestampDelta are as in Record.
 	TimestampDelta int64
 	OffsetDelta    int32
 	// Tombstone is set if the value is null.
 	Tombstone bool
-	// from and to say where the record is among the plain bytes.
+	// from and to are the record's byte range in the uncompressed records.
 	from, to int64
 }
 
-// Outlines walks the outlines of one batch's records, some at a time:
+// Outlines iterates over the outlines of a batch's records, a block at a time:
 //
 //	outlines := b.Outlines(codecs, batch.DefaultDecompressedMax)
 //	for some := outlines.Next(block[:]); len(some) > 0; some = outlines.Next(block[:]) {
@@ -28,20 +28,19 @@ type Outline struct {
 //	}
 //	if err := outlines.Err(); err != nil { ...
 //
-// It reads some ten bytes of a record, and neither its value nor its headers.
+// It reads about 10 bytes per record, and skips values and headers.
 type Outlines struct {
 	plain plain
-	// at is how much of the window belongs to the last block.
+	// at is the number of window bytes that the previous block covers.
 	at   int
 	left int32
 	err  error
-	// all are the records if the window has them all, else nil.
+	// all holds the records if they all fit in the window, and is nil otherwise.
 	all []byte
 }
 
-// Outlines starts a walk. Compressed records are decompressed into the codecs' memory, to
-// decompressedMax bytes at the most: the walk, and what it yields, lasts until that is used
-// for something else.
+// Outlines returns an iterator over the batch's outlines. It decompresses at most decompressedMax
+// bytes into codecs, so the iterator and its results are valid only until codecs is next used.
 func (b Batch) Outlines(codecs *Codecs, decompressedMax int) Outlines {
 	o := Outlines{left: b.RecordCount()}
 	if o.left == 0 {
@@ -61,12 +60,11 @@ func (b Batch) Outlines(codecs *Codecs, decompressedMax int) Outlines {
 	return o
 }
 
-// Next fills block with the outlines of the next records, and returns the part of it that
-// it has filled: none at the end, and where something is not a record: see Err. They are
-// valid until the next call.
+// Next fills block with the next outlines and returns the filled part, which is valid until the
+// next call. The result is empty at the end or after an error; see Err.
 func (o *Outlines) Next(block []Outline) []Outline {
 	p := &o.plain
-	p.pass(o.at)
+	p.consume(o.at)
 	o.at = 0
 	n := 0
 	for ; n < len(block) && o.left > 0; n++ {
@@ -80,33 +78,32 @@ func (o *Outlines) Next(block []Outline) []Outline {
 			}
 			return block[:n]
 		}
-		block[n].from = p.passed + int64(o.at)
+		block[n].from = p.consumed + int64(o.at)
 		o.at += size
-		block[n].to = p.passed + int64(o.at)
+		block[n].to = p.consumed + int64(o.at)
 		o.left--
 	}
-	if n == 0 && o.err == nil && (o.left < 0 || p.have(1) || p.err != nil) {
+	if n == 0 && o.err == nil && (o.left < 0 || p.ensure(1) || p.err != nil) {
 		o.fail("trailing bytes")
 	}
 	return block[:n]
 }
 
-// fail ends the walk.
-func (o *Outlines) fail(what string) {
+// fail stops the iteration with an error.
+func (o *Outlines) fail(problem string) {
 	o.left = 0
 	if o.err = o.plain.err; o.err == nil {
-		o.err = fmt.Errorf("%w: %w: %s at %d", ErrCorrupt, errRecord, what, o.plain.passed)
+		o.err = fmt.Errorf("%w: %w: %s at %d", ErrCorrupt, errRecord, problem, o.plain.consumed)
 	}
 }
 
-// keyBytesMax is up to which length an outline has the key itself, in bytes. A key may be as
-// long as all the records, which need not be in memory at once.
+// keyBytesMax is the longest key that an outline holds in full, in bytes. A key can be as large as
+// the whole decompressed batch, which may not fit in memory.
 const keyBytesMax = 64 << 10
 
-// readLong reads and passes the next record, of which not all may be in the window. Its key
-// has memory of its own.
+// readLong consumes the next record, which may extend beyond the window. It copies the key.
 func (o *Outline) readLong(p *plain) bool {
-	o.from = p.passed
+	o.from = p.consumed
 	c, ok := p.body()
 	if !ok {
 		return false
@@ -118,26 +115,26 @@ func (o *Outline) readLong(p *plain) bool {
 		o.Key = c.longKey(int(length))
 	}
 	o.Tombstone = c.skip() < 0
-	c.bad = c.bad || c.size() == 0 // the headers' number follows
+	c.bad = c.bad || c.size() == 0 // the header count must follow
 	c.skipBytes(c.size())
-	c.leave()
-	o.to = p.passed
+	c.commit()
+	o.to = p.consumed
 	return !c.bad
 }
 
-// longKey reads a key of so many bytes, of which not all may be in the window.
+// longKey reads a key of the given length, which may extend beyond the window.
 func (c *cursor) longKey(length int) []byte {
 	key, digest := []byte{}, sha256.New()
 	for left := length; left > 0 && !c.bad; {
 		if len(c.b) == 0 && c.rest > 0 {
 			c.refill()
 		}
-		some := c.b[:min(left, len(c.b))]
-		c.bad = c.bad || len(some) == 0
-		c.b, left = c.b[len(some):], left-len(some)
-		key = append(key, some[:min(len(some), keyBytesMax-len(key))]...)
+		chunk := c.b[:min(left, len(c.b))]
+		c.bad = c.bad || len(chunk) == 0
+		c.b, left = c.b[len(chunk):], left-len(chunk)
+		key = append(key, chunk[:min(len(chunk), keyBytesMax-len(key))]...)
 		if length > keyBytesMax {
-			digest.Write(some)
+			digest.Write(chunk)
 		}
 	}
 	if length > keyBytesMax {
@@ -146,18 +143,19 @@ func (c *cursor) longKey(length int) []byte {
 	return key
 }
 
-// Err says why the walk ended early, or is nil: it wraps ErrCorrupt, ErrTooLarge or ErrCodec.
+// Err returns the error that stopped the iteration, if any. It wraps ErrCorrupt, ErrTooLarge or
+// ErrCodec.
 func (o *Outlines) Err() error { return o.err }
 
-// read reads the outline of the first record of b, and returns the record's size: 0 if that
-// is none.
+// read parses the first record in b and returns its size, or 0 if it is malformed or needs
+// readLong.
 func (o *Outline) read(b []byte) (size int) {
 	length, n := varint32(b)
 	end := n + int(length)
 	if n == 0 || length < recordMin-1 || end > len(b) {
 		return 0
 	}
-	body := b[n+1 : end] // behind the attributes
+	body := b[n+1 : end] // skip the attributes
 	timestamp, n := varint64(body)
 	if n == 0 {
 		return 0
@@ -170,14 +168,14 @@ func (o *Outline) read(b []byte) (size int) {
 	body = body[n:]
 	key, n := varint32(body)
 	if n == 0 || int(key) > min(len(body)-n, keyBytesMax) {
-		return 0 // or readLong's
+		return 0 // malformed, or a long key
 	}
 	o.Key, body = nil, body[n:]
 	if key >= 0 {
 		o.Key, body = body[:key:key], body[key:]
 	}
 	value, n := varint32(body)
-	if n == 0 || n+int(max(value, 0)) >= len(body) { // the headers' number follows
+	if n == 0 || n+int(max(value, 0)) >= len(body) { // the header count must follow
 		return 0
 	}
 	o.TimestampDelta, o.OffsetDelta, o.Tombstone = timestamp, offset, value < 0

@@ -6,25 +6,23 @@ import (
 	"odradek/core/assert"
 )
 
-// packer makes the records of a batch out of plain bytes: few are gathered and compressed
-// together, many on the way, so that no more than the result is in memory.
+// packer compresses the records of a new batch. It buffers a small input and compresses it in one
+// call. It streams a large input, so that only the output is held in memory.
 type packer struct {
 	codecs *Codecs
 	codec  Codec
 	level  int
-	// out has the header's room, then what came out; it is longer than bytesMax if that is
-	// too much, and then not whole.
+	// out holds space for the header, then the output. If it exceeds bytesMax, it is incomplete.
 	out      appender
 	bytesMax int
-	// stream compresses on the way to out; nil: the bytes are gathered in codecs.chosen.
+	// stream compresses into out. If it is nil, the input is buffered in codecs.pending.
 	stream io.WriteCloser
-	// head is where copyRecord writes the beginning of a record.
+	// head is copyRecord's scratch space for the start of a record.
 	head [recordHeadMax]byte
 }
 
-// packer begins to write the records of a batch behind dst, which is a header's room. size
-// is about how much will be written to it, and bytesMax the most that may come out with the
-// header.
+// packer returns a packer that appends to dst, which holds space for the header. size estimates the
+// input size, and bytesMax limits the output, including the header.
 func (c *Codecs) packer(dst []byte, codec Codec, level int, size int64, bytesMax int) *packer {
 	p := &c.packed
 	*p = packer{codecs: c, codec: codec, level: level, out: appender{bytes: dst}, bytesMax: bytesMax}
@@ -34,15 +32,15 @@ func (c *Codecs) packer(dst []byte, codec Codec, level int, size int64, bytesMax
 	case size > int64(c.windowMax()):
 		p.stream = c.compressor(codec, level, &p.out)
 	default:
-		c.chosen = c.chosen[:0]
+		c.pending = c.pending[:0]
 	}
 	return p
 }
 
-// Write implements io.Writer. ErrTooLarge: no more than bytesMax may come out.
+// Write implements io.Writer. It returns ErrTooLarge once the output exceeds bytesMax.
 func (p *packer) Write(b []byte) (int, error) {
 	if p.stream == nil {
-		p.codecs.chosen = append(p.codecs.chosen, b...)
+		p.codecs.pending = append(p.codecs.pending, b...)
 		return len(b), nil
 	}
 	_, err := p.stream.Write(b)
@@ -53,15 +51,15 @@ func (p *packer) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// finish is what came out, with the header's room before it, or nil if that is too much.
+// finish returns the header space followed by the output, or nil if they exceed bytesMax.
 func (p *packer) finish() []byte {
 	if p.stream == nil {
-		p.out.bytes = p.codecs.Compress(p.out.bytes, p.codec, p.level, p.codecs.chosen)
+		p.out.bytes = p.codecs.Compress(p.out.bytes, p.codec, p.level, p.codecs.pending)
 	} else {
 		assert.That(p.stream.Close() == nil, "compressing in memory cannot fail")
 	}
-	if cap(p.codecs.chosen) > 2*plainKeptMax {
-		p.codecs.chosen = nil
+	if cap(p.codecs.pending) > 2*plainKeptMax {
+		p.codecs.pending = nil
 	}
 	out := p.out.bytes
 	p.out.bytes, p.stream = nil, nil
@@ -71,7 +69,7 @@ func (p *packer) finish() []byte {
 	return out
 }
 
-// compressor writes to out what is written to it, compressed.
+// compressor returns a writer that compresses into out.
 func (c *Codecs) compressor(codec Codec, level int, out *appender) io.WriteCloser {
 	switch codec {
 	case Gzip:

@@ -11,52 +11,49 @@ import (
 	"odradek/core/assert"
 )
 
-// A few kilobytes may hold gigabytes of records. So whoever looks at compressed records does
-// so through a window, which is all of them where they are few:
+// A few compressed kilobytes can expand to gigabytes, so compressed records are read through a
+// sliding window. A small batch fits in the window entirely.
+//	consumed          window           source
+//	|-----------------|==========|     the rest, still compressed
+//	                  ^ read position
 //
-//	passed            window           source
-//	|-----------------|==========|     what follows, still compressed
-//	                  ^ here is the reader
-//
-// Memory is taken for bytes that have come out of a codec, never for a length that somebody
-// claims, but for the window that a zstd frame asks for: zstdWindowMax at the most. A record
-// that has to be in memory as a whole makes the window as long as itself.
+// Memory is allocated for bytes that a codec has produced, never for a declared length. The
+// exception is a zstd frame's own window, up to zstdWindowMax. Decoding a whole record grows the
+// window to the size of that record.
 
 const (
-	// windowBytes is up to how many bytes all records of a batch are in memory at once.
+	// windowBytes is the size up to which a batch is decompressed all at once.
 	windowBytes = 4 << 20
-	// sourceStep is how much is decompressed at a time behind that: it is looked at while it
-	// is in the second cache.
+	// sourceStep is the decompression step beyond windowBytes. It fits in the L2 cache.
 	sourceStep = 128 << 10
-	// recordHeadMax is the most that the length, the attributes and the deltas of a record
-	// take, and the length of its key.
+	// recordHeadMax is the maximum size of a record's length, attributes, deltas and key length.
 	recordHeadMax = 1 + binary.MaxVarintLen64 + 3*binary.MaxVarintLen32
 )
 
-// plain are the records of one batch without compression.
+// plain reads the uncompressed record bytes of one batch.
 type plain struct {
-	// window is what is in memory of those that were not passed.
+	// window holds the bytes that are in memory and not yet consumed.
 	window []byte
-	// source gives what follows; nil: nothing does.
+	// source supplies the bytes after the window. It is nil if there are none.
 	source io.Reader
-	// memory is what the window lies in, if that may be written to.
+	// memory is the window's backing buffer, if that is writable.
 	memory []byte
-	// keeps is set if what was in the window has to stay as it is.
-	keeps bool
-	// passed are the bytes before the window, bytesMax the most that there may be in all.
-	passed, bytesMax int64
-	err              error
+	// retain is set if the caller keeps consumed bytes, so they must not be overwritten.
+	retain bool
+	// consumed counts the bytes before the window. bytesMax limits the total.
+	consumed, bytesMax int64
+	err                error
 }
 
-// open begins to read a batch's records, in the codecs' memory: nothing else may be done
-// with that until the end. With keeps, what is read has memory of its own.
-func (c *Codecs) open(b Batch, keeps bool, bytesMax int64) plain {
-	p := plain{keeps: keeps, bytesMax: bytesMax, window: b.RecordBytes()}
+// open returns a reader of b's records. It uses c's buffers, so c must not be used for anything
+// else until the reader is done. If retain is set, the bytes read stay valid afterwards.
+func (c *Codecs) open(b Batch, retain bool, bytesMax int64) plain {
+	p := plain{retain: retain, bytesMax: bytesMax, window: b.RecordBytes()}
 	if b.Codec() == Uncompressed {
 		return p
 	}
 	memory := &c.plain
-	if keeps {
+	if retain {
 		memory = &c.kept
 	}
 	first := int(min(int64(c.windowMax()), bytesMax))
@@ -66,13 +63,13 @@ func (c *Codecs) open(b Batch, keeps bool, bytesMax int64) plain {
 		*memory = nil
 	}
 	if errors.Is(p.err, ErrTooLarge) {
-		p.source, p.err = c.goOn(b.Codec(), b.RecordBytes()), nil
+		p.source, p.err = c.resume(b.Codec(), b.RecordBytes()), nil
 		if b.Codec() == Snappy || b.Codec() == Zstd {
-			p.window = p.window[:0] // these begin anew
+			p.window = p.window[:0] // these codecs restart from the beginning
 		}
 	}
-	if keeps {
-		// A codec's room must not stay with records that are kept.
+	if retain {
+		// Retained records must not alias the reusable buffer.
 		p.window, p.memory = bytes.Clone(p.window), nil
 	}
 	if p.err != nil {
@@ -84,9 +81,9 @@ func (c *Codecs) open(b Batch, keeps bool, bytesMax int64) plain {
 
 func (c *Codecs) windowMax() int { return cmp.Or(c.window, windowBytes) }
 
-// goOn gives what follows the first windowBytes of gzip and LZ4, whose readers have stopped
-// there, and all that comes out of the others, which were not begun.
-func (c *Codecs) goOn(codec Codec, src []byte) io.Reader {
+// resume returns a streaming reader for a batch that overflowed the window. The gzip and LZ4
+// readers continue where they stopped; snappy and zstd restart from the beginning.
+func (c *Codecs) resume(codec Codec, src []byte) io.Reader {
 	switch codec {
 	case Gzip:
 		return c.gzipReader
@@ -101,26 +98,26 @@ func (c *Codecs) goOn(codec Codec, src []byte) io.Reader {
 	return nil
 }
 
-// whole reports whether all that was not passed is in the window.
+// whole reports whether all remaining bytes are in the window.
 func (p *plain) whole() bool { return p.source == nil }
 
-// more brings more into the window. It reports false at the end of the records, and where
-// they can't be decompressed: see err.
-func (p *plain) more() bool {
+// fill reads more bytes into the window. It returns false at the end of the records, or if
+// decompression fails, which sets p.err.
+func (p *plain) fill() bool {
 	if p.source == nil {
 		return false
 	}
-	if len(p.window) == 0 && !p.keeps {
+	if len(p.window) == 0 && !p.retain {
 		p.window = p.memory[:0]
 	}
 	if cap(p.window)-len(p.window) < sourceStep {
-		p.makeRoom()
+		p.growWindow()
 	}
 	end := len(p.window)
 	for range emptyReadsMax {
 		n, err := p.source.Read(p.window[end : end+sourceStep])
 		p.window = p.window[:end+n]
-		if p.passed+int64(len(p.window)) > p.bytesMax {
+		if p.consumed+int64(len(p.window)) > p.bytesMax {
 			p.fail(ErrTooLarge)
 			return false
 		}
@@ -140,61 +137,61 @@ func (p *plain) more() bool {
 	return false
 }
 
-// emptyReadsMax is how often a codec may give nothing in a row.
+// emptyReadsMax limits consecutive reads that return no data.
 const emptyReadsMax = 100
 
 func (p *plain) fail(err error) { p.err, p.source, p.window = err, nil, nil }
 
-// makeRoom gives the window room for sourceStep more bytes: in the memory that it has, if
-// half of that is free and may be used again.
-func (p *plain) makeRoom() {
+// growWindow makes space for sourceStep more bytes. It reuses the backing buffer if that may be
+// overwritten and would be at most half full.
+func (p *plain) growWindow() {
 	into := p.memory[:0]
-	if p.keeps || cap(into) < 2*(len(p.window)+sourceStep) {
+	if p.retain || cap(into) < 2*(len(p.window)+sourceStep) {
 		into = make([]byte, 0, 2*(len(p.window)+sourceStep))
 	}
 	p.window = append(into, p.window...)
 	p.memory = into
 }
 
-// have brings n bytes into the window; it reports false if there are not so many.
-func (p *plain) have(n int) bool {
+// ensure fills the window to at least n bytes, and reports whether it succeeded.
+func (p *plain) ensure(n int) bool {
 	for len(p.window) < n {
-		if !p.more() {
+		if !p.fill() {
 			return false
 		}
 	}
 	return true
 }
 
-// pass leaves the first n bytes of the window behind.
-func (p *plain) pass(n int) {
+// consume drops the first n bytes of the window.
+func (p *plain) consume(n int) {
 	p.window = p.window[n:]
-	p.passed += int64(n)
+	p.consumed += int64(n)
 }
 
-// copyTo writes the next n bytes to w, and passes them. ErrCorrupt: there are not so many.
+// copyTo consumes n bytes and writes them to w. It returns ErrCorrupt if fewer remain.
 func (p *plain) copyTo(w io.Writer, n int64) error {
 	for n > 0 {
-		if !p.have(1) {
+		if !p.ensure(1) {
 			return errors.Join(p.err, ErrCorrupt)
 		}
-		some := int(min(n, int64(len(p.window))))
-		if _, err := w.Write(p.window[:some]); err != nil {
+		chunk := int(min(n, int64(len(p.window))))
+		if _, err := w.Write(p.window[:chunk]); err != nil {
 			return err
 		}
-		p.pass(some)
-		n -= int64(some)
+		p.consume(chunk)
+		n -= int64(chunk)
 	}
 	return nil
 }
 
-// frame brings the next record into the window, and passes it: its body after the length.
+// frame consumes the next record and returns its body, without the length prefix.
 func (p *plain) frame() ([]byte, error) {
 	body, rest, err := recordFrame(p.window)
 	if err != nil && p.source != nil {
-		p.have(binary.MaxVarintLen32)
+		p.ensure(binary.MaxVarintLen32)
 		if length, n := varint32(p.window); n > 0 && length > 0 {
-			p.have(n + int(length))
+			p.ensure(n + int(length))
 		}
 		body, rest, err = recordFrame(p.window)
 	}
@@ -202,36 +199,37 @@ func (p *plain) frame() ([]byte, error) {
 		return nil, p.err
 	}
 	if err == nil {
-		p.pass(len(p.window) - len(rest))
+		p.consume(len(p.window) - len(rest))
 	}
 	return body, err
 }
 
-// shape reads the next record, however long it is, and passes it. A size of 0 means that
-// it is none.
+// shape consumes the next record, of any length, and returns its shape. The size is 0 if the record
+// is malformed.
 func (p *plain) shape() shape {
 	s, _, _ := p.lengths()
 	return s
 }
 
-// lengths is shape with the lengths of the record's key and value, -1 for null.
+// lengths is like shape, but also returns the key and value lengths, -1 for null.
 func (p *plain) lengths() (s shape, keyBytes, valueBytes int32) {
 	c, ok := p.body()
 	if !ok {
 		return shape{}, 0, 0
 	}
 	s, keyBytes, valueBytes = readShape(&c)
-	c.leave()
+	c.commit()
 	return s, keyBytes, valueBytes
 }
 
-// body begins to read the next record behind its length; leave ends it.
+// body consumes the next record's length and returns a cursor over its body. The caller must call
+// cursor.commit when done.
 func (p *plain) body() (c cursor, ok bool) {
-	p.have(binary.MaxVarintLen32)
+	p.ensure(binary.MaxVarintLen32)
 	length, n := varint32(p.window)
 	if n == 0 || length < recordMin-1 {
 		return cursor{}, false
 	}
-	p.pass(n)
+	p.consume(n)
 	return cursor{from: p, rest: int64(length)}, true
 }

@@ -15,10 +15,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// manyBytes is some more than a window.
+// manyBytes is slightly more than two windows.
 const manyBytes = 2*windowBytes + 12345
 
-// long is a batch of records of such sizes, which are long in all and compress well.
+// long returns a builder with highly compressible records of the given value sizes.
 func long(codec Codec, valueBytes ...int) *Builder {
 	b := NewBuilder().Compress(codec, DefaultLevel)
 	for i, size := range valueBytes {
@@ -28,7 +28,8 @@ func long(codec Codec, valueBytes ...int) *Builder {
 	return b
 }
 
-// many are sizes that end in the midst of windows, and one that is longer than some.
+// many returns value sizes that straddle window boundaries, including two that span several
+// windows.
 func many() []int {
 	sizes := []int{0, manyBytes, 1, 0}
 	for i := range 3000 {
@@ -37,12 +38,12 @@ func many() []int {
 	return append(sizes, manyBytes, 7)
 }
 
-// bare is a snappy batch as librdkafka compresses it: in one block without a frame.
+// bare builds a snappy batch as librdkafka does: one block, without framing.
 func bare(b *Builder) Batch {
 	return assemble(b.header, append(make([]byte, HeaderSize), snappy.Encode(nil, b.plain)...))
 }
 
-// longBatches are batches that do not fit into a window, one for each way to compress them.
+// longBatches returns a batch larger than the window for each compression format.
 func longBatches() map[string]Batch {
 	all := map[string]Batch{"snappy, bare": bare(long(Snappy, many()...))}
 	for codec := Gzip; codec <= Zstd; codec++ {
@@ -108,7 +109,7 @@ func sameOutlines(t *testing.T, name string, got, want Batch) {
 	}
 }
 
-// However long the records are, memory is taken for a window.
+// Memory use is proportional to the window, however large the records are.
 func TestAWindowIsBounded(t *testing.T) {
 	for codec := Gzip; codec <= Zstd; codec++ {
 		b := long(codec, 8*windowBytes).Build()
@@ -123,17 +124,17 @@ func TestAWindowIsBounded(t *testing.T) {
 	}
 }
 
-// A frame may ask for as much as libzstd takes by default, whatever it holds; then it is read
-// through a window, too, and more is refused either way.
-func TestAFrameMayAskForAHugeWindow(t *testing.T) {
+// A zstd frame of any size may declare a window up to libzstd's default limit. A larger window is
+// rejected, both when streaming and when decoding all at once.
+func TestZstdWindowLimit(t *testing.T) {
 	for _, size := range []int{10_000, manyBytes} {
-		for _, asked := range []int{zstdWindowMax, 2 * zstdWindowMax} {
+		for _, declared := range []int{zstdWindowMax, 2 * zstdWindowMax} {
 			plain := long(Zstd, size).plain
-			w, err := zstd.NewWriter(nil, zstd.WithWindowSize(asked), zstd.WithSingleSegment(false))
+			w, err := zstd.NewWriter(nil, zstd.WithWindowSize(declared), zstd.WithSingleSegment(false))
 			if err != nil {
 				t.Fatal(err)
 			}
-			// Without its size a frame names its window.
+			// A frame without a content size declares its window size.
 			out := &appender{make([]byte, HeaderSize)}
 			w.Reset(out)
 			for _, part := range [][]byte{plain[:5000], plain[5000:]} {
@@ -146,13 +147,13 @@ func TestAFrameMayAskForAHugeWindow(t *testing.T) {
 			}
 			b := assemble(long(Zstd, size).header, out.bytes)
 			want := kafka.None
-			if asked > zstdWindowMax {
+			if declared > zstdWindowMax {
 				want = kafka.ErrInvalidRecord
 			}
 			for _, window := range []int{1000, allAtOnce} {
 				r := rules(func(r *Rules) { r.Codecs = &Codecs{window: window} })
 				if v := Validate(b, r); v.Error != want {
-					t.Errorf("%d bytes, a window of %d asked for, %d used: %v, %s", size, asked, window,
+					t.Errorf("%d bytes, a window of %d asked for, %d used: %v, %s", size, declared, window,
 						v.Error, v.Reason)
 				}
 			}
@@ -160,7 +161,7 @@ func TestAFrameMayAskForAHugeWindow(t *testing.T) {
 	}
 }
 
-// A batch of a million holes has more than a selection takes: what follows stays.
+// A million gaps fill the selection, so the remaining records are retained.
 func TestASelectionIsBounded(t *testing.T) {
 	const count = 2*runsMax + 1000
 	b := NewBuilder().Compress(LZ4, DefaultLevel)
@@ -189,7 +190,7 @@ func TestASelectionIsBounded(t *testing.T) {
 	}
 }
 
-// Wherever a source stops in between, what is read is the same.
+// The scan result does not depend on how the source splits its reads.
 func TestAWindowMayEndAnywhere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var records []byte
@@ -202,19 +203,21 @@ func TestAWindowMayEndAnywhere(t *testing.T) {
 		}
 		step := rapid.IntRange(1, 40).Draw(t, "step")
 		b := assemble(header{recordCount: int32(count)}, make([]byte, HeaderSize))
-		var whole, parts surveyor
+		var whole, parts scanner
 		whole.begin(b, records)
 		whole.walk(len(records))
 		parts.begin(b, nil)
-		parts.through(&plain{source: &stepReader{records, step}, bytesMax: 1 << 30})
-		if whole.sound() != parts.sound() || whole.sound() && whole.survey != parts.survey {
-			t.Fatalf("whole %v %+v, in parts %v %+v", whole.sound(), whole.survey, parts.sound(),
-				parts.survey)
+		parts.scanAll(&plain{source: &stepReader{records, step}, bytesMax: 1 << 30})
+		if whole.wellFormed() != parts.wellFormed() ||
+			whole.wellFormed() && whole.scanResult != parts.scanResult {
+			t.Fatalf("whole %v %+v, in parts %v %+v", whole.wellFormed(), whole.scanResult,
+				parts.wellFormed(),
+				parts.scanResult)
 		}
 	})
 }
 
-// stepReader gives a few bytes at a time.
+// stepReader returns at most step bytes per read.
 type stepReader struct {
 	rest []byte
 	step int
@@ -228,7 +231,7 @@ func (r *stepReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func TestTooManyBytesAreRefusedWithAReason(t *testing.T) {
+func TestDecompressedSizeLimitSetsMessage(t *testing.T) {
 	for codec := Gzip; codec <= Zstd; codec++ {
 		b := long(codec, manyBytes).Build()
 		r := rules(func(r *Rules) { r.DecompressedMax = manyBytes })

@@ -6,21 +6,20 @@ import (
 	"odradek/core/assert"
 )
 
-// rebuild makes a batch of the same records, numbered without gaps and
-// compressed with target: nil if that is larger than the topic allows. size is
-// that of the records without compression, which were surveyed, and s is what was
-// found. The batch has memory of its own.
-func (c *Codecs) rebuild(b Batch, size int64, s *survey, target Codec, r *Rules) Batch {
+// rebuild copies b into a new batch with consecutive offsets, compressed with target. It returns
+// nil if the result exceeds max.message.bytes. size is the uncompressed size of the records, and s
+// is the result of scanning them.
+func (c *Codecs) rebuild(b Batch, size int64, s *scanResult, target Codec, r *Rules) Batch {
 	h := b.header()
 	h.attributes = h.attributes&knownFlags&^codecMask | Attributes(target)
 	h.maxTimestamp = s.maxTimestamp
 	level := r.Level
 	if r.Compression == ProducerCompression {
-		// The topic names no codec, so it has no level for this one either.
+		// The topic sets no codec, so its level does not apply.
 		level = DefaultLevel
 	}
-	room := make([]byte, HeaderSize, HeaderSize+min(size, rebuildAtOnceMax))
-	w := c.packer(room, target, level, size, r.MaxMessageBytes)
+	buf := make([]byte, HeaderSize, HeaderSize+min(size, rebuildAtOnceMax))
+	w := c.packer(buf, target, level, size, r.MaxMessageBytes)
 	records := c.open(b, false, r.DecompressedMax)
 	var err error
 	if s.dense {
@@ -38,13 +37,13 @@ func (c *Codecs) rebuild(b Batch, size int64, s *survey, target Codec, r *Rules)
 	return assemble(h, packed)
 }
 
-// asNumbered has copyRecord leave a record its offset delta.
-const asNumbered = -1
+// keepOffsetDelta makes copyRecord leave the offset delta unchanged.
+const keepOffsetDelta = -1
 
-// copyRecord copies the next record to w, with a timestamp that is relative to a base which
-// is so much earlier, and with number as its offset delta. All else in it stays byte by byte.
-func (p *plain) copyRecord(w *packer, shift int64, number int32) error {
-	p.have(recordHeadMax)
+// copyRecord copies the next record to w. It adds shift to the timestamp delta and sets the offset
+// delta to offsetDelta. The other fields are copied unchanged.
+func (p *plain) copyRecord(w *packer, shift int64, offsetDelta int32) error {
+	p.ensure(recordHeadMax)
 	length, at := varint32(p.window)
 	if at == 0 || int(length) < recordMin-1 || at == len(p.window) {
 		return ErrCorrupt
@@ -56,8 +55,8 @@ func (p *plain) copyRecord(w *packer, shift int64, number int32) error {
 		return ErrCorrupt
 	}
 	tail := int(length) - 1 - n - m
-	if number != asNumbered {
-		offset = number
+	if offsetDelta != keepOffsetDelta {
+		offset = offsetDelta
 	}
 	timestamp += shift
 	b := binary.AppendVarint(w.head[:0], int64(1+varintSize(timestamp)+varintSize(int64(offset))+tail))
@@ -67,6 +66,6 @@ func (p *plain) copyRecord(w *packer, shift int64, number int32) error {
 	if _, err := w.Write(b); err != nil {
 		return err
 	}
-	p.pass(at + 1 + n + m)
+	p.consume(at + 1 + n + m)
 	return p.copyTo(w, int64(tail))
 }

@@ -11,17 +11,17 @@ import (
 // Source: KIP-82.
 type Header struct {
 	Key string
-	// Value is nil where Kafka has null.
+	// Value is nil for a null value.
 	Value []byte
 }
 
-// Record is one record as a batch holds it, relative to the batch's header;
-// Batch.Offset and Batch.Timestamp give what it is in absolute terms.
+// Record is a decoded record. Its offset and timestamp are relative to the batch header;
+// Batch.Offset and Batch.Timestamp return the absolute values.
 //
 //	length          varint   of all that follows
 //	attributes      int8     none is defined
-//	timestampDelta  varlong  to the batch's baseTimestamp
-//	offsetDelta     varint   to the batch's baseOffset
+//	timestampDelta  varlong  from the batch's baseTimestamp
+//	offsetDelta     varint   from the batch's baseOffset
 //	keyLength       varint   -1: null, then the key
 //	valueLength     varint   -1: null, then the value
 //	headerCount     varint
@@ -29,26 +29,24 @@ type Header struct {
 type Record struct {
 	OffsetDelta    int32
 	TimestampDelta int64
-	// Key and Value alias what was decoded; nil is null, which is not empty.
+	// Key and Value alias the decoded buffer. nil means null, which differs from empty.
 	Key, Value []byte
 	Headers    []Header
-	// Attributes is a byte of flags of which Kafka defines none.
+	// Attributes is unused: Kafka defines no record flags.
 	Attributes int8
 }
 
-// headersMax bounds the headers of one record. Kafka has no bound of its own,
-// but a header takes 2 bytes in a batch and 40 decoded, and nobody has so many.
+// headersMax limits the headers of one record. Kafka has no such limit, but a 2-byte header takes
+// 40 bytes when decoded, and real records have far fewer.
 const headersMax = 1 << 16
 
-// recordMin is the least a record takes, its length included: seven numbers of
-// one byte each.
+// recordMin is the minimum record size, including the length: seven 1-byte fields.
 const recordMin = 7
 
-// errRecord is what is wrong with a record's own bytes.
+// errRecord reports a record that cannot be parsed.
 var errRecord = errors.New("malformed record")
 
-// recordFrame cuts the first record off b: its body after the length, and what
-// follows it.
+// recordFrame splits off the first record in b. body excludes the length prefix.
 func recordFrame(b []byte) (body, rest []byte, err error) {
 	length, n := varint32(b)
 	if n == 0 || length < recordMin-1 || int64(length) > int64(len(b)-n) {
@@ -59,24 +57,24 @@ func recordFrame(b []byte) (body, rest []byte, err error) {
 	return b[n:end:end], b[end:], nil
 }
 
-// cursor reads a record's body. After its first failure it is stuck and yields
-// zeros, so that reading is a list of fields and one look at bad at the end.
+// cursor reads a record's body. A failure is sticky, so the caller can read all fields and check
+// bad once at the end.
 type cursor struct {
 	b   []byte
 	bad bool
-	// from has the rest bytes of the body that are behind b, if any; b was taken bytes of
-	// its window at first.
+	// If the body extends beyond b, from supplies the remaining rest bytes. taken is the original
+	// length of b within from's window.
 	from  *plain
 	rest  int64
 	taken int
 }
 
-// refill goes on with the next part of a record that is longer than b.
+// refill loads the next part of a record that extends beyond b.
 func (c *cursor) refill() {
 	left := int64(len(c.b)) + c.rest
-	c.leave()
+	c.commit()
 	p := c.from
-	for int64(len(p.window)) < min(left, binary.MaxVarintLen64) && p.more() {
+	for int64(len(p.window)) < min(left, binary.MaxVarintLen64) && p.fill() {
 	}
 	c.taken = int(min(left, int64(len(p.window))))
 	c.b, c.rest = p.window[:c.taken], left-int64(c.taken)
@@ -85,13 +83,13 @@ func (c *cursor) refill() {
 	}
 }
 
-// leave passes what was read of from.
-func (c *cursor) leave() {
-	c.from.pass(c.taken - len(c.b))
+// commit consumes from c.from the bytes that the cursor has read.
+func (c *cursor) commit() {
+	c.from.consume(c.taken - len(c.b))
 	c.b, c.taken = nil, 0
 }
 
-// size is how much was not read.
+// size returns the number of unread bytes.
 func (c *cursor) size() int { return len(c.b) + int(c.rest) }
 
 func (c *cursor) int8() int8 {
@@ -133,8 +131,8 @@ func (c *cursor) advance(n int) {
 	c.b = c.b[n:]
 }
 
-// skip reads a length and leaves out that many bytes. Every negative length is null, as
-// Kafka reads it, and -1 here.
+// skip reads a length and skips that many bytes. As in Kafka, any negative length means null; skip
+// returns -1 for it.
 func (c *cursor) skip() (length int32) {
 	length = max(c.varint32(), -1)
 	c.skipBytes(int(length))
@@ -154,8 +152,7 @@ func (c *cursor) skipBytes(n int) {
 	c.b = c.b[max(n, 0):]
 }
 
-// bytes reads a length and that many bytes. Every negative length is null, as
-// Kafka reads it.
+// bytes reads a length and that many bytes. As in Kafka, any negative length means null.
 func (c *cursor) bytes() []byte {
 	length := c.varint32()
 	if length < 0 {
@@ -190,7 +187,7 @@ func decodeRecord(body []byte) (Record, error) {
 		Value:          c.bytes(),
 	}
 	count := c.varint32()
-	// A header takes two bytes at least.
+	// A header takes at least 2 bytes.
 	if c.bad || count < 0 || int64(count)*2 > int64(len(c.b)) {
 		return Record{}, fmt.Errorf("%w: %w: invalid field before the headers", ErrCorrupt, errRecord)
 	}
@@ -209,7 +206,7 @@ func decodeRecord(body []byte) (Record, error) {
 	return r, nil
 }
 
-// appendRecord writes a record with its length before it.
+// appendRecord appends r, including its length prefix.
 func appendRecord(dst []byte, r Record) []byte {
 	dst = binary.AppendVarint(dst, int64(recordBodySize(r)))
 	dst = append(dst, byte(r.Attributes))
@@ -234,7 +231,7 @@ func appendNullable(dst, v []byte) []byte {
 	return append(dst, v...)
 }
 
-// recordBodySize is what a record takes without its length.
+// recordBodySize returns the encoded size of r without its length prefix.
 func recordBodySize(r Record) int {
 	size := 1 + varintSize(r.TimestampDelta) + varintSize(int64(r.OffsetDelta)) +
 		nullableSize(r.Key) + nullableSize(r.Value) + varintSize(int64(len(r.Headers)))

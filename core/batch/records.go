@@ -7,19 +7,19 @@ import (
 	"odradek/core/kafka"
 )
 
-// Limits bound what reading a batch's records may cost.
+// Limits bounds the cost of reading a batch's records.
 type Limits struct {
 	// DecompressedMax is the most bytes the records may decompress to; 0 means
 	// DefaultDecompressedMax.
 	DecompressedMax int
-	// Codecs is working memory to use; nil means fresh memory.
+	// Codecs is scratch memory to reuse. If it is nil, new memory is allocated.
 	Codecs *Codecs
-	// Passing is for who keeps nothing: a record lasts until the next one is asked for, and
-	// until the Codecs, which must be given, are used for something else.
+	// Passing is for callers that retain no records. A record is then valid only until the next call
+	// to Next or the next use of Codecs, which must be set.
 	Passing bool
 }
 
-// Records walks the records of one batch:
+// Records iterates over the records of one batch:
 //
 //	records := b.Records(batch.Limits{})
 //	for records.Next() {
@@ -27,10 +27,9 @@ type Limits struct {
 //	}
 //	if err := records.Err(); err != nil { ...
 //
-// What it yields aliases the batch or, where that is compressed, memory that
-// was allocated for this walk, so it may be kept, unless Limits.Passing says
-// otherwise. Who keeps none of it needs no more memory than windowBytes and the
-// longest record.
+// Records alias the batch or, if it is compressed, memory allocated for this iterator. The caller
+// may retain them unless Limits.Passing is set. If it retains none, memory use is bounded by
+// windowBytes plus the largest record.
 type Records struct {
 	plain  plain
 	left   int32
@@ -38,16 +37,15 @@ type Records struct {
 	err    error
 }
 
-// Records starts a walk. A compressed batch is decompressed on the way, within
-// limits. The batch need not have been checked: bytes that make no sense end
-// the walk with an error.
+// Records returns an iterator that decompresses the batch as needed, within limits. The batch need
+// not have been checked: malformed data stops the iteration with an error.
 func (b Batch) Records(limits Limits) Records {
 	if limits.DecompressedMax == 0 {
 		limits.DecompressedMax = DefaultDecompressedMax
 	}
 	it := Records{left: b.RecordCount()}
 	if it.left == 0 {
-		// Compaction leaves batches without records, and nothing to decompress.
+		// A batch emptied by compaction has nothing to decompress.
 		it.plain.window = b.RecordBytes()
 		return it
 	}
@@ -66,14 +64,13 @@ func (b Batch) Records(limits Limits) Records {
 	return it
 }
 
-// Next moves to the next record and reports whether there is one. It is false
-// at the end, and at the first record that cannot be read: see Err.
+// Next advances to the next record. It returns false at the end or on an error; see Err.
 func (it *Records) Next() bool {
 	if it.err != nil {
 		return false
 	}
 	if it.left <= 0 {
-		if it.plain.have(1) || it.left < 0 {
+		if it.plain.ensure(1) || it.left < 0 {
 			it.err = fmt.Errorf("%w: bytes after the last record", ErrCorrupt)
 		}
 		it.err = cmp.Or(it.plain.err, it.err)
@@ -91,15 +88,15 @@ func (it *Records) Next() bool {
 	return true
 }
 
-// Record is the record that Next moved to.
+// Record returns the current record.
 func (it *Records) Record() Record { return it.record }
 
-// Err says why the walk ended early, or is nil: it wraps ErrCorrupt, ErrTooLarge
-// or ErrCodec.
+// Err returns the error that stopped the iteration, if any. It wraps ErrCorrupt, ErrTooLarge or
+// ErrCodec.
 func (it *Records) Err() error { return it.err }
 
-// Find looks for the first record that matches by its offset and timestamp: NoOffset if there
-// is none. It decodes no record, and an error is one of Records.
+// Find returns the offset and timestamp of the first matching record, or NoOffset if none matches.
+// It skips keys and values, and returns the same errors as Records.Err.
 func (b Batch) Find(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bool) (
 	offset kafka.Offset, timestamp kafka.Timestamp, err error) {
 	records := codecs.open(b, false, DefaultDecompressedMax)
@@ -117,13 +114,13 @@ func (b Batch) Find(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bo
 	return kafka.NoOffset, kafka.NoTimestamp, nil
 }
 
-// Offset is a record's offset.
+// Offset returns a record's absolute offset.
 func (b Batch) Offset(r Record) kafka.Offset {
 	return b.BaseOffset() + kafka.Offset(r.OffsetDelta)
 }
 
-// Timestamp is a record's timestamp: its own, or under LogAppendTime the
-// batch's. kafka.NoTimestamp means that its producer gave none.
+// Timestamp returns a record's timestamp, which under LogAppendTime is the batch's. It returns
+// kafka.NoTimestamp if the producer set none.
 func (b Batch) Timestamp(r Record) kafka.Timestamp {
 	if b.TimestampType() == LogAppendTime {
 		return b.MaxTimestamp()

@@ -2,17 +2,17 @@ package batch
 
 import "odradek/core/kafka"
 
-// Compression is a topic's compression.type: what its batches are kept as.
+// Compression is a topic's compression.type, which selects the codec of stored batches.
 type Compression int8
 
-// ProducerCompression keeps each batch as its producer compressed it: Kafka's
-// default, and the only one that never takes a batch apart.
+// ProducerCompression keeps the producer's codec. It is Kafka's default, and the only setting that
+// never changes a batch's codec.
 const ProducerCompression Compression = 0
 
-// CompressionOf keeps every batch compressed with codec.
+// CompressionOf returns the setting that stores every batch with codec.
 func CompressionOf(codec Codec) Compression { return Compression(codec) + 1 }
 
-// ParseCompression reads a topic's compression.type.
+// ParseCompression parses a topic's compression.type.
 func ParseCompression(name string) (Compression, error) {
 	if name == "producer" {
 		return ProducerCompression, nil
@@ -21,7 +21,7 @@ func ParseCompression(name string) (Compression, error) {
 	return CompressionOf(codec), err
 }
 
-// String writes what ParseCompression reads.
+// String is the inverse of ParseCompression.
 func (c Compression) String() string {
 	switch c {
 	case ProducerCompression:
@@ -32,7 +32,7 @@ func (c Compression) String() string {
 	return Codec(c - 1).String()
 }
 
-// target is the codec that a batch which came with source is kept in.
+// target returns the codec for storing a batch that arrived compressed with source.
 func (c Compression) target(source Codec) Codec {
 	if c == ProducerCompression {
 		return source
@@ -40,8 +40,8 @@ func (c Compression) target(source Codec) Codec {
 	return Codec(c - 1)
 }
 
-// Rules are what a topic's configuration, the clock and the request's version
-// ask of a batch that a client sends. DefaultRules has Kafka's defaults.
+// Rules holds the inputs for validating a client's batch: the topic's configuration, the current
+// time and the request version.
 type Rules struct {
 	// Compression is compression.type.
 	Compression Compression
@@ -55,64 +55,62 @@ type Rules struct {
 	// BeforeMaxMs is message.timestamp.before.max.ms: how much older than Now a
 	// record may be.
 	BeforeMaxMs int64
-	// AfterMaxMs is message.timestamp.after.max.ms: how much newer.
+	// AfterMaxMs is message.timestamp.after.max.ms: how much newer than Now a record may be.
 	AfterMaxMs int64
-	// MaxMessageBytes is max.message.bytes: the largest batch, header included,
-	// both as it comes and as it is kept.
+	// MaxMessageBytes is max.message.bytes. It limits the batch, including its header, both as
+	// received and as stored.
 	MaxMessageBytes int
-	// CompactedTopic is set where cleanup.policy has compact: records need keys.
+	// CompactedTopic is set if cleanup.policy includes compact. Records then need keys.
 	CompactedTopic bool
 	// DecompressedMax bounds what the records may decompress to, in bytes.
 	DecompressedMax int64
-	// AtOnce is set where nobody may be kept waiting: a batch whose records are many, or to
-	// be compressed anew and not few, is then Deferred.
+	// AtOnce is set if the caller cannot afford slow work. Validate then sets Deferred for a batch
+	// that exceeds the decompression window, or that is large and must be rebuilt.
 	AtOnce bool
 	// ProduceVersion is the version of the Produce request.
 	ProduceVersion int16
-	// Partition is how messages to the client name the partition: "orders-3".
+	// Partition is the partition's name in error messages, such as "orders-3".
 	Partition string
-	// Codecs is working memory to use.
+	// Codecs is scratch memory to reuse.
 	Codecs *Codecs
 }
 
-// ZstdVersionMin is the first version of Produce whose client may send zstd.
-// Source: KIP-110.
+// ZstdVersionMin is the first Produce version that allows zstd (KIP-110).
 const ZstdVersionMin = 7
 
-// RecordError says what is wrong with one record of a batch. Source: KIP-467.
+// RecordError describes an invalid record (KIP-467).
 type RecordError struct {
-	// Index is the record's place in its batch, from 0.
+	// Index is the record's zero-based index in its batch.
 	Index int32
-	// Message is for the client, in Kafka's words.
+	// Message is Kafka's error message for the client.
 	Message string
 }
 
-// Verdict is what Validate makes of a batch.
+// Verdict is the result of Validate.
 type Verdict struct {
-	// Batch is what to append, unless Error says otherwise. It aliases the
-	// client's bytes unless Rebuilt is set.
+	// Batch is the batch to append if Error is None. It aliases the client's bytes unless Rebuilt is
+	// set.
 	Batch Batch
-	// Error is the answer to the client: None, or what is wrong.
+	// Error is the response's error code.
 	Error kafka.ErrorCode
-	// Deferred is set where AtOnce kept Validate from an end: nothing is decided, and nothing
-	// was changed.
+	// Deferred is set if Rules.AtOnce stopped validation early. The batch is unchanged, and is neither
+	// accepted nor rejected.
 	Deferred bool
-	// Message is the answer's error_message. As Kafka's, it is empty unless
-	// single records are at fault, or the first length or magic is impossible;
-	// it also tells why a batch is refused whose own size is within the limit.
+	// Message is the response's error_message. As in Kafka, it is set for record errors and for an
+	// invalid length or magic in the first batch. It is also set if a batch is too large only after
+	// decompression or recompression.
 	Message string
-	// Outright is set where the bytes are refused for what is not a question to
-	// the log: they are not exactly one batch, or its codec is too new for the
-	// request. Kafka's answer then has no log_start_offset.
+	// Outright is set for errors that Kafka detects before it reaches the log: the data is not exactly
+	// one batch, or the codec is too new for the request version. Kafka's response then has no
+	// log_start_offset.
 	Outright bool
-	// Reason says in a few words what is wrong, for the story of a run and for
-	// logs; it is never sent.
+	// Reason briefly describes the error for simulation traces and logs. It is never sent.
 	Reason string
-	// RecordErrors has the records at fault, at most recordErrorsMax of them.
+	// RecordErrors lists up to recordErrorsMax invalid records.
 	RecordErrors []RecordError
-	// LogAppendTime is the answer's log_append_time_ms: Now where the topic has
-	// LogAppendTime, kafka.NoTimestamp otherwise.
+	// LogAppendTime is the response's log_append_time_ms: Rules.Now if the topic uses LogAppendTime,
+	// and kafka.NoTimestamp otherwise.
 	LogAppendTime kafka.Timestamp
-	// Rebuilt is set where the records were compressed or numbered anew.
+	// Rebuilt is set if the records were recompressed or renumbered.
 	Rebuilt bool
 }

@@ -6,21 +6,19 @@ import (
 	"odradek/core/kafka"
 )
 
-// SetBaseOffset moves the batch to where the log has it. The base offset is
-// outside the CRC, so the leader stamps it without reading the records again.
+// SetBaseOffset sets the base offset. The CRC does not cover it, so the leader can assign offsets
+// without rereading the records.
 func (b Batch) SetBaseOffset(offset kafka.Offset) {
 	binary.BigEndian.PutUint64(b[baseOffsetAt:], uint64(offset))
 }
 
-// SetLeaderEpoch stamps the epoch of the leader that appends the batch. It is
-// outside the CRC, too. Source: KIP-101.
+// SetLeaderEpoch sets the partition leader epoch, which the CRC does not cover (KIP-101).
 func (b Batch) SetLeaderEpoch(epoch kafka.LeaderEpoch) {
 	binary.BigEndian.PutUint32(b[leaderEpochAt:], uint32(epoch))
 }
 
-// SetMaxTimestamp stamps the timestamp type and the newest timestamp, and
-// renews the CRC if that changed anything. Attribute bits that mean nothing
-// are cleared with it, as Kafka does. The CRC has to be right before.
+// SetMaxTimestamp sets the timestamp type and the maximum timestamp. If either changes, it clears
+// the unused attribute bits, as Kafka does, and updates the CRC, which must be valid on entry.
 func (b Batch) SetMaxTimestamp(timestampType TimestampType, timestamp kafka.Timestamp) {
 	if b.TimestampType() == timestampType && b.MaxTimestamp() == timestamp {
 		return

@@ -8,13 +8,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// Compaction takes records out of a batch. What is left keeps the batch's place:
-// its base and last offset, so that no offset is given twice, its producer's
-// sequences, so that the producer is still known by them, its leader epoch and its
-// codec. The records left keep their offsets and times; they are copied as they are.
+// Compaction removes records from a batch. The result keeps the base and last offsets, so that no
+// offset is reused, and the sequence numbers, so that producer state can be rebuilt. It also keeps
+// the leader epoch and the codec. The retained records keep their offsets and timestamps.
 
-// DeleteHorizon is the time from which compaction may drop the batch's tombstones
-// and markers; ok is false where none was set yet. Source: KIP-534.
+// DeleteHorizon returns the time from which compaction may drop the batch's tombstones and
+// transaction markers. ok is false if none is set (KIP-534).
 func (b Batch) DeleteHorizon() (horizon kafka.Timestamp, ok bool) {
 	if !b.HasDeleteHorizon() {
 		return kafka.NoTimestamp, false
@@ -22,22 +21,22 @@ func (b Batch) DeleteHorizon() (horizon kafka.Timestamp, ok bool) {
 	return b.BaseTimestamp(), true
 }
 
-// Selection is which records of a batch stay.
+// Selection is the set of records to retain from a batch.
 type Selection struct {
-	// runs are ranges of the plain bytes: records that follow each other are one.
+	// runs holds byte ranges of the uncompressed records. Adjacent records share a run.
 	runs  []run
 	count int32
 	// newest is the highest timestamp delta.
 	newest int64
 }
 
-// run is a range [from, to) of plain records.
+// run is a byte range [from, to) of uncompressed records.
 type run struct{ from, to int64 }
 
-// Clear makes the selection empty, for another batch.
+// Clear empties the selection for reuse.
 func (s *Selection) Clear() { *s = Selection{runs: s.runs[:0]} }
 
-// Keep adds a record. Records come in their order.
+// Keep adds a record. Records must be added in order.
 func (s *Selection) Keep(o *Outline) {
 	if s.count == 0 || o.TimestampDelta > s.newest {
 		s.newest = o.TimestampDelta
@@ -50,22 +49,21 @@ func (s *Selection) Keep(o *Outline) {
 	s.runs = append(s.runs, run{o.from, o.to})
 }
 
-// runsMax bounds the runs of a selection: compressed well, a batch may have a billion
-// records, and a hole behind each of them.
+// runsMax limits the runs of a selection. A highly compressed batch can hold a billion records,
+// with a gap after each retained one.
 const runsMax = 1 << 20
 
-// Full reports whether there is no room for another hole. The rest of the batch's records
-// then has to be kept, which compaction may always do.
+// Full reports whether the selection has reached runsMax. The caller must then retain the rest of
+// the batch, which is always safe for compaction.
 func (s *Selection) Full() bool { return len(s.runs) >= runsMax }
 
-// Count is how many records stay.
+// Count returns the number of selected records.
 func (s *Selection) Count() int32 { return s.count }
 
-// Thin writes a batch of b's selected records, of which there is one at least, into the
-// room of dst, or into more where that is too small. outlines are those that the selection
-// was made of. With a horizon that is not NoTimestamp the batch gets that as its delete
-// horizon; one that it has, it keeps. The base time is no record's any more, if its record
-// went. Source: Kafka, MemoryRecords.filterTo; KIP-534.
+// Thin builds a batch from the selected records of b, reusing dst if it is large enough. s must be
+// non-empty and built from outlines. If horizon is not NoTimestamp, it becomes the delete horizon;
+// otherwise an existing horizon is kept. The base timestamp stays even if the first record is
+// removed. Source: Kafka, MemoryRecords.filterTo; KIP-534.
 func (c *Codecs) Thin(
 	dst []byte, b Batch, outlines *Outlines, s *Selection, horizon kafka.Timestamp,
 ) Batch {
@@ -82,7 +80,7 @@ func (c *Codecs) Thin(
 		h.attributes |= deleteHorizonFlag
 		h.baseTimestamp = horizon
 	}
-	w := c.packer(room(dst), h.attributes.Codec(), DefaultLevel, s.size(), math.MaxInt32)
+	w := c.packer(reserveHeader(dst), h.attributes.Codec(), DefaultLevel, s.size(), math.MaxInt32)
 	records := plain{window: outlines.all}
 	if outlines.all == nil {
 		records = c.open(b, false, outlines.plain.bytesMax)
@@ -92,15 +90,15 @@ func (c *Codecs) Thin(
 	return assemble(h, w.finish())
 }
 
-// room is dst with the bytes of a header, and nothing behind.
-func room(dst []byte) []byte {
+// reserveHeader returns a slice of HeaderSize bytes, reusing dst if possible.
+func reserveHeader(dst []byte) []byte {
 	if cap(dst) < HeaderSize {
 		return make([]byte, HeaderSize)
 	}
 	return dst[:HeaderSize]
 }
 
-// size is that of the selected records.
+// size returns the total size of the selected records.
 func (s *Selection) size() (total int64) {
 	for _, r := range s.runs {
 		total += r.to - r.from
@@ -108,11 +106,10 @@ func (s *Selection) size() (total int64) {
 	return total
 }
 
-// copyTo copies the selected records, their timestamps relative to a base that is so much
-// earlier.
+// copyTo copies the selected records to w, adding shift to their timestamp deltas.
 func (s *Selection) copyTo(w *packer, records *plain, shift int64) error {
 	for _, r := range s.runs {
-		if err := records.copyTo(io.Discard, r.from-records.passed); err != nil {
+		if err := records.copyTo(io.Discard, r.from-records.consumed); err != nil {
 			return err
 		}
 		if shift == 0 {
@@ -121,8 +118,8 @@ func (s *Selection) copyTo(w *packer, records *plain, shift int64) error {
 			}
 			continue
 		}
-		for records.passed < r.to {
-			if err := records.copyRecord(w, shift, asNumbered); err != nil {
+		for records.consumed < r.to {
+			if err := records.copyRecord(w, shift, keepOffsetDelta); err != nil {
 				return err
 			}
 		}
@@ -130,9 +127,9 @@ func (s *Selection) copyTo(w *packer, records *plain, shift int64) error {
 	return nil
 }
 
-// Emptied is the batch without any of its records: what stays of a batch whose
-// place or producer has to be remembered. Its newest time stays as it was. The
-// result has memory of its own. Source: Kafka, DefaultRecordBatch.writeEmptyHeader.
+// Emptied returns a copy of the batch without records. Compaction uses it to preserve a batch's
+// offsets or producer state. The maximum timestamp is unchanged. Source: Kafka,
+// DefaultRecordBatch.writeEmptyHeader.
 func (b Batch) Emptied() Batch {
 	h := b.header()
 	h.attributes &= knownFlags &^ (codecMask | deleteHorizonFlag)

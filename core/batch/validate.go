@@ -7,43 +7,39 @@ import (
 	"odradek/core/kafka"
 )
 
-// Validate holds what a client wants appended to one partition to the rules,
-// and says what to append. It is the only way for a client's bytes into a log.
+// Validate checks the records that a client produced to one partition, and returns the batch to
+// append. All client data passes through it before reaching a log.
 //
-// records must be exactly one batch of format 2; an incomplete one behind it is
-// dropped, as Kafka does. As there, every record is looked at. A batch that passes is
-// returned as it came, with no allocation and after one pass over its bytes, the CRC's,
-// beside which records that are not compressed are looked at, unless the rules need more:
-// LogAppendTime stamps it in place, in records itself, and another codec or
-// offsets with gaps mean that it is built anew.
+// records must be exactly one v2 batch. As in Kafka, an incomplete trailing batch is dropped and
+// every record is checked. A valid batch is normally returned as is, without allocating; if it is
+// uncompressed, its records are checked in the same pass as the CRC. LogAppendTime modifies records
+// in place. A different target codec, or gaps in the offsets, cause a rebuild.
 //
-// What is wrong is answered with Kafka's code for it:
+// Errors use Kafka's codes:
 //
 //	INVALID_RECORD                no batch, more than one, another format; base
-//	                              offset not 0; counts that contradict each other;
-//	                              a control batch; a producer without a sequence;
-//	                              records that cannot be read; no key where the
-//	                              topic is compacted (with RecordErrors)
-//	CORRUPT_MESSAGE               lengths or CRC wrong
+//	                              offset not 0; inconsistent counts; a control
+//	                              batch; a producer without a sequence; malformed
+//	                              records; no key in a compacted topic (with
+//	                              RecordErrors)
+//	CORRUPT_MESSAGE               invalid length or CRC
 //	MESSAGE_TOO_LARGE             more than MaxMessageBytes, or decompresses to
 //	                              more than DecompressedMax
-//	UNSUPPORTED_COMPRESSION_TYPE  zstd before Produce version 7; no such codec
+//	UNSUPPORTED_COMPRESSION_TYPE  zstd before Produce version 7; unknown codec
 //	INVALID_TIMESTAMP             out of bounds, or marked LogAppendTime by the
 //	                              client (with RecordErrors)
 //
-// Where this differs from Kafka:
+// Differences from Kafka:
+//   - Offset gaps are closed by rebuilding the batch. Kafka stores the gaps in an uncompressed
+//     batch, and fails a compressed one with UNKNOWN_SERVER_ERROR unless it recompresses it anyway.
+//   - A batch marked LogAppendTime by the client is always rejected. Kafka clears the flag and
+//     accepts the batch if the topic uses CreateTime.
+//   - A compressed record whose length does not match its fields is rejected. Kafka stores it, and
+//     consumers fail on it.
+//   - Undecompressable records get INVALID_RECORD, and unknown codecs get
+//     UNSUPPORTED_COMPRESSION_TYPE. Kafka returns UNKNOWN_SERVER_ERROR for both.
 //
-//   - Offsets with gaps are closed by building the batch anew. Kafka stores them
-//     in a plain batch, and fails with UNKNOWN_SERVER_ERROR on a compressed one
-//     unless it is to be recompressed anyway.
-//   - A client's LogAppendTime is refused everywhere. Kafka drops the mark and
-//     takes the batch if the topic has CreateTime.
-//   - A compressed record whose length is not that of its fields is refused;
-//     Kafka stores it, and consumers fail on it.
-//   - Records that do not decompress are INVALID_RECORD, codecs that do not exist
-//     UNSUPPORTED_COMPRESSION_TYPE; Kafka has UNKNOWN_SERVER_ERROR for both.
-//
-// validate_kafka_test.go holds this list to Kafka's own answers.
+// validate_kafka_test.go checks this list against results recorded from Kafka.
 //
 // Source: Kafka 4.3, ProduceRequest, UnifiedLog and LogValidator; KIP-467.
 func Validate(records []byte, r *Rules) (v Verdict) {
@@ -51,45 +47,43 @@ func Validate(records []byte, r *Rules) (v Verdict) {
 	return v
 }
 
-// Validate fills an empty verdict as the function does, without a copy.
+// Validate is like the function Validate, but fills in v, which must be zero, to avoid a copy.
 func (v *Verdict) Validate(records []byte, r *Rules) {
 	v.LogAppendTime = kafka.NoTimestamp
-	b, f := cutOnly(records, r.ProduceVersion)
+	b, f := singleBatch(records, r.ProduceVersion)
 	if f.code != kafka.None {
-		v.refuse(f)
-		v.Outright, v.Message = true, firstFault(records)
+		v.reject(f)
+		v.Outright, v.Message = true, framingMessage(records)
 		return
 	}
-	if f = checkPlace(b, r); f.code != kafka.None {
-		v.refuse(f)
+	if f = checkOffsetAndSize(b, r); f.code != kafka.None {
+		v.reject(f)
 		return
 	}
-	var s surveyor
+	var s scanner
 	var sum uint32
 	if b.Codec() == Uncompressed {
 		s.begin(b, b.RecordBytes())
-		sum = b.checksumBeside(&s)
+		sum = b.checksumAndScan(&s)
 	} else {
 		sum = b.checksum()
 	}
 	if f = checkHeader(b, sum); f.code != kafka.None {
-		v.refuse(f)
+		v.reject(f)
 		return
 	}
-	v.judge(b, &s, r.Compression.target(b.Codec()), r)
+	v.validateRecords(b, &s, r.Compression.target(b.Codec()), r)
 }
 
-// fault is what is wrong with a whole batch. The zero fault is none.
+// fault is a reason to reject a whole batch. The zero value means no error.
 type fault struct {
 	code   kafka.ErrorCode
 	reason string
 }
 
-// refuse makes the verdict that of a fault.
-func (v *Verdict) refuse(f fault) { v.Error, v.Reason = f.code, f.reason }
+func (v *Verdict) reject(f fault) { v.Error, v.Reason = f.code, f.reason }
 
-// accept makes the verdict that of a batch that is kept: with the leader's time
-// where the topic asks for it.
+// accept records b as the batch to append. Under LogAppendTime it sets b's timestamp to r.Now.
 func (v *Verdict) accept(b Batch, r *Rules) {
 	v.Batch = b
 	if r.TimestampType == LogAppendTime {
@@ -98,8 +92,8 @@ func (v *Verdict) accept(b Batch, r *Rules) {
 	}
 }
 
-// cutOnly cuts the one batch off that records must hold.
-func cutOnly(records []byte, version int16) (Batch, fault) {
+// singleBatch returns the batch in records, which must contain exactly one.
+func singleBatch(records []byte, version int16) (Batch, fault) {
 	size, code := firstSize(records)
 	switch {
 	case code != kafka.None:
@@ -125,13 +119,12 @@ func cutOnly(records []byte, version int16) (Batch, fault) {
 	return b, fault{}
 }
 
-// legacySizeMin is the least that the length field of any format can say; less
-// is not the incomplete end of something but nonsense.
+// legacySizeMin is the smallest valid length field in any message format. A smaller value means
+// corruption, not an incomplete batch.
 const legacySizeMin = 14
 
-// firstSize is the size of the first whole batch of b, or 0 if there is none.
-// Any of the three formats counts here, so that the answer is about the format
-// where that is what is wrong.
+// firstSize returns the size of the first batch in b, or 0 if it is incomplete. It accepts all
+// three message formats, so that the caller can report an old format as such.
 func firstSize(b []byte) (int, kafka.ErrorCode) {
 	if len(b) < PrefixSize {
 		return 0, kafka.None
@@ -152,9 +145,9 @@ func firstSize(b []byte) (int, kafka.ErrorCode) {
 	return int(PrefixSize + length), kafka.None
 }
 
-// firstFault tells the client in Kafka's words why the first length or magic is
-// impossible, if it is.
-func firstFault(b []byte) string {
+// framingMessage returns Kafka's error message if the first batch has an invalid length or magic,
+// and "" otherwise.
+func framingMessage(b []byte) string {
 	if _, code := firstSize(b); code == kafka.None {
 		return ""
 	}
@@ -166,8 +159,8 @@ func firstFault(b []byte) string {
 	return fmt.Sprintf("Invalid magic found in record: %d", int8(b[magicAt]))
 }
 
-// checkPlace asks what is asked before the CRC.
-func checkPlace(b Batch, r *Rules) fault {
+// checkOffsetAndSize runs the checks that precede the CRC check.
+func checkOffsetAndSize(b Batch, r *Rules) fault {
 	switch {
 	case b.BaseOffset() != 0:
 		return fault{kafka.ErrInvalidRecord, "a client's base offset is not 0"}
@@ -177,8 +170,7 @@ func checkPlace(b Batch, r *Rules) fault {
 	return fault{}
 }
 
-// checkHeader asks of the header, and of the CRC that was computed, what can be
-// asked without a look at the records. The order of the questions is Kafka's.
+// checkHeader validates the header in the same order as Kafka. sum is the computed CRC.
 func checkHeader(b Batch, sum uint32) fault {
 	switch {
 	case sum != b.CRC():
@@ -198,9 +190,9 @@ func checkHeader(b Batch, sum uint32) fault {
 	return fault{}
 }
 
-// refusesTimestamp reports whether a record's timestamp is out of the topic's
-// bounds. Differences wrap as Kafka's do.
-func (r *Rules) refusesTimestamp(timestamp kafka.Timestamp) bool {
+// timestampOutOfRange reports whether a record's timestamp is outside the topic's bounds. The
+// subtraction overflows as it does in Kafka.
+func (r *Rules) timestampOutOfRange(timestamp kafka.Timestamp) bool {
 	if timestamp == kafka.NoTimestamp {
 		return false
 	}

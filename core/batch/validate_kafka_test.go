@@ -16,27 +16,27 @@ import (
 
 var casesFile = flag.String("cases", "", "write the cases for KafkaOracle.java to this file")
 
-// kafkaAnswers is what Apache Kafka 4.3.0 made of every case.
-const kafkaAnswers = "testdata/validate.txt"
+// kafkaResults is the file with Apache Kafka 4.3.0's result for every case.
+const kafkaResults = "testdata/validate.txt"
 
-// answer is a verdict in the form that it is compared in.
-type answer struct {
+// outcome is a Verdict in a form that can be compared with Kafka's result.
+type outcome struct {
 	Error   string
 	Message string
 	Records string
-	// Batch is what is appended: its header, then its records.
+	// Batch describes the appended batch: its header, then its records.
 	Batch string
 }
 
-// line is a case as KafkaOracle.java reads it.
-func (q question) line() string {
+// line formats the case as input for KafkaOracle.java.
+func (q validateCase) line() string {
 	return fmt.Sprintf("%s|%d|%v|%v|%d|%d|%d|%d|%v|%x", q.name, q.rules.ProduceVersion,
 		q.rules.Compression, q.rules.TimestampType, q.rules.Now, q.rules.BeforeMaxMs,
 		q.rules.AfterMaxMs, q.rules.MaxMessageBytes, q.rules.CompactedTopic, q.bytes)
 }
 
-// parseQuestion reads a case and Kafka's answer.
-func parseQuestion(t *testing.T, line string) (question, answer) {
+// parseCase parses a case and Kafka's result.
+func parseCase(t *testing.T, line string) (validateCase, outcome) {
 	t.Helper()
 	f := strings.Split(line, "|")
 	if len(f) != 14 {
@@ -53,14 +53,15 @@ func parseQuestion(t *testing.T, line string) (question, answer) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	q := question{name: f[0], bytes: unhex(t, f[9]), rules: rules(bounds(number(f[5]), number(f[6])),
+	q := validateCase{name: f[0], bytes: unhex(t, f[9]), rules: rules(
+		bounds(number(f[5]), number(f[6])),
 		atMost(int(number(f[7]))), version(int16(number(f[1]))))}
 	q.rules.Compression, q.rules.Now = compression, kafka.Timestamp(number(f[4]))
 	q.rules.CompactedTopic = f[8] == "true"
 	if f[3] == "LogAppendTime" {
 		q.rules.TimestampType = LogAppendTime
 	}
-	a := answer{Error: f[10], Message: f[11], Records: f[12]}
+	a := outcome{Error: f[10], Message: f[11], Records: f[12]}
 	if a.Message == "null" {
 		a.Message = ""
 	}
@@ -82,7 +83,7 @@ func unhex(t *testing.T, s string) []byte {
 	return b
 }
 
-// describe writes down all that a reader can see of the first batch in b.
+// describe formats everything that a consumer can observe of the first batch in b.
 func describe(t *testing.T, b []byte) string {
 	t.Helper()
 	batch, _, err := Next(b)
@@ -106,11 +107,11 @@ func describe(t *testing.T, b []byte) string {
 	return out.String()
 }
 
-// answerOf is this package's answer.
-func answerOf(t *testing.T, q question) answer {
+// outcomeOf runs Validate on a case.
+func outcomeOf(t *testing.T, q validateCase) outcome {
 	t.Helper()
 	v := Validate(append([]byte(nil), q.bytes...), q.rules)
-	a := answer{Error: v.Error.String(), Message: v.Message}
+	a := outcome{Error: v.Error.String(), Message: v.Message}
 	for _, r := range v.RecordErrors {
 		a.Records += fmt.Sprintf("%d=%s;", r.Index, r.Message)
 	}
@@ -120,11 +121,11 @@ func answerOf(t *testing.T, q question) answer {
 	return a
 }
 
-// Every case has the answer that Kafka gave, but for those in differences.
+// Every case gives the same result as in Kafka, except those listed in differences.
 func TestValidateLikeKafka(t *testing.T) {
 	if *casesFile != "" {
 		var lines strings.Builder
-		for _, q := range questions() {
+		for _, q := range validateCases() {
 			fmt.Fprintln(&lines, q.line())
 		}
 		if err := os.WriteFile(*casesFile, []byte(lines.String()), 0o644); err != nil {
@@ -132,22 +133,22 @@ func TestValidateLikeKafka(t *testing.T) {
 		}
 		t.Skip("cases written")
 	}
-	text, err := os.ReadFile(kafkaAnswers)
+	text, err := os.ReadFile(kafkaResults)
 	if err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	if want := len(questions()); len(lines) != want {
+	if want := len(validateCases()); len(lines) != want {
 		t.Errorf("%d answers for %d cases", len(lines), want)
 	}
 	used := make([]bool, len(differences))
 	for _, line := range lines {
-		q, kafkas := parseQuestion(t, line)
+		q, kafkas := parseCase(t, line)
 		t.Run(q.name, func(t *testing.T) {
-			ours := answerOf(t, q)
+			ours := outcomeOf(t, q)
 			diff := cmp.Diff(kafkas, ours)
 			for i, d := range differences {
-				if diff == "" || !d.about(q.name) || // not with every codec
+				if diff == "" || !d.matches(q.name) || // some codecs do not differ
 					kafkas.Error != d.kafkas.String() || ours.Error != d.ours.String() {
 					continue
 				}
@@ -166,16 +167,16 @@ func TestValidateLikeKafka(t *testing.T) {
 	}
 }
 
-// difference is where we mean to differ from Kafka.
+// difference is an intentional deviation from Kafka.
 type difference struct {
-	// names are ends of cases' names.
+	// names holds suffixes of case names.
 	names  []string
 	kafkas kafka.ErrorCode
 	ours   kafka.ErrorCode
-	why    string
+	reason string
 }
 
-func (d difference) about(name string) bool {
+func (d difference) matches(name string) bool {
 	for _, suffix := range d.names {
 		if strings.HasSuffix(name, suffix) {
 			return true

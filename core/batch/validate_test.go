@@ -9,11 +9,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// hotPaths are batches and rules that must not cost an allocation.
-func hotPaths() []question {
+// hotPaths returns the cases that must not allocate.
+func hotPaths() []validateCase {
 	stamped := func(r *Rules) { r.TimestampType = LogAppendTime }
 	producer := three(Uncompressed).Producer(4711, 3, 17).Build()
-	return []question{
+	return []validateCase{
 		{"plain", rules(), three(Uncompressed).Build()},
 		{"compressed", rules(), three(Snappy).Build()},
 		{"idempotent", rules(), producer},
@@ -63,8 +63,8 @@ func TestReadingDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// An untouched batch is the client's bytes, not a copy, and they are as they were.
-func TestAnUntouchedBatchIsTheClientsBytes(t *testing.T) {
+// A batch that needs no changes is returned without being copied or modified.
+func TestValidBatchIsNotCopied(t *testing.T) {
 	for codec := Uncompressed; codec <= Zstd; codec++ {
 		b := three(codec).Build()
 		original := bytes.Clone(b)
@@ -76,15 +76,14 @@ func TestAnUntouchedBatchIsTheClientsBytes(t *testing.T) {
 	}
 }
 
-func TestLogAppendTimeIsTold(t *testing.T) {
+func TestLogAppendTimeIsReturned(t *testing.T) {
 	v := Validate(three(LZ4).Build(), rules(logAppendTime))
 	if v.LogAppendTime != casesNow || v.Batch.MaxTimestamp() != casesNow || v.Rebuilt {
 		t.Errorf("told %d, stamped %d, rebuilt %v", v.LogAppendTime, v.Batch.MaxTimestamp(), v.Rebuilt)
 	}
 }
 
-// A rebuilt batch must not touch what the client sent: the request may still be
-// read by others.
+// Rebuilding must not modify the client's bytes, because the request may have other readers.
 func TestRebuildingLeavesTheClientsBytes(t *testing.T) {
 	b := three(LZ4).Producer(4711, 3, 17).Transactional().Build()
 	original := bytes.Clone(b)
@@ -125,7 +124,7 @@ func TestDecompressionHasALimit(t *testing.T) {
 	}
 }
 
-// The answer must not be many times as large as the request.
+// The response must not be many times larger than the request.
 func TestRecordErrorsAreBounded(t *testing.T) {
 	b := NewBuilder()
 	for range 5000 {
@@ -141,7 +140,7 @@ func TestRecordErrorsAreBounded(t *testing.T) {
 }
 
 func FuzzValidate(f *testing.F) {
-	for i, q := range questions() {
+	for i, q := range validateCases() {
 		f.Add(q.bytes, uint16(i))
 	}
 	var codecs Codecs
@@ -149,7 +148,7 @@ func FuzzValidate(f *testing.F) {
 		b = bytes.Clone(b)
 		r := fuzzRules(choice, &codecs)
 		if choice&1 != 0 && len(b) >= HeaderSize {
-			// Most inputs would end at the CRC otherwise.
+			// Otherwise most inputs would fail the CRC check.
 			put32(lengthAt, int32(len(b)-PrefixSize))(b)
 			Batch(b).seal()
 		}
@@ -166,11 +165,11 @@ func FuzzValidate(f *testing.F) {
 		if err := v.Batch.Check(); err != nil {
 			t.Fatalf("a batch was taken that is none: %v", err)
 		}
-		mustHold(t, v, r)
+		checkAccepted(t, v, r)
 	})
 }
 
-// fuzzRules makes rules out of bits.
+// fuzzRules derives rules from the bits of choice.
 func fuzzRules(choice uint16, codecs *Codecs) *Rules {
 	r := rules()
 	r.Codecs = codecs
@@ -184,8 +183,8 @@ func fuzzRules(choice uint16, codecs *Codecs) *Rules {
 	return r
 }
 
-// mustHold is what is true of every batch that was taken.
-func mustHold(t *testing.T, v Verdict, r *Rules) {
+// checkAccepted checks the invariants of an accepted batch.
+func checkAccepted(t *testing.T, v Verdict, r *Rules) {
 	t.Helper()
 	b := v.Batch
 	want := r.Compression.target(b.Codec())
@@ -247,10 +246,10 @@ func BenchmarkValidate(b *testing.B) {
 	}
 }
 
-// BenchmarkValidateCold takes each batch from memory that has left the second
-// cache, as a request's bytes have when the kernel has copied many of them.
+// BenchmarkValidateCold validates batches that are not in the L2 cache, like requests after the
+// kernel has copied many of them.
 func BenchmarkValidateCold(b *testing.B) {
-	const ringBatches = 64 // of a mebibyte
+	const ringBatches = 64 // 1 MiB each
 	for _, c := range []struct {
 		name   string
 		size   int
@@ -271,7 +270,7 @@ func BenchmarkValidateCold(b *testing.B) {
 			b.SetBytes(int64(len(original)))
 			for n := 0; b.Loop(); n++ {
 				work := ring[n%ringBatches]
-				copy(work[:HeaderSize], original) // what a stamp changed
+				copy(work[:HeaderSize], original) // undo SetMaxTimestamp
 				if v := Validate(work, r); v.Error != kafka.None {
 					b.Fatal(v.Error, v.Reason)
 				}

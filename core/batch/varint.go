@@ -5,12 +5,10 @@ import (
 	"math"
 )
 
-// Records number things in zigzag variable-length integers of at most 5 bytes
-// (lengths, counts, offset deltas) or 10 (timestamp deltas), as Protocol
-// Buffers' sint32 and sint64.
+// Record fields are zigzag varints, like sint32 and sint64 in Protocol Buffers. Lengths, counts and
+// offset deltas take at most 5 bytes, and timestamp deltas at most 10.
 
-// varint32 reads an integer of 32 bits. n is its size, or 0 if there is none:
-// the bytes end, or the number needs more than 32 bits.
+// varint32 decodes a 32-bit varint. n is its size, or 0 if it is truncated or overflows.
 func varint32(b []byte) (v int32, n int) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return int32(b[0]>>1) ^ -int32(b[0]&1), 1
@@ -22,7 +20,7 @@ func varint32(b []byte) (v int32, n int) {
 	return int32(wide), n
 }
 
-// varint64 reads an integer of 64 bits. n is its size, or 0 if there is none.
+// varint64 decodes a 64-bit varint. n is its size, or 0 if it is truncated or overflows.
 func varint64(b []byte) (v int64, n int) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return int64(b[0]>>1) ^ -int64(b[0]&1), 1
@@ -31,7 +29,7 @@ func varint64(b []byte) (v int64, n int) {
 	return v, max(n, 0)
 }
 
-// varintSize is how many bytes v takes.
+// varintSize returns the encoded size of v.
 func varintSize(v int64) int {
 	size := 1
 	for u := uint64(v)<<1 ^ uint64(v>>63); u >= 0x80; u >>= 7 {

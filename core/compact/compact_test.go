@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The vectors are those of the reference implementation: the key is 00 01 .. 0f, the
-// input as many bytes of 00 01 02 ... as the row says.
+// These are the reference implementation's test vectors. The key is 00 01 .. 0f, and the input of
+// vector n is the first n bytes of 00 01 02 ...
 func TestSipHashAsInItsReference(t *testing.T) {
 	secret := Secret{0x0706050403020100, 0x0f0e0d0c0b0a0908}
 	for length, want := range []string{
@@ -39,8 +39,8 @@ func TestSipHashAsInItsReference(t *testing.T) {
 	}
 }
 
-// The law of the map: it knows the last offset of every key that it took, none of
-// others, takes as many keys as its limit says, and no more memory than it was given.
+// KeyMap returns the last offset of every key that it accepted, and NoOffset for others. It accepts
+// keys up to its limit, and stays within its memory limit.
 func TestKeyMapIsAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bytes := rapid.Int64Range(0, 300_000).Draw(t, "bytes")
@@ -52,9 +52,9 @@ func TestKeyMapIsAMap(t *testing.T) {
 			if m.limit < min(keysMax, m.slotsMax*m.loadMax/millionths, m.slotsMax-1) {
 				t.Fatalf("takes %d of %d keys in %d slots", m.limit, keysMax, m.slotsMax)
 			}
-			kinds := rapid.Int64Range(1, keysMax).Draw(t, "kinds")
+			distinct := rapid.Int64Range(1, keysMax).Draw(t, "kinds")
 			step := rapid.Int64Range(1, 97).Draw(t, "step")
-			checkKeyMap(t, m, kinds, step)
+			checkKeyMap(t, m, distinct, step)
 		}
 		if m.Bytes() > max(bytes, KeyMapBytesMin) {
 			t.Fatalf("%d bytes of %d", m.Bytes(), bytes)
@@ -62,10 +62,10 @@ func TestKeyMapIsAMap(t *testing.T) {
 	})
 }
 
-func checkKeyMap(t *rapid.T, m *KeyMap, kinds, step int64) {
+func checkKeyMap(t *rapid.T, m *KeyMap, distinct, step int64) {
 	newest := map[string]kafka.Offset{}
-	for i := range min(3*kinds, 30_000) {
-		key := fmt.Sprintf("key %d", i*step%kinds)
+	for i := range min(3*distinct, 30_000) {
+		key := fmt.Sprintf("key %d", i*step%distinct)
 		if !m.put(m.secret.of([]byte(key)), kafka.Offset(i)) {
 			if int64(len(newest)) != m.limit {
 				t.Fatalf("full with %d keys of %d", len(newest), m.limit)
@@ -77,7 +77,7 @@ func checkKeyMap(t *rapid.T, m *KeyMap, kinds, step int64) {
 	if int64(len(newest)) != m.Keys() {
 		t.Fatalf("counts %d keys of %d", m.Keys(), len(newest))
 	}
-	for i := range kinds {
+	for i := range distinct {
 		key := fmt.Sprintf("key %d", i)
 		want, known := newest[key]
 		if !known {
@@ -89,10 +89,9 @@ func checkKeyMap(t *rapid.T, m *KeyMap, kinds, step int64) {
 	}
 }
 
-// The law of compaction, for any log and any number of passes, at any of its offsets
-// and with a map of any size: below where it has come each key has its last record,
-// above nothing changed; what is left is a part of what was, in its order; and a pass
-// over what was compacted changes nothing.
+// For any log, map size and sequence of passes, exactly the last record of each key remains before
+// the cleaned offset, and later records are unchanged. Order is preserved, and repeating a pass
+// changes nothing.
 func TestThinningKeepsTheLastValues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		log := drawLog(t)
@@ -117,7 +116,7 @@ func TestThinningKeepsTheLastValues(t *testing.T) {
 	})
 }
 
-// drawLog makes a log of batches with few keys, some of them tombstones.
+// drawLog generates batches with few distinct keys and some tombstones.
 func drawLog(t *rapid.T) (log []batch.Batch) {
 	next := kafka.Offset(0)
 	for i := range rapid.IntRange(1, 12).Draw(t, "batches") {
@@ -173,8 +172,8 @@ func pass(t *rapid.T, log []batch.Batch, keys *KeyMap, from, end kafka.Offset) (
 	return left, done
 }
 
-// one is a record as a reader gets it.
-type one struct {
+// consumedRecord is a record as a consumer sees it.
+type consumedRecord struct {
 	offset    kafka.Offset
 	timestamp kafka.Timestamp
 	key       string
@@ -183,7 +182,7 @@ type one struct {
 	tombstone bool
 }
 
-func flatten(t *rapid.T, log []batch.Batch) (all []one) {
+func flatten(t *rapid.T, log []batch.Batch) (all []consumedRecord) {
 	for _, b := range log {
 		if err := b.Check(); err != nil {
 			t.Fatal(err)
@@ -191,7 +190,7 @@ func flatten(t *rapid.T, log []batch.Batch) (all []one) {
 		records := b.Records(batch.Limits{})
 		for records.Next() {
 			r := records.Record()
-			all = append(all, one{b.Offset(r), b.Timestamp(r), string(r.Key), string(r.Value),
+			all = append(all, consumedRecord{b.Offset(r), b.Timestamp(r), string(r.Key), string(r.Value),
 				fmt.Sprint(r.Headers), r.Value == nil})
 		}
 		if records.Err() != nil {
@@ -209,7 +208,7 @@ func checkCompacted(t *rapid.T, before, after []batch.Batch, done kafka.Offset) 
 			newest[r.key] = r.offset
 		}
 	}
-	var want []one
+	var want []consumedRecord
 	for _, r := range all {
 		if r.offset >= done || newest[r.key] == r.offset {
 			want = append(want, r)

@@ -8,8 +8,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// keyedBatches are batches of records with 100 bytes of value, whose keys are among so
-// many.
+// keyedBatches returns batches of records with 100-byte values and at most keys distinct keys.
 func keyedBatches(batches, keys int) (log []batch.Batch) {
 	next, chance := kafka.Offset(0), uint64(1)
 	for range batches {
@@ -25,7 +24,7 @@ func keyedBatches(batches, keys int) (log []batch.Batch) {
 	return log
 }
 
-// Neither noting keys nor taking records out allocates anything for a batch or a record.
+// Neither building the key map nor filtering allocates per batch or per record.
 func TestAPassAllocatesNothing(t *testing.T) {
 	log := keyedBatches(20, 200)
 	end := log[len(log)-1].NextOffset()
@@ -49,8 +48,7 @@ func TestAPassAllocatesNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkPass is what a pass costs for each record of a log whose keys fill a map that
-// is in no cache.
+// BenchmarkPass measures the cost per record of a pass whose key map exceeds the CPU cache.
 func BenchmarkPass(b *testing.B) {
 	log := keyedBatches(20_000, 1_000_000)
 	end := log[len(log)-1].NextOffset()

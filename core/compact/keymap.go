@@ -8,73 +8,69 @@ import (
 	"odradek/core/kafka"
 )
 
-// slot is what a key takes, whatever its length:
+// slot stores one key of any length:
 //
-//	0                8        11            16 bytes
-//	+----------------+--------+-------------+
-//	| fingerprint, 88 bits    | offset less |   place 0: the slot is empty
-//	| low            | high   | from, + 1   |
-//	+----------------+--------+-------------+
+//	0                8        11             16 bytes
+//	+----------------+--------+--------------+
+//	| fingerprint, 88 bits    | offset - from|   0: the slot is empty
+//	| low            | high   | + 1          |
+//	+----------------+--------+--------------+
 type slot struct{ low, rest uint64 }
 
 const (
 	slotSize = 16
-	// placeBits are those of a slot that hold an offset, relative to where the map
-	// begins. Two of 2^32 keys have the same 88 bits with a chance of 2^-25.
-	placeBits = 40
-	placeMask = 1<<placeBits - 1
-	// slotsPerChunk: memory is taken, and cleared, in pieces of 64 KiB when something
-	// first comes to them, so that no step has to clear all of a large map.
+	// offsetBits is the width of a slot's offset, which is relative to KeyMap.from. That leaves 88
+	// fingerprint bits, for a collision probability of 2^-25 among 2^32 keys.
+	offsetBits = 40
+	offsetMask = 1<<offsetBits - 1
+	// slotsPerChunk makes a chunk 64 KiB. Chunks are allocated and cleared on first use, so that no
+	// single step has to clear a large map.
 	slotsPerChunk = 1 << 12
-	// millionths are the unit of a LoadFactor.
+	// millionths is the LoadFactor of a full map.
 	millionths = 1_000_000
 )
 
-// LoadFactor is up to which part a KeyMap is filled, in millionths: a fuller one holds
-// more keys and takes longer to search.
+// LoadFactor is the maximum fill ratio of a KeyMap, in millionths. A higher one holds more keys but
+// makes lookups slower.
 type LoadFactor int64
 
-// KeyMap holds the newest offset of each key of a log's dirty part, in memory of a
-// fixed limit: a hash table with open addressing that knows keys by their
-// fingerprints. It keeps no key, and forgets nothing until Reset.
+// KeyMap maps each key in a log's dirty section to its latest offset, in bounded memory. It is an
+// open-addressing hash table that stores fingerprints instead of keys. Only Reset removes entries.
 //
-// Invariant: at most limit of its slots are used, and less than all of them.
-//
-// Source: Kafka's SkimpyOffsetMap, which uses MD5, and 24 bytes for a key.
+// Source: Kafka's SkimpyOffsetMap, which uses MD5 and 24 bytes per key.
 type KeyMap struct {
 	secret Secret
-	// from is the offset that places are relative to.
+	// from is the base of the offsets in the slots.
 	from kafka.Offset
-	// slotsMax is how many the memory has room for; slots how many are in use now.
+	// slotsMax is the number of slots that fit in the memory limit. slots is the current table size.
 	slotsMax int64
 	slots    int64
-	// limit is how many keys the map takes.
+	// limit is the maximum number of keys. Invariant: keys <= limit < slots.
 	limit   int64
 	keys    int64
 	loadMax int64
 	chunks  [][]slot
-	// spare are chunks of earlier rounds, with whatever is in them.
+	// spare holds uncleared chunks from earlier passes.
 	spare [][]slot
-	// warmed keeps the compiler from leaving out what warm reads.
+	// warmed keeps the compiler from eliminating the loads in warm.
 	warmed uint64
 }
 
-// KeyMapBytesMin is the least memory of a KeyMap: that of some keys.
+// KeyMapBytesMin is the smallest memory limit of a KeyMap.
 const KeyMapBytesMin = 16 * slotSize
 
-// NewKeyMap makes a map that takes at most so many bytes, or KeyMapBytesMin, and is
-// filled up to a load factor, which is brought between a millionth and one. It takes
-// one key at least, and no memory before Reset.
+// NewKeyMap returns a map that uses at most max(bytes, KeyMapBytesMin) of memory. load is clamped
+// to between one millionth and one, and the map always accepts at least one key. Call Reset before
+// using it.
 func NewKeyMap(bytes int64, load LoadFactor) *KeyMap {
 	return &KeyMap{slotsMax: max(bytes, KeyMapBytesMin) / slotSize,
 		loadMax: min(max(int64(load), 1), millionths)}
 }
 
-// Reset empties the map and makes it ready for the keys at offsets [from, end), as far as
-// its memory goes: a small log needs little. The secret is another one each time. Memory
-// that it has is used again.
+// Reset empties the map and sizes it for the offsets [from, end), within its memory limit. It
+// reuses existing memory. Pass a new secret each time.
 func (m *KeyMap) Reset(secret Secret, from, end kafka.Offset) {
-	// One slot more than keys, so that a search for what is not there always ends.
+	// Keep at least one slot empty, so that probing for a missing key terminates.
 	wanted, keysMax := m.slotsMax, int64(end-from)
 	if keysMax < m.slotsMax {
 		wanted = min(m.slotsMax, (keysMax+1)*millionths/m.loadMax+1)
@@ -93,10 +89,10 @@ func (m *KeyMap) Reset(secret Secret, from, end kafka.Offset) {
 	clear(m.chunks)
 }
 
-// Keys is how many keys are in the map.
+// Keys returns the number of keys in the map.
 func (m *KeyMap) Keys() int64 { return m.keys }
 
-// Bytes is how much memory the map has.
+// Bytes returns the memory allocated by the map.
 func (m *KeyMap) Bytes() int64 {
 	taken := int64(len(m.spare)) * slotsPerChunk * slotSize
 	for _, c := range m.chunks {
@@ -105,71 +101,72 @@ func (m *KeyMap) Bytes() int64 {
 	return taken
 }
 
-// put notes the newest offset of a key; offsets only rise. It is false, and the map
-// as it was, when the map is full. Source: Kafka, Cleaner.buildOffsetMapForSegment,
-// which does not look whether the key is there already, either.
+// put records a key's latest offset, which must not decrease. If the map is full, it returns false
+// and changes nothing, even if the key is already present. Source: Kafka,
+// Cleaner.buildOffsetMapForSegment.
 func (m *KeyMap) put(f fingerprint, offset kafka.Offset) bool {
 	assert.That(m.slots > 0, "Reset is called before the key map is used")
-	place := uint64(offset-m.from) + 1
-	if m.keys >= m.limit || place > placeMask {
+	relative := uint64(offset-m.from) + 1
+	if m.keys >= m.limit || relative > offsetMask {
 		return false
 	}
 	s := m.find(f, true)
-	was := s.rest & placeMask
-	assert.That(was <= place, "a key's offsets increase")
-	if was == 0 {
+	previous := s.rest & offsetMask
+	assert.That(previous <= relative, "a key's offsets increase")
+	if previous == 0 {
 		m.keys++
 	}
-	s.low, s.rest = f.low, f.high<<placeBits|place
+	s.low, s.rest = f.low, f.high<<offsetBits|relative
 	return true
 }
 
-// newest is the newest offset of a key, or NoOffset for one that is not in the map.
+// newest returns a key's latest offset, or NoOffset if the key is not in the map.
 func (m *KeyMap) newest(f fingerprint) kafka.Offset {
 	if m.keys == 0 {
 		return kafka.NoOffset
 	}
 	s := m.find(f, false)
-	if s == nil || s.rest&placeMask == 0 {
+	if s == nil || s.rest&offsetMask == 0 {
 		return kafka.NoOffset
 	}
-	return m.from + kafka.Offset(s.rest&placeMask) - 1
+	return m.from + kafka.Offset(s.rest&offsetMask) - 1
 }
 
-// home is where the search for a fingerprint begins.
+// home returns the first slot to probe for f.
 func (m *KeyMap) home(f fingerprint) uint64 {
 	at, _ := bits.Mul64(f.low, uint64(m.slots))
 	return at
 }
 
-// find finds the slot of a fingerprint, or the empty one where it would be: nil
-// where no memory was taken for that and take is not set.
-func (m *KeyMap) find(f fingerprint, take bool) *slot {
+// find returns the slot that holds f, or the empty slot where f belongs. If that slot's chunk is
+// not allocated, find allocates it if allocate is set, and otherwise returns nil.
+func (m *KeyMap) find(f fingerprint, allocate bool) *slot {
 	for i := m.home(f); ; i++ {
 		if i == uint64(m.slots) {
 			i = 0
 		}
 		chunk := m.chunks[i/slotsPerChunk]
 		if chunk == nil {
-			if !take {
+			if !allocate {
 				return nil
 			}
-			chunk = m.take(i / slotsPerChunk)
+			chunk = m.allocChunk(i / slotsPerChunk)
 		}
 		s := &chunk[i%slotsPerChunk]
-		if s.rest&placeMask == 0 ||
-			s.low == f.low && s.rest>>placeBits == f.high&(1<<(64-placeBits)-1) {
+		if s.rest&offsetMask == 0 ||
+			s.low == f.low && s.rest>>offsetBits == f.high&(1<<(64-offsetBits)-1) {
 			return s
 		}
 	}
 }
 
-// take gives a chunk its memory; the last one may be shorter. It leaves the spare ones to others if
-// there is room for it beside them: else they would have to be made anew, and be one too many.
-func (m *KeyMap) take(chunk uint64) []slot {
+// allocChunk allocates a chunk, reusing a spare one if possible. A short last chunk gets new memory
+// if the limit allows, because using a spare for it could force the allocation of an extra full
+// chunk later.
+func (m *KeyMap) allocChunk(chunk uint64) []slot {
 	size, last := min(slotsPerChunk, uint64(m.slots)-chunk*slotsPerChunk), len(m.spare)-1
-	whole := size == slotsPerChunk || m.Bytes()+int64(size)*slotSize > m.slotsMax*slotSize
-	if last >= 0 && whole {
+	useSpare := size == slotsPerChunk || m.Bytes()+int64(size)*slotSize > m.slotsMax*slotSize
+	if last >= 0 && useSpare {
 		m.chunks[chunk], m.spare = m.spare[last][:size], m.spare[:last]
 		clear(m.chunks[chunk])
 	} else {
@@ -178,9 +175,8 @@ func (m *KeyMap) take(chunk uint64) []slot {
 	return m.chunks[chunk]
 }
 
-// warm reads the slots where the searches for some fingerprints begin. A large map is in
-// no cache, so each search waits for the memory; reads that do not depend on each other
-// wait together.
+// warm prefetches the home slots of prints. A large map does not fit in the CPU cache, and
+// independent loads let the cache misses overlap.
 func (m *KeyMap) warm(prints []fingerprint) {
 	sum := uint64(0)
 	for _, f := range prints {

@@ -12,8 +12,8 @@ import (
 	"odradek/internal/base/script"
 )
 
-// A script in testdata makes a log and compacts it. Its commands, with the log
-// printed after each pass:
+// Each script in testdata builds a log and compacts it. The log is printed after each pass. The
+// commands are:
 //
 //	batch OPTIONS a=1 b -=x    appends a batch: a has a value, b is a tombstone, and
 //	                           x has no key. Options: pid:N seq:N codec:NAME at:TIME
@@ -64,7 +64,7 @@ func (l *scriptedLog) run(c *script.Command) {
 	}
 }
 
-// noteAborted has the index name the transaction that a marker ends, if there is one.
+// noteAborted adds the transaction that marker aborts to the index, if it has any batches.
 func (l *scriptedLog) noteAborted(marker batch.Batch) {
 	first := kafka.NoOffset
 	for _, b := range slices.Backward(l.batches) {
@@ -162,7 +162,7 @@ func (l *scriptedLog) pass(c *script.Command) {
 			c.Fatalf("%v", err)
 		}
 		left = append(left, slices.Clone(thinned))
-		c.Printf("%s", printed(thinned))
+		c.Printf("%s", formatBatch(thinned))
 	}
 	l.batches, l.aborted = left, thin.Left
 	for _, a := range l.aborted {
@@ -172,8 +172,8 @@ func (l *scriptedLog) pass(c *script.Command) {
 	c.Printf("%d of %d records kept, %d without a key", s.RecordsKept, s.RecordsRead, s.Keyless)
 }
 
-// printed is a batch as one line.
-func printed(b batch.Batch) string {
+// formatBatch formats a batch as one line.
+func formatBatch(b batch.Batch) string {
 	var out strings.Builder
 	fmt.Fprintf(&out, "%d..%d epoch %d max %d", b.BaseOffset(), b.LastOffset(), b.LeaderEpoch(),
 		b.MaxTimestamp())

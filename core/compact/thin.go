@@ -8,33 +8,32 @@ import (
 	"odradek/core/kafka"
 )
 
-// Stats count what a Thinning has seen and left.
+// Stats counts the records and bytes that a Thinning has read and retained.
 type Stats struct {
 	RecordsRead, RecordsKept int64
 	BytesRead, BytesKept     int64
-	// Keyless are the records without a key, which are dropped: a topic that became
-	// a compacted one may have them.
+	// Keyless counts the dropped records without a key. A topic can have them from before it became
+	// compacted.
 	Keyless int64
 }
 
-// Thinning takes records out of the batches of a log, from its first on. What it
-// was told of time and of the map holds for all of one pass.
+// Thinning is one compaction pass, which filters a log's batches in order from the start. Its key
+// map and time stay fixed during the pass.
 type Thinning struct {
-	// Keys holds the newest offset of each key in the dirty part below End.
+	// Keys holds the latest offset of each key in the dirty section before End.
 	Keys *KeyMap
-	// End is the first offset that the map knows nothing of: records from there on
-	// stay.
+	// End is the first offset that Keys does not cover. Records from End on are retained.
 	End kafka.Offset
 	// Now is the wall time of the pass.
 	Now kafka.Timestamp
 	// DeleteRetentionMs is delete.retention.ms.
 	DeleteRetentionMs int64
-	// Work is working memory.
+	// Work is scratch memory.
 	Work *Work
 	// Hold keeps tombstones and markers past their delete horizon. It may change between batches.
 	Hold bool
-	// Replicated says that batches from FirstDirty on may carry another replica's delete horizon.
-	// It is set again, because this log's readers could see the deleted records until now.
+	// Replicated is set if batches from FirstDirty on may carry another replica's delete horizon. Such
+	// a horizon is reset, because this log's readers could see the deleted records until now.
 	Replicated bool
 	FirstDirty kafka.Offset
 
@@ -44,52 +43,52 @@ type Thinning struct {
 	ExpiredEnd kafka.Offset
 
 	Stats Stats
-	// Transactions are to Expect what was aborted before the batches come.
+	// Transactions tracks the log's transactions. Call its Expect method before passing the batches.
 	Transactions Transactions
-	// Left are the aborted transactions whose end markers have passed and that have left
-	// batches, even empty ones: the log's index has to go on naming them.
+	// Left lists the aborted transactions whose markers have been processed and that may still have
+	// batches, even empty ones. The log's transaction index must keep them.
 	Left []Aborted
 }
 
-// Batch is what stays of the log's next batch: the batch itself, one with fewer
-// records or another base time, which is valid until the next call, or nil. With stays
-// it is never nil: a batch that would go is emptied. The error wraps one of package
-// batch's: the batch can't be read, and nothing may be made of it.
+// Batch filters the log's next batch. It returns b itself, nil, or a batch with fewer records or a
+// new delete horizon that is valid until the next call. If retainEmpty is set, it returns an
+// emptied batch instead of nil. An error wraps one from package batch: b is unreadable and must not
+// be dropped.
 //
 // Source: Kafka's MemoryRecords.filterTo, Cleaner.shouldRetainRecord.
-func (t *Thinning) Batch(b batch.Batch, stays bool) (batch.Batch, error) {
-	var left batch.Batch
+func (t *Thinning) Batch(b batch.Batch, retainEmpty bool) (batch.Batch, error) {
+	var retained batch.Batch
 	var err error
 	if b.IsControl() {
-		left, err = t.control(b)
+		retained, err = t.control(b)
 	} else {
-		left, err = t.data(b)
+		retained, err = t.data(b)
 	}
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case left != nil || !stays:
+	case retained != nil || !retainEmpty:
 	case b.RecordCount() == 0:
-		left = b // as it was left before
+		retained = b // already emptied by an earlier pass
 	default:
-		left = b.Emptied()
+		retained = b.Emptied()
 	}
 	t.Stats.RecordsRead += int64(b.RecordCount())
 	t.Stats.BytesRead += int64(len(b))
-	if left != nil {
-		assert.That(left.BaseOffset() == b.BaseOffset() && left.LastOffset() == b.LastOffset(),
+	if retained != nil {
+		assert.That(retained.BaseOffset() == b.BaseOffset() && retained.LastOffset() == b.LastOffset(),
 			"compaction preserves a batch's offset range")
-		t.Stats.RecordsKept += int64(left.RecordCount())
-		t.Stats.BytesKept += int64(len(left))
+		t.Stats.RecordsKept += int64(retained.RecordCount())
+		t.Stats.BytesKept += int64(len(retained))
 	}
-	return left, nil
+	return retained, nil
 }
 
-// control is what stays of a batch of control records.
+// control filters a control batch.
 func (t *Thinning) control(b batch.Batch) (batch.Batch, error) {
 	if b.RecordCount() == 0 {
-		return nil, nil // its records went before
+		return nil, nil // emptied by an earlier pass
 	}
 	records := b.Records(batch.Limits{Codecs: &t.Work.codecs})
 	if !records.Next() {
@@ -102,21 +101,21 @@ func (t *Thinning) control(b batch.Batch) (batch.Batch, error) {
 	if kind != batch.Commit && kind != batch.Abort {
 		return b, nil
 	}
-	aborted, ofNothing := t.Transactions.Marker(b)
+	aborted, discardable := t.Transactions.Marker(b)
 	if aborted != nil {
 		t.Left = append(t.Left, *aborted)
 	}
 	if b.HasDeleteHorizon() && t.mayBeCopied(b) {
 		return t.withHorizon(b)
 	}
-	if !ofNothing {
+	if !discardable {
 		return b, nil
 	}
-	horizon, begun := b.DeleteHorizon()
-	if begun && t.Now >= horizon && t.expire(b) {
+	horizon, hasHorizon := b.DeleteHorizon()
+	if hasHorizon && t.Now >= horizon && t.expire(b) {
 		return nil, nil
 	}
-	if begun {
+	if hasHorizon {
 		return b, nil
 	}
 	return t.withHorizon(b)
@@ -137,7 +136,7 @@ func (t *Thinning) expire(b batch.Batch) bool {
 	return true
 }
 
-// withHorizon is a marker with a delete horizon that counts from now.
+// withHorizon returns the marker batch b with a new delete horizon.
 func (t *Thinning) withHorizon(b batch.Batch) (batch.Batch, error) {
 	w := t.Work
 	outlines := b.Outlines(&w.codecs, batch.DefaultDecompressedMax)
@@ -151,49 +150,49 @@ func (t *Thinning) withHorizon(b batch.Batch) (batch.Batch, error) {
 	return w.thin(b, &outlines, t.horizon()), nil
 }
 
-// data is what stays of a batch of a client's records.
+// data filters a batch of client records.
 func (t *Thinning) data(b batch.Batch) (batch.Batch, error) {
 	if t.Transactions.Data(b) {
 		return nil, nil
 	}
 	if b.BaseOffset() >= t.End {
-		return b, nil // as it is, without a look at its records
+		return b, nil // retained without reading its records
 	}
-	horizon, begun := b.DeleteHorizon()
-	begun = begun && !t.mayBeCopied(b)
-	over := begun && t.Now >= horizon
+	horizon, hasHorizon := b.DeleteHorizon()
+	hasHorizon = hasHorizon && !t.mayBeCopied(b)
+	horizonPassed := hasHorizon && t.Now >= horizon
 	w := t.Work
 	w.selected.Clear()
 	tombstones := false
 	outlines := b.Outlines(&w.codecs, batch.DefaultDecompressedMax)
-	for some := outlines.Next(w.outlines[:]); len(some) > 0; some = outlines.Next(w.outlines[:]) {
-		w.print(t.Keys, some)
-		for i := range some {
-			keeps, tombstone := t.keeps(b, &some[i], w.prints[i], over)
+	for block := outlines.Next(w.outlines[:]); len(block) > 0; block = outlines.Next(w.outlines[:]) {
+		w.hashKeys(t.Keys, block)
+		for i := range block {
+			keeps, tombstone := t.keeps(b, &block[i], w.prints[i], horizonPassed)
 			if keeps || w.selected.Full() {
-				w.selected.Keep(&some[i])
+				w.selected.Keep(&block[i])
 				tombstones = tombstones || tombstone
 			}
 		}
 	}
-	count, changes := w.selected.Count(), !begun && tombstones
+	count, needsHorizon := w.selected.Count(), !hasHorizon && tombstones
 	switch {
 	case outlines.Err() != nil:
 		return nil, outlines.Err()
 	case count == 0:
 		return nil, nil
-	case count == b.RecordCount() && !changes:
+	case count == b.RecordCount() && !needsHorizon:
 		return b, nil
-	case changes:
+	case needsHorizon:
 		return w.thin(b, &outlines, t.horizon()), nil
 	}
 	return w.thin(b, &outlines, kafka.NoTimestamp), nil
 }
 
-// keeps reports whether a record stays, and whether it stays as a tombstone that has
-// done its work. over is set when the time of the batch's tombstones is.
+// keeps reports whether to retain a record, and whether it is a tombstone that is the latest record
+// for its key. horizonPassed is set if the batch's delete horizon has passed.
 func (t *Thinning) keeps(
-	b batch.Batch, o *batch.Outline, f fingerprint, over bool,
+	b batch.Batch, o *batch.Outline, f fingerprint, horizonPassed bool,
 ) (keeps, tombstone bool) {
 	offset := b.BaseOffset() + kafka.Offset(o.OffsetDelta)
 	if offset >= t.End {
@@ -206,10 +205,10 @@ func (t *Thinning) keeps(
 	if offset < t.Keys.newest(f) {
 		return false, false
 	}
-	return !o.Tombstone || !over || !t.expire(b), o.Tombstone
+	return !o.Tombstone || !horizonPassed || !t.expire(b), o.Tombstone
 }
 
-// horizon is the delete horizon of what is found to be due now.
+// horizon returns Now plus delete.retention.ms, saturating on overflow.
 func (t *Thinning) horizon() kafka.Timestamp {
 	if int64(t.Now) > math.MaxInt64-t.DeleteRetentionMs {
 		return math.MaxInt64

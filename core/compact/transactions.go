@@ -8,72 +8,71 @@ import (
 	"odradek/core/order"
 )
 
-// Aborted is a transaction that was aborted: what its producer has written in transactions from
-// First on, up to the end marker at Last, is to be dropped.
+// Aborted is an aborted transaction. Its producer's transactional records from First up to the
+// marker at Last must be dropped.
 type Aborted struct {
 	Producer    kafka.ProducerID
 	First, Last kafka.Offset
-	// Stable is what the log's index says of it besides.
+	// Stable is the last stable offset recorded with it in the transaction index.
 	Stable kafka.Offset
 }
 
-// openMax bounds the producers whose transactions are followed at a time: some
-// megabytes. Beyond it no marker is taken for one of nothing any more.
+// openMax limits the producers with a tracked transaction, which bounds memory to a few megabytes.
+// Once it is exceeded, only the markers of tracked aborted transactions can be discarded.
 const openMax = 1 << 16
 
-// Transactions follows the transactions of a log's batches, from one to the next. The zero value
-// is ready. Source: Kafka, CleanedTransactionMetadata.
+// Transactions tracks transactions while a log's batches are read in order. The zero value is ready
+// to use. Source: Kafka, CleanedTransactionMetadata.
 type Transactions struct {
-	// coming are aborted ones that the batches have not reached yet, by First.
-	coming []Aborted
-	// aborted are those under way, and committed the producers of others, that have left a
-	// batch.
-	aborted   map[kafka.ProducerID]*underWay
+	// upcoming holds the aborted transactions that start at later offsets, sorted by First.
+	upcoming []Aborted
+	// aborted holds the aborted transactions in progress. committed holds the producers of the other
+	// transactions in progress that have a batch.
+	aborted   map[kafka.ProducerID]*ongoingAbort
 	committed map[kafka.ProducerID]struct{}
-	// lost is set when there were too many to follow.
-	lost bool
+	// overflowed is set once openMax has been exceeded.
+	overflowed bool
 }
 
-// underWay is an aborted transaction between its first offset and its end marker.
-type underWay struct {
+// ongoingAbort is an aborted transaction whose marker has not been reached yet.
+type ongoingAbort struct {
 	Aborted
-	// seen is set when it has left a batch.
+	// seen is set once a batch of the transaction has been read.
 	seen bool
 }
 
-// Expect names aborted transactions that have something in the batches to come. One may be named
-// again, as it may go on in the next segment.
+// Expect registers the aborted transactions that overlap the following batches. Duplicates are
+// ignored, since a transaction may span segments.
 func (t *Transactions) Expect(list []Aborted) {
 	for _, a := range list {
 		if p := t.aborted[a.Producer]; p == nil || p.Last != a.Last {
-			t.coming = append(t.coming, a)
+			t.upcoming = append(t.upcoming, a)
 		}
 	}
-	order.Sort(t.coming, func(a, b Aborted) int {
+	order.Sort(t.upcoming, func(a, b Aborted) int {
 		if a.First != b.First {
 			return int(min(max(a.First-b.First, -1), 1))
 		}
 		return int(min(max(a.Last-b.Last, -1), 1))
 	})
-	t.coming = slices.Compact(t.coming)
+	t.upcoming = slices.Compact(t.upcoming)
 }
 
-// reach takes into account that the batches are at an offset.
-func (t *Transactions) reach(offset kafka.Offset) {
+// advanceTo starts tracking the aborted transactions that begin at or before offset.
+func (t *Transactions) advanceTo(offset kafka.Offset) {
 	n := 0
-	for ; n < len(t.coming) && t.coming[n].First <= offset; n++ {
+	for ; n < len(t.upcoming) && t.upcoming[n].First <= offset; n++ {
 		if t.aborted == nil {
-			t.aborted = map[kafka.ProducerID]*underWay{}
+			t.aborted = map[kafka.ProducerID]*ongoingAbort{}
 		}
-		t.aborted[t.coming[n].Producer] = &underWay{Aborted: t.coming[n]}
+		t.aborted[t.upcoming[n].Producer] = &ongoingAbort{Aborted: t.upcoming[n]}
 	}
-	t.coming = slices.Delete(t.coming, 0, n)
+	t.upcoming = slices.Delete(t.upcoming, 0, n)
 }
 
-// Data takes note of a batch that has no control records, and reports whether its transaction was
-// aborted.
+// Data processes a non-control batch, and reports whether its transaction was aborted.
 func (t *Transactions) Data(b batch.Batch) (aborted bool) {
-	t.reach(b.LastOffset())
+	t.advanceTo(b.LastOffset())
 	if !b.IsTransactional() {
 		return false
 	}
@@ -86,17 +85,17 @@ func (t *Transactions) Data(b batch.Batch) (aborted bool) {
 		t.committed = map[kafka.ProducerID]struct{}{}
 	}
 	if _, known := t.committed[id]; !known && len(t.committed) == openMax {
-		t.lost = true
+		t.overflowed = true
 		return false
 	}
 	t.committed[id] = struct{}{}
 	return false
 }
 
-// Marker takes note of an end marker. It returns the transaction that the marker has aborted, if
-// that has left a batch, and reports whether the transaction has left nothing.
-func (t *Transactions) Marker(b batch.Batch) (aborted *Aborted, ofNothing bool) {
-	t.reach(b.LastOffset())
+// Marker processes a transaction marker. If the marker ends an aborted transaction that had a
+// batch, it returns that transaction. discardable is true if the transaction had no batches.
+func (t *Transactions) Marker(b batch.Batch) (aborted *Aborted, discardable bool) {
+	t.advanceTo(b.LastOffset())
 	id := b.ProducerID()
 	if p := t.aborted[id]; p != nil {
 		delete(t.aborted, id)
@@ -105,7 +104,7 @@ func (t *Transactions) Marker(b batch.Batch) (aborted *Aborted, ofNothing bool) 
 		}
 		return nil, true
 	}
-	_, left := t.committed[id]
+	_, hasBatch := t.committed[id]
 	delete(t.committed, id)
-	return nil, !left && !t.lost
+	return nil, !hasBatch && !t.overflowed
 }

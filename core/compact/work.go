@@ -5,39 +5,39 @@ import (
 	"odradek/core/kafka"
 )
 
-// blockRecords is how many records are looked at together, so that the reads of the map
-// wait together for the memory.
+// blockRecords is the number of records processed together, so that their key map cache misses
+// overlap.
 const blockRecords = 64
 
-// Work is the working memory of who compacts, used for one batch after the other. The
-// zero value is ready.
+// Work is scratch memory for compaction, reused from batch to batch. The zero value is ready to
+// use.
 type Work struct {
 	codecs   batch.Codecs
 	outlines [blockRecords]batch.Outline
 	prints   [blockRecords]fingerprint
 	selected batch.Selection
-	// made is the last batch that was thinned.
-	made batch.Batch
+	// output is the last batch built by thin.
+	output batch.Batch
 }
 
-// print works out the fingerprints of some records' keys, which are in outlines.
-func (w *Work) print(m *KeyMap, some []batch.Outline) {
-	for i := range some {
-		w.prints[i] = m.secret.of(some[i].Key)
+// hashKeys computes the fingerprints of block's keys into w.prints, and prefetches their slots.
+func (w *Work) hashKeys(m *KeyMap, block []batch.Outline) {
+	for i := range block {
+		w.prints[i] = m.secret.of(block[i].Key)
 	}
-	m.warm(w.prints[:len(some)])
+	m.warm(w.prints[:len(block)])
 }
 
-// thin makes a batch of the selected records.
+// thin builds a batch from the selected records.
 func (w *Work) thin(b batch.Batch, o *batch.Outlines, horizon kafka.Timestamp) batch.Batch {
-	w.made = w.codecs.Thin(w.made, b, o, &w.selected, horizon)
-	return w.made
+	w.output = w.codecs.Thin(w.output, b, o, &w.selected, horizon)
+	return w.output
 }
 
-// Note puts the keys of a batch's records in [from, to) into the map. It returns the
-// offset up to which the map has taken note of the batch: where that or the range
-// ends, or less when the map is full. Control records have nothing to note; a batch that was
-// aborted is not to be given. The error wraps one of package batch's: the batch can't be read.
+// Note adds the keys of b's records in [from, to) to the map, ignoring control batches. It returns
+// the first offset not covered: the end of the batch or of the range, or an earlier offset if the
+// map is full. b must not belong to an aborted transaction. If b is unreadable, the error wraps one
+// from package batch.
 func (m *KeyMap) Note(
 	b batch.Batch, from, to kafka.Offset, w *Work,
 ) (end kafka.Offset, err error) {
@@ -46,11 +46,11 @@ func (m *KeyMap) Note(
 		return end, nil
 	}
 	outlines := b.Outlines(&w.codecs, batch.DefaultDecompressedMax)
-	for some := outlines.Next(w.outlines[:]); len(some) > 0; some = outlines.Next(w.outlines[:]) {
-		w.print(m, some)
-		for i := range some {
-			offset := b.BaseOffset() + kafka.Offset(some[i].OffsetDelta)
-			if some[i].Key != nil && offset >= from && offset < to && !m.put(w.prints[i], offset) {
+	for block := outlines.Next(w.outlines[:]); len(block) > 0; block = outlines.Next(w.outlines[:]) {
+		w.hashKeys(m, block)
+		for i := range block {
+			offset := b.BaseOffset() + kafka.Offset(block[i].OffsetDelta)
+			if block[i].Key != nil && offset >= from && offset < to && !m.put(w.prints[i], offset) {
 				return offset, nil
 			}
 		}

@@ -6,53 +6,49 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Decision is what a machine comes to when it is asked.
+// Decision is the output of one step of a Machine: records to append and responses to send.
 type Decision struct {
-	// Records are to be appended in this order, in one batch, all or none, and given to
-	// Apply once they are in the log.
+	// Records are appended atomically, in order and in one batch, and then passed to Apply.
 	Records []Record
-	// Producer is set if the Records are of its open transaction. They are given to ApplyOpen then.
+	// Producer is set if Records belong to its open transaction. They are then passed to ApplyOpen.
 	Producer *Producer
-	// Answers are to be given when the Records, and everything that was applied before
-	// them, is durable: an answer may tell of either.
+	// Answers are sent once Records and all previously applied records are durable, because a response
+	// may depend on either.
 	Answers []Answer
-	// Volatile is set when the machine has also changed what is in no record (who waits for
-	// a rebalance, and until when). If the Records cannot be written, it does not fit its log
-	// any more, and another one has to be loaded; otherwise nothing has happened, and the
-	// Answers are replaced by an error.
+	// Volatile is set if the step also changed in-memory state, such as pending rebalance requests and
+	// their deadlines. If the write then fails, the machine no longer matches its log and must be
+	// reloaded. Without Volatile, a failed write only replaces Answers with errors.
 	Volatile bool
-	// More is set when the work had to stop at a limit: the machine is to be asked the same
-	// again once the Records were applied. Others may be heard in between.
+	// More is set if the step stopped at a work limit. The caller repeats the call once Records are
+	// applied. Other requests may be handled in between.
 	More bool
-	// Continues is More for what is one to whoever asked: the machine is to be asked again at
-	// once, before anything else.
+	// Continues is like More for an operation that must appear atomic to the client: the caller
+	// repeats the call immediately, before any other.
 	Continues bool
 }
 
-// Producer is a producer under one of its epochs.
+// Producer is a producer ID and epoch.
 type Producer struct {
 	ID    kafka.ProducerID
 	Epoch kafka.ProducerEpoch
 }
 
-// Record is one record of a coordinator's log: a key that says what it is about, and a value
-// that says what is so from now on. It is not changed once it was made: the machine keeps what
-// it says.
+// Record is a key-value record in a coordinator's log. It is immutable, because the machine retains
+// its contents.
 type Record interface {
 	// AppendKey appends the record's key.
 	AppendKey(dst []byte) []byte
-	// AppendValue appends the record's value, or returns nil for a tombstone, by which what
-	// the key names is gone.
+	// AppendValue appends the record's value, or returns nil for a tombstone.
 	AppendValue(dst []byte) []byte
 }
 
-// Answer is the answer to one request.
+// Answer is the response to one request.
 type Answer struct {
 	Ticket   Ticket
 	Response kmsg.Response
 }
 
-// Answer adds an answer.
+// Answer adds a response.
 func (d *Decision) Answer(t Ticket, response kmsg.Response) {
 	d.Answers = append(d.Answers, Answer{t, response})
 }
@@ -60,7 +56,7 @@ func (d *Decision) Answer(t Ticket, response kmsg.Response) {
 // Write adds records.
 func (d *Decision) Write(records ...Record) { d.Records = append(d.Records, records...) }
 
-// Add adds what another decision has come to, behind this one's.
+// Add appends the records and responses of other to d and merges its flags.
 func (d *Decision) Add(other Decision) {
 	d.Records = append(d.Records, other.Records...)
 	d.Answers = append(d.Answers, other.Answers...)

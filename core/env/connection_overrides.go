@@ -29,11 +29,11 @@ func (o *ConnectionOverrides) Apply(limits ConnectionLimits, listener, host stri
 	if slices.Contains(o.Exempt, listener) {
 		limits.Max = math.MaxInt
 	}
-	if most, set := o.HostMax[host]; set {
-		limits.PerHostMax = most
+	if limit, set := o.HostMax[host]; set {
+		limits.PerHostMax = limit
 	}
-	if most, set := o.ListenerMax[listener]; set {
-		return limits, most
+	if limit, set := o.ListenerMax[listener]; set {
+		return limits, limit
 	}
 	return limits, math.MaxInt
 }

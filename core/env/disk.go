@@ -100,7 +100,7 @@ type LogDir struct {
 	Path string
 	// Disk is nil if Err is set.
 	Disk Disk
-	// Err is why the directory could not be opened. It is the same on every shard.
+	// Err is the error from opening the directory, if any. It is the same on every shard.
 	Err error
 }
 
@@ -174,7 +174,7 @@ type PinnedFile interface {
 }
 
 // HangingDisk is implemented by a Disk that stops waiting for a call without a task if the file
-// system does not answer, so that the shard can serve its other disks. Until that call has
+// system does not respond, so that the shard can serve its other disks. Until that call has
 // returned, Rename, Remove, Truncate and Close report success and take effect later, in order. The
 // other calls without a task fail with ErrHung, and syncs and durable writes wait.
 type HangingDisk interface {

@@ -83,11 +83,11 @@ type Options struct {
 // BufferedBytesMax. It is for implementations of Network.
 func (o *Options) InitialBufferedBytesMax() int64 {
 	const usual = 16 << 20 // enough for thousands of concurrent authentications
-	most := max(usual, 2*int64(o.InitialFrameBytesMax))
+	limit := max(usual, 2*int64(o.InitialFrameBytesMax))
 	if o.BufferedBytesMax > 0 {
-		most = min(most, o.BufferedBytesMax/4)
+		limit = min(limit, o.BufferedBytesMax/4)
 	}
-	return most
+	return limit
 }
 
 // FrameLimiter is implemented by a Conn that supports Options.InitialFrameBytesMax.
@@ -158,8 +158,8 @@ type Chunk struct {
 type Frame struct {
 	// Payload is valid until the last Release. Its owner may write to it.
 	Payload []byte
-	home    FramePool
-	holders int32
+	pool    FramePool
+	refs    int32
 }
 
 // FramePool recycles released frames.
@@ -168,27 +168,27 @@ type FramePool interface {
 }
 
 // NewFrame returns a frame with one reference. It is for implementations of Network.
-func NewFrame(payload []byte, home FramePool) *Frame {
-	return &Frame{Payload: payload, home: home, holders: 1}
+func NewFrame(payload []byte, pool FramePool) *Frame {
+	return &Frame{Payload: payload, pool: pool, refs: 1}
 }
 
 // Renew resets a recycled frame for reuse. It is for implementations of Network.
 func (f *Frame) Renew(payload []byte) {
-	f.Payload, f.holders = payload, 1
+	f.Payload, f.refs = payload, 1
 }
 
 // Retain adds a reference.
 func (f *Frame) Retain() { //sim:unreached it is for other programs
-	f.holders++
+	f.refs++
 }
 
 // Release drops a reference. The last Release returns the buffer to its pool.
 func (f *Frame) Release() {
-	f.holders--
-	if f.holders < 0 { //sim:unreached a run that gets here has found a fault
+	f.refs--
+	if f.refs < 0 { //sim:unreached a run that gets here has found a fault
 		panic("a frame was released more often than it was retained")
 	}
-	if f.holders == 0 && f.home != nil {
-		f.home.Recycle(f)
+	if f.refs == 0 && f.pool != nil {
+		f.pool.Recycle(f)
 	}
 }

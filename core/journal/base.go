@@ -16,32 +16,32 @@ import (
 type Run struct {
 	// Number rises by one with each run.
 	Number uint64
-	// Salt is the run's secret; see frame.go.
+	// Salt is a secret that seeds the run's frame checksums; see frame.go.
 	Salt uint64
 }
 
 const (
 	baseName    = directory + "/base"
 	baseNewName = directory + "/base.new"
-	// baseCopyName is the second copy of the base: see scrub.go.
+	// baseCopyName is the second copy of the base file; see scrub.go.
 	baseCopyName = directory + "/base.copy"
-	// baseMagic begins the base.
+	// baseMagic is the first field of the base file.
 	baseMagic = 0x6c6e726a_65736162
-	// baseHeaderSize is the size of the base's header; doc.go draws it.
+	// baseHeaderSize is the size of the base file's header. See doc.go for the layout.
 	baseHeaderSize = 64
 	// baseServed is the flag for Summary.Served. Earlier releases write zero and ignore it.
 	baseServed = 1
-	// baseReadBytes is how much of a base is read at a time. There is no bound for the
-	// whole: a node with very many producers writes a long one, and has to start again.
+	// baseReadBytes is the size of each read of the base file. The file's size is unlimited, because a
+	// node with very many producers writes a large one and must still be able to restart.
 	baseReadBytes = 64 << 20
 )
 
-// Begin begins a run: entries, one State for each log there is, become what
-// the run's journals continue, and what is in older journals counts no more.
-// It is called once at boot, after recovery has made durable what those hold.
+// Begin starts a new run. It writes states, one State per log, to the base file, which makes all
+// older journal files obsolete. Call it once at startup, after recovery has made their contents
+// durable.
 //
-// Files of shards that no longer exist are removed. previous is what Visit
-// returned, salt a random number.
+// It removes the files of shards that no longer exist. previous is the result of Visit, and salt is
+// a random number.
 func Begin(
 	t *task.Task, disk env.Disk, previous Summary, salt uint64, shards int, states iter.Seq[Entry],
 ) (Run, error) {
@@ -60,7 +60,7 @@ func begin(t *task.Task, disk env.Disk, shards int, base []byte) error {
 	if err := disk.SyncDir(t, ""); err != nil {
 		return err
 	}
-	if err := removeIfThere(disk, baseCopyName); err != nil {
+	if err := removeIfExists(disk, baseCopyName); err != nil {
 		return err
 	}
 	if err := env.ReplaceFile(t, disk, baseName, baseNewName, base); err != nil {
@@ -69,8 +69,8 @@ func begin(t *task.Task, disk env.Disk, shards int, base []byte) error {
 	if err := disk.SyncDir(t, directory); err != nil {
 		return err
 	}
-	if err := removeIfThere(disk, statesName); err != nil {
-		return err // the base says the same, and goes on
+	if err := removeIfExists(disk, statesName); err != nil {
+		return err // the base file supersedes it
 	}
 	return removeOtherShards(disk, shards)
 }
@@ -115,13 +115,13 @@ func encodeBase(run Run, shards int, served bool, states iter.Seq[Entry]) []byte
 	return bytes
 }
 
-// baseChecksum covers all of the base but itself.
+// baseChecksum returns the CRC of a base file, excluding the CRC field.
 func baseChecksum(bytes []byte) uint32 {
 	table := castagnoli()
 	return crc32.Update(crc32.Update(0, table, bytes[:60]), table, bytes[baseHeaderSize:])
 }
 
-// base is a decoded base.
+// base is a decoded base file.
 type base struct {
 	run     Run
 	mark    string
@@ -133,7 +133,7 @@ type base struct {
 	bytes []byte
 }
 
-// readBase reads the base; it is all zeros when there has been no run yet.
+// readBase reads a base file. It returns the zero value if the file does not exist.
 func readBase(t *task.Task, disk env.Disk, name string) (base, error) {
 	file, err := disk.Open(name)
 	if errors.Is(err, env.ErrNotExist) {
@@ -142,14 +142,14 @@ func readBase(t *task.Task, disk env.Disk, name string) (base, error) {
 	if err != nil {
 		return base{}, err
 	}
-	defer func() { _ = file.Close() }() // it was only read
+	defer func() { _ = file.Close() }() // read-only
 	size := file.Size()
 	if size < baseHeaderSize {
 		return base{}, fmt.Errorf("%w: %s has only %d bytes", ErrCorrupt, name, size)
 	}
 	bytes := make([]byte, size)
 	for at := int64(0); at < size; at += baseReadBytes {
-		// A file that ends early leaves zeros, which the checksum finds.
+		// A short read leaves zeros, which fail the checksum.
 		piece := bytes[at:min(at+baseReadBytes, size)]
 		if _, err := file.ReadAt(t, piece, kafka.Position(at)); err != nil {
 			return base{}, err

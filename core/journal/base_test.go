@@ -13,49 +13,49 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// keeper is a disk that keeps a long base as its two ends: what is between them is zeros.
-type keeper struct {
+// sparseDisk stores only the head and tail of a large base file. The rest must be zeros.
+type sparseDisk struct {
 	env.Disk
 	size       int64
 	head, tail []byte
 }
 
-// keptBytes is how much of each end is kept.
+// keptBytes is the size of the stored head and tail.
 const keptBytes = 4096
 
-func (k *keeper) Create(name string) (env.File, error) {
+func (k *sparseDisk) Create(name string) (env.File, error) {
 	file, err := k.Disk.Create(name)
 	if name == "journal/base.new" && err == nil {
-		file = &keptFile{file, k}
+		file = &sparseFile{file, k}
 	}
 	return file, err
 }
 
-func (k *keeper) Open(name string) (env.File, error) {
+func (k *sparseDisk) Open(name string) (env.File, error) {
 	file, err := k.Disk.Open(name)
 	if name == "journal/base" && err == nil {
-		file = &keptFile{file, k}
+		file = &sparseFile{file, k}
 	}
 	return file, err
 }
 
-type keptFile struct {
+type sparseFile struct {
 	env.File
-	keeper *keeper
+	sparseDisk *sparseDisk
 }
 
-func (f *keptFile) Size() int64 { return f.keeper.size }
+func (f *sparseFile) Size() int64 { return f.sparseDisk.size }
 
-func (f *keptFile) WriteAt(p []byte, _ kafka.Position) error {
-	f.keeper.size = int64(len(p))
-	f.keeper.head = slices.Clone(p[:keptBytes])
-	f.keeper.tail = slices.Clone(p[len(p)-keptBytes:])
+func (f *sparseFile) WriteAt(p []byte, _ kafka.Position) error {
+	f.sparseDisk.size = int64(len(p))
+	f.sparseDisk.head = slices.Clone(p[:keptBytes])
+	f.sparseDisk.tail = slices.Clone(p[len(p)-keptBytes:])
 	return nil
 }
 
-// ReadAt leaves the zeros to p, which is new: memory that nobody writes to takes no room.
-func (f *keptFile) ReadAt(_ *task.Task, p []byte, position kafka.Position) (int, error) {
-	k := f.keeper
+// ReadAt relies on p being newly allocated and zero. Pages that are never written use no memory.
+func (f *sparseFile) ReadAt(_ *task.Task, p []byte, position kafka.Position) (int, error) {
+	k := f.sparseDisk
 	if position == 0 {
 		copy(p, k.head)
 	}
@@ -65,10 +65,10 @@ func (f *keptFile) ReadAt(_ *task.Task, p []byte, position kafka.Position) (int,
 	return len(p), nil
 }
 
-// What a node with very many producers writes, its next start reads.
+// Startup can read the very large base file of a node with very many producers.
 func TestABaseOfAnyLength(t *testing.T) {
 	suite.LongOnly(t) // takes a gigabyte of memory
-	disk := &keeper{Disk: disktest.New()}
+	disk := &sparseDisk{Disk: disktest.New()}
 	states := []journal.Entry{
 		{Kind: journal.State, Log: logOf(0), Data: make([]byte, 1<<30)},
 		{Kind: journal.State, Log: logOf(1), Data: []byte("short")},
@@ -78,7 +78,7 @@ func TestABaseOfAnyLength(t *testing.T) {
 		if _, err := journal.Begin(tt, disk, journal.Summary{}, 7, 1, slices.Values(states)); err != nil {
 			t.Fatal(err)
 		}
-		debug.FreeOSMemory() // the base that was written
+		debug.FreeOSMemory() // free the encoded base file
 		_, err := journal.Replay(tt, disk, func(e journal.Entry) error {
 			found = append(found, len(e.Data))
 			return nil

@@ -7,30 +7,31 @@ import (
 	"odradek/core/task"
 )
 
-// Syncer is a file with bytes that are not copied into the journal.
+// Syncer is a segment file that holds batches that are not copied into the journal.
 type Syncer interface {
-	// Sync makes durable what was written to the file. An error fails the journal.
+	// Sync makes the file's writes durable. An error fails the journal.
 	Sync(t *task.Task) error
 }
 
-// Bypassed is a batch that is in its segment only.
+// Bypassed describes a batch that is written only to its segment.
 type Bypassed struct {
 	Segment  Syncer
 	Base     kafka.Offset
 	Position kafka.Position
-	// Header is what the journal keeps of the batch, and Bytes the length of all of it.
+	// Header is the part of the batch that is journaled. Bytes is the size of the whole batch.
 	Header []byte
 	Bytes  int
-	// Unsynced selects an UnsyncedHeader entry: recovery can tell from Header if the batch is torn.
+	// Unsynced selects an UnsyncedHeader entry. Recovery must be able to detect a torn batch from
+	// Header.
 	Unsynced bool
 }
 
-// syncsAtATime is how many segments of a commit are synced at a time.
-const syncsAtATime = 32
+// concurrentSyncsMax limits the concurrent segment syncs of one commit.
+const concurrentSyncsMax = 32
 
-// AppendHeader is Append for a batch that bypasses the journal: the commit with its header also
-// syncs the segment. Room for the whole batch must have been asked for with Journal.Ready:
-// it counts towards Options.StagedBytesMax.
+// AppendHeader is like Append for a batch that bypasses the journal. The commit that writes the
+// header also syncs the segment. The caller must have passed the size of the whole batch to
+// Journal.Ready, because it counts towards Options.StagedBytesMax.
 func (w *Writer) AppendHeader(b Bypassed, end kafka.Offset) Sequence {
 	kind := Header
 	if b.Unsynced {
@@ -72,13 +73,13 @@ func kindsIn(payload []byte) (kinds kindSet) {
 	return kinds
 }
 
-// syncSegments makes durable the batches of which a frame has only the headers, or fails the
+// syncSegments syncs the segments that hold the frame's bypassed batches. An error fails the
 // journal.
 func (j *Journal) syncSegments(t *task.Task, f *frame) {
 	if len(f.syncs) == 0 {
 		return
 	}
-	task.Each(t, "sync a segment", len(f.syncs), syncsAtATime, func(t *task.Task, i int) {
+	task.Each(t, "sync a segment", len(f.syncs), concurrentSyncsMax, func(t *task.Task, i int) {
 		if err := f.syncs[i].Sync(t); err != nil {
 			j.Fail(err)
 		}

@@ -9,10 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// commitLoop is the committer: whenever the disk is free it takes everything
-// that has come meanwhile and makes it durable with one write, and a sync of
-// the segments whose batches have bypassed the journal. There is no
-// time window: at low load a commit holds one entry, at high load hundreds.
+// commitLoop is the committer task. Whenever the disk is idle, it makes the next staged frame
+// durable with one write, and syncs the segments of its bypassed batches. There is no batching
+// delay: a commit holds one entry at low load and hundreds at high load.
 func (j *Journal) commitLoop(t *task.Task) {
 	for {
 		if j.awaitWork(t); j.failed != nil {
@@ -48,18 +47,17 @@ func (j *Journal) writeOrFail(t *task.Task, f *frame) {
 	}
 }
 
-// sealAfter is how long nothing must come before the last commit is sealed: a
-// load that comes more often has no write more, one that comes less often has
-// one small write more each time.
+// sealAfter is the idle time after which the last commit is sealed. More frequent commits cost no
+// extra write; less frequent ones cost one small write each.
 const sealAfter = time.Second
 
 // sealOverlappedAfter replaces sealAfter for a frame that was written during its segment syncs.
 // Only the seal proves that they finished, and it is cheap next to a large batch.
 const sealOverlappedAfter = 10 * time.Millisecond
 
-// awaitWork waits for something to commit, or until the last commit is to be
-// sealed: by a frame with Nothing in it. A frame behind another says that the
-// other was durable, so what damages the other later is not taken for a crash.
+// awaitWork waits until there are entries to commit. If the seal delay expires first, it stages a
+// Nothing entry. That frame proves that the previous one was durable, so replay cannot mistake
+// later corruption for a torn write.
 func (j *Journal) awaitWork(t *task.Task) {
 	for len(j.full) == 0 && j.filling.entries == 0 && j.failed == nil {
 		deadline := kafka.Never
@@ -73,7 +71,7 @@ func (j *Journal) awaitWork(t *task.Task) {
 	}
 }
 
-// nextFrame takes the oldest frame that waits, or the one being filled.
+// nextFrame removes and returns the oldest full frame, or else the one being filled.
 func (j *Journal) nextFrame() *frame {
 	if len(j.full) > 0 {
 		f := j.full[0]
@@ -87,11 +85,11 @@ func (j *Journal) nextFrame() *frame {
 	return f
 }
 
-// write puts a frame at the end of the current file, or begins the next one.
+// write appends a frame to the current file, first rolling to the next file if necessary.
 func (j *Journal) write(t *task.Task, f *frame) error {
 	size := int64(padded(f.used))
-	early := j.beginsNext && len(j.used) == 0 && len(j.ready) > 0
-	j.beginsNext = false
+	early := j.rollNext && len(j.used) == 0 && len(j.ready) > 0
+	j.rollNext = false
 	for ; early || j.current.left() < size; early = false {
 		if err := j.advance(t, size, f.first); err != nil {
 			return err
@@ -100,16 +98,16 @@ func (j *Journal) write(t *task.Task, f *frame) error {
 	return j.put(t, f, 0)
 }
 
-// end marks the end of the current file, and says which file goes on: replay need not
-// look for newer frames in any other. first is the sequence that the next file begins with.
-func (j *Journal) end(t *task.Task, next *journalFile, first Sequence) error {
-	j.mark.begin(0, first, len(j.mark.bytes))
-	return j.put(t, j.mark, next.number)
+// writeEndFrame ends the current file with a frame that names the next one, so that replay need not
+// search the other files. first is the first sequence of the next file.
+func (j *Journal) writeEndFrame(t *task.Task, next *journalFile, first Sequence) error {
+	j.endFrame.begin(0, first, len(j.endFrame.bytes))
+	return j.put(t, j.endFrame, next.number)
 }
 
-// put writes a frame behind the last one of the current file. next is 0, or the
-// number of the file that goes on. Where a full disk has no room even for blocks that were
-// given theirs, it waits: the frame is in memory, and is written again as a whole.
+// put appends a frame to the current file. next is the number of the following file in an end
+// frame, and otherwise 0. A full disk can fail a write even to preallocated blocks; put then
+// retries the whole frame until it succeeds.
 func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
 	at, began := j.current, t.Now()
 	blocks := f.seal(frameHeader{
@@ -118,7 +116,7 @@ func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
 	}, j.options.Run.Salt)
 	err := at.file.WriteThrough(t, blocks, kafka.Position(at.position))
 	for isFull(err) {
-		// A deadline that passes is the moment to try again.
+		// A timeout just triggers the retry.
 		_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "journal space for a commit")
 		if j.failed != nil {
 			return j.failed
@@ -133,7 +131,7 @@ func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
 	return nil
 }
 
-// publish tells everybody that a frame is durable.
+// publish marks a frame as committed, and notifies its logs and all waiters.
 func (j *Journal) publish(f *frame) {
 	assert.That(f.first == j.committed+1, "commits are contiguous and in order")
 	j.committed = f.last()
@@ -155,6 +153,6 @@ func (j *Journal) publish(f *frame) {
 		j.files.Broadcast()
 	}
 	if len(j.ready) == 0 && j.current.left() < j.current.size/2 {
-		j.janitor.Broadcast() // get the next file ready in good time
+		j.janitor.Broadcast() // prepare the next file early
 	}
 }

@@ -9,26 +9,25 @@ import (
 // Sequence numbers the entries of one shard's journal, from 1, within a run.
 type Sequence uint64
 
-// never is the sequence of what was appended to a failed journal.
+// never is the sequence returned for an append to a failed journal. It is never committed.
 const never Sequence = 1<<64 - 1
 
-// Kind says what an entry records. The journal itself only knows Nothing; the
-// others belong to package log.
+// Kind is the type of an entry. The journal defines only Nothing; package log interprets the
+// others.
 type Kind uint8
 
 const (
-	// Nothing records that the journal wanted a commit: to say that a file is no
-	// longer needed, or that the frames before are whole.
+	// Nothing forces a commit, which records the release of a file or seals the previous frame.
 	Nothing Kind = 0
 	// Data is a batch at a position of a segment.
 	Data Kind = 1
-	// State is all that must be known of a log to go on from here.
+	// State is a snapshot of a log's state, from which recovery can continue.
 	State Kind = 2
-	// LogStart moved a log's start offset.
+	// LogStart records a new log start offset.
 	LogStart Kind = 3
-	// Delete ends a log.
+	// Delete records the deletion of a log.
 	Delete Kind = 4
-	// Header is the header of a batch that is durable at a position of a segment: bypass.go.
+	// Header is the header of a batch that is already durable in its segment; see bypass.go.
 	Header Kind = 5
 	// UnsyncedHeader is like Header, but its frame may be written while the segment is being synced.
 	// The batch is durable unless the entry is InDoubt.
@@ -38,14 +37,13 @@ const (
 // Entry is one durable event.
 type Entry struct {
 	Kind Kind
-	// Log is what the event happened to.
+	// Log is the partition that the entry belongs to.
 	Log kafka.TopicPartition
-	// Base and Position locate the event: for Data and Header, the base offset of the
-	// segment and the byte in it. Other kinds give them a meaning of their own.
+	// For Data and Header entries, Base is the segment's base offset and Position is the byte position
+	// in it. Other kinds define their own meaning.
 	Base     kafka.Offset
 	Position kafka.Position
-	// Data is the event's content. In a visited entry it is valid only until
-	// the visit returns.
+	// Data is the payload. During replay it is valid only until the callback returns.
 	Data []byte
 	// Sequence and Shard are set by Past. Entries of the base have sequence 0.
 	Sequence Sequence
@@ -55,7 +53,7 @@ type Entry struct {
 	InDoubt bool
 }
 
-// entryHeaderSize is the size of an entry without its data; doc.go draws it.
+// entryHeaderSize is the size of an entry without its data. See doc.go for the layout.
 const entryHeaderSize = 48
 
 func putEntryHeader(dst []byte, e *Entry) {
@@ -68,8 +66,8 @@ func putEntryHeader(dst []byte, e *Entry) {
 	binary.LittleEndian.PutUint64(dst[40:], uint64(e.Position))
 }
 
-// nextEntry cuts the first entry off payload; ok is false when the bytes don't
-// make one, which under a good checksum is our own fault or a forgery.
+// nextEntry splits off the first entry in payload. ok is false if there is no valid entry. Under a
+// valid checksum, a malformed entry means a bug or a forgery.
 func nextEntry(payload []byte) (e Entry, rest []byte, ok bool) {
 	if len(payload) < entryHeaderSize {
 		return Entry{}, nil, false

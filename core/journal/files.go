@@ -13,36 +13,35 @@ import (
 	"odradek/core/task"
 )
 
-// directory is where journals are, within the log directory.
+// directory is the journals' subdirectory of the log directory.
 const directory = "journal"
 
-// journalFile is one preallocated file of a journal. It is free, then current,
-// then used, then given up and free again.
+// journalFile is a preallocated journal file. It cycles through ready, current and used, and
+// becomes ready again when it is released.
 type journalFile struct {
 	file env.File
 	name string
-	// number is the one in the name, from 1.
+	// number is the number in the file name, from 1.
 	number uint32
 	size   int64
 	// generation numbers the uses of a shard's files, from 1 in each run.
 	generation uint64
-	// position is where the next frame goes.
+	// position is the byte position of the next frame.
 	position int64
 	// lost is set if the file was deleted or resized by another program, so it cannot be recycled.
 	lost bool
 }
 
-// left is what frames may still take. The last block is for the mark that says which file goes on:
-// without it nobody would miss that file.
+// left returns the space that remains for frames. The last block is reserved for the end frame,
+// without which replay could not detect a missing next file.
 func (f *journalFile) left() int64 { return f.size - f.position - env.BlockSize }
 
-// fileName is the name of a shard's n-th file. The numbers carry no order:
-// generations do.
+// fileName returns the name of a shard's nth file. Files are ordered by generation, not by n.
 func fileName(shard uint32, n int) string {
 	return fmt.Sprintf("%s/%d-%d", directory, shard, n)
 }
 
-// parseFileName reads what fileName wrote, without the directory.
+// parseFileName is the inverse of fileName, for a name without the directory.
 func parseFileName(name string) (shard uint32, n int, ok bool) {
 	left, right, found := strings.Cut(name, "-")
 	if !found {
@@ -59,8 +58,8 @@ func parseFileName(name string) (shard uint32, n int, ok bool) {
 // StartBytes is the disk space that one shard's journal needs to open with default options.
 const StartBytes = filesMin * defaultFileBytes
 
-// openFiles takes over what files earlier runs left to the shard, and makes as
-// many as it takes to start. What is in them does not count: Begin said so.
+// openFiles reuses the shard's files from earlier runs, and creates more until it has filesMin.
+// Begin has made their contents obsolete.
 func (j *Journal) openFiles(t *task.Task) error {
 	entries, err := j.disk.List(directory)
 	if err != nil {
@@ -71,13 +70,13 @@ func (j *Journal) openFiles(t *task.Task) error {
 		if !ok || shard != j.shard {
 			continue
 		}
-		j.named = max(j.named, n)
-		if err := j.takeOver(n, entry.Size); err != nil {
+		j.lastFileNumber = max(j.lastFileNumber, n)
+		if err := j.reuseFile(n, entry.Size); err != nil {
 			return err
 		}
 	}
 	for len(j.ready) < filesMin {
-		f, err := j.makeUnnamed(t, j.options.FileBytes)
+		f, err := j.createFile(t, j.options.FileBytes)
 		if err != nil {
 			return err
 		}
@@ -90,7 +89,7 @@ func (j *Journal) openFiles(t *task.Task) error {
 	return nil
 }
 
-func (j *Journal) takeOver(n int, size int64) error {
+func (j *Journal) reuseFile(n int, size int64) error {
 	name := fileName(j.shard, n)
 	if size != j.options.FileBytes || len(j.ready) == j.options.FilesMax {
 		return j.disk.Remove(name)
@@ -103,20 +102,20 @@ func (j *Journal) takeOver(n int, size int64) error {
 	return nil
 }
 
-// makeFile makes a file ready, name and all: the committer may take it at once, and
-// what is acknowledged from it must not go with its name in a power loss.
-func (j *Journal) makeFile(t *task.Task) error {
-	f, err := j.makeNamed(t, j.options.FileBytes)
+// addFile creates a file and adds it to j.ready. Its directory entry must be durable first, because
+// the committer may use it at once, and a power loss must not lose acknowledged entries.
+func (j *Journal) addFile(t *task.Task) error {
+	f, err := j.createDurable(t, j.options.FileBytes)
 	if err == nil {
 		j.ready = append(j.ready, f)
 	}
 	return err
 }
 
-// makeNamed makes a file whose length and name are durable. Only the first part is
-// tried again by whoever finds the disk full: a directory that can't be synced is final.
-func (j *Journal) makeNamed(t *task.Task, size int64) (*journalFile, error) {
-	f, err := j.makeUnnamed(t, size)
+// createDurable creates a file whose size and directory entry are durable. A failed directory sync
+// is reported as ErrIO, so that callers do not retry it as a full disk.
+func (j *Journal) createDurable(t *task.Task, size int64) (*journalFile, error) {
+	f, err := j.createFile(t, size)
 	if err != nil {
 		return nil, err
 	}
@@ -126,25 +125,24 @@ func (j *Journal) makeNamed(t *task.Task, size int64) (*journalFile, error) {
 	return f, nil
 }
 
-// isFull reports whether a file could not be made for want of room, which passes.
+// isFull reports whether err is a full disk, which is retriable, and not an I/O failure.
 func isFull(err error) bool {
 	return errors.Is(err, env.ErrNoSpace) && !errors.Is(err, env.ErrIO)
 }
 
-// makeUnnamed creates a file and makes its length durable; its name is durable
-// only after SyncDir.
-func (j *Journal) makeUnnamed(t *task.Task, size int64) (*journalFile, error) {
-	j.named++
-	number := uint32(j.named) // another task may make one meanwhile
-	name := fileName(j.shard, j.named)
+// createFile creates a file and makes its size durable. The caller must sync the directory.
+func (j *Journal) createFile(t *task.Task, size int64) (*journalFile, error) {
+	j.lastFileNumber++
+	number := uint32(j.lastFileNumber) // j.named may change while this task blocks
+	name := fileName(j.shard, j.lastFileNumber)
 	file, err := j.disk.Create(name)
 	if err != nil {
 		return nil, err
 	}
 	err = file.Preallocate(size)
 	if err != nil {
-		_ = file.Close()        // the file is given up: its own errors change nothing
-		_ = j.disk.Remove(name) // and a leftover of a wrong size is removed at next boot
+		_ = file.Close()        // the file is discarded, so errors do not matter
+		_ = j.disk.Remove(name) // the next startup removes a leftover of the wrong size
 		return nil, err
 	}
 	if err := file.Sync(t); err != nil {
@@ -153,8 +151,8 @@ func (j *Journal) makeUnnamed(t *task.Task, size int64) (*journalFile, error) {
 	return &journalFile{file: file, name: name, number: number, size: size}, nil
 }
 
-// fileRetryInterval is how long the committer waits for a file to be given up
-// before it makes one, and for room on a full disk before it tries again.
+// fileRetryInterval is how long the committer waits for a file to be released before it creates
+// one. It is also the retry interval on a full disk.
 const fileRetryInterval = 100 * time.Millisecond
 
 // use makes the first ready file the current one.
@@ -170,8 +168,8 @@ func (j *Journal) use(f *journalFile) {
 	}
 }
 
-// advance begins the next file, for a frame of size that begins with the entry
-// first, waiting for one to become ready.
+// advance rolls to the next file, waiting for one if necessary. size and first are the size and
+// first sequence of the frame to be written.
 func (j *Journal) advance(t *task.Task, size int64, first Sequence) error {
 	if size+env.BlockSize > j.options.FileBytes {
 		if err := j.takeLarge(t, size+env.BlockSize); err != nil {
@@ -183,7 +181,7 @@ func (j *Journal) advance(t *task.Task, size int64, first Sequence) error {
 			return err
 		}
 	}
-	if err := j.end(t, j.ready[0], first); err != nil {
+	if err := j.writeEndFrame(t, j.ready[0], first); err != nil {
 		return err
 	}
 	j.used = append(j.used, j.current)
@@ -192,15 +190,15 @@ func (j *Journal) advance(t *task.Task, size int64, first Sequence) error {
 	return nil
 }
 
-// awaitFile waits a moment for a file to be given up, then makes one. The janitor
-// may itself be waiting for this very commit, or for a task that does: entries
-// that ask nobody for room, as States and moves of a log's start, have then used
-// up what was kept for them. A file more than FilesMax is better than a journal
-// that takes nothing more; entries with data have asked and don't get here.
+// awaitFile waits briefly for a file to be released, and otherwise creates one.
+//
+// The janitor may itself be waiting for this commit, directly or through another task. That happens
+// if entries that skip Ready, such as State and LogStart, have used up the reserved space.
+// Exceeding FilesMax is better than a deadlock. Data entries pass Ready, so they never cause this.
 func (j *Journal) awaitFile(t *task.Task) error {
 	j.janitor.Broadcast()
 	deadline := t.Now().Plus(fileRetryInterval)
-	for len(j.ready) == 0 && j.failed == nil && !j.givingUp {
+	for len(j.ready) == 0 && j.failed == nil && !j.releasing {
 		if j.files.Wait(t, deadline, "a journal file to be released") != nil {
 			break
 		}
@@ -208,16 +206,16 @@ func (j *Journal) awaitFile(t *task.Task) error {
 	if len(j.ready) > 0 || j.failed != nil {
 		return j.failed
 	}
-	err := j.makeFile(t)
+	err := j.addFile(t)
 	if err == nil || !isFull(err) {
 		return err
 	}
-	// A deadline that passes is the moment to try again.
+	// A timeout just triggers the retry.
 	_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a journal file")
 	return j.failed
 }
 
-// oldest is the lowest generation that replay needs.
+// oldest returns the lowest generation that replay needs.
 func (j *Journal) oldest() uint64 {
 	if len(j.used) > 0 {
 		return j.used[0].generation
@@ -225,37 +223,36 @@ func (j *Journal) oldest() uint64 {
 	return j.current.generation
 }
 
-// janitorLoop gives up files and asks logs for checkpoints, one log at a time:
-// small steady steps, so that commits hardly notice.
+// janitorLoop creates and releases files, and runs requested checkpoints. It checkpoints one log at
+// a time to limit the effect on commit latency.
 func (j *Journal) janitorLoop(t *task.Task) {
 	for j.failed == nil {
 		var err error
 		switch {
 		case j.mustGrow():
 			err = j.grow(t)
-		case j.mustMakeLarge():
-			err = j.makeLarge(t)
-		case j.mustGiveUp() && (len(j.wanted) == 0 || j.low()):
-			// Somebody waits for room, or soon will: logs that roll all the time and
-			// want a checkpoint each time must not come first.
-			err = j.giveUpOldest(t)
-		case j.mustBeginNext() || j.mustLeaveCurrent() && len(j.ready) > 0:
-			j.beginsNext = true
+		case j.mustCreateLarge():
+			err = j.createLarge(t)
+		case j.mustRelease() && (len(j.checkpointQueue) == 0 || j.lowOnSpace()):
+			// If appends are about to block, releasing a file takes priority. Otherwise logs that roll often
+			// would starve it with checkpoint requests.
+			err = j.releaseOldest(t)
+		case j.mustRoll() || j.mustLeaveCurrent() && len(j.ready) > 0:
+			j.rollNext = true
 			j.stage(&Entry{Kind: Nothing})
-		case len(j.wanted) > 0:
-			err = j.checkpointWanted(t)
+		case len(j.checkpointQueue) > 0:
+			err = j.runRequestedCheckpoint(t)
 		case j.noSpace:
-			// The disk may have room again, and perhaps no file is left to give up.
+			// Retry after a while: the disk may have space again, and there may be no file to release.
 			if j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a journal file") != nil {
 				j.noSpace = false
 			}
 		default:
-			// Without a deadline the wait only ends by a broadcast.
+			// A wait without a deadline cannot fail.
 			_ = j.janitor.Wait(t, kafka.Never, "a journal file to fill")
 		}
 		if isFull(err) {
-			// A log has batches that are only here and in memory. A deadline that passes is the
-			// moment to try again.
+			// A log has batches that exist only in the journal and in memory. Retry its checkpoint later.
 			_ = j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a log checkpoint")
 		} else if err != nil {
 			j.Fail(err)
@@ -263,12 +260,12 @@ func (j *Journal) janitorLoop(t *task.Task) {
 	}
 }
 
-func (j *Journal) checkpointWanted(t *task.Task) error {
-	w := j.wanted[0]
-	copy(j.wanted, j.wanted[1:])
-	j.wanted[len(j.wanted)-1] = nil
-	j.wanted = j.wanted[:len(j.wanted)-1]
-	w.wanted = false
+func (j *Journal) runRequestedCheckpoint(t *task.Task) error {
+	w := j.checkpointQueue[0]
+	copy(j.checkpointQueue, j.checkpointQueue[1:])
+	j.checkpointQueue[len(j.checkpointQueue)-1] = nil
+	j.checkpointQueue = j.checkpointQueue[:len(j.checkpointQueue)-1]
+	w.checkpointRequested = false
 	if w.owner == nil {
 		return nil
 	}
@@ -279,9 +276,9 @@ func (j *Journal) checkpointWanted(t *task.Task) error {
 	return err
 }
 
-// grow makes one more file. A full disk is no failure: files are given up.
+// grow creates another file. On a full disk it sets noSpace, and the journal relies on recycling.
 func (j *Journal) grow(t *task.Task) error {
-	err := j.makeFile(t)
+	err := j.addFile(t)
 	if isFull(err) {
 		j.noSpace = true
 		return nil
@@ -293,9 +290,8 @@ func (j *Journal) grow(t *task.Task) error {
 	return nil
 }
 
-// giveUpOldest frees the oldest full file: every log that may need it makes
-// its segments durable and says so in the journal.
-func (j *Journal) giveUpOldest(t *task.Task) error {
+// releaseOldest releases the oldest used file, after checkpointing every log that may need it.
+func (j *Journal) releaseOldest(t *task.Task) error {
 	f := j.used[0]
 	for w := j.writers.first; w != nil && w.generation <= f.generation; w = j.writers.first {
 		if err := w.owner.Checkpoint(t); err != nil {
@@ -314,12 +310,11 @@ func (j *Journal) giveUpOldest(t *task.Task) error {
 		}
 		t.Yield()
 	}
-	j.givingUp = true
-	defer func() { j.givingUp = false }()
+	j.releasing = true
+	defer func() { j.releasing = false }()
 	j.files.Broadcast()
-	// The States must be durable before any frame says that the file is no longer
-	// needed, and such a frame before the file is overwritten. An error means
-	// that the journal has failed, and it knows why.
+	// The States must be durable before a frame records the release, and that frame must be durable
+	// before the file is overwritten. Await fails only if the journal has already recorded a failure.
 	if err := j.Await(t, j.appended, kafka.Never); err != nil {
 		return nil
 	}
@@ -331,17 +326,16 @@ func (j *Journal) giveUpOldest(t *task.Task) error {
 	if err := j.recycle(f); err != nil {
 		return err
 	}
-	if j.room(j.refused) >= j.stagedBytes+j.refused+j.reserve() {
-		j.refused = 0
+	if j.freeBytes(j.rejectedBytes) >= j.stagedBytes+j.rejectedBytes+j.reserve() {
+		j.rejectedBytes = 0
 	}
 	j.noSpace = false
 	j.files.Broadcast()
 	return nil
 }
 
-// recycle makes a file that was given up ready again, or removes it when there
-// are too many. Its name may come back in a power loss: replay knows by its
-// generation that it is not needed.
+// recycle makes a released file ready again, or removes it if there are too many. A power loss may
+// undo the removal, but replay ignores the file because of its generation.
 func (j *Journal) recycle(f *journalFile) error {
 	if f.lost {
 		return j.remove(f)
@@ -358,7 +352,7 @@ func (j *Journal) recycle(f *journalFile) error {
 }
 
 func (j *Journal) remove(f *journalFile) error {
-	if err := errors.Join(f.file.Close(), removeIfThere(j.disk, f.name)); err != nil {
+	if err := errors.Join(f.file.Close(), removeIfExists(j.disk, f.name)); err != nil {
 		return fmt.Errorf("remove %s: %w", f.name, err)
 	}
 	return nil
@@ -368,6 +362,6 @@ func (j *Journal) closeFiles() {
 	files := append(append([]*journalFile{j.current}, j.used...), j.ready...)
 	files = append(files, j.large...)
 	for _, f := range files {
-		_ = f.file.Close() // everything in it was written through
+		_ = f.file.Close() // all writes are already durable
 	}
 }

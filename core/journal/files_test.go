@@ -12,14 +12,14 @@ import (
 	"odradek/core/task"
 )
 
-// slowNames is a disk that takes an hour to make files and names durable, and tells what
-// a power loss just before that would leave.
-type slowNames struct {
+// slowSyncDisk takes an hour for each file or directory sync. Just before a directory sync, it
+// calls crash with the disk that a power loss would leave.
+type slowSyncDisk struct {
 	*disktest.Disk
 	crash func(after *disktest.Disk)
 }
 
-func (d *slowNames) SyncDir(t *task.Task, name string) error {
+func (d *slowSyncDisk) SyncDir(t *task.Task, name string) error {
 	if d.crash != nil {
 		t.Sleep(time.Hour)
 		d.crash(d.PowerLoss(func(int) int { return 0 }))
@@ -27,14 +27,14 @@ func (d *slowNames) SyncDir(t *task.Task, name string) error {
 	return d.Disk.SyncDir(t, name)
 }
 
-func (d *slowNames) Create(name string) (env.File, error) {
+func (d *slowSyncDisk) Create(name string) (env.File, error) {
 	file, err := d.Disk.Create(name)
 	return &slowFile{file, d}, err
 }
 
 type slowFile struct {
 	env.File
-	disk *slowNames
+	disk *slowSyncDisk
 }
 
 func (f *slowFile) Sync(t *task.Task) error {
@@ -44,12 +44,12 @@ func (f *slowFile) Sync(t *task.Task) error {
 	return f.File.Sync(t)
 }
 
-// A file is not used before its name is durable: a power loss would take it away, with
-// what was acknowledged from it.
-func TestAFileIsNamedBeforeItIsUsed(t *testing.T) {
+// A file is not used before its directory entry is durable. Otherwise a power loss could lose the
+// file and its acknowledged entries.
+func TestDirectoryIsSyncedBeforeFileIsUsed(t *testing.T) {
 	for _, size := range []int{1000, 10 * env.BlockSize} {
 		loop := task.NewLoop(0)
-		disk := &slowNames{Disk: disktest.New()}
+		disk := &slowSyncDisk{Disk: disktest.New()}
 		log := &counter{stateBytes: 2 * size}
 		crashes := 0
 		run(loop, 0, func(tt *task.Task) {
@@ -87,7 +87,7 @@ func TestAFileIsNamedBeforeItIsUsed(t *testing.T) {
 	}
 }
 
-// numberAfter is how many entries a counter has once e is taken in.
+// numberAfter returns a counter's entry count after applying e.
 func numberAfter(e journal.Entry) int {
 	if e.Kind == journal.State {
 		return int(e.Base)

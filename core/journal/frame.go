@@ -9,17 +9,17 @@ import (
 	"odradek/core/kafka"
 )
 
-// frameHeaderSize is the size of a frame's header; doc.go draws it.
+// frameHeaderSize is the size of a frame header. See doc.go for the layout.
 const frameHeaderSize = 64
 
-// frameMagic begins every frame.
+// frameMagic is the first field of every frame.
 const frameMagic = 0x6c6e726a_6b646f00
 
-// frameHeader is what a frame says of itself.
+// frameHeader is a decoded frame header.
 type frameHeader struct {
 	run        uint64
 	generation uint64
-	// sequence is that of the first entry.
+	// sequence is the sequence of the first entry.
 	sequence Sequence
 	// oldest is the lowest generation that replay still needs.
 	oldest  uint64
@@ -28,8 +28,7 @@ type frameHeader struct {
 	// length is the size of the entries in bytes, without header and padding.
 	length     uint32
 	payloadCRC uint32
-	// next is 0 but in the mark that ends a file: there it is the number in the
-	// name of the file that goes on.
+	// next is the number of the following file in an end frame, and 0 in other frames.
 	next uint32
 }
 
@@ -48,11 +47,10 @@ func (h *frameHeader) put(dst []byte, salt uint64) {
 	binary.LittleEndian.PutUint32(dst[60:], headerChecksum(dst, salt))
 }
 
-// isFrame reports whether a block begins as a frame of any run does.
+// isFrame reports whether block starts with frameMagic, regardless of the run.
 func isFrame(block []byte) bool { return binary.LittleEndian.Uint64(block) == frameMagic }
 
-// parseFrameHeader reads a header; ok is false when these bytes are not one
-// that was written under this salt.
+// parseFrameHeader decodes a header. ok is false unless b is a valid header for this salt.
 func parseFrameHeader(b []byte, salt uint64) (h frameHeader, ok bool) {
 	if len(b) < frameHeaderSize || binary.LittleEndian.Uint64(b) != frameMagic {
 		return h, false
@@ -72,12 +70,11 @@ func parseFrameHeader(b []byte, salt uint64) (h frameHeader, ok bool) {
 	return h, true
 }
 
-// headerChecksum covers the salt and the header. The salt is the run's secret:
-// a client that puts a forged frame into its records cannot know it, so bytes
-// of records are never taken for a frame.
+// headerChecksum returns the CRC of the salt followed by the header. Clients do not know the salt,
+// so a frame forged inside a record cannot pass this check.
 //
-// The salt is taken byte by byte, lowest first: crc32.Update would have its
-// eight bytes allocated, once a commit.
+// The salt is hashed by hand, low byte first, because passing it to crc32.Update would allocate on
+// every commit.
 func headerChecksum(header []byte, salt uint64) uint32 {
 	table := castagnoli()
 	sum := ^uint32(0)
@@ -87,10 +84,10 @@ func headerChecksum(header []byte, salt uint64) uint32 {
 	return crc32.Update(^sum, table, header[:60])
 }
 
-// castagnoli returns the shared CRC-32C table, which the hardware path asks for.
+// castagnoli returns the shared CRC-32C table, for which hash/crc32 uses hardware instructions.
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
-// size is how many bytes of a file the frame takes.
+// size returns the frame's size on disk, including padding.
 func (h *frameHeader) size() int64 {
 	return int64(padded(frameHeaderSize + int(h.length)))
 }
@@ -98,24 +95,25 @@ func (h *frameHeader) size() int64 {
 // padded rounds up to whole blocks.
 func padded(n int) int { return (n + env.BlockSize - 1) &^ (env.BlockSize - 1) }
 
-// frame is one group commit while it is gathered and written.
+// frame buffers the entries of one group commit.
 type frame struct {
-	// bytes came from Disk.Buffer.
+	// bytes is allocated by Disk.Buffer.
 	bytes []byte
 	used  int
-	// most is how much it takes in this use.
-	most int
-	// number tells one use of the frame from the next.
+	// limit is the maximum of used until the next begin.
+	limit int
+	// number is unique to each use of the frame.
 	number  uint64
 	first   Sequence
 	entries uint32
-	// events are the entries that are not Nothing.
+	// events counts the entries other than Nothing.
 	events uint32
 	crc    uint32
 	kinds  kindSet
-	// touched are the logs that have entries in the frame, each with its end.
+	// touched lists the logs with entries in the frame, and their end offsets.
 	touched []touch
-	// syncs are the segments with the batches of its Header entries, bypassedBytes their size.
+	// syncs lists the segments of the frame's bypassed batches, and bypassedBytes is the batches'
+	// total size.
 	syncs         []Syncer
 	bypassedBytes int64
 }
@@ -125,21 +123,21 @@ type touch struct {
 	end    kafka.Offset
 }
 
-// begin empties the frame for a new use.
-func (f *frame) begin(number uint64, first Sequence, most int) {
-	f.used, f.number, f.first, f.most = frameHeaderSize, number, first, most
+// begin resets the frame for reuse.
+func (f *frame) begin(number uint64, first Sequence, limit int) {
+	f.used, f.number, f.first, f.limit = frameHeaderSize, number, first, limit
 	f.entries, f.events, f.crc, f.kinds = 0, 0, 0, 0
 	clear(f.touched)
 	clear(f.syncs)
 	f.touched, f.syncs, f.bypassedBytes = f.touched[:0], f.syncs[:0], 0
 }
 
-// fits reports whether an entry with so much data goes in.
+// fits reports whether there is space for an entry with dataBytes of data.
 func (f *frame) fits(dataBytes int) bool {
-	return f.used+entryHeaderSize+dataBytes <= f.most
+	return f.used+entryHeaderSize+dataBytes <= f.limit
 }
 
-// add copies an entry in. The checksum runs over it while it is in the cache.
+// add copies an entry into the frame, and checksums it while it is still in the CPU cache.
 func (f *frame) add(e *Entry, table *crc32.Table) {
 	assert.That(f.fits(len(e.Data)), "an entry fits into its frame")
 	start := f.used
@@ -154,7 +152,7 @@ func (f *frame) add(e *Entry, table *crc32.Table) {
 	}
 }
 
-// seal pads the frame and puts its header; it returns the blocks to write.
+// seal pads the frame, fills in its header and returns the blocks to write.
 func (f *frame) seal(h frameHeader, salt uint64) []byte {
 	h.sequence, h.entries, h.payloadCRC = f.first, f.entries, f.crc
 	h.length = uint32(f.used - frameHeaderSize)
@@ -164,5 +162,5 @@ func (f *frame) seal(h frameHeader, salt uint64) []byte {
 	return f.bytes[:end]
 }
 
-// last is the sequence of the frame's last entry.
+// last returns the sequence of the frame's last entry.
 func (f *frame) last() Sequence { return f.first + Sequence(f.entries) - 1 }

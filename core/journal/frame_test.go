@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// A frame's checksum is that of the salt's bytes and then the header's, and costs
-// no allocation.
+// The header checksum covers the salt followed by the header, and does not allocate.
 func TestHeaderChecksum(t *testing.T) {
 	header := make([]byte, 64)
 	for i := range header {

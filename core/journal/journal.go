@@ -13,23 +13,22 @@ import (
 	"odradek/core/task"
 )
 
-// Errors of Ready.
+// Errors returned by Ready.
 var (
-	// ErrCongested: too much waits to be committed, or the files are full and
-	// none has been given up yet. Wait with AwaitReady.
+	// ErrCongested means that too much data is staged, or that the files are full. Wait with
+	// AwaitReady.
 	ErrCongested = errors.New("the journal is congested")
-	// ErrTooLarge: the entry is larger than the journal takes; see Options.
+	// ErrTooLarge means that the entry exceeds the maximum size; see Options.FileBytes.
 	ErrTooLarge = errors.New("the entry is too large for the journal")
 )
 
-// ErrNoRoom: a shard that has no journal yet can't have one, as the disk is full.
+// ErrNoRoom means that the disk is too full to create a shard's journal.
 var ErrNoRoom = errors.New("not enough disk space for the journal of another shard")
 
-// ErrCorrupt: the journal is not what was written. Replay repairs nothing.
+// ErrCorrupt means that durable journal data is corrupt. Replay does not repair it.
 var ErrCorrupt = errors.New("corrupt journal")
 
-// Journal is the one durable order of events of a shard. All of its methods
-// are called on the shard's loop.
+// Journal is a shard's write-ahead log. Its methods must be called on the shard's loop.
 type Journal struct {
 	disk    env.Disk
 	loop    *task.Loop
@@ -37,74 +36,71 @@ type Journal struct {
 	shard   uint32
 	table   *crc32.Table
 
-	// filling takes entries; full waits for the committer, oldest first; idle
-	// frames are kept for ever, as their buffers can't be freed.
+	// filling accepts new entries. full holds the frames that wait for the committer, oldest first.
+	// idle frames are kept for reuse, because their buffers cannot be freed.
 	filling *frame
 	full    []*frame
 	idle    []*frame
 	frames  uint64
-	// mark is the frame without entries that ends a file.
-	mark *frame
-	// stagedBytes is the size of what waits or is being written, padded.
+	// endFrame is the buffer for the empty frame that ends a file.
+	endFrame *frame
+	// stagedBytes is the padded size of the frames that are not yet committed.
 	stagedBytes int64
-	// bypassedBytes is the size of the batches of which that has only the headers.
+	// bypassedBytes is the size of the bypassed batches in those frames.
 	bypassedBytes int64
 	stats         Stats
 
-	// appended and committed are the last sequences staged and durable:
+	// appended is the last staged sequence, and committed is the last durable one. Invariant:
 	// committed <= appended.
 	appended  Sequence
 	committed Sequence
 	failed    error
-	// unsealed is set when the last commit holds events: no frame behind it says
-	// that it was whole.
+	// unsealed is set if the last commit has entries other than Nothing, and so needs a following
+	// frame to prove that it completed.
 	unsealed bool
 	// sealDelay is the idle time after which that commit is sealed.
 	sealDelay time.Duration
 
 	current *journalFile
-	// used files are full and still needed, oldest first; ready ones are free.
+	// used files are full and still needed, oldest first. ready files are free.
 	used  []*journalFile
 	ready []*journalFile
-	// large are free files for States that no usual one holds; see large.go.
-	large      []*journalFile
-	generation uint64
-	named      int
-	// noSpace is set when a file could not be made; it is tried again after
-	// the next recycling.
+	// large holds free files for States that do not fit in a regular file; see large.go.
+	large          []*journalFile
+	generation     uint64
+	lastFileNumber int
+	// noSpace is set if a full disk prevented creating a file. It is cleared when a file is released,
+	// or after fileRetryInterval.
 	noSpace bool
-	// longestState is the most that the next State of a log was ever thought to take.
+	// longestState is the largest space ever reserved for one log's next State.
 	longestState int64
-	// beginsNext is set when the next frame shall go into the next file, though the current one
-	// has room.
-	beginsNext bool
+	// rollNext is set if the next frame must go into a new file, even if it fits in the current one.
+	rollNext bool
 	// corruptUpTo is the newest generation with a corrupt file, or 0: see scrub.go.
 	corruptUpTo uint64
 	// hasBaseCopy is set once ScrubBase has written the copy, and writesBase during its writes.
 	hasBaseCopy, writesBase bool
 	closed                  bool
-	// queue are the tickets of those who wait for room, oldest first. granted is the
-	// size of the entry that the last of them to leave is about to stage: it does not
-	// wait for those behind it.
+	// queue holds the tickets of the tasks in AwaitReady, oldest first. granted is the size of the
+	// entry that was just admitted from the queue, which Ready accepts ahead of the remaining waiters.
 	queue   []uint64
 	tickets uint64
 	granted int64
-	// refused is the size of the largest entry that was refused for want of
-	// room since a file was given up: room is made for it.
-	refused int64
-	// givingUp is set while the janitor waits for a commit in order to give a
-	// file up.
-	givingUp bool
+	// rejectedBytes is the size of the largest entry that was rejected for lack of file space. The
+	// janitor frees space for it, and then resets it.
+	rejectedBytes int64
+	// releasing is set while the janitor waits for a commit in order to release a file.
+	releasing bool
 
-	writers writers
-	wanted  []*Writer
+	writers         writers
+	checkpointQueue []*Writer
 
 	unique uint64
 
 	onFailure []func(error)
 
-	// work wakes the committer, changed those who await a commit, janitor the
-	// background task, files those who wait for a file or for room.
+	// work wakes the committer, and janitor wakes the janitor. changed wakes tasks that wait for a
+	// commit, and files wakes tasks that wait for a file or for free space.
 	work    task.Signal
 	changed task.Signal
 	janitor task.Signal
@@ -112,38 +108,36 @@ type Journal struct {
 	tasks   []task.Handle
 }
 
-// Options size a journal. Zero values mean the defaults.
+// Options configures a journal. Zero values select the defaults.
 type Options struct {
-	// Run is what Begin returned: every journal of a node's run has the same.
+	// Run is the result of Begin. All shards use the same one.
 	Run Run
 	// FileBytes is the size of a journal file, a multiple of env.BlockSize. No
 	// entry may be larger than half of it.
 	FileBytes int64
-	// FilesMax is how many files a shard may have, unless the States of its logs
-	// need more: see room.go. Beyond it, or when the disk is full, appends are
-	// refused until a file is given up.
+	// FilesMax limits a shard's files, unless its logs' States need more; see room.go. At the limit,
+	// or on a full disk, appends are rejected until a file is released.
 	FilesMax int
-	// CommitBytes is the size of a staging buffer, and so of a usual commit.
+	// CommitBytes is the size of a staging buffer, which limits a regular commit.
 	CommitBytes int
-	// StagedBytesMax bounds what waits to be committed, with the batches that bypass the journal.
+	// StagedBytesMax limits the uncommitted bytes, including batches that bypass the journal.
 	StagedBytesMax int64
 }
 
 const (
-	// defaultFileBytes holds a few hundred commits under load, so that giving
-	// up a file (a sync of each log that wrote) is a rare event.
+	// defaultFileBytes holds a few hundred commits under load. That makes releasing a file, which
+	// syncs every log that wrote to it, a rare event.
 	defaultFileBytes = 64 << 20
-	// defaultFilesMax lets half a gigabyte be journaled before the segments
-	// must have followed.
+	// defaultFilesMax allows 512 MiB to be journaled before the segments must be synced.
 	defaultFilesMax = 8
-	// defaultCommitBytes: the device is saturated by writes of this size.
+	// defaultCommitBytes is large enough to saturate the device.
 	defaultCommitBytes = 4 << 20
-	// defaultStagedBytesMax is a few commits more than the disk is busy with.
+	// defaultStagedBytesMax lets several commits queue up while one is being written.
 	defaultStagedBytesMax = 64 << 20
-	// filesMin are made at Open: one to fill, one to go on in.
+	// filesMin is the minimum number of files after Open: the current one and the next.
 	filesMin = 2
-	// filesSpare is how many files more than are needed are kept, so that a need
-	// that comes and goes does not make and remove files all the time.
+	// filesSpare is the number of surplus files to keep, so that a fluctuating load does not
+	// constantly create and remove files.
 	filesSpare = 2
 )
 
@@ -163,7 +157,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// check finds options that cannot work; they are the broker's, so it asserts.
+// check asserts that the options are valid. They come from the broker's code, not from users.
 func (o Options) check() {
 	assert.That(o.FileBytes%env.BlockSize == 0 && o.FileBytes >= 8*env.BlockSize,
 		"a journal file is at least 8 whole blocks")
@@ -173,8 +167,8 @@ func (o Options) check() {
 	assert.That(o.FilesMax > filesMin, "FilesMax allows a current, a full and a releasing file")
 }
 
-// Open makes a shard's journal ready for a run that Begin has begun. It takes
-// over what files the shard had, makes more, and starts the journal's tasks.
+// Open opens a shard's journal for the run started by Begin. It reuses the shard's existing files,
+// creates more if needed, and starts the committer and the janitor.
 func Open(
 	t *task.Task, disk env.Disk, loop *task.Loop, shard int, options Options,
 ) (*Journal, error) {
@@ -183,7 +177,7 @@ func Open(
 	assert.That(options.Run.Number > 0, "Begin is called before a journal is opened")
 	j := &Journal{
 		disk: disk, loop: loop, options: options, shard: uint32(shard), table: castagnoli(),
-		writers: writers{usualMax: options.FileBytes - 2*env.BlockSize},
+		writers: writers{regularMax: options.FileBytes - 2*env.BlockSize},
 	}
 	err := j.openFiles(t)
 	if isFull(err) {
@@ -195,7 +189,7 @@ func Open(
 	for range 2 {
 		j.idle = append(j.idle, &frame{bytes: disk.Buffer(options.CommitBytes)})
 	}
-	j.mark = &frame{bytes: disk.Buffer(env.BlockSize)}
+	j.endFrame = &frame{bytes: disk.Buffer(env.BlockSize)}
 	j.filling = j.takeFrame(0)
 	j.tasks = append(j.tasks,
 		loop.Spawn(fmt.Sprintf("journal %d: commit", shard), j.commitLoop),
@@ -203,8 +197,8 @@ func Open(
 	return j, nil
 }
 
-// Append stages an entry that belongs to no Writer: for events that somebody
-// else keeps a copy of, since nobody is asked before its file is given up.
+// Append stages an entry without a Writer. No checkpoint precedes the release of its file, so the
+// caller must keep another copy of anything that it needs.
 func (j *Journal) Append(e Entry) Sequence {
 	if j.failed != nil {
 		return never
@@ -212,24 +206,23 @@ func (j *Journal) Append(e Entry) Sequence {
 	return j.stage(&e)
 }
 
-// Ready reports whether an entry with so much data may be staged now: nil,
-// ErrCongested, ErrTooLarge, or the error the journal has failed with. Those who
-// wait for room come first.
+// Ready returns nil if an entry with dataBytes of data may be staged now. Otherwise it returns
+// ErrCongested, ErrTooLarge or the journal's failure. Tasks in AwaitReady have priority.
 func (j *Journal) Ready(dataBytes int) error {
 	size := sizeOf(dataBytes)
 	if len(j.queue) > 0 && size > j.granted && j.failed == nil {
 		return ErrCongested
 	}
-	return j.roomFor(size)
+	return j.checkSpace(size)
 }
 
-// sizeOf is what an entry with so much data takes of a file, in a commit of its own.
+// sizeOf returns the size of a frame that holds a single entry with dataBytes of data.
 func sizeOf(dataBytes int) int64 {
 	return int64(padded(frameHeaderSize + entryHeaderSize + dataBytes))
 }
 
-// roomFor is Ready for who is first in the queue.
-func (j *Journal) roomFor(size int64) error {
+// checkSpace is like Ready, but ignores the queue. size is the result of sizeOf.
+func (j *Journal) checkSpace(size int64) error {
 	if j.failed != nil {
 		return j.failed
 	}
@@ -240,18 +233,17 @@ func (j *Journal) roomFor(size int64) error {
 	if held := j.stagedBytes + j.bypassedBytes; held > 0 && held+size > j.options.StagedBytesMax {
 		return ErrCongested
 	}
-	if j.room(size) < j.stagedBytes+size+j.reserve() {
-		j.refused = max(j.refused, size)
+	if j.freeBytes(size) < j.stagedBytes+size+j.reserve() {
+		j.rejectedBytes = max(j.rejectedBytes, size)
 		j.janitor.Broadcast()
 		return ErrCongested
 	}
 	return nil
 }
 
-// AwaitReady waits until Ready is not ErrCongested; task.ErrDeadline if the
-// deadline passes first. Nobody who comes later is given room before: small entries
-// would else take it, bit by bit, from under a large one. The entry must be staged
-// before the task waits again.
+// AwaitReady waits until Ready returns something other than ErrCongested, or returns
+// task.ErrDeadline. Waiters are admitted in FIFO order, so that small entries cannot starve a large
+// one. The caller must stage the entry before it blocks again.
 func (j *Journal) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) error {
 	if err := j.Ready(dataBytes); !errors.Is(err, ErrCongested) {
 		return err
@@ -267,40 +259,38 @@ func (j *Journal) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant
 		if j.queue[0] != ticket && j.failed == nil {
 			continue
 		}
-		if err := j.roomFor(sizeOf(dataBytes)); !errors.Is(err, ErrCongested) {
+		if err := j.checkSpace(sizeOf(dataBytes)); !errors.Is(err, ErrCongested) {
 			j.granted = sizeOf(dataBytes)
 			return err
 		}
 	}
 }
 
-// leaveQueue lets the next one who waits for room have a look.
+// leaveQueue removes a ticket and wakes the remaining waiters.
 func (j *Journal) leaveQueue(ticket uint64) {
 	j.queue = slices.DeleteFunc(j.queue, func(t uint64) bool { return t == ticket })
 	j.files.Broadcast()
 }
 
-// Run is the run that the journal was opened in.
+// Run returns the run that the journal was opened in.
 func (j *Journal) Run() Run { return j.options.Run }
 
-// Unique returns a number that no other call returns, on any shard, in any run
-// of the log directory: the run in the upper 24 bits, then 10 of the shard and
-// 30 of a counter. It does not lean on randomness, which a simulated node may
-// have again after a restart.
+// Unique returns a number that is unique across all shards and runs of the log directory: 24 bits
+// of run number, 10 of shard and 30 of a counter. It avoids random numbers, which a simulated node
+// may repeat after a restart.
 func (j *Journal) Unique() uint64 {
 	j.unique++
 	assert.That(j.unique < 1<<30 && j.shard < 1<<10, "unique numbers are not exhausted")
 	return j.options.Run.Number<<40 | uint64(j.shard)<<30 | j.unique
 }
 
-// Appended is the last sequence staged.
+// Appended returns the last staged sequence.
 func (j *Journal) Appended() Sequence { return j.appended }
 
-// Committed is the last sequence that is durable.
+// Committed returns the last durable sequence.
 func (j *Journal) Committed() Sequence { return j.committed }
 
-// Await waits until sequence is durable. It returns the error the journal has
-// failed with, or task.ErrDeadline.
+// Await waits until sequence is durable. It returns the journal's failure, or task.ErrDeadline.
 func (j *Journal) Await(t *task.Task, sequence Sequence, deadline kafka.Instant) error {
 	for j.committed < sequence {
 		if j.failed != nil {
@@ -316,14 +306,12 @@ func (j *Journal) Await(t *task.Task, sequence Sequence, deadline kafka.Instant)
 // OnFailure registers a function to be called once when the journal fails.
 func (j *Journal) OnFailure(fn func(error)) { j.onFailure = append(j.onFailure, fn) }
 
-// Failed is why the journal has stopped for good, or nil. It wraps env.ErrIO
-// unless the disk gave another reason.
+// Failed returns the error that permanently stopped the journal, or nil. It wraps env.ErrIO.
 func (j *Journal) Failed() error { return j.failed }
 
-// Fail stops the journal for good: nothing is committed any more, so nothing
-// is acknowledged. A log calls it when a sync of its own has failed: what the
-// pages held is unknown from then on, and trying again would succeed without
-// having written them. The first reason stays.
+// Fail stops the journal permanently, so that nothing more is committed or acknowledged. A log
+// calls it when a segment sync fails: the dirty pages may be lost, and a retry would succeed
+// without writing them. Only the first reason is kept.
 func (j *Journal) Fail(reason error) {
 	if j.failed != nil {
 		return
@@ -341,11 +329,11 @@ func (j *Journal) Fail(reason error) {
 	}
 }
 
-// Close waits until everything staged is durable and sealed, then ends the
-// journal's tasks. Logs are closed before it.
+// Close waits until all staged entries are durable and sealed, then stops the journal's tasks.
+// Close the logs first.
 func (j *Journal) Close(t *task.Task) error {
 	for j.closed = true; j.writesBase && j.failed == nil; {
-		_ = j.files.Wait(t, kafka.Never, "the repair of the journal's base") // it has no deadline
+		_ = j.files.Wait(t, kafka.Never, "the repair of the journal's base") // cannot time out
 	}
 	err := j.Await(t, j.appended, kafka.Never)
 	if err == nil && j.unsealed {
@@ -358,7 +346,7 @@ func (j *Journal) Close(t *task.Task) error {
 	return err
 }
 
-// stage puts an entry into the filling frame, beginning another when full.
+// stage adds an entry to the filling frame, starting a new frame if it does not fit.
 func (j *Journal) stage(e *Entry) Sequence {
 	j.granted = 0
 	if !j.filling.fits(len(e.Data)) {
@@ -380,8 +368,9 @@ func (j *Journal) stage(e *Entry) Sequence {
 	return j.appended
 }
 
-// takeFrame finds an idle frame that holds so much data, or makes one. One that once held a State
-// longer than a file takes no more than a file does, unless it is for such a State again.
+// takeFrame returns an idle or new frame with space for dataBytes of data. A buffer that was
+// allocated for an oversized State is limited to the size of a regular file, unless it is needed
+// for such a State again.
 func (j *Journal) takeFrame(dataBytes int) *frame {
 	need := padded(frameHeaderSize + entryHeaderSize + dataBytes)
 	j.frames++
@@ -396,6 +385,6 @@ func (j *Journal) takeFrame(dataBytes int) *frame {
 	} else {
 		f = &frame{bytes: j.disk.Buffer(max(need, j.options.CommitBytes))}
 	}
-	f.begin(j.frames, j.appended+1, max(need, min(len(f.bytes), int(j.writers.usualMax))))
+	f.begin(j.frames, j.appended+1, max(need, min(len(f.bytes), int(j.writers.regularMax))))
 	return f
 }

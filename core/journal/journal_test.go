@@ -21,16 +21,15 @@ import (
 	"pgregory.net/rapid"
 )
 
-// small are options that make files fill and be given up within a few entries.
+// small returns options under which a few entries fill a file.
 func small(run journal.Run) journal.Options {
 	return journal.Options{
 		Run: run, FileBytes: 16 * env.BlockSize, CommitBytes: 2 * env.BlockSize, FilesMax: 5,
 	}
 }
 
-// run drives a loop until body has ended or, when turns is positive, for that
-// many turns: what has not happened by then never does. Time passes when nothing
-// else can happen.
+// run drives loop until body returns or, if turns is positive, for at most that many turns. It
+// advances the clock whenever no task is ready.
 func run(loop *task.Loop, turns int, body func(t *task.Task)) (ended bool) {
 	handle := loop.Spawn("test", body)
 	for i := 0; handle.Alive() && (turns == 0 || i < turns); i++ {
@@ -61,7 +60,7 @@ func startWith(t *task.Task, disk env.Disk, loop *task.Loop,
 	return journal.Open(t, disk, loop, 0, options(begun))
 }
 
-// replayAll returns the entries in which something has happened.
+// replayAll returns all entries except those of kind Nothing.
 func replayAll(disk *disktest.Disk) (entries []journal.Entry, summary journal.Summary, err error) {
 	run(task.NewLoop(0), 0, func(t *task.Task) {
 		summary, err = journal.Replay(t, disk, func(e journal.Entry) error {
@@ -76,33 +75,33 @@ func replayAll(disk *disktest.Disk) (entries []journal.Entry, summary journal.Su
 	return entries, summary, err
 }
 
-// logOf is the n-th log of a test.
+// logOf returns the partition of a test's nth log.
 func logOf(n int) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: kafka.TopicID{1}, Partition: kafka.Partition(n)}
 }
 
-// counter is a log that only counts: entry n of it is the number n, padded. Its
-// segments are the number that its last checkpoint made durable.
+// counter is a fake log whose nth entry is the number n, padded. It has no segments; its State
+// holds the count that the checkpoint made durable.
 type counter struct {
-	writer  *journal.Writer
-	count   int
-	flushed int
-	checked int
-	// stateBytes is how long a State is, and said how much was written of them.
-	stateBytes int
-	said       int
+	writer      *journal.Writer
+	count       int
+	flushed     int
+	checkpoints int
+	// stateBytes is the size of each State, and stateWritten is the total size written.
+	stateBytes   int
+	stateWritten int
 }
 
 func (c *counter) Flushed(end kafka.Offset) { c.flushed = int(end) }
 
 func (c *counter) Checkpoint(t *task.Task) error {
-	c.checked++
+	c.checkpoints++
 	mark, synced := c.writer.Mark(), c.count
 	for range 3 {
-		t.Yield() // a sync takes time, and appends go on
+		t.Yield() // appends continue during the simulated sync
 	}
 	state := make([]byte, c.stateBytes)
-	c.said += len(state)
+	c.stateWritten += len(state)
 	c.writer.Append(journal.State, kafka.Offset(synced), 0, state, kafka.Offset(c.count))
 	c.writer.Forget(mark)
 	return nil
@@ -115,7 +114,7 @@ func (c *counter) append(pad int) {
 	c.writer.Append(journal.Data, 0, 0, data, kafka.Offset(c.count))
 }
 
-func TestEntriesComeBackInOrder(t *testing.T) {
+func TestReplayPreservesOrder(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	var want []journal.Entry
 	run(loop, 0, func(tt *task.Task) {
@@ -153,8 +152,8 @@ func TestEntriesComeBackInOrder(t *testing.T) {
 	loop.Close()
 }
 
-// The law of the journal: crash anywhere, and what comes back is everything
-// that was said to be committed, perhaps more, in order and without a gap.
+// After a crash at any point, replay returns at least every committed entry, in order and without
+// gaps.
 func TestCrashAnywhere(t *testing.T) {
 	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
@@ -175,7 +174,7 @@ func TestCrashAnywhere(t *testing.T) {
 	})
 }
 
-// crashRound runs counters over a journal for a while, then pulls the plug.
+// crashRound appends to counters for a random number of turns, then simulates a power loss.
 func crashRound(
 	t *rapid.T, disk *disktest.Disk, durable []int, round int,
 ) (after *disktest.Disk, acknowledged []int) {
@@ -238,13 +237,13 @@ func appendForEver(
 			t.Yield()
 		}
 		if n%quietEvery == quietEvery-1 {
-			t.Sleep(time.Minute) // what was written is sealed
+			t.Sleep(time.Minute) // let the journal seal the last commit
 		}
 	}
 }
 
-// recoverCounters replays and checks that each log's numbers have no gap behind
-// what its last State says was made durable elsewhere.
+// recoverCounters replays the journal and returns each log's count. It checks that the entries
+// after a log's last State have no gaps.
 func recoverCounters(t *rapid.T, disk *disktest.Disk, logs int) []int {
 	counts, synced := make([]int, logs), make([]int, logs)
 	seen := make([]map[int]bool, logs)
@@ -280,8 +279,8 @@ func recoverCounters(t *rapid.T, disk *disktest.Disk, logs int) []int {
 	return counts
 }
 
-// Every file is given up in turn, however little the logs write, and the
-// journal stays as small as it was told to.
+// Every file is eventually released, even if it holds entries of an idle log, and the journal stays
+// within FilesMax.
 func TestFilesAreRecycled(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	idle, busy := &counter{}, &counter{}
@@ -312,8 +311,8 @@ func TestFilesAreRecycled(t *testing.T) {
 	if busy.flushed != 2000 || idle.flushed != 1 {
 		t.Fatalf("flushed %d and %d", busy.flushed, idle.flushed)
 	}
-	if busy.checked < 10 || idle.checked < 3 || idle.checked > busy.checked+2 {
-		t.Fatalf("checkpoints: busy %d, idle %d", busy.checked, idle.checked)
+	if busy.checkpoints < 10 || idle.checkpoints < 3 || idle.checkpoints > busy.checkpoints+2 {
+		t.Fatalf("checkpoints: busy %d, idle %d", busy.checkpoints, idle.checkpoints)
 	}
 	entries, _, err := replayAll(disk.Kill())
 	if err != nil {
@@ -325,7 +324,7 @@ func TestFilesAreRecycled(t *testing.T) {
 	loop.Close()
 }
 
-func TestAFailedCommitIsForEver(t *testing.T) {
+func TestCommitFailureIsPermanent(t *testing.T) {
 	for _, kind := range []string{"through", "sync", "syncdir"} {
 		t.Run(kind, func(t *testing.T) { testFailedCommit(t, kind) })
 	}
@@ -334,13 +333,13 @@ func TestAFailedCommitIsForEver(t *testing.T) {
 func testFailedCommit(t *testing.T, kind string) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	log := &counter{}
-	var told error
+	var reported error
 	run(loop, 0, func(tt *task.Task) {
 		j, err := start(tt, disk, loop)
 		if err != nil {
 			t.Fatal(err)
 		}
-		j.OnFailure(func(err error) { told = err })
+		j.OnFailure(func(err error) { reported = err })
 		log.writer = j.NewWriter(logOf(0), log)
 		log.append(1)
 		if err := j.Await(tt, j.Appended(), kafka.Never); err != nil {
@@ -376,13 +375,13 @@ func testFailedCommit(t *testing.T, kind string) {
 			t.Errorf("flushed moved from %d to %d after the failure", flushed, log.flushed)
 		}
 	})
-	if !errors.Is(told, env.ErrIO) {
-		t.Fatalf("OnFailure was told %v", told)
+	if !errors.Is(reported, env.ErrIO) {
+		t.Fatalf("OnFailure was told %v", reported)
 	}
 	loop.Close()
 }
 
-// A full disk stops the journal from growing, and nothing else.
+// A full disk stops the journal from growing, but appends still succeed.
 func TestAFullDiskOnlyKeepsTheJournalSmall(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	log := &counter{}
@@ -414,8 +413,8 @@ func TestAFullDiskOnlyKeepsTheJournalSmall(t *testing.T) {
 	loop.Close()
 }
 
-// TestAStateMayBeLongerThanAFile: the committer makes a file for it, or it and
-// the task that gives files up would wait for each other.
+// The committer creates a large file for an oversized State. Otherwise it would deadlock with the
+// janitor.
 func TestAStateMayBeLongerThanAFile(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	log := &counter{stateBytes: 20 * env.BlockSize}
@@ -435,8 +434,8 @@ func TestAStateMayBeLongerThanAFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	if !ended || log.flushed != 500 || log.checked == 0 {
-		t.Fatalf("ended %v, flushed %d, checked %d times", ended, log.flushed, log.checked)
+	if !ended || log.flushed != 500 || log.checkpoints == 0 {
+		t.Fatalf("ended %v, flushed %d, checked %d times", ended, log.flushed, log.checkpoints)
 	}
 	got, _, err := replayAll(disk.PowerLoss(func(int) int { return 0 }))
 	if err != nil || len(got) == 0 {
@@ -445,9 +444,9 @@ func TestAStateMayBeLongerThanAFile(t *testing.T) {
 	loop.Close()
 }
 
-// A commit is sealed once, and only when nothing has come for a while: a slow
-// steady load is written once.
-func TestOnlyQuietIsSealed(t *testing.T) {
+// A commit is sealed once, and only after an idle period, so a slow steady load causes no extra
+// writes.
+func TestSealsOnlyWhenIdle(t *testing.T) {
 	for _, test := range []struct {
 		every time.Duration
 		want  int
@@ -479,7 +478,7 @@ func TestOnlyQuietIsSealed(t *testing.T) {
 	}
 }
 
-func TestReadyRefusesWhatCannotBeTaken(t *testing.T) {
+func TestReadyRejectsWhenTooLargeOrCongested(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	run(loop, 0, func(tt *task.Task) {
 		j, err := start(tt, disk, loop)

@@ -10,13 +10,13 @@ import (
 	"odradek/core/task"
 )
 
-// The State of a log with very many producers may be longer than a file. It gets a file that is
-// long enough. As no older file can be given up before the States in it are written once more, and
-// a full disk would have no room for that, such files are kept free: one for each log whose next
-// State may want one, and one more, for States that need not be written: see ReadyForSwap. If the
-// disk is full before they are made, a checkpoint waits for room: see PrepareState.
+// The State of a log with very many producers can exceed a regular file, and then gets a large
+// file. Releasing a file rewrites the States in it, which must also work on a full disk. The
+// journal therefore keeps large files free: one for each log whose next State may need one, and one
+// more for optional States (see ReadyForSwap). If the disk fills up before they are created,
+// checkpoints wait for space (see PrepareState).
 
-// largeInUse is the size of the largest file that is in use, or 0 if all are usual ones.
+// largeInUse returns the size of the largest file in use, or 0 if all have the regular size.
 func (j *Journal) largeInUse() (size int64) {
 	size = j.current.size
 	for _, f := range j.used {
@@ -28,9 +28,9 @@ func (j *Journal) largeInUse() (size int64) {
 	return size
 }
 
-// largeWanted is the size of the file that is to be free, 0 if there needs to be none.
+// largeWanted returns the size for a free large file, or 0 if none is needed.
 func (j *Journal) largeWanted() int64 {
-	if size := j.largeInUse(); size > 0 || j.longestState <= j.writers.usualMax {
+	if size := j.largeInUse(); size > 0 || j.longestState <= j.writers.regularMax {
 		return size
 	}
 	return int64(padded(int(j.longestState))) + 2*env.BlockSize
@@ -41,25 +41,25 @@ func (j *Journal) lacksLarge() bool {
 	return j.largeWanted() > 0 && len(j.large) < j.writers.long+1
 }
 
-// mustMakeLarge reports whether one is to be made now.
-func (j *Journal) mustMakeLarge() bool { return !j.noSpace && j.lacksLarge() }
+// mustCreateLarge reports whether the janitor should create a large file now.
+func (j *Journal) mustCreateLarge() bool { return !j.noSpace && j.lacksLarge() }
 
-// ReadyForSwap is Ready for the State by which compaction puts other segments in the place of some.
-// It may be as long as it is, but a large file is left to those without which no file is given up:
-// else nothing at all would be committed on a full disk.
+// ReadyForSwap is like Ready for the State that records a compaction's segment swap. The State may
+// have any size, but may not take the last free large file. That one is reserved for checkpoints,
+// without which no file could be released and a full disk would block all commits.
 func (j *Journal) ReadyForSwap(stateBytes int) error {
 	err := j.Ready(stateBytes)
 	if !errors.Is(err, ErrTooLarge) {
 		return err
 	}
-	if sizeOf(stateBytes) > j.writers.usualMax && len(j.large) < 2 {
+	if sizeOf(stateBytes) > j.writers.regularMax && len(j.large) < 2 {
 		j.janitor.Broadcast()
 		return ErrCongested
 	}
 	return nil
 }
 
-// AwaitReadyForSwap waits until ReadyForSwap is not ErrCongested.
+// AwaitReadyForSwap waits until ReadyForSwap returns something other than ErrCongested.
 func (j *Journal) AwaitReadyForSwap(t *task.Task, stateBytes int) error {
 	for {
 		err := j.AwaitReady(t, stateBytes, kafka.Never)
@@ -69,19 +69,19 @@ func (j *Journal) AwaitReadyForSwap(t *task.Task, stateBytes int) error {
 		if !errors.Is(err, ErrCongested) {
 			return err
 		}
-		// A deadline that passes is the moment to look again.
+		// A timeout just triggers the retry.
 		_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "a large journal file")
 	}
 }
 
-// PrepareState makes a large file if a State has grown so fast that it needs one and none is free,
-// and reports whether it has waited for that. A State that is appended without one holds up the
-// commits of all logs until there is room. env.ErrNoSpace.
+// PrepareState creates a large file if a State needs one and none is free, and reports whether it
+// blocked. Appending the State without a free file could stall the commits of all logs until the
+// disk has space. On a full disk it returns env.ErrNoSpace.
 func (j *Journal) PrepareState(t *task.Task, stateBytes int) (waited bool, err error) {
-	if sizeOf(stateBytes) <= j.writers.usualMax || len(j.large) > 0 {
+	if sizeOf(stateBytes) <= j.writers.regularMax || len(j.large) > 0 {
 		return false, nil
 	}
-	f, err := j.makeNamed(t, withMargin(sizeOf(stateBytes)+env.BlockSize))
+	f, err := j.createDurable(t, withMargin(sizeOf(stateBytes)+env.BlockSize))
 	if err != nil {
 		return true, fmt.Errorf("create a large journal file for shard %d: %w", j.shard, err)
 	}
@@ -89,11 +89,11 @@ func (j *Journal) PrepareState(t *task.Task, stateBytes int) (waited bool, err e
 	return true, nil
 }
 
-// withMargin is the size of a new file for a frame: the next State may be longer.
+// withMargin adds 25% to the size of a new large file, because the next State may be larger.
 func withMargin(size int64) int64 { return size + size/4/env.BlockSize*env.BlockSize }
 
-// recycleLarge keeps a large file that was given up, if the States are still such that it takes one
-// and too few are free.
+// recycleLarge keeps a released large file if too few are free, and otherwise removes it. If no
+// State needs a large file any more, it also removes the free ones.
 func (j *Journal) recycleLarge(f *journalFile) error {
 	if j.lacksLarge() {
 		f.generation, f.position = 0, 0
@@ -108,8 +108,8 @@ func (j *Journal) recycleLarge(f *journalFile) error {
 	return j.remove(f)
 }
 
-// takeFreeLarge takes a free large file of at least a size out of the list, or one that is too
-// small if there is no other; nil if none is free.
+// takeFreeLarge removes and returns a free large file, preferring one of at least size bytes. It
+// returns nil if none is free.
 func (j *Journal) takeFreeLarge(size int64) *journalFile {
 	if len(j.large) == 0 {
 		return nil
@@ -120,9 +120,10 @@ func (j *Journal) takeFreeLarge(size int64) *journalFile {
 	return f
 }
 
-// makeLarge makes a free one. A full disk is no failure: the last one is made free some day.
-func (j *Journal) makeLarge(t *task.Task) error {
-	f, err := j.makeNamed(t, j.largeWanted())
+// createLarge adds a free large file. A full disk is not a failure, because a large file that is in
+// use will eventually be released.
+func (j *Journal) createLarge(t *task.Task) error {
+	f, err := j.createDurable(t, j.largeWanted())
 	if isFull(err) {
 		j.noSpace = true
 		return nil
@@ -134,8 +135,8 @@ func (j *Journal) makeLarge(t *task.Task) error {
 	return nil
 }
 
-// takeLarge makes a large file the next to be used, for a frame that takes so much with the mark
-// behind it.
+// takeLarge puts a large file at the front of j.ready. size is the size of the frame to be written
+// plus the end frame.
 func (j *Journal) takeLarge(t *task.Task, size int64) error {
 	f := j.takeFreeLarge(size)
 	if f != nil && f.size < size {
@@ -146,12 +147,12 @@ func (j *Journal) takeLarge(t *task.Task, size int64) error {
 	}
 	for f == nil {
 		var err error
-		f, err = j.makeNamed(t, withMargin(size))
+		f, err = j.createDurable(t, withMargin(size))
 		if err != nil && !isFull(err) {
 			return err
 		}
 		if f == nil {
-			// A deadline that passes is the moment to try again.
+			// A timeout just triggers the retry.
 			_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a large journal file")
 		}
 		if j.failed != nil {

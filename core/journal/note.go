@@ -12,37 +12,37 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// The note says that the journals of a run are needed: they hold what nothing else
-// does. A directory without journals is what Apache Kafka leaves, and a legitimate
-// start; one with a note has lost something. Kafka does not look at the file.
+// The note file records that a run's journals are needed, because they may hold the only copy of
+// some data. Without a note, a missing journal is normal: Apache Kafka leaves none. With a note, it
+// means data loss. Kafka ignores the file.
 const (
 	noteName    = "odradek.journal-needed"
 	noteNewName = noteName + ".new"
-	// noteBytesMax bounds what is read of it: a line.
+	// noteBytesMax limits how much of the note is read.
 	noteBytesMax = 4096
 	noteFormat   = "run=%d shards=%d\n"
-	// noteBegun follows if each journal had an entry. Older versions did not wait for that.
+	// noteBegun is present if every journal has a durable entry. Older versions did not wait for that.
 	noteBegun = "begun=true\n"
-	// noteUnserved follows while the node has not served yet.
+	// noteUnserved is present until the node starts serving.
 	noteUnserved = "served=false\n"
 )
 
-// Note is what is told of a run whose journals are needed.
+// Note describes a run whose journals are needed.
 type Note struct {
 	Run    Run
 	Shards int
-	// Begun: each shard's journal has an entry that is durable. One without any has lost a file.
+	// Begun is set if every shard's journal has a durable entry. An empty journal then means that a
+	// file was lost.
 	Begun bool
-	// Serves: the node has come to serve.
+	// Serves is set once the node has started serving.
 	Serves bool
 }
 
-// ErrMissing: a journal that was needed is not there any more.
+// ErrMissing means that a needed journal does not exist.
 var ErrMissing = errors.New("missing journal")
 
-// Need makes it durable that the journals of a run are needed from now on. All of
-// them have been opened, and nothing was acknowledged yet. It may be called again, when the
-// node comes to serve.
+// Need durably records that a run's journals are needed. Call it after opening all of them and
+// before acknowledging anything. It may be called again when the node starts serving.
 func Need(t *task.Task, disk env.Disk, n Note) error {
 	text := fmt.Appendf(nil, noteFormat, n.Run.Number, n.Shards)
 	text = append(text, textsum.Placeholder+"\n"...)
@@ -62,7 +62,7 @@ func Need(t *task.Task, disk env.Disk, n Note) error {
 	return nil
 }
 
-// note is a note that was found.
+// note is a parsed note file.
 type note struct {
 	run      uint64
 	shards   int
@@ -70,8 +70,8 @@ type note struct {
 	unserved bool
 }
 
-// readNote reads the note, nil when there is none. One that can't be read still says that
-// there was a run.
+// readNote reads the note, or returns nil if there is none. A corrupt note still proves that there
+// was a run, so it is treated as a note for run 1.
 func readNote(t *task.Task, disk env.Disk) (*note, error) {
 	file, err := disk.Open(noteName)
 	if errors.Is(err, env.ErrNotExist) {
@@ -80,7 +80,7 @@ func readNote(t *task.Task, disk env.Disk) (*note, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // it was only read
+	defer func() { _ = file.Close() }() // read-only
 	text := make([]byte, min(file.Size(), noteBytesMax))
 	length, err := file.ReadAt(t, text, kafka.Position(0))
 	if err != nil {
@@ -102,28 +102,28 @@ func (p *Past) checkNote() error {
 	if n == nil {
 		return nil
 	}
-	what := ""
+	problem := ""
 	switch {
 	case p.base.run.Number == 0:
-		what = "does not exist"
+		problem = "does not exist"
 	case p.base.run.Number < n.run:
-		what = fmt.Sprintf("belongs to run %d", p.base.run.Number)
+		problem = fmt.Sprintf("belongs to run %d", p.base.run.Number)
 	case p.base.run.Number == n.run:
-		if shard, missing := p.shardWithout(n); missing {
-			what = fmt.Sprintf("is missing a file of shard %d", shard)
+		if shard, missing := p.shardWithoutFiles(n); missing {
+			problem = fmt.Sprintf("is missing a file of shard %d", shard)
 		}
 	}
-	if what == "" {
-		return nil // or a later run has begun, from all that was there, and written no note yet
+	if problem == "" {
+		return nil // the run matches, or a later run has recovered it and has no note yet
 	}
 	return fmt.Errorf("%w: run %d did not shut down cleanly, so the directory %s may hold the only"+
 		" copy of acknowledged records, but it %s; restore it or, to accept the loss of those records,"+
-		" remove the file %s", ErrMissing, n.run, directory, what, noteName)
+		" remove the file %s", ErrMissing, n.run, directory, problem, noteName)
 }
 
-// shardWithout finds a shard that has no file or, where each journal had an entry, none with one:
-// the files that are left are those that were made ready.
-func (p *Past) shardWithout(n *note) (shard int, missing bool) {
+// shardWithoutFiles finds a shard that has no files. If n.begun is set, only files with entries
+// count, because the others are just preallocated spares.
+func (p *Past) shardWithoutFiles(n *note) (shard int, missing bool) {
 	for shard := range n.shards {
 		has := func(f *oldFile) bool {
 			return int(f.shard) == shard && (f.generation > 0 || !n.begun)

@@ -13,12 +13,12 @@ import (
 	"odradek/core/task"
 )
 
-// noteTest is what becomes of a directory with two shards after its second run.
+// noteTest modifies a two-shard log directory after its second run.
 type noteTest struct {
-	name  string
-	spoil func(t *task.Task, d *disktest.Disk) error
-	// says is part of the refusal, empty when there is none.
-	says string
+	name   string
+	modify func(t *task.Task, d *disktest.Disk) error
+	// wantErr is part of the expected error, or "" for success.
+	wantErr string
 }
 
 func noteTests() []noteTest {
@@ -51,23 +51,23 @@ func noteTests() []noteTest {
 	}
 	return []noteTest{
 		{name: "all is there"},
-		{name: "the journal is gone", spoil: remove(""), says: "run 2 did not shut down cleanly, so" +
+		{name: "the journal is gone", modify: remove(""), wantErr: "run 2 did not shut down cleanly, so" +
 			" the directory journal may hold the only copy of acknowledged records, but it does not exist"},
-		{name: "the journal is gone after a clean stop", spoil: stopped},
-		{name: "one shard's files are gone", spoil: remove("1-"),
-			says: "it is missing a file of shard 1"},
-		{name: "the file with one shard's entries is gone", spoil: remove("1-1"),
-			says: "it is missing a file of shard 1"},
-		{name: "a file without entries is gone", spoil: remove("1-2")},
-		{name: "the journal is an old one", spoil: needs(3), says: "it belongs to run 2"},
-		{name: "a run began and wrote no note", spoil: needs(1)},
-		{name: "the note is damaged", spoil: damaged},
-		{name: "the note is damaged and the journal is gone", spoil: both(damaged, remove("")),
-			says: "it does not exist"},
+		{name: "the journal is gone after a clean stop", modify: stopped},
+		{name: "one shard's files are gone", modify: remove("1-"),
+			wantErr: "it is missing a file of shard 1"},
+		{name: "the file with one shard's entries is gone", modify: remove("1-1"),
+			wantErr: "it is missing a file of shard 1"},
+		{name: "a file without entries is gone", modify: remove("1-2")},
+		{name: "the journal is an old one", modify: needs(3), wantErr: "it belongs to run 2"},
+		{name: "a run began and wrote no note", modify: needs(1)},
+		{name: "the note is damaged", modify: damaged},
+		{name: "the note is damaged and the journal is gone", modify: both(damaged, remove("")),
+			wantErr: "it does not exist"},
 	}
 }
 
-// A journal that was needed is missed; one that was not is not.
+// A missing journal is an error only if the note records that it is needed.
 func TestAMissingJournalIsNoticed(t *testing.T) {
 	for _, test := range noteTests() {
 		t.Run(test.name, func(t *testing.T) {
@@ -75,26 +75,26 @@ func TestAMissingJournalIsNoticed(t *testing.T) {
 			for range 2 {
 				disk = noteRun(t, disk)
 			}
-			if test.spoil != nil {
+			if test.modify != nil {
 				run(task.NewLoop(0), 0, func(tt *task.Task) {
-					if err := test.spoil(tt, disk); err != nil {
+					if err := test.modify(tt, disk); err != nil {
 						t.Fatal(err)
 					}
 				})
 			}
 			_, _, err := replayAll(disk.Kill())
-			if test.says == "" && err != nil {
+			if test.wantErr == "" && err != nil {
 				t.Fatal(err)
 			}
-			if test.says != "" &&
-				(!errors.Is(err, journal.ErrMissing) || !strings.Contains(err.Error(), test.says)) {
-				t.Fatalf("got %v, want ... %s ...", err, test.says)
+			if test.wantErr != "" &&
+				(!errors.Is(err, journal.ErrMissing) || !strings.Contains(err.Error(), test.wantErr)) {
+				t.Fatalf("got %v, want ... %s ...", err, test.wantErr)
 			}
 		})
 	}
 }
 
-// noteRun begins a run of two shards, and pulls the plug.
+// noteRun starts a run with two shards, then simulates a power loss.
 func noteRun(t *testing.T, disk *disktest.Disk) *disktest.Disk {
 	loop := task.NewLoop(0)
 	run(loop, 0, func(tt *task.Task) {

@@ -12,57 +12,56 @@ import (
 	"odradek/core/task"
 )
 
-// replayBytes is how much of a journal is read at a time.
+// replayBytes is the size of a read during replay.
 const replayBytes = 1 << 20
 
-// readAtATime is how many journals are read at the same time: enough to keep the
+// concurrentReadsMax limits the journals that are read concurrently. It is enough to keep the
 // device busy.
-const readAtATime = 16
+const concurrentReadsMax = 16
 
-// Summary is what a replay found.
+// Summary is the result of a replay.
 type Summary struct {
-	// Run is the run whose journals they were; its number is 0 when the log
-	// directory has never been used.
+	// Run is the replayed run. Its number is 0 if the log directory has never been used.
 	Run Run
 	// Shards has one element for each shard that left a journal.
 	Shards []ShardSummary
-	// Served is set by the caller of Begin. It is what Past.Served reports if the new run crashes
-	// before it has written a note.
+	// Served is set by the caller of Begin. Past.Served returns it if the new run crashes before
+	// writing a note.
 	Served bool
 }
 
-// ShardSummary is what one shard's journal held.
+// ShardSummary describes one shard's replayed journal.
 type ShardSummary struct {
 	Shard   int
 	Frames  int64
 	Entries int64
 	Bytes   int64
-	// Torn is set when the last frame was not written whole: the crash was in
-	// the middle of a commit, which nobody was told of.
+	// Torn is set if the last frame is incomplete. The crash interrupted its commit, so it was never
+	// acknowledged.
 	Torn bool
 }
 
-// Past is what the journals of the last run hold, ready to be visited.
+// Past gives access to the journals of the previous run.
 //
-// A last frame that is torn ends a journal: its commit was under way. A frame
-// that is damaged with good ones behind it, or a file that is missing, is
-// ErrCorrupt: what was acknowledged is gone, and only a person or another
-// replica can make up for it. ErrMissing: so is the journal.
+// A torn last frame is an interrupted commit, and simply ends the journal. A corrupt frame before
+// valid ones, or a missing file, causes ErrCorrupt: acknowledged data is lost, and only an operator
+// or another replica can restore it. A missing journal causes ErrMissing.
 type Past struct {
 	disk env.Disk
 	base base
-	// note is not nil when the last run did not end in good order.
+	// note is non-nil if the previous run did not shut down cleanly.
 	note *note
-	// left is set when the base is what a stopped run has left: there are no journals.
-	left bool
-	// files are sorted by shard, then generation; those of the run last.
+	// fromStates is set if base was read from the states file of a clean shutdown. There are then no
+	// journals to replay.
+	fromStates bool
+	// files is sorted by shard, then generation. Obsolete files have generation 0.
 	files  []*oldFile
 	shards []*shardJournal
 	open   []env.File
 }
 
-// Find finds the journals of all shards as the last run left them, and where
-// they end. It changes nothing and may be called again. Close the Past.
+// Find locates each shard's journal from the previous run, and finds its end. It modifies nothing
+// and may be called again. The caller must close the result.
 func Find(t *task.Task, disk env.Disk) (*Past, error) {
 	p := &Past{disk: disk}
 	var err error
@@ -72,7 +71,7 @@ func Find(t *task.Task, disk env.Disk) (*Past, error) {
 	if err = p.findBase(t); err != nil {
 		return nil, err
 	}
-	if err = p.findStates(t); err == nil && !p.left {
+	if err = p.findStates(t); err == nil && !p.fromStates {
 		err = p.findShards(t)
 	}
 	if err != nil {
@@ -82,30 +81,30 @@ func Find(t *task.Task, disk env.Disk) (*Past, error) {
 	return p, nil
 }
 
-// Stopped reports whether the last run ended in good order: then all that it has acknowledged
-// is durable in the files of the logs, and these are as it has left them.
+// Stopped reports whether the previous run shut down cleanly. If so, everything that it
+// acknowledged is durable in the logs' own files.
 func (p *Past) Stopped() bool { return p.base.run.Number > 0 && p.note == nil }
 
-// Served reports whether a node has served on the journals' logs: if not, the logs are those that
-// it has found.
+// Served reports whether a node has served requests on these logs. If not, the logs are still as
+// the node found them.
 func (p *Past) Served() bool {
 	if p.note != nil {
 		return !p.note.unserved
 	}
-	return p.left || p.base.served
+	return p.fromStates || p.base.served
 }
 
-// Close gives the files up.
+// Close closes the journal files.
 func (p *Past) Close() {
 	for _, f := range p.open {
-		_ = f.Close() // they were only read
+		_ = f.Close() // read-only
 	}
 	p.open = nil
 }
 
-// Visit visits every entry: first those of the base, then each shard's in the
-// order in which they were appended. A log has lived on one shard through the
-// run, so its entries come in order. An error of visit ends it.
+// Visit calls visit for the entries of the base file, then for each shard's entries in append
+// order. A log stays on one shard for a whole run, so its entries arrive in order. Visit stops at
+// the first error from visit.
 func (p *Past) Visit(t *task.Task, visit func(Entry) error) (Summary, error) {
 	return p.visit(visit, func(visitOne func(t *task.Task, i int)) {
 		for i := range p.shards {
@@ -114,11 +113,11 @@ func (p *Past) Visit(t *task.Task, visit func(Entry) error) (Summary, error) {
 	})
 }
 
-// Survey is Visit for a visit that does not wait: the journals are read at the
-// same time, and entries of different shards may come in between each other.
+// Survey is like Visit, but reads the journals concurrently, so the entries of different shards may
+// interleave. visit must not block.
 func (p *Past) Survey(t *task.Task, visit func(Entry) error) (Summary, error) {
 	return p.visit(visit, func(visitOne func(t *task.Task, i int)) {
-		task.Each(t, "read a journal", len(p.shards), readAtATime, visitOne)
+		task.Each(t, "read a journal", len(p.shards), concurrentReadsMax, visitOne)
 	})
 }
 
@@ -142,7 +141,7 @@ func (p *Past) visit(
 	})
 	for i, one := range each {
 		if errs[i] != nil {
-			return summary, p.shards[i].fault(errs[i])
+			return summary, p.shards[i].wrapError(errs[i])
 		}
 		if one.Frames > 0 || one.Torn {
 			summary.Shards = append(summary.Shards, one)
@@ -151,11 +150,11 @@ func (p *Past) visit(
 	return summary, nil
 }
 
-// oldFile is a journal file that was found.
+// oldFile is a journal file found at startup.
 type oldFile struct {
 	name  string
 	shard uint32
-	// number is the one in the name.
+	// number is the number in the file name.
 	number uint32
 	file   env.File
 	window *window
@@ -164,7 +163,7 @@ type oldFile struct {
 	first      Sequence
 }
 
-// list opens the files there are and reads their first headers.
+// list opens all journal files and reads their first headers.
 func (p *Past) list(t *task.Task) error {
 	entries, err := p.disk.List(directory)
 	if errors.Is(err, env.ErrNotExist) {
@@ -194,12 +193,12 @@ func (p *Past) list(t *task.Task) error {
 	return nil
 }
 
-// readFirstHeader finds out which generation a file is of.
+// readFirstHeader determines a file's generation and first sequence.
 func (p *Past) readFirstHeader(t *task.Task, f *oldFile) error {
 	if f.file.Size() < env.BlockSize {
-		return nil // it was being made
+		return nil // its creation was interrupted
 	}
-	block := make([]byte, env.BlockSize) // and not a byte more: most files stay unread
+	block := make([]byte, env.BlockSize) // read only one block: most files are not needed
 	if _, err := f.file.ReadAt(t, block, 0); err != nil {
 		return err
 	}
@@ -213,8 +212,8 @@ func (p *Past) readFirstHeader(t *task.Task, f *oldFile) error {
 	return nil
 }
 
-// shardJournal is one shard's journal: its files, oldest first, from the first
-// that is still needed to the one with the last whole frame.
+// shardJournal is one shard's journal. Its files are ordered from the oldest needed one to the one
+// with the last complete frame.
 type shardJournal struct {
 	shard  uint32
 	files  []*oldFile
@@ -224,11 +223,11 @@ type shardJournal struct {
 	inDoubt Sequence
 }
 
-func (s *shardJournal) fault(err error) error {
+func (s *shardJournal) wrapError(err error) error {
 	return fmt.Errorf("replay the journal of shard %d: %w", s.shard, err)
 }
 
-// findShards finds where the journals begin and end.
+// findShards groups the files by shard, and finds the start and end of each journal.
 func (p *Past) findShards(t *task.Task) error {
 	if err := p.list(t); err != nil {
 		return err
@@ -249,19 +248,19 @@ func (p *Past) findShards(t *task.Task) error {
 		p.shards, rest = append(p.shards, s), rest[n:]
 	}
 	errs := make([]error, len(p.shards))
-	task.Each(t, "find a journal's end", len(errs), readAtATime, func(t *task.Task, i int) {
+	task.Each(t, "find a journal's end", len(errs), concurrentReadsMax, func(t *task.Task, i int) {
 		errs[i] = p.findChain(t, p.shards[i])
 	})
 	for i, err := range errs {
 		if err != nil {
-			return p.shards[i].fault(err)
+			return p.shards[i].wrapError(err)
 		}
 	}
 	return nil
 }
 
-// findChain finds the files that hold what a journal's last frame says is still
-// needed, and makes sure that it is the last.
+// findChain finds the journal's last frame, verifies that no newer frame exists, and reduces
+// s.files to the files that this frame records as needed.
 func (p *Past) findChain(t *task.Task, s *shardJournal) error {
 	chain, others, end, err := p.findEnd(t, s.files)
 	if err != nil {
@@ -289,8 +288,8 @@ func (p *Past) findChain(t *task.Task, s *shardJournal) error {
 	return nil
 }
 
-// mayHoldMore returns the files that may hold newer frames than the last one
-// found: no file is begun before a mark in the one before says which it will be.
+// mayHoldMore returns the files that could hold frames newer than the last one found. A file is
+// never written before the previous file's end frame names it.
 func (s *scanned) mayHoldMore(chain, others []*oldFile) ([]*oldFile, error) {
 	if len(chain) == 0 || s.ended && s.nextFile == 0 {
 		return others, nil
@@ -299,11 +298,11 @@ func (s *scanned) mayHoldMore(chain, others []*oldFile) ([]*oldFile, error) {
 		return nil, nil
 	}
 	last := chain[len(chain)-1]
-	for _, f := range slices.Concat(others, chain) { // it may still have its old frames
+	for _, f := range slices.Concat(others, chain) { // a recycled file may still have its old frames
 		if f.number != s.nextFile {
 			continue
 		}
-		if f.file.Size() < env.BlockSize { // it had its whole length before it was named
+		if f.file.Size() < env.BlockSize { // it was preallocated before the end frame named it
 			return nil, fmt.Errorf("%w: %s continues in %s, which has only %d bytes", ErrCorrupt,
 				last.name, f.name, f.file.Size())
 		}
@@ -313,14 +312,14 @@ func (s *scanned) mayHoldMore(chain, others []*oldFile) ([]*oldFile, error) {
 		ErrCorrupt, last.name, fileName(last.shard, int(s.nextFile)))
 }
 
-// misplaced says that a file is not the one that should follow.
+// misplaced returns the error for a file with an unexpected generation or first sequence.
 func (f *oldFile) misplaced(generation uint64, first Sequence) error {
 	return fmt.Errorf("%w: a file before %s is missing or corrupt: generation %d starts at entry"+
 		" %d, want generation %d at entry %d",
 		ErrCorrupt, f.name, f.generation, f.first, generation, first)
 }
 
-// visitShard visits what one shard's journal holds.
+// visitShard visits the entries of one shard's journal.
 func (p *Past) visitShard(
 	t *task.Task, s *shardJournal, visit func(Entry) error,
 ) (ShardSummary, error) {
@@ -345,8 +344,8 @@ func (p *Past) visitShard(
 	return summary, nil
 }
 
-// findEnd finds the newest file with a whole frame, and reads it through.
-// chain are the files up to it, others those that hold no whole first frame.
+// findEnd finds and scans the newest file with a complete frame. chain holds the files up to and
+// including it, and others holds the files without a complete first frame.
 func (p *Past) findEnd(
 	t *task.Task, files []*oldFile,
 ) (chain, others []*oldFile, end scanned, err error) {
@@ -375,7 +374,7 @@ func (p *Past) findEnd(
 	return chain, others, scanned{torn: torn}, nil
 }
 
-// scanned is how far a file's frames go.
+// scanned is the result of scanning a file's frames.
 type scanned struct {
 	frames   int64
 	entries  int64
@@ -384,18 +383,17 @@ type scanned struct {
 	next       Sequence
 	generation uint64
 	oldest     uint64
-	// torn is set when a frame begins at position and is not whole; ended when
-	// the file was given up for a next one, by a mark or for want of room.
+	// torn is set if an incomplete frame starts at position. ended is set if the file has an end frame
+	// or is full.
 	torn, ended bool
-	// nextFile is the number of the file that the mark of the end names, 0 if
-	// there is no mark.
+	// nextFile is the file number in the end frame, or 0 if there is no end frame.
 	nextFile uint32
 	// overlapped is the first entry of the last frame if that was written during its segment syncs,
 	// or 0. Only a scan without a visit sets it.
 	overlapped Sequence
 }
 
-// scan reads frames from the start of a file until there is none.
+// scan reads a file's frames from the start, up to the end frame or the first invalid frame.
 func (p *Past) scan(
 	t *task.Task, f *oldFile, visit func(Entry) error,
 ) (end scanned, err error) {
@@ -445,15 +443,14 @@ func (p *Past) scan(
 	return end, nil
 }
 
-// header reads a header that belongs to this use of this file.
+// header parses a frame header, and reports whether it matches f's run, shard and generation.
 func (p *Past) header(block []byte, f *oldFile) (frameHeader, bool) {
 	h, ok := parseFrameHeader(block, p.base.run.Salt)
 	return h, ok && h.run == p.base.run.Number && h.shard == f.shard && h.generation == f.generation
 }
 
-// checkTail makes sure that what ends a journal is its end: only the last
-// commit can be torn, so a newer frame behind it means that a durable one was
-// damaged.
+// checkTail verifies that f has no newer frame after the end of the scan. Only the last commit can
+// be torn, so such a frame means that a durable one is corrupt.
 func (p *Past) checkTail(t *task.Task, f *oldFile, end scanned) error {
 	if end.ended {
 		return nil
@@ -471,8 +468,8 @@ func (p *Past) checkTail(t *task.Task, f *oldFile, end scanned) error {
 	return nil
 }
 
-// checkOthers looks through files for newer frames than those that were found,
-// which mean that a durable one was damaged. It reads all of them.
+// checkOthers searches files in full for frames newer than end. Such a frame means that a durable
+// one is corrupt.
 func (p *Past) checkOthers(t *task.Task, files []*oldFile, end scanned) error {
 	for _, f := range files {
 		for at := int64(env.BlockSize); at < f.file.Size(); at += env.BlockSize {
@@ -490,7 +487,7 @@ func (p *Past) checkOthers(t *task.Task, files []*oldFile, end scanned) error {
 	return nil
 }
 
-// window is what was read last of the files of a shard.
+// window caches the last read from a shard's files.
 type window struct {
 	of    *oldFile
 	at    int64
@@ -505,8 +502,8 @@ func (f *oldFile) read(t *task.Task, at int64, n int) ([]byte, error) {
 		return w.bytes[at-w.at:][:n], nil
 	}
 	size := min(int64(max(n, replayBytes)), f.file.Size()-at)
-	if room := max(size, int64(n)); int64(cap(w.buf)) < room {
-		w.buf = make([]byte, room)
+	if capacity := max(size, int64(n)); int64(cap(w.buf)) < capacity {
+		w.buf = make([]byte, capacity)
 	}
 	buf := w.buf[:size]
 	w.of = nil
@@ -519,7 +516,7 @@ func (f *oldFile) read(t *task.Task, at int64, n int) ([]byte, error) {
 	return buf[:n], nil
 }
 
-// visitEntries cuts a payload into its entries.
+// visitEntries calls visit for each entry in payload.
 func visitEntries(
 	payload []byte, count uint32, first Sequence, shard int, visit func(Entry) error,
 ) error {

@@ -10,18 +10,18 @@ import (
 	"odradek/core/task"
 )
 
-// roomTest is logs whose States are as long as all files together, or longer.
-type roomTest struct {
+// spaceTest describes a set of logs whose States may exceed all journal files together.
+type spaceTest struct {
 	name  string
 	logs  int
 	state int
-	// expected is what is said of their States before the first.
+	// expected is the size passed to Writer.Expect.
 	expected int
 }
 
-func roomTests() []roomTest {
+func spaceTests() []spaceTest {
 	const block = env.BlockSize
-	return []roomTest{
+	return []spaceTest{
 		{name: "few short States", logs: 2, state: 100},
 		{name: "nearly all of the files", logs: 30, state: block},
 		{name: "more than the files", logs: 100, state: block},
@@ -35,16 +35,15 @@ func roomTests() []roomTest {
 	}
 }
 
-// The States of all logs together may be longer than the files that a journal
-// may have: it takes entries all the same, says the States no more often than
-// new entries make it, grows no larger than they make it, and falls silent.
+// Even if the States exceed FilesMax files, the journal accepts entries. It rewrites States in
+// proportion to new entries, its size stays bounded, and it stops writing when idle.
 func TestStatesAsLongAsAllFiles(t *testing.T) {
-	for _, test := range roomTests() {
-		t.Run(test.name, func(t *testing.T) { testRoom(t, test) })
+	for _, test := range spaceTests() {
+		t.Run(test.name, func(t *testing.T) { testSpace(t, test) })
 	}
 }
 
-func testRoom(t *testing.T, test roomTest) {
+func testSpace(t *testing.T, test spaceTest) {
 	const rounds, dataBytes = 3000, 1000
 	disk, loop := disktest.New(), task.NewLoop(0)
 	logs := make([]*counter, test.logs)
@@ -69,19 +68,18 @@ func testRoom(t *testing.T, test roomTest) {
 			t.Fatal(err)
 		}
 	})
-	appended, said := 0, 0
+	appended, written := 0, 0
 	for _, log := range logs {
 		appended += log.count
-		said += log.said
+		written += log.stateWritten
 	}
 	if !ended {
 		t.Fatalf("there is no room for more than %d entries, %v", appended, j.Ready(dataBytes))
 	}
-	// Each round of States is for as many bytes of data at least, and there may be
-	// one at the end that no data follows.
+	// Each round of States follows at least as many bytes of data, apart from a final round.
 	all := test.logs * test.state
-	if most := rounds*env.BlockSize + 2*all; said > most {
-		t.Errorf("%d bytes of States, want %d at most", said, most)
+	if limit := rounds*env.BlockSize + 2*all; written > limit {
+		t.Errorf("%d bytes of States, want %d at most", written, limit)
 	}
 	checkFiles(t, disk, all+test.logs*env.BlockSize)
 	rest := func() journal.Sequence {
@@ -98,9 +96,8 @@ func testRoom(t *testing.T, test roomTest) {
 	loop.Close()
 }
 
-// Whoever waits for room for a large entry gets it, whatever small entries come
-// meanwhile, and before those who wait behind.
-func TestNobodyIsOvertakenForRoom(t *testing.T) {
+// A large entry in AwaitReady is admitted before later waiters and before new small entries.
+func TestAwaitReadyIsFIFO(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	var order []string
 	ended := run(loop, 400_000, func(tt *task.Task) {
@@ -145,8 +142,8 @@ func TestNobodyIsOvertakenForRoom(t *testing.T) {
 	loop.Close()
 }
 
-// A State that is longer than a file is written again and again. A full disk does not stop that,
-// also not when compaction writes some in between.
+// A State larger than a file can be rewritten repeatedly on a full disk, even if compaction also
+// writes States.
 func TestALongStateOnAFullDisk(t *testing.T) {
 	t.Run("alone", func(t *testing.T) { longStateOnAFullDisk(t, false) })
 	t.Run("with swaps", func(t *testing.T) { longStateOnAFullDisk(t, true) })
@@ -163,7 +160,7 @@ func longStateOnAFullDisk(t *testing.T, swaps bool) {
 		log.writer = j.NewWriter(logOf(0), log)
 		for i := range 2000 {
 			if i == 1000 {
-				filled = log.said
+				filled = log.stateWritten
 				disk.Before = func(op disktest.Op) error {
 					if op.Kind == "preallocate" {
 						return env.ErrNoSpace
@@ -183,15 +180,14 @@ func longStateOnAFullDisk(t *testing.T, swaps bool) {
 			t.Fatal(err)
 		}
 	})
-	if !ended || log.said < filled+2*log.stateBytes {
+	if !ended || log.stateWritten < filled+2*log.stateBytes {
 		t.Errorf("ended: %v, with %d entries; %d bytes of States before the disk was full, %d then",
-			ended, log.count, filled, log.said)
+			ended, log.count, filled, log.stateWritten)
 	}
 	loop.Close()
 }
 
-// checkFiles makes sure that a journal is not much larger than it was told to be
-// and its States make it.
+// checkFiles checks that the journal's size is bounded by FilesMax and the size of the States.
 func checkFiles(t *testing.T, disk *disktest.Disk, states int) {
 	t.Helper()
 	files, err := disk.List("journal")
@@ -202,14 +198,13 @@ func checkFiles(t *testing.T, disk *disktest.Disk, states int) {
 	for _, f := range files {
 		size += f.Size
 	}
-	if most := int64((5+3)*16*env.BlockSize + 10*states); size > most {
-		t.Errorf("the journal has %d files of %d bytes, want %d at most", len(files), size, most)
+	if limit := int64((5+3)*16*env.BlockSize + 10*states); size > limit {
+		t.Errorf("the journal has %d files of %d bytes, want %d at most", len(files), size, limit)
 	}
 }
 
-// TestAFullDiskLeavesTwoFiles: where the States and the largest commit take much of a file, two
-// have little room between them. The first is given up before it is full, or appends would wait for
-// ever.
+// A full disk limits the journal to two files, much of which is reserved for the States and the
+// largest commit. The current file must then be released early, or appends would block forever.
 func TestAFullDiskLeavesTwoFiles(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	logs := make([]*counter, 7)

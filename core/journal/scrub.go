@@ -11,9 +11,9 @@ import (
 	"odradek/core/task"
 )
 
-// Only a crash makes the node read its journal, and a corrupt frame then prevents startup. While
-// the node runs, its logs still have everything that the frames hold. So a corrupt file needs no
-// repair: it is released early, which checkpoints the logs that need it.
+// The journal is read only after a crash, when a corrupt frame prevents startup. While the node
+// runs, its logs still have all the data in the frames. A corrupt file therefore needs no repair:
+// it is released early, which checkpoints the logs that need it.
 
 // Scrub verifies the frames that replay would need, and returns the names of corrupt or missing
 // files. These are released in the background. pace is called with the size of each read; it may
@@ -47,7 +47,7 @@ func (j *Journal) verify(t *task.Task, f *journalFile, pace func(bytes int64) bo
 	} else if err != nil {
 		return err
 	}
-	defer func() { _ = file.Close() }() // it was only read
+	defer func() { _ = file.Close() }() // read-only
 	if f.lost = file.Size() != f.size; f.lost {
 		return ErrCorrupt
 	}
@@ -93,23 +93,22 @@ func (j *Journal) abandon(f *journalFile) bool {
 		}
 	case at < 0:
 		return false
-	} // otherwise a commit may have chosen the file already, and use deals with it
+	} // otherwise a commit may already have chosen the file; see Journal.use
 	j.janitor.Broadcast()
 	return true
 }
 
-// mustLeaveCurrent reports whether the current file is corrupt, and the next frame has yet to be
-// directed to another.
+// mustLeaveCurrent reports whether the current file is corrupt and no roll is scheduled yet.
 func (j *Journal) mustLeaveCurrent() bool {
-	return j.current.generation <= j.corruptUpTo && len(j.used) == 0 && !j.beginsNext
+	return j.current.generation <= j.corruptUpTo && len(j.used) == 0 && !j.rollNext
 }
 
 // The base is written once per run, and nothing in memory can replace it. So the scrub keeps a
 // second copy, and restores either file from the other. Replay uses the copy if the base is lost.
 
-// ScrubBase verifies the run's base and its copy, and writes the copy if there is none yet. It
-// returns the number of bytes read, and the name of the file that was corrupt, if any. Call it for
-// only one journal of a log directory. ErrCorrupt: both are lost.
+// ScrubBase verifies the run's base file and its copy, and writes the copy if there is none yet. It
+// returns the number of bytes read and the name of the repaired file, if any, or ErrCorrupt if both
+// are lost. Call it for only one journal of a log directory.
 func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err error) {
 	var intact []byte
 	var lost []string
@@ -154,7 +153,8 @@ func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err erro
 	return read, repaired, nil
 }
 
-// findBase reads the base or, if that is lost, the copy of the run that did not shut down.
+// findBase reads the base file. If that is lost after a crash, it falls back to the crashed run's
+// copy.
 func (p *Past) findBase(t *task.Task) (err error) {
 	p.base, err = readBase(t, p.disk, baseName)
 	if p.note == nil || p.base.run.Number > 0 || err != nil && !errors.Is(err, ErrCorrupt) {

@@ -10,18 +10,19 @@ import (
 	"odradek/core/task"
 )
 
-// A node that is stopped in good order leaves no journals: the logs' own files hold
-// everything, and Apache Kafka takes no directory that it cannot place. It leaves the last
-// State of each log, in the format of a run's base, so that the next start need not read the
-// logs. Kafka does not look at the file, so it does not say whether it still fits: its mark
-// does, which the caller keeps where Kafka would remove it.
+// A clean shutdown removes the journals: the logs' own files hold all data, and Apache Kafka
+// rejects unknown directories. It writes each log's last State to the states file, in the base
+// file's format, so that the next startup need not scan the logs.
+//
+// Kafka ignores this file, so it goes stale if Kafka runs on the directory. To detect that, the
+// caller stores a mark that identifies the file in a place that Kafka would delete.
 const (
 	statesName    = "odradek.log-states"
 	statesNewName = statesName + ".new"
 )
 
-// WriteStates makes durable what a run leaves of each log, and returns the mark of that. All
-// logs and journals of the run were closed.
+// WriteStates durably writes the states file and returns its mark. All logs and journals of the run
+// must be closed.
 func WriteStates(t *task.Task, disk env.Disk, run Run, states iter.Seq[Entry]) (
 	mark string, err error) {
 	bytes := encodeBase(run, 0, false, states)
@@ -35,16 +36,15 @@ func WriteStates(t *task.Task, disk env.Disk, run Run, states iter.Seq[Entry]) (
 	return markOf(run, bytes), nil
 }
 
-// markOf names a run and what it has left.
+// markOf returns the mark of a base or states file: its run number and checksum.
 func markOf(run Run, bytes []byte) string {
 	return fmt.Sprintf("%d-%08x", run.Number, binary.LittleEndian.Uint32(bytes[60:]))
 }
 
-// NeedNoMore takes the note away and then the journals: everything that they hold is
-// durable in the files of the logs. A crash between the two leaves journals that the
-// states of their run stand for.
+// NeedNoMore removes the note and then the journals. Their contents must be durable in the logs'
+// files. After a crash between the two steps, the states file supersedes the leftover journals.
 func NeedNoMore(t *task.Task, disk env.Disk) error {
-	err := removeIfThere(disk, noteName)
+	err := removeIfExists(disk, noteName)
 	if err == nil {
 		err = disk.SyncDir(t, "")
 	}
@@ -60,10 +60,10 @@ func NeedNoMore(t *task.Task, disk env.Disk) error {
 	return nil
 }
 
-// removeJournals removes the directory, and the base first: without it, nothing in the
-// other files can be taken for a journal.
+// removeJournals removes the journal directory. The base file goes first, because the other files
+// cannot be replayed without it.
 func removeJournals(disk env.Disk) error {
-	if err := removeIfThere(disk, baseName); err != nil {
+	if err := removeIfExists(disk, baseName); err != nil {
 		return err
 	}
 	entries, err := disk.List(directory)
@@ -81,47 +81,47 @@ func removeJournals(disk env.Disk) error {
 	return disk.Remove(directory)
 }
 
-func removeIfThere(disk env.Disk, name string) error {
+func removeIfExists(disk env.Disk, name string) error {
 	if err := disk.Remove(name); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	return nil
 }
 
-// findStates takes what a stopped run has left for the base, unless a later run has begun
-// or the note says that one has not ended. A file that is damaged is passed over: the logs'
-// own files say the same, and only take longer to read.
+// findStates uses the states file as the base, unless a later run has begun or a note shows an
+// unclean shutdown. A corrupt file is ignored: the logs' own files have the same information, but
+// take longer to read.
 func (p *Past) findStates(t *task.Task) error {
 	if p.note != nil {
 		return nil
 	}
-	left, err := readBase(t, p.disk, statesName)
-	if errors.Is(err, ErrCorrupt) || err == nil && left.run.Number == 0 {
+	states, err := readBase(t, p.disk, statesName)
+	if errors.Is(err, ErrCorrupt) || err == nil && states.run.Number == 0 {
 		return nil
 	}
-	if err == nil && left.run.Number >= p.base.run.Number {
-		p.base, p.left = left, true
+	if err == nil && states.run.Number >= p.base.run.Number {
+		p.base, p.fromStates = states, true
 	}
 	return err
 }
 
-// Mark is what WriteStates has returned, if the Past is that of a run which was stopped
-// and left no journals; else it is empty. Call Forget unless the mark is where it was kept.
+// Mark returns the mark from WriteStates if p was read from the states file, and "" otherwise. The
+// caller must call Forget unless it matches the mark that the caller stored.
 func (p *Past) Mark() string {
-	if !p.left {
+	if !p.fromStates {
 		return ""
 	}
 	return p.base.mark
 }
 
-// Name is where what the Past knows is kept, within the log directory.
+// Name returns the path that p was read from, relative to the log directory.
 func (p *Past) Name() string {
-	if p.left {
+	if p.fromStates {
 		return statesName
 	}
 	return directory
 }
 
-// Forget forgets what a stopped run has left of the logs: something else has written to
-// them since.
+// Forget discards the States from a clean shutdown, because another program has since written to
+// the logs.
 func (p *Past) Forget() { p.base.entries, p.base.count = nil, 0 }

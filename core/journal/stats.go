@@ -4,12 +4,12 @@ import "time"
 
 // Stats are a journal's counters since it was opened.
 type Stats struct {
-	// Commits counts the durable writes, Bytes their length and Writing the time that they took.
+	// Commits counts the durable writes. Bytes and Writing are their total size and duration.
 	Commits, Bytes int64
 	Writing        time.Duration
 	// Syncs counts the segment syncs and log checkpoints that commits and appends may wait for.
 	Syncs int64
-	// StagedBytes wait for a commit now.
+	// StagedBytes is the number of bytes that are not yet committed.
 	StagedBytes int64
 }
 

@@ -6,60 +6,57 @@ import (
 	"odradek/core/task"
 )
 
-// Owner is a log, as its journal sees it.
+// Owner is the interface through which the journal calls a log.
 type Owner interface {
-	// Flushed says that everything appended up to end is durable. It is called
-	// on the loop, between tasks or from the committer; it must not wait.
+	// Flushed reports that everything appended up to end is durable. It is called on the loop, between
+	// tasks or from the committer, and must not block.
 	Flushed(end kafka.Offset)
-	// Checkpoint makes durable, by other means than the journal, everything
-	// that was appended before the call, then appends a State and calls
-	// Writer.Forget with what Writer.Mark returned at the beginning: the journal
-	// lets go of the log's entries before that. An error fails the journal, but for
-	// env.ErrNoSpace: nothing was forgotten, and it is called again.
+	// Checkpoint makes all earlier appends durable outside the journal. It calls Writer.Mark, syncs
+	// the log, appends a State and passes the mark to Writer.Forget. An error fails the journal,
+	// except for env.ErrNoSpace, after which Forget must not have been called and the checkpoint is
+	// retried.
 	Checkpoint(t *task.Task) error
 }
 
-// Writer is one log's hand in the journal.
+// Writer appends one log's entries to the journal.
 type Writer struct {
 	journal *Journal
 	log     kafka.TopicPartition
 	owner   Owner
-	// generation is that of the oldest file which may hold something that is
-	// needed to recover the log, 0 for none. Files are only given up in the
-	// order of their generations, when no writer needs them.
+	// generation identifies the oldest file that the log may need for recovery, or is 0 if it needs
+	// none. Files are released in generation order, once no writer needs them.
 	generation uint64
-	// stateRoom is what must stay free for the log's next State while the writer
-	// is listed.
-	stateRoom int64
-	wanted    bool
-	previous  *Writer
-	next      *Writer
-	// frame and slot find the writer among the touched of the filling frame.
+	// stateReserve is the space reserved for the log's next State while the writer is in
+	// Journal.writers.
+	stateReserve        int64
+	checkpointRequested bool
+	previous            *Writer
+	next                *Writer
+	// If frame is the filling frame's number, slot is the writer's index in its touched list.
 	frame uint64
 	slot  int
 }
 
-// NewWriter gives a log a hand in the journal.
+// NewWriter returns a Writer for a log.
 func (j *Journal) NewWriter(log kafka.TopicPartition, owner Owner) *Writer {
-	return &Writer{journal: j, log: log, owner: owner, stateRoom: j.stateRoom(0)}
+	return &Writer{journal: j, log: log, owner: owner, stateReserve: j.stateReserve(0)}
 }
 
-// Expect says how long the log's next State will be about, for a log that has
-// none in this run yet: room is kept for it. Later the last State tells.
+// Expect reserves space for the log's first State of this run, given its approximate size. Later
+// reservations follow the size of the last State.
 func (w *Writer) Expect(stateBytes int) {
 	w.resize(stateBytes)
 }
 
 func (w *Writer) resize(stateBytes int) {
 	j := w.journal
-	room := j.stateRoom(stateBytes)
-	j.writers.resize(w, room)
-	j.longestState = max(j.longestState, room)
+	reserve := j.stateReserve(stateBytes)
+	j.writers.resize(w, reserve)
+	j.longestState = max(j.longestState, reserve)
 }
 
-// Append stages an entry of the log. end is the log's end offset after the
-// entry: what Owner.Flushed is told once the entry is durable. Data must have
-// been asked for with Journal.Ready. The entry's data is copied.
+// Append stages an entry, copying data. end is the log end offset after the entry, and is passed to
+// Owner.Flushed once the entry is durable. Call Journal.Ready before appending a Data entry.
 func (w *Writer) Append(
 	kind Kind, base kafka.Offset, position kafka.Position, data []byte, end kafka.Offset,
 ) Sequence {
@@ -85,15 +82,15 @@ func (w *Writer) Append(
 	return sequence
 }
 
-// Mark is a moment of the journal, for Forget: entries appended from now on go
-// to files of this generation or a later one.
+// Mark is a position in the journal, for use with Forget. Entries appended after it go to files of
+// this generation or a later one.
 type Mark struct{ generation uint64 }
 
-// Mark marks the present moment.
+// Mark returns the current position.
 func (w *Writer) Mark() Mark { return Mark{w.journal.current.generation} }
 
-// Forget says that the log needs no entry from before a moment, as what they did
-// is durable elsewhere and a newer State says so.
+// Forget declares that the log no longer needs its entries from before the mark. Their effects must
+// be durable elsewhere and recorded in a newer State.
 func (w *Writer) Forget(before Mark) {
 	if w.generation == 0 || w.generation >= before.generation {
 		return
@@ -102,114 +99,113 @@ func (w *Writer) Forget(before Mark) {
 	w.journal.writers.add(w, before.generation)
 }
 
-// Bury ends the log's part in the journal after a Delete with that base, but
-// keeps the entry for the rest of the run: the run's base may still speak of the
+// Bury detaches the owner of a deleted log, after a Delete entry with the given base. The entry is
+// rewritten at each checkpoint for the rest of the run, because the base file may still list the
 // log.
 func (w *Writer) Bury(base kafka.Offset) {
 	w.Detach()
-	w.owner = &grave{w, base}
+	w.owner = &deletedOwner{w, base}
 	w.journal.writers.add(w, w.journal.current.generation)
 }
 
-// grave stands in for the owner of a deleted log.
-type grave struct {
+// deletedOwner is the Owner of a deleted log.
+type deletedOwner struct {
 	writer *Writer
 	base   kafka.Offset
 }
 
 // Flushed implements Owner.
-func (g *grave) Flushed(kafka.Offset) {}
+func (o *deletedOwner) Flushed(kafka.Offset) {}
 
-// Checkpoint implements Owner: it says once more that the log was deleted.
-func (g *grave) Checkpoint(*task.Task) error {
-	mark := g.writer.Mark()
-	g.writer.Append(Delete, g.base, 0, nil, 0)
-	g.writer.Forget(mark)
+// Checkpoint implements Owner by rewriting the Delete entry.
+func (o *deletedOwner) Checkpoint(*task.Task) error {
+	mark := o.writer.Mark()
+	o.writer.Append(Delete, o.base, 0, nil, 0)
+	o.writer.Forget(mark)
 	return nil
 }
 
-// Rest ends the log's part in the journal after a last State, of which the bytes
-// are given, but keeps that State for the rest of the run: nothing else says how
-// far the log's files go. The logs that are closed after it write States too, and
-// might fill the journal once around.
-func (w *Writer) Rest(state []byte) { w.owner = &resting{w, state} }
+// Rest detaches the owner of a closed log, whose final State is state. That State is rewritten at
+// each checkpoint for the rest of the run: it is the only record of the log's end, and the States
+// of logs that close later could wrap the journal around.
+func (w *Writer) Rest(state []byte) { w.owner = &closedOwner{w, state} }
 
-// SayAgain repeats the last State of a log that rests: for a checkpoint that
-// was asked of the log while it was being closed.
+// SayAgain rewrites the final State if Rest has been called. It serves a checkpoint that was
+// requested while the log was closing.
 func (w *Writer) SayAgain(t *task.Task) error {
-	if r, rests := w.owner.(*resting); rests {
+	if r, closed := w.owner.(*closedOwner); closed {
 		return r.Checkpoint(t)
 	}
 	return nil
 }
 
-// resting stands in for the owner of a closed log.
-type resting struct {
+// closedOwner is the Owner of a closed log.
+type closedOwner struct {
 	writer *Writer
 	state  []byte
 }
 
 // Flushed implements Owner.
-func (r *resting) Flushed(kafka.Offset) {}
+func (o *closedOwner) Flushed(kafka.Offset) {}
 
-// Checkpoint implements Owner: it says the last State once more.
-func (r *resting) Checkpoint(*task.Task) error {
-	mark := r.writer.Mark()
-	r.writer.Append(State, 0, 0, r.state, 0)
-	r.writer.Forget(mark)
+// Checkpoint implements Owner by rewriting the final State.
+func (o *closedOwner) Checkpoint(*task.Task) error {
+	mark := o.writer.Mark()
+	o.writer.Append(State, 0, 0, o.state, 0)
+	o.writer.Forget(mark)
 	return nil
 }
 
-// Detach ends the log's part in the journal: its owner is not called again and
-// no file is kept for it. Append a Delete first.
+// Detach removes the log from the journal. Its owner is not called again, and no file is retained
+// for it. Append a Delete entry first.
 func (w *Writer) Detach() {
 	w.owner = nil
 	w.journal.writers.remove(w)
 }
 
-// RequestCheckpoint asks for Owner.Checkpoint soon, from the background task.
+// RequestCheckpoint schedules a call to Owner.Checkpoint from the janitor task.
 func (w *Writer) RequestCheckpoint() {
-	if w.wanted || w.owner == nil || w.journal.failed != nil {
+	if w.checkpointRequested || w.owner == nil || w.journal.failed != nil {
 		return
 	}
-	w.wanted = true
-	w.journal.wanted = append(w.journal.wanted, w)
+	w.checkpointRequested = true
+	w.journal.checkpointQueue = append(w.journal.checkpointQueue, w)
 	w.journal.janitor.Broadcast()
 }
 
-// writers lists those who need journal files, oldest generation first.
+// writers lists the writers that need journal files, oldest generation first.
 type writers struct {
 	first *Writer
 	last  *Writer
-	// stateRoom is the sum of theirs, and long how many may want a file that is larger than usual
-	// for their next State, as they take more than usualMax.
-	stateRoom int64
-	long      int
-	usualMax  int64
+	// stateReserve is the sum of the writers' reserves. long counts the writers whose reserve exceeds
+	// regularMax, and whose next State may therefore need a large file.
+	stateReserve int64
+	long         int
+	regularMax   int64
 }
 
-// count adds a writer's room, or takes it away again.
-func (l *writers) count(stateRoom int64, sign int) {
-	l.stateRoom += int64(sign) * stateRoom
-	if stateRoom > l.usualMax {
+// count adds a writer's reserve to the totals if sign is 1, or subtracts it if sign is -1.
+func (l *writers) count(reserve int64, sign int) {
+	l.stateReserve += int64(sign) * reserve
+	if reserve > l.regularMax {
 		l.long += sign
 	}
 }
 
-// resize changes what is kept free for a writer's next State.
-func (l *writers) resize(w *Writer, stateRoom int64) {
+// resize changes the space reserved for a writer's next State.
+func (l *writers) resize(w *Writer, reserve int64) {
 	if w.generation > 0 {
-		l.count(w.stateRoom, -1)
-		l.count(stateRoom, 1)
+		l.count(w.stateReserve, -1)
+		l.count(reserve, 1)
 	}
-	w.stateRoom = stateRoom
+	w.stateReserve = reserve
 }
 
-// add puts a writer in its place, which is nearly always the end.
+// add inserts w in generation order, which is nearly always at the end.
 func (l *writers) add(w *Writer, generation uint64) {
 	assert.That(w.generation == 0 && generation > 0, "a writer is listed once")
 	w.generation = generation
-	l.count(w.stateRoom, 1)
+	l.count(w.stateReserve, 1)
 	after := l.last
 	for after != nil && after.generation > generation {
 		after = after.previous
@@ -229,13 +225,13 @@ func (l *writers) add(w *Writer, generation uint64) {
 	}
 }
 
-// remove takes a writer out, if it is in.
+// remove unlinks w if it is in the list.
 func (l *writers) remove(w *Writer) {
 	if w.generation == 0 {
 		return
 	}
-	l.count(w.stateRoom, -1)
-	assert.That(l.stateRoom >= 0, "the space reserved for States is never negative")
+	l.count(w.stateReserve, -1)
+	assert.That(l.stateReserve >= 0, "the space reserved for States is never negative")
 	if w.previous != nil {
 		w.previous.next = w.next
 	} else {

@@ -33,9 +33,9 @@ const NoTimestamp Timestamp = -1
 // Milliseconds converts a setting in milliseconds to a Duration. Settings use Long.MAX_VALUE to
 // mean never, so the result saturates at about 292 years instead of overflowing.
 func Milliseconds(n int64) time.Duration {
-	const most = math.MaxInt64 / int64(time.Millisecond)
-	if n > most {
+	const limit = math.MaxInt64 / int64(time.Millisecond)
+	if n > limit {
 		return math.MaxInt64
 	}
-	return time.Duration(max(n, -most)) * time.Millisecond
+	return time.Duration(max(n, -limit)) * time.Millisecond
 }

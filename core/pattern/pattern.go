@@ -9,31 +9,31 @@ import (
 	"odradek/core/assert"
 )
 
-// Limits of regular expressions, which clients make and the broker has to run.
+// Limits on the regular expressions that clients send.
 const (
-	// bytesMax is the longest that is taken: it may be in a log with every member of a group.
+	// bytesMax limits an expression's length, because it may be stored with every member of a group.
 	bytesMax = 4096
-	// sizeMax bounds the program that one is compiled to, in instructions: repetitions of repetitions
-	// multiply. 10,000 take a few hundred kilobytes and, in the worst case, some 100 microseconds for
-	// each byte of a name.
+	// sizeMax limits the compiled program, in instructions, because nested repetitions multiply its
+	// size. 10,000 instructions take a few hundred kilobytes and, at worst, about 100 microseconds per
+	// byte of a name.
 	sizeMax = 10_000
 )
 
-// Pattern is a regular expression that names are held against.
+// Pattern is a compiled regular expression for matching names.
 type Pattern struct {
 	compiled *regexp.Regexp
-	// Size is about how many instructions it takes.
+	// Size is the approximate number of instructions in the compiled program.
 	Size int
 }
 
-// Matches reports whether it matches a whole name.
+// Matches reports whether p matches the whole name.
 func (p Pattern) Matches(name string) bool {
 	at := p.compiled.FindStringIndex(name)
 	return at != nil && at[0] == 0 && at[1] == len(name)
 }
 
-// Compile reads a regular expression. If it cannot be taken, reason says why, as the end of a
-// sentence.
+// Compile compiles a regular expression. If it is invalid or too large, reason is a lower-case
+// phrase for use in an error message.
 func Compile(text string) (p Pattern, reason string) {
 	if len(text) > bytesMax {
 		return Pattern{}, "the expression is too long"
@@ -48,13 +48,13 @@ func Compile(text string) (p Pattern, reason string) {
 	if size > sizeMax {
 		return Pattern{}, "the compiled expression is too large"
 	}
-	// Of the first match in a name the longest is looked for: if any is the whole name, it is that.
+	// With leftmost-longest matching, a match of the whole name is always found if one exists.
 	compiled := regexp.MustCompile(text)
 	compiled.Longest()
 	return Pattern{compiled, size}, ""
 }
 
-// sizeOf is about how many instructions a regular expression is compiled to, at most math.MaxInt32.
+// sizeOf estimates the number of instructions that tree compiles to, up to math.MaxInt32.
 func sizeOf(tree *syntax.Regexp) int {
 	size := 1 + len(tree.Rune)
 	for _, sub := range tree.Sub {

@@ -7,38 +7,38 @@ import (
 )
 
 const (
-	// BucketsMax bounds the buckets of a table, some 20 MB with the longest names.
+	// BucketsMax limits the buckets in a table, to about 20 MB with the longest names.
 	BucketsMax = 1 << 15
-	// evictionSample is how many buckets are compared when one has to go.
+	// evictionSample is the number of buckets compared for each eviction.
 	evictionSample = 16
-	// ReportCostMax is how much of a quota a shard may use before it tells the others.
+	// ReportCostMax is the most quota that a shard may use before it reports to the others.
 	ReportCostMax = 50 * time.Millisecond
 )
 
-// Buckets is one shard's table of buckets. Every shard has a copy of each bucket and charges it
-// with its own use and with the Usage that the others report. So a quota holds for the node,
-// however its connections are spread, and no request waits for another shard.
+// Buckets is one shard's table of buckets. Every shard has a copy of each bucket, and charges it
+// with its own usage and the Usage that other shards report. A quota therefore applies to the whole
+// node, however its connections are spread, and no request waits for another shard.
 type Buckets struct {
 	window, mutationWindow Window
 	byKey                  map[Key]*Bucket
 	all                    []*Bucket
-	// cursor is where in all the next eviction begins to look.
+	// cursor is the index in all at which the next eviction starts.
 	cursor     int
 	unreported []*Bucket
 }
 
-// Usage is what a shard reports of one bucket. It has no instant: the shards' clocks differ.
+// Usage is a shard's report for one bucket. It has no timestamp, because the shards' clocks differ.
 type Usage struct {
 	limit Limit
 	cost  time.Duration
 }
 
-// NewBuckets makes an empty table.
+// NewBuckets returns an empty table.
 func NewBuckets(window, mutationWindow Window) *Buckets {
 	return &Buckets{window: window, mutationWindow: mutationWindow, byKey: map[Key]*Bucket{}}
 }
 
-// All lists the buckets. The list must not be changed or kept.
+// All returns the buckets. The caller must not modify or retain the slice.
 func (t *Buckets) All() []*Bucket { return t.all }
 
 // Get returns the bucket of a limit, set to its rate. It may evict another.
@@ -61,8 +61,8 @@ func (t *Buckets) Get(limit *Limit, now kafka.Instant) *Bucket {
 	return b
 }
 
-// evict removes, of a sample, the bucket that is paid for earliest, and returns its index. A flood
-// of new names therefore does not free a throttled client of its debt.
+// evict removes the bucket with the earliest paidAt in a sample, and returns its index. A flood of
+// new names therefore does not cancel a throttled client's debt.
 func (t *Buckets) evict() int {
 	victim := t.cursor
 	for range evictionSample {
@@ -76,7 +76,7 @@ func (t *Buckets) evict() int {
 	return victim
 }
 
-// Note keeps a cost for the next Report. It returns what must be reported at once instead.
+// Note records a cost for the next Report. It returns any usage that must be reported immediately.
 func (t *Buckets) Note(b *Bucket, cost time.Duration) (urgent []Usage) {
 	if b.unreported += cost; b.unreported >= ReportCostMax {
 		return []Usage{b.takeUsage()}
@@ -90,7 +90,7 @@ func (t *Buckets) Note(b *Bucket, cost time.Duration) (urgent []Usage) {
 	return nil
 }
 
-// Report returns all use that was noted and not reported.
+// Report returns and clears all unreported usage.
 func (t *Buckets) Report() (report []Usage) {
 	for _, b := range t.unreported {
 		if b.listed = false; b.unreported > 0 {
@@ -108,7 +108,7 @@ func (b *Bucket) takeUsage() Usage {
 	return usage
 }
 
-// Merge charges what another shard has reported. It only reads the report.
+// Merge charges the usage that another shard has reported. It does not modify report.
 func (t *Buckets) Merge(report []Usage, now kafka.Instant) {
 	for i := range report {
 		t.Get(&report[i].limit, now).add(report[i].cost, now)

@@ -33,7 +33,7 @@ func TestRateOfIsTheValueInMillionths(t *testing.T) {
 	}
 }
 
-// produceRule makes a record for "user/client", where * is the default.
+// produceRule returns a record for "user/client", where * is the default.
 func produceRule(entity string, value int) *record.ClientQuotaRecord {
 	r := &record.ClientQuotaRecord{Name: Produce.String(), Value: double(float64(value))}
 	for i, name := range strings.Split(entity, "/") {
@@ -61,7 +61,7 @@ func TestTheMostSpecificRuleWins(t *testing.T) {
 		}
 	}
 	if rules := NewRules(slices.Values(records[8:])); rules.Find(Produce, "u", "c") != nil {
-		t.Error("the quota of somebody else applies")
+		t.Error("another client's quota applies")
 	}
 }
 
@@ -73,7 +73,7 @@ func TestCreditAndDebt(t *testing.T) {
 		debt       time.Duration
 	}{
 		{0, 1000, 3000, 2 * time.Second},           // a new client has one window
-		{time.Hour, 1000, 15_000, 5 * time.Second}, // a quiet one has ten, as in Kafka
+		{time.Hour, 1000, 15_000, 5 * time.Second}, // an idle client has ten, as in Kafka
 		{0, 5000, 0, time.Second},                  // raised
 		{0, 1, 0, time.Second},                     // lowered
 		{0, 1, math.MaxInt64, debtMax},

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Kind is what a quota limits.
+// Kind is a type of quota.
 type Kind uint8
 
-// The kinds, with the unit in which their use is charged.
+// The kinds, with the units in which usage is charged.
 const (
 	// Produce is charged in bytes of requests.
 	Produce Kind = iota
@@ -28,7 +28,7 @@ const (
 	Kinds
 )
 
-// String is Kafka's name of the quota.
+// String returns Kafka's name for the quota.
 func (k Kind) String() string {
 	return [Kinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage",
 		"controller_mutation_rate", "connection_creation_rate", "max.connection.creation.rate"}[k]
@@ -50,12 +50,12 @@ type Rate int64
 const (
 	// One is the rate of one unit a second, or of one percent.
 	One Rate = 1_000_000
-	// Unlimited stands for every value from about 9 * 10^12 on. Use is not counted against it.
+	// Unlimited represents every value from about 9 * 10^12 upwards. Usage is not tracked for it.
 	Unlimited Rate = math.MaxInt64
 )
 
-// RateOf converts a value as the protocol and the metadata have it, the bits of an IEEE 754 double.
-// It rounds down, but not to zero. ok is false unless the value is a number above zero.
+// RateOf converts a quota value from the bits of an IEEE 754 double, as used in the protocol and
+// the metadata. It rounds down, but not to zero. ok is false unless the value is a positive number.
 func RateOf(double int64) (rate Rate, ok bool) {
 	const fractionBits, bias, infinity = 52, 1023, 0x7ff << 52
 	if double <= 0 || double > infinity {
@@ -74,12 +74,12 @@ func RateOf(double int64) (rate Rate, ok bool) {
 	return Rate(high<<(64-shift) | low>>shift), true
 }
 
-// In is how many whole units the rate allows in a span of time.
+// In returns how many whole units the rate allows in a span of time.
 func (r Rate) In(span time.Duration) int64 {
 	return scale(int64(span), r, One*Rate(time.Second))
 }
 
-// cost is how long it takes to earn an amount at this rate.
+// cost returns the time needed to accrue an amount at this rate.
 func (r Rate) cost(kind Kind, amount int64) time.Duration {
 	unit := One * Rate(time.Second)
 	if kind == RequestTime {
@@ -88,7 +88,7 @@ func (r Rate) cost(kind Kind, amount int64) time.Duration {
 	return min(time.Duration(scale(amount, unit, r)), debtMax)
 }
 
-// scale is n * numerator / denominator, or the largest int64 if that is less. None is negative.
+// scale returns n * numerator / denominator, capped at MaxInt64. No argument may be negative.
 func scale(n int64, numerator, denominator Rate) int64 {
 	high, low := bits.Mul64(uint64(n), uint64(numerator))
 	if high >= uint64(denominator) {

@@ -11,14 +11,14 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// The types of entities that have quotas.
+// The entity types of quotas.
 const (
 	User     = "user"
 	ClientID = "client-id"
 	IP       = "ip"
 )
 
-// Rules are the configured quotas. They never change; the zero value has none.
+// Rules holds the configured quotas. It is immutable, and the zero value has no quotas.
 type Rules struct {
 	rates map[rule]Rate
 	has   [Kinds]bool
@@ -36,7 +36,7 @@ type pattern struct {
 	name           string
 }
 
-// Limit is the quota that applies to a client. It never changes, so shards may share it.
+// Limit is the quota that applies to a client. It is immutable, so shards may share it.
 type Limit struct {
 	Key
 	Rate Rate
@@ -45,15 +45,15 @@ type Limit struct {
 // Key names a bucket: all clients with the same key share one quota.
 type Key struct {
 	Kind Kind
-	// Subject is a user, an address or a listener, depending on Kind. Subject and Client are empty
-	// where the quota does not tell clients apart by them.
+	// Subject is a user, an address or a listener, depending on Kind. Subject and Client are empty if
+	// the quota does not distinguish clients by them.
 	Subject, Client string
-	// perClient tells the empty client id from none.
+	// perClient distinguishes an empty client ID from an absent one.
 	perClient bool
 }
 
-// NewRules indexes the quotas of the metadata. It skips those that it does not understand: another
-// broker may have written them.
+// NewRules indexes the quota records of the metadata. It skips unrecognized ones, which another
+// broker may have written.
 func NewRules(records iter.Seq[*record.ClientQuotaRecord]) Rules {
 	rules := Rules{rates: map[rule]Rate{}}
 	for entry := range records {
@@ -97,11 +97,12 @@ func Address(text string) (canonical string, ok bool) {
 	return address.Unmap().WithZone("").String(), true
 }
 
-// Has reports whether anybody has a quota of a kind.
+// Has reports whether any quota of a kind is configured.
 func (r *Rules) Has(kind Kind) bool { return r.has[kind] }
 
-// Find returns the quota of a user and client id, or for Connections of an address; nil if there is
-// none. The most specific rule wins: a name before the default before none, the user first.
+// Find returns the quota for a user and client ID, or for an address if kind is Connections. It
+// returns nil if there is none. The most specific rule wins: a name beats the default, which beats
+// an absent part, and the user is compared first.
 func (r *Rules) Find(kind Kind, subject, client string) *Limit {
 	if !r.has[kind] {
 		return nil
@@ -123,15 +124,15 @@ func (r *Rules) Find(kind Kind, subject, client string) *Limit {
 	return nil
 }
 
-// patterns are those that match a name, the most specific first.
+// patterns returns the patterns that match a name, most specific first.
 func patterns(name string) [3]pattern {
 	return [3]pattern{{present: true, named: true, name: name}, {present: true}, {}}
 }
 
-// nameBytesMax is how much of a name a Key keeps: a client id may have 32 KB.
+// nameBytesMax limits the prefix of a name that a Key stores. A client ID may be 32 KB.
 const nameBytesMax = 128
 
-// key is what a Key has for a name that matches the pattern. A long name ends in its hash.
+// key returns the Key component for a matching name. A long name is truncated and gets a hash.
 func (p pattern) key(name string) string {
 	if !p.present {
 		return ""

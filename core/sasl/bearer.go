@@ -15,32 +15,32 @@ import (
 )
 
 const (
-	// tokenBytesMax bounds a bearer token: it is parsed before its signature can be verified.
+	// tokenBytesMax limits a bearer token, which is parsed before its signature can be verified.
 	tokenBytesMax = 64 << 10
-	// subjectBytesMax bounds a user's name, which goes into answers and records.
+	// subjectBytesMax limits the user name, which appears in responses and records.
 	subjectBytesMax = 4096
-	// invalidToken is the status that a client is sent in place of success.
+	// invalidToken is the status sent to a client whose token is rejected.
 	invalidToken = `{"status":"invalid_token"}`
 )
 
-// bearer is OAUTHBEARER. The message is
+// bearer implements OAUTHBEARER. The client's message is
 //
 //	n,[a=user], ^A auth=Bearer TOKEN ^A [name=value ^A ...] ^A
 //
-// A bad token is answered with a status; the login fails once the client has acknowledged that.
+// An invalid token gets an error status. Authentication fails once the client acknowledges that.
 type bearer struct {
 	settings *config.OAuth
 	keys     KeySource
-	// refused is why the token was bad.
-	refused string
+	// rejection is why the token was rejected, or "".
+	rejection string
 }
 
 // Step implements Exchange.
 func (x *bearer) Step(message []byte, _ Store, now kafka.Timestamp) Result {
-	if x.refused != "" {
-		return fail(invalidToken, "%s", x.refused)
+	if x.rejection != "" {
+		return fail(invalidToken, "%s", x.rejection)
 	}
-	actsFor, pairs, ok := cutGS2Header(string(message))
+	authzID, pairs, ok := cutGS2Header(string(message))
 	_, auth, _ := strings.Cut(pairs, "\x01auth=")
 	auth, _, _ = strings.Cut(auth, "\x01")
 	scheme, token, _ := strings.Cut(auth, " ")
@@ -49,10 +49,10 @@ func (x *bearer) Step(message []byte, _ Store, now kafka.Timestamp) Result {
 	}
 	identity, err := x.verify(strings.TrimSpace(token), now)
 	if err != nil {
-		x.refused = fmt.Sprintf("the token was rejected: %.200q", err)
+		x.rejection = fmt.Sprintf("the token was rejected: %.200q", err)
 		return Result{Reply: []byte(invalidToken)}
 	}
-	if actsFor != "" && actsFor != identity.Principal.Name {
+	if authzID != "" && authzID != identity.Principal.Name {
 		return otherIdentity(identity.Principal.Name)
 	}
 	return Result{Identity: identity}
@@ -76,18 +76,18 @@ func (x *bearer) verify(token string, now kafka.Timestamp) (*Identity, error) {
 		return nil, err
 	}
 	expires := kafka.Timestamp(min(int64(*claims.Expiry), math.MaxInt64/2000) * 1000)
-	if expires <= now { // within the clock skew: the session has the rest of that
+	if expires <= now { // expired within the clock skew: the session lasts for the remainder
 		expires += kafka.Timestamp(s.ClockSkewMs)
 	}
 	return &Identity{Principal: kafka.User(user), Expires: expires}, nil
 }
 
-// signedClaims decodes the claims of a token that one of the issuer's keys has signed.
+// signedClaims verifies a token's signature with the issuer's keys, and decodes its claims.
 func (x *bearer) signedClaims(token string, into ...any) error {
 	if len(token) > tokenBytesMax {
 		return fmt.Errorf("token too large: %d bytes", len(token))
 	}
-	// Only algorithms with public keys: with HMAC, anybody who has the key set could sign.
+	// Allow only public-key algorithms. With HMAC, any holder of the key set could sign tokens.
 	parsed, err := jwt.ParseSigned(token, []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512,
 		jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA})
 	if err != nil {

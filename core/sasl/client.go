@@ -15,38 +15,38 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// ErrRefused is wrapped by the error of a login that the server has refused.
+// ErrRefused is wrapped by the error for credentials or a mechanism that the server rejects.
 var ErrRefused = errors.New("authentication failed")
 
-// Client is the client's side of a login, for nodes and simulated clients.
+// Client is the client side of SASL authentication, for nodes and simulated clients.
 type Client struct {
-	// Login has the bearer token as the password of OAUTHBEARER.
+	// Login holds the credentials. For OAUTHBEARER the password is the bearer token.
 	config.Login
-	// ByToken: user and password are those of a delegation token.
+	// ByToken is set if the user and password belong to a delegation token.
 	ByToken bool
 	Nonce   string
-	// Ask sends a request over the connection and returns its answer.
+	// Ask sends a request over the connection and returns its response.
 	Ask func(kmsg.Request) (kmsg.Response, error)
 }
 
-// LogIn goes through SaslHandshake and SaslAuthenticate. It returns for how many milliseconds the
-// session holds, 0 for no limit.
+// LogIn authenticates with SaslHandshake and SaslAuthenticate. It returns the session lifetime in
+// milliseconds, or 0 for no limit.
 func (c Client) LogIn() (sessionMs int64, err error) {
-	answer, err := c.Ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
+	response, err := c.Ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
 	if err != nil {
 		return 0, err
 	}
-	if r := answer.(*kmsg.SASLHandshakeResponse); r.ErrorCode != 0 {
+	if r := response.(*kmsg.SASLHandshakeResponse); r.ErrorCode != 0 {
 		return 0, fmt.Errorf("%w: %w: the listener supports the mechanisms %q", ErrRefused,
 			kafka.ErrorCode(r.ErrorCode), r.SupportedMechanisms)
 	}
 	session, message, err := c.mechanism().Authenticate(context.Background(), "")
 	for done := false; !done && err == nil; {
-		answer, err = c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
+		response, err = c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
 		if err != nil {
 			return 0, err
 		}
-		r := answer.(*kmsg.SASLAuthenticateResponse)
+		r := response.(*kmsg.SASLAuthenticateResponse)
 		if r.ErrorCode != 0 || string(r.SASLAuthBytes) == invalidToken {
 			return 0, fmt.Errorf("%w: user %q, mechanism %s", ErrRefused, c.User, c.Mechanism)
 		}

@@ -21,13 +21,13 @@ const (
 	SHA512 SCRAM = 2
 )
 
-// IterationsMin and IterationsMax bound how often a password is hashed, both inclusive.
+// IterationsMin and IterationsMax are the inclusive bounds of the iteration count.
 const (
 	IterationsMin = 4096
 	IterationsMax = 16384
 )
 
-// SCRAMOf returns the mechanism of a name; it is not Valid if there is none.
+// SCRAMOf returns the mechanism with a name. For an unknown name the result is not Valid.
 func SCRAMOf(name string) SCRAM {
 	switch name {
 	case config.MechanismSCRAM256:
@@ -38,10 +38,10 @@ func SCRAMOf(name string) SCRAM {
 	return 0
 }
 
-// Valid reports whether the number means a mechanism. The other methods need that.
+// Valid reports whether m is a known mechanism. The other methods require that.
 func (m SCRAM) Valid() bool { return m == SHA256 || m == SHA512 }
 
-// String is the mechanism's name in SASL.
+// String returns the mechanism's SASL name.
 func (m SCRAM) String() string {
 	if m == SHA256 {
 		return config.MechanismSCRAM256
@@ -49,14 +49,14 @@ func (m SCRAM) String() string {
 	return config.MechanismSCRAM512
 }
 
-// SaltPassword is RFC 5802's SaltedPassword. As in Kafka, the password is not normalized.
+// SaltPassword computes RFC 5802's SaltedPassword. As in Kafka, the password is not normalized.
 func (m SCRAM) SaltPassword(password string, salt []byte, iterations int32) []byte {
 	salted, err := pbkdf2.Key(m.newHash, password, salt, int(iterations), m.newHash().Size())
 	assert.That(err == nil, "the hash size is a valid key length")
 	return salted
 }
 
-// Credential derives what a server stores. Who reads it cannot log in with it.
+// Credential derives the record that a server stores. The record is not sufficient to authenticate.
 func (m SCRAM) Credential(user string, saltedPassword, salt []byte,
 	iterations int32) *record.UserScramCredentialRecord {
 	return &record.UserScramCredentialRecord{Name: user, Mechanism: int8(m), Salt: salt,
@@ -64,7 +64,7 @@ func (m SCRAM) Credential(user string, saltedPassword, salt []byte,
 		ServerKey: m.mac(saltedPassword, "Server Key")}
 }
 
-// TokenHMAC is the secret of a delegation token; in base64 it is the token's password.
+// TokenHMAC returns a delegation token's HMAC. Its base64 encoding is the token's password.
 func TokenHMAC(secret, tokenID string) []byte { return SHA512.mac([]byte(secret), tokenID) }
 
 func (m SCRAM) newHash() hash.Hash {

@@ -8,32 +8,33 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Exchange is the server's side of one login.
+// Exchange is the server side of one authentication.
 type Exchange interface {
-	// Step takes the client's next message. It must not be called after a Result with an Identity or
-	// a Failure. It may compute for milliseconds, and changes nothing but the Exchange.
+	// Step processes the client's next message. It must not be called after a Result with an Identity
+	// or a Failure. It may take milliseconds of CPU time, and modifies only the Exchange.
 	Step(message []byte, store Store, now kafka.Timestamp) Result
 }
 
-// Store has the credentials of SCRAM, as the metadata image does. Nil means that there is none.
+// Store looks up SCRAM credentials and tokens, and returns nil for unknown ones. The metadata image
+// implements it.
 type Store interface {
 	Credential(user string, mechanism int8) *record.UserScramCredentialRecord
 	Token(id string) *record.DelegationTokenRecord
 }
 
-// Result is the outcome of a step. With neither Identity nor Failure the exchange goes on.
+// Result is the outcome of a step. The exchange continues unless Identity or Failure is set.
 type Result struct {
-	// Reply goes to the client, unless there is a Failure.
+	// Reply is sent to the client, unless Failure is set.
 	Reply    []byte
 	Identity *Identity
 	Failure  *Failure
 }
 
-// Failure is why a login was refused.
+// Failure describes a failed authentication.
 type Failure struct {
-	// Message is for the client. It does not tell an unknown user from a wrong password.
+	// Message is for the client. It does not distinguish an unknown user from a wrong password.
 	Message string
-	// Cause is for the broker's log. What it quotes of the client is escaped and short.
+	// Cause is for the broker's log. Client input in it is escaped and truncated.
 	Cause string
 }
 
@@ -41,22 +42,22 @@ func fail(message, cause string, args ...any) Result {
 	return Result{Failure: &Failure{message, fmt.Sprintf(cause, args...)}}
 }
 
-// invalidCredentials is what clients of Kafka are told where there is no more to tell.
+// invalidCredentials returns Kafka's generic message for a failed authentication.
 func invalidCredentials(mechanism string) string {
 	return "Authentication failed during authentication due to invalid credentials with SASL" +
 		" mechanism " + mechanism
 }
 
-// otherIdentity refuses a client that wants to act for somebody else.
+// otherIdentity rejects a client whose authorization ID differs from its user name.
 func otherIdentity(user string) Result {
 	return fail("Authentication failed: Client requested an authorization id that is different from"+
 		" username", "user %.64q requested a different authorization ID", user)
 }
 
-// Identity is who has logged in, and by what.
+// Identity is an authenticated principal and the credential that it used.
 type Identity struct {
 	Principal kafka.Principal
-	// Expires is when the credential ends, 0 if it does not.
+	// Expires is when the credential expires, or 0 for never.
 	Expires kafka.Timestamp
 	// TokenID names the delegation token that was used, if any.
 	TokenID string
@@ -64,8 +65,8 @@ type Identity struct {
 	credential SCRAM
 }
 
-// ValidUntil looks again at the credential that was used. ok is false if it was deleted; until is
-// its end now, 0 if it has none. A password that was changed does not end a session.
+// ValidUntil rechecks the credential that was used. It returns the current expiry time, or 0 for
+// never; ok is false if the credential was deleted. A password change does not end a session.
 func (i *Identity) ValidUntil(store Store) (until kafka.Timestamp, ok bool) {
 	if i.TokenID != "" {
 		token := store.Token(i.TokenID)
@@ -78,18 +79,18 @@ func (i *Identity) ValidUntil(store Store) (until kafka.Timestamp, ok bool) {
 		i.credential == 0 || store.Credential(i.Principal.Name, int8(i.credential)) != nil
 }
 
-// Server begins the exchanges of one listener.
+// Server starts the exchanges of one listener.
 type Server struct {
 	Settings *config.SASL
-	// Keys verify bearer tokens; without them all are refused.
+	// Keys supplies the keys that verify bearer tokens. If it is nil, all tokens are rejected.
 	Keys KeySource
-	// Node, if set, is a SCRAM user who needs no stored credential: nodes have to log in at the
-	// listener for controllers before they have any metadata. A stored credential of that name is
-	// accepted too, so that the password can change node by node.
+	// Node, if set, is a SCRAM user that needs no stored credential, because nodes authenticate at the
+	// controller listener before they have any metadata. A stored credential with that name is also
+	// accepted, so that the password can be rotated node by node.
 	Node *config.Login
 }
 
-// Begin starts an exchange by one of the listener's mechanisms. The nonce must be unpredictable,
+// Begin starts an exchange with one of the listener's mechanisms. The nonce must be unpredictable,
 // printable and without commas.
 func (s Server) Begin(mechanism, nonce string) Exchange {
 	switch mechanism {
@@ -101,7 +102,7 @@ func (s Server) Begin(mechanism, nonce string) Exchange {
 	return &scramExchange{server: s, mechanism: SCRAMOf(mechanism), nonce: nonce}
 }
 
-// Nonce makes a nonce of 128 bits.
+// Nonce returns a 128-bit nonce.
 func Nonce(random interface{ Uint64() uint64 }) string {
 	return fmt.Sprintf("%016x%016x", random.Uint64(), random.Uint64())
 }

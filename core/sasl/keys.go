@@ -8,15 +8,15 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// Keys are the public keys with which an issuer signs bearer tokens. They never change.
+// Keys is an immutable set of the public keys that verify an issuer's bearer tokens.
 type Keys struct{ all []jose.JSONWebKey }
 
-// KeySource returns the keys that were last read from a URL, without waiting; any thread may call
-// it. keyID is the one that is wanted: if that is unknown, the source may read them again soon.
+// KeySource returns the keys last loaded from a URL. It never blocks, and any thread may call it.
+// An unknown keyID may make the source reload the keys soon.
 type KeySource func(url, keyID string) *Keys
 
-// ParseKeys reads a JSON Web Key Set (RFC 7517). Keys of unknown types, symmetric ones and those
-// for encryption are passed over; it is an error if none is left.
+// ParseKeys parses a JSON Web Key Set (RFC 7517). It skips symmetric keys, encryption keys and keys
+// of unknown types, and fails if no key remains.
 func ParseKeys(text []byte) (*Keys, error) {
 	var set struct{ Keys []json.RawMessage }
 	if err := json.Unmarshal(text, &set); err != nil {
@@ -38,10 +38,10 @@ func ParseKeys(text []byte) (*Keys, error) {
 	return keys, nil
 }
 
-// Has reports whether there is a key for tokens with a key id.
+// Has reports whether a key matches the key ID.
 func (k *Keys) Has(id string) bool { return len(k.withID(id)) > 0 }
 
-// withID returns the keys of an id, or all for a token that names none.
+// withID returns the keys with an ID, or all keys if id is empty.
 func (k *Keys) withID(id string) (found []jose.JSONWebKey) {
 	for _, key := range k.all {
 		if id == "" || key.KeyID == id {

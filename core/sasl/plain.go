@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// plain is PLAIN, with the passwords of its users. The one message is
+// plain implements PLAIN with a table of passwords. The only message is
 //
 //	[authorization id] NUL user NUL password
 type plain struct{ passwords, latin1 map[string]string }
@@ -21,7 +21,7 @@ func (p plain) Step(message []byte, _ Store, _ kafka.Timestamp) Result {
 		return fail(fmt.Sprintf("Invalid SASL/PLAIN response: expected 3 tokens, got %d", len(parts)),
 			"the message is malformed")
 	}
-	actsFor, user, password := parts[0], parts[1], parts[2]
+	authzID, user, password := parts[0], parts[1], parts[2]
 	known, right := checkPassword(p.passwords, user, password)
 	knownLatin1, rightLatin1 := checkPassword(p.latin1, user, password)
 	const invalid = "Authentication failed: Invalid username or password"
@@ -34,13 +34,13 @@ func (p plain) Step(message []byte, _ Store, _ kafka.Timestamp) Result {
 		return fail(invalid, "unknown user %.64q", user)
 	case !right && !rightLatin1:
 		return fail(invalid, "wrong password for %.64q", user)
-	case actsFor != "" && actsFor != user:
+	case authzID != "" && authzID != user:
 		return otherIdentity(user)
 	}
 	return Result{Identity: &Identity{Principal: kafka.User(user)}}
 }
 
-// checkPassword compares hashes, so that the time does not depend on the password's length either.
+// checkPassword compares hashes, so that its timing reveals neither the password nor its length.
 func checkPassword(passwords map[string]string, user, password string) (known, right bool) {
 	want, known := passwords[user]
 	given, wanted := sha256.Sum256([]byte(password)), sha256.Sum256([]byte(want))

@@ -19,7 +19,7 @@ import (
 // now is second 1000.
 const now kafka.Timestamp = 1_000_000
 
-// store has the user of RFC 7677's example, and two of her tokens.
+// store has the user from RFC 7677's example, and two tokens of that user.
 type store struct {
 	credential *record.UserScramCredentialRecord
 }
@@ -63,7 +63,7 @@ func newServer(t testing.TB) Server {
 				ClockSkewMs: 30_000}}}
 }
 
-// logIn has franz-go's client log in, and returns as whom, or "".
+// logIn authenticates franz-go's client, and returns the authenticated user or "".
 func logIn(t *testing.T, as config.Login, byToken bool) (user string) {
 	return logInAt(t, newServer(t), as, byToken)
 }
@@ -181,7 +181,7 @@ func TestSCRAMNonceAsOldLibrdkafkaSendsIt(t *testing.T) {
 	}
 }
 
-// token is a good bearer token in whose header or claims a text is replaced.
+// token returns a valid bearer token, with one string replaced in its header or claims.
 func token(old, replacement string) string {
 	header, claims, _ := strings.Cut(strings.Replace(`{"alg":"EdDSA","kid":"one"} `+
 		`{"sub":"ann","iss":"us","aud":"kafka","iat":900,"exp":2000}`, old, replacement, 1), " ")
@@ -216,7 +216,7 @@ func TestBearerTokens(t *testing.T) {
 	}
 }
 
-// FuzzExchange: without a credential no two messages let anybody in, and they end the exchange.
+// No two messages authenticate without a credential, and every exchange ends after two.
 func FuzzExchange(f *testing.F) {
 	f.Add("\x00ann\x00guess", "")
 	f.Add("n,a=user,n=user,r=C", "c=bixhPXVzZXIs,r=CS,p=AAAA")

@@ -12,7 +12,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// scramMessageBytesMax bounds a client's message. The first one is kept until the second comes.
+// scramMessageBytesMax limits a client message. The first is retained until the second arrives.
 const scramMessageBytesMax = 4096
 
 // scramExchange is the server's side of SCRAM:
@@ -24,18 +24,18 @@ const scramMessageBytesMax = 4096
 type scramExchange struct {
 	server    Server
 	mechanism SCRAM
-	// nonce is the server's, and after the first step both.
+	// nonce is the server's nonce, and after the first step the combined nonce.
 	nonce string
-	// user is a token's id if byToken is set.
+	// user is a token ID if byToken is set.
 	user    string
 	byToken bool
-	// header is the GS2 header, and said the first two messages as the proof covers them.
-	header, said string
-	salt         []byte
-	iterations   int32
+	// header is the GS2 header. authMessage is the first two messages, which the proof covers.
+	header, authMessage string
+	salt                []byte
+	iterations          int32
 }
 
-// account is what a name stands for: a stored credential, a password the server knows, or both.
+// account holds a user's secrets: a stored credential, a password known to the server, or both.
 type account struct {
 	identity Identity
 	stored   *record.UserScramCredentialRecord
@@ -47,14 +47,14 @@ func (x *scramExchange) Step(message []byte, store Store, now kafka.Timestamp) R
 	if len(message) > scramMessageBytesMax {
 		return x.fail("message too large: %d bytes", len(message))
 	}
-	if x.said == "" {
+	if x.authMessage == "" {
 		return x.first(string(message), store, now)
 	}
 	return x.final(string(message), store, now)
 }
 
 func (x *scramExchange) first(message string, store Store, now kafka.Timestamp) Result {
-	actsFor, bare, ok := cutGS2Header(message)
+	authzID, bare, ok := cutGS2Header(message)
 	fields := strings.Split(bare, ",")
 	if !ok || len(fields) < 2 || !strings.HasPrefix(fields[0], "n=") ||
 		!strings.HasPrefix(fields[1], "r=") || fields[1] == "r=" {
@@ -66,7 +66,7 @@ func (x *scramExchange) first(message string, store Store, now kafka.Timestamp) 
 	if problem != "" {
 		return x.fail("%.64q: %s", x.user, problem)
 	}
-	if actsFor != "" && actsFor != x.user {
+	if authzID != "" && authzID != x.user {
 		return otherIdentity(x.user)
 	}
 	x.iterations = IterationsMin
@@ -75,7 +75,7 @@ func (x *scramExchange) first(message string, store Store, now kafka.Timestamp) 
 	}
 	x.nonce = fields[1][2:] + x.nonce
 	reply := fmt.Sprintf("r=%s,s=%s,i=%d", x.nonce, encode(x.salt), x.iterations)
-	x.said = bare + "," + reply
+	x.authMessage = bare + "," + reply
 	return Result{Reply: []byte(reply)}
 }
 
@@ -83,7 +83,7 @@ func (x *scramExchange) final(message string, store Store, now kafka.Timestamp) 
 	withoutProof, encoded, _ := strings.Cut(message, ",p=")
 	proof, err := base64.StdEncoding.DecodeString(encoded)
 	fields := strings.Split(withoutProof, ",")
-	// Older versions of librdkafka put their own nonce in front once more.
+	// Older versions of librdkafka prepend their own nonce a second time.
 	if err != nil || len(fields) < 2 || fields[0] != "c="+encode([]byte(x.header)) ||
 		!strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], x.nonce) {
 		return x.fail("the final message is malformed or belongs to another exchange")
@@ -92,33 +92,34 @@ func (x *scramExchange) final(message string, store Store, now kafka.Timestamp) 
 	if problem != "" {
 		return x.fail("%.64q: %s", x.user, problem)
 	}
-	m, said := x.mechanism, x.said+","+withoutProof
+	m, authMessage := x.mechanism, x.authMessage+","+withoutProof
 	var credential *record.UserScramCredentialRecord
 	if a.password != "" {
 		salted := m.SaltPassword(a.password, x.salt, x.iterations)
 		credential = m.Credential(x.user, salted, x.salt, x.iterations)
 	}
-	if !m.verifyProof(credential, said, proof) {
+	if !m.verifyProof(credential, authMessage, proof) {
 		credential, a.identity.credential = a.stored, m
-		if !m.verifyProof(credential, said, proof) {
+		if !m.verifyProof(credential, authMessage, proof) {
 			return x.fail("wrong password for %.64q", x.user)
 		}
 	}
-	return Result{Reply: []byte("v=" + encode(m.mac(credential.ServerKey, said))),
+	return Result{Reply: []byte("v=" + encode(m.mac(credential.ServerKey, authMessage))),
 		Identity: &a.identity}
 }
 
 // verifyProof checks a client's proof against a credential, which may be nil.
-func (m SCRAM) verifyProof(c *record.UserScramCredentialRecord, said string, proof []byte) bool {
+func (m SCRAM) verifyProof(c *record.UserScramCredentialRecord, authMessage string,
+	proof []byte) bool {
 	if c == nil {
 		return false
 	}
-	clientKey := m.mac(c.StoredKey, said)
+	clientKey := m.mac(c.StoredKey, authMessage)
 	subtle.XORBytes(clientKey, clientKey, proof)
 	return len(proof) == len(clientKey) && hmac.Equal(m.hash(clientKey), c.StoredKey)
 }
 
-// lookUp finds the account of the user, or says why there is none.
+// lookUp returns the user's account, or the reason why there is none.
 func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, problem string) {
 	if x.byToken {
 		secret, token := x.server.Settings.TokenSecret, store.Token(x.user)
@@ -148,15 +149,15 @@ func (x *scramExchange) fail(cause string, args ...any) Result {
 	return fail(invalidCredentials(x.mechanism.String()), cause, args...)
 }
 
-// cutGS2Header takes "n,[a=name]," from the front of a message (RFC 5801). There is no channel
-// binding: a client that insists on it is refused.
-func cutGS2Header(message string) (actsFor, rest string, ok bool) {
+// cutGS2Header removes the prefix "n,[a=name]," from a message (RFC 5801). Channel binding is not
+// supported, so a client that requires it is rejected.
+func cutGS2Header(message string) (authzID, rest string, ok bool) {
 	parts := strings.SplitN(message, ",", 3)
 	if len(parts) < 3 || parts[0] != "n" && parts[0] != "y" {
 		return "", "", false
 	}
-	actsFor, named := strings.CutPrefix(parts[1], "a=")
-	return unescapeName(actsFor), parts[2], named || parts[1] == ""
+	authzID, named := strings.CutPrefix(parts[1], "a=")
+	return unescapeName(authzID), parts[2], named || parts[1] == ""
 }
 
 func unescapeName(name string) string {

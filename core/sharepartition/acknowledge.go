@@ -131,9 +131,9 @@ func (p *Partition) check(member string, a Acknowledgement) Result {
 func (p *Partition) apply(s *span, kind int8, now kafka.Instant) {
 	switch kind {
 	case Gap:
-		s.become(Archived)
+		s.transition(Archived)
 	case Accept:
-		s.become(Acknowledged)
+		s.transition(Acknowledged)
 	case Release:
 		p.release(s)
 		p.backOff(s, now)

@@ -89,9 +89,9 @@ type acquisition struct {
 	config *Config
 	until  kafka.Instant
 	ranges []Range
-	// unit is that of the span acquired last.
+	// unit is the unit of the last acquired span.
 	unit Offsets
-	// fresh is how many first deliveries are left. isolated is how many records are left, if the
+	// fresh is the number of first deliveries left. isolated is the number of records left if the
 	// acquisition started with records that have failed repeatedly.
 	fresh, isolated int64
 	done            bool
@@ -130,7 +130,7 @@ func (p *Partition) Acquire(buffer []Range, now kafka.Instant, f Fetch, from kaf
 
 func (a *acquisition) skip(s *span) {
 	if s.State == Available {
-		s.become(Archived)
+		s.transition(Archived)
 		a.fresh--
 	}
 }

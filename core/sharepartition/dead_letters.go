@@ -26,7 +26,7 @@ func (p *Partition) DeadLetters(records int64) (due []DeadLetter) {
 // Archive finishes ranges from DeadLetters whose dead letters have been written.
 func (p *Partition) Archive(written []DeadLetter) {
 	for _, d := range written {
-		p.update(d.Offsets, func(s *span) { s.become(Archived) })
+		p.update(d.Offsets, func(s *span) { s.transition(Archived) })
 	}
 	p.commit()
 }

@@ -40,7 +40,7 @@ type Holder struct {
 // Counts summarizes the offsets from the start offset on.
 type Counts struct {
 	Acquired, Delayed, Archiving, Finished int64
-	// Ranges is the length of the list that holds them.
+	// Ranges is the number of spans.
 	Ranges int64
 }
 
@@ -101,7 +101,7 @@ func Load(c *Config, now kafka.Instant, start kafka.Offset, stored []Range) *Par
 	return p
 }
 
-// InFlight returns the offsets from the start offset to the end of what was delivered.
+// InFlight returns the offsets from the start offset to the end offset.
 func (p *Partition) InFlight() Offsets { return Offsets{p.start, p.end} }
 
 // Counts returns the current counts.

@@ -48,7 +48,7 @@ func (p *Partition) release(s *span) {
 	if s.Deliveries >= p.Config.DeliveryLimit {
 		p.discard(s)
 	} else {
-		s.become(Available)
+		s.transition(Available)
 	}
 }
 
@@ -60,8 +60,8 @@ func (p *Partition) backOff(s *span, now kafka.Instant) {
 
 func (p *Partition) discard(s *span) {
 	if p.Config.DeadLetters {
-		s.become(Archiving)
+		s.transition(Archiving)
 	} else {
-		s.become(Archived)
+		s.transition(Archived)
 	}
 }

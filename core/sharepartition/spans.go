@@ -33,8 +33,8 @@ func (s *span) deliverable() bool {
 	return s.State == Available && !s.delayed && s.durability == clean
 }
 
-// become makes a transition that has to be stored.
-func (s *span) become(state State) {
+// transition changes the span's state and marks it dirty.
+func (s *span) transition(state State) {
 	assert.That(!s.State.final(), "a finished record does not change")
 	*s = span{Range: Range{s.Offsets, state, s.Deliveries}, unit: s.unit, durability: dirty}
 }
@@ -75,7 +75,7 @@ func (p *Partition) update(o Offsets, change func(*span)) {
 	}
 }
 
-// commit ends an edit, or follows changes in place. It merges equal neighbours.
+// commit finishes an edit or an in-place change, and merges equal neighbours.
 func (p *Partition) commit() {
 	if len(p.edited) > 0 {
 		p.spans, p.edited = append(p.edited, p.spans[p.cursor:]...), p.spans[:0]

@@ -12,13 +12,13 @@ import (
 func TestEachRunsAllWithinItsWidth(t *testing.T) {
 	l := task.NewLoop(0)
 	var begun []int
-	running, most := 0, 0
+	running, peak := 0, 0
 	done := kafka.Never
 	l.Spawn("parent", func(t *task.Task) {
 		task.Each(t, "work", 10, 3, func(t *task.Task, i int) {
 			begun = append(begun, i)
 			running++
-			most = max(most, running)
+			peak = max(peak, running)
 			t.Sleep(time.Duration(1+i%2) * time.Millisecond)
 			running--
 		})
@@ -26,15 +26,15 @@ func TestEachRunsAllWithinItsWidth(t *testing.T) {
 		task.Each(t, "nothing", 0, 3, func(*task.Task, int) { panic("there is nothing to do") })
 	})
 	run(l)
-	if want := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}; !slices.Equal(begun, want) || most != 3 {
-		t.Fatalf("begun %v, %d at most", begun, most)
+	if want := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}; !slices.Equal(begun, want) || peak != 3 {
+		t.Fatalf("begun %v, %d at most", begun, peak)
 	}
 	if done == kafka.Never || running != 0 || l.Tasks() != 0 {
 		t.Fatalf("done at %d, %d running, %d tasks", done, running, l.Tasks())
 	}
 }
 
-func TestEachEndsWithItsCaller(t *testing.T) {
+func TestEachIsCancelledWithItsCaller(t *testing.T) {
 	l := task.NewLoop(0)
 	ended := 0
 	parent := l.Spawn("parent", func(t *task.Task) {

@@ -17,7 +17,7 @@ func (s *Signal) Wait(t *Task, deadline kafka.Instant, reason string) error {
 	if deadline <= t.loop.now {
 		return ErrDeadline
 	}
-	t.place = s
+	t.waitingOn = s
 	t.prevWait, t.nextWait = s.last, nil
 	if s.last != nil {
 		s.last.nextWait = t
@@ -25,7 +25,7 @@ func (s *Signal) Wait(t *Task, deadline kafka.Instant, reason string) error {
 		s.first = t
 	}
 	s.last = t
-	t.waitsFor = reason
+	t.waitReason = reason
 	if !t.park(deadline) {
 		return ErrDeadline
 	}
@@ -49,8 +49,8 @@ func (s *Signal) Broadcast() {
 // Waiting reports whether any task is waiting on s.
 func (s *Signal) Waiting() bool { return s.first != nil }
 
-func (t *Task) leavePlace() {
-	s := t.place
+func (t *Task) leaveWaitList() {
+	s := t.waitingOn
 	if s == nil {
 		return
 	}
@@ -64,5 +64,5 @@ func (t *Task) leavePlace() {
 	} else {
 		s.last = t.prevWait
 	}
-	t.place, t.prevWait, t.nextWait = nil, nil, nil
+	t.waitingOn, t.prevWait, t.nextWait = nil, nil, nil
 }

@@ -46,12 +46,12 @@ type Task struct {
 	yield func(struct{}) bool
 
 	// State of the current wait.
-	waitsFor string
-	timer    Timer
-	timedOut bool
-	place    *Signal
-	prevWait *Task
-	nextWait *Task
+	waitReason string
+	timer      Timer
+	timedOut   bool
+	waitingOn  *Signal
+	prevWait   *Task
+	nextWait   *Task
 
 	prevLive *Task
 	nextLive *Task
@@ -133,7 +133,7 @@ func (t *Task) SleepUntil(at kafka.Instant) {
 		t.Yield()
 		return
 	}
-	t.waitsFor = Sleeping
+	t.waitReason = Sleeping
 	t.park(at)
 }
 
@@ -143,7 +143,7 @@ func (t *Task) Yield() {
 	t.checkUnwinding()
 	t.state = ready
 	t.loop.later.push(t)
-	t.waitsFor = "its next turn"
+	t.waitReason = "its next turn"
 	t.switchOut()
 }
 
@@ -152,7 +152,7 @@ func (t *Task) Story() string {
 	at := "is ready"
 	switch t.state {
 	case waiting:
-		at = "waits for " + t.waitsFor
+		at = "waits for " + t.waitReason
 	case running:
 		at = "runs"
 	case finished:
@@ -204,13 +204,13 @@ func (t *Task) makeReady() {
 // wake makes a blocked task ready before its deadline.
 func (t *Task) wake() {
 	t.timer.Stop()
-	t.leavePlace()
+	t.leaveWaitList()
 	t.makeReady()
 }
 
 func (t *Task) deadlinePassed() {
 	t.timedOut = true
-	t.leavePlace()
+	t.leaveWaitList()
 	t.makeReady()
 }
 

@@ -175,7 +175,7 @@ func TestCloseUnwindsEverythingOldestFirst(t *testing.T) {
 	}
 }
 
-func TestAPanicTellsAStory(t *testing.T) {
+func TestPanicBecomesFailure(t *testing.T) {
 	l := task.NewLoop(0)
 	cause := errors.New("the last straw")
 	l.Spawn("camel", func(t *task.Task) {
@@ -198,7 +198,7 @@ func TestAPanicTellsAStory(t *testing.T) {
 	t.Fatal("it should have panicked")
 }
 
-func TestStoriesSayWhatTasksWaitFor(t *testing.T) {
+func TestStoriesIncludeWaitReasons(t *testing.T) {
 	l := task.NewLoop(0)
 	var s task.Signal
 	l.Spawn("reader", func(t *task.Task) { s.Wait(t, kafka.Never, "a page of disk") })
@@ -213,7 +213,7 @@ func TestStoriesSayWhatTasksWaitFor(t *testing.T) {
 	l.Close()
 }
 
-func TestYieldLetsTheWorldIn(t *testing.T) {
+func TestYieldWaitsForNextTurn(t *testing.T) {
 	l := task.NewLoop(0)
 	steps := 0
 	l.Spawn("long work", func(t *task.Task) {

@@ -14,7 +14,7 @@ type Wait struct {
 func (l *Loop) Waits(ageMin time.Duration) (waits []Wait) {
 	for t := l.live; t != nil && l.now.Since(t.since) >= ageMin; t = t.nextLive {
 		if t.state == waiting {
-			waits = append(waits, Wait{t.name, t.waitsFor, l.now.Since(t.since)})
+			waits = append(waits, Wait{t.name, t.waitReason, l.now.Since(t.since)})
 		}
 	}
 	return waits

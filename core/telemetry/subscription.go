@@ -13,17 +13,17 @@ import (
 	"odradek/core/pattern"
 )
 
-// The push intervals that a subscription may have, and the one of a client without subscription.
+// The range of push intervals, and the default for a client without a subscription.
 const (
 	intervalMin     = 100 * time.Millisecond
 	intervalMax     = time.Hour
 	intervalDefault = 5 * time.Minute
 )
 
-// allMetrics is the prefix that stands for all.
+// allMetrics is the prefix that matches all metrics.
 const allMetrics = "*"
 
-// Client is what subscriptions are matched against.
+// Client holds the properties that subscriptions match.
 type Client struct {
 	InstanceID, ID, SoftwareName, SoftwareVersion, Address, Port string
 }
@@ -39,7 +39,7 @@ func (c *Client) property(name string) (value string, ok bool) {
 type Subscription struct {
 	metrics  []string
 	interval time.Duration
-	// match has each property once.
+	// match has at most one selector per property.
 	match []selector
 }
 
@@ -48,7 +48,7 @@ type selector struct {
 	pattern  pattern.Pattern
 }
 
-// Parse reads a subscription. If it is invalid, code and problem say why, as Kafka does.
+// Parse parses a subscription. For an invalid one it returns Kafka's error code and message.
 func Parse(settings config.Overrides) (s Subscription, code kafka.ErrorCode, problem error) {
 	values := map[string]string{}
 	for _, d := range config.Subscriptions() {
@@ -60,10 +60,11 @@ func Parse(settings config.Overrides) (s Subscription, code kafka.ErrorCode, pro
 			return s, kafka.ErrInvalidConfig, problem
 		}
 	}
-	millis, _ := strconv.ParseInt(values[config.SubscriptionInterval], 10, 64) // it is canonical
+	millis, _ := strconv.ParseInt(values[config.SubscriptionInterval], 10, 64) // already validated
 	if s.interval = kafka.Milliseconds(millis); s.interval < intervalMin || s.interval > intervalMax {
-		return s, kafka.ErrInvalidRequest, refusal(fmt.Sprintf("Invalid value %d for interval.ms,"+
-			" interval must be between 100 and 3600000 (1 hour)", millis))
+		return s, kafka.ErrInvalidRequest, validationError(fmt.Sprintf(
+			"Invalid value %d for interval.ms,"+
+				" interval must be between 100 and 3600000 (1 hour)", millis))
 	}
 	s.metrics = items(values[config.SubscriptionMetrics])
 	for _, item := range items(values[config.SubscriptionMatch]) {
@@ -73,18 +74,18 @@ func Parse(settings config.Overrides) (s Subscription, code kafka.ErrorCode, pro
 		compiled, reason := pattern.Compile(strings.TrimSpace(text))
 		twice := slices.ContainsFunc(s.match, func(m selector) bool { return m.property == name })
 		if !known || twice || reason != "" || text == "" || strings.Contains(text, "=") {
-			return s, kafka.ErrInvalidConfig, refusal("Illegal client matching pattern: " + item)
+			return s, kafka.ErrInvalidConfig, validationError("Illegal client matching pattern: " + item)
 		}
 		s.match = append(s.match, selector{name, compiled})
 	}
 	return s, kafka.None, nil
 }
 
-// refusal is a message of Kafka's.
-type refusal string
+// validationError is an error with Kafka's message text.
+type validationError string
 
 // Error implements error.
-func (r refusal) Error() string { return string(r) }
+func (r validationError) Error() string { return string(r) }
 
 func items(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
@@ -103,16 +104,16 @@ func (s *Subscription) matches(c *Client) bool {
 	return true
 }
 
-// Assignment is what all subscriptions together ask of one client.
+// Assignment is the combination of all subscriptions that match one client.
 type Assignment struct {
-	// ID changes when the rest does.
+	// ID changes whenever the other fields do.
 	ID int32
-	// Metrics are prefixes of names, in order.
+	// Metrics is a sorted list of metric name prefixes.
 	Metrics  []string
 	Interval time.Duration
 }
 
-// Assign joins the subscriptions that match a client: all their metrics, at the shortest interval.
+// Assign merges the subscriptions that match a client: all their metrics, at the shortest interval.
 func Assign(all []Subscription, c *Client) (a Assignment) {
 	var intervals []time.Duration
 	for i := range all {
@@ -131,19 +132,19 @@ func Assign(all []Subscription, c *Client) (a Assignment) {
 	return a
 }
 
-// Wants reports whether the client was asked for a metric.
+// Wants reports whether the assignment includes a metric.
 func (a *Assignment) Wants(name string) bool {
 	return slices.ContainsFunc(a.Metrics, func(prefix string) bool {
 		return prefix == allMetrics || strings.HasPrefix(name, prefix)
 	})
 }
 
-// Push is what a client has sent.
+// Push is one PushTelemetry request.
 type Push struct {
 	User       string
 	Client     Client
 	Assignment Assignment
-	// Terminating: it is the client's last.
+	// Terminating is set on the client's final push.
 	Terminating bool
 	// Metrics is OpenTelemetry's MetricsData, decompressed.
 	Metrics []byte

@@ -1,19 +1,18 @@
 package wire
 
-// Limits of a hand-parsed request.
+// Limits for the hand-written request parsers.
 const (
-	// RequestEntriesMax is how many topics and partitions, together, one
-	// Produce or Fetch request may name: more partitions than a broker holds.
-	// It bounds what a request of minimal entries makes us allocate to about
-	// 10 MiB, whatever the frame's limit is.
+	// RequestEntriesMax limits the total number of topics and partitions in a Produce or Fetch
+	// request. It exceeds the partitions that a broker can hold, and bounds a request's allocations to
+	// about 10 MiB for any frame size limit.
 	RequestEntriesMax = 1 << 17
-	// entriesKept is up to how many entries a slice keeps for the next request.
-	// Above, one huge request would leave its memory to every pooled struct.
+	// entriesKept is the largest slice capacity kept for the next request. Without a limit, huge
+	// requests would pin memory in every pooled struct.
 	entriesKept = 1 << 13
 )
 
-// rewind empties a slice for the next request, or gives up one that is too
-// large to keep. What it held is still there, to be written over.
+// rewind truncates a slice for the next request without clearing it. It returns nil if the slice is
+// too large to keep.
 func rewind[T any](entries []T) []T {
 	if cap(entries) > entriesKept {
 		return nil
@@ -21,17 +20,16 @@ func rewind[T any](entries []T) []T {
 	return entries[:0]
 }
 
-// recycle is rewind that clears what the slice held, so that it keeps no frame
-// alive. Its time goes with what was in use, not with the room there is.
+// recycle is like rewind, but clears the elements so that they keep no frame alive. Its cost
+// depends on the length, not the capacity.
 func recycle[T any](entries []T) []T {
 	clear(entries)
 	return rewind(entries)
 }
 
-// extend lengthens a slice by count elements, to be written over whatever they
-// hold, and returns it with the part that was added. If it has to move, what it
-// held before stays where it was and is no longer part of it: the parts given
-// out earlier remain valid.
+// extend adds count elements, which may hold stale values, and returns the slice and the added
+// part. If the capacity is too small, it starts a new slice without copying, so parts returned
+// earlier stay valid.
 func extend[T any](entries []T, count int) (all, added []T) {
 	from := len(entries)
 	if cap(entries)-from >= count {

@@ -7,9 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// FetchRequest asks for batches. One value is reused for many requests: Parse
-// resets it, and allocates only when a request has more entries than any before
-// it. Names alias the frame.
+// FetchRequest is a parsed Fetch request. It is reusable: Parse resets it, and allocates only if a
+// request has more entries than earlier ones. Names alias the frame.
 //
 //	replica_id: int32                    v4-14, the tag replica_state after
 //	max_wait_ms, min_bytes, max_bytes: int32
@@ -32,20 +31,20 @@ import (
 //	[tags: 0 cluster_id, v12+; 1 replica_state, v15+]
 //	                                     compact and tagged from v12
 type FetchRequest struct {
-	// ClusterID is nil when the fetcher doesn't say which cluster it expects.
+	// ClusterID is the cluster ID that the fetcher expects, or nil if it sent none.
 	ClusterID []byte
-	// ReplicaID is the follower's id, kafka.NoBroker for a consumer.
+	// ReplicaID is the follower's broker ID, or kafka.NoBroker for a consumer.
 	ReplicaID kafka.BrokerID
-	// ReplicaEpoch is the follower's broker epoch, -1 when not said (KIP-903).
+	// ReplicaEpoch is the follower's broker epoch, or -1 if it is absent (KIP-903).
 	ReplicaEpoch  kafka.BrokerEpoch
 	MaxWaitMillis int32
-	// MinBytes is how much there must be before an answer is worth it.
+	// MinBytes is the amount of data to wait for before responding.
 	MinBytes int32
-	// MaxBytes limits the answer, but for its first batch (KIP-74).
+	// MaxBytes limits the response size. The first batch may exceed it (KIP-74).
 	MaxBytes int32
 	// IsolationLevel is 0 for read_uncommitted, 1 for read_committed.
 	IsolationLevel int8
-	// SessionID and SessionEpoch name a fetch session; 0 and -1: none (KIP-227).
+	// SessionID and SessionEpoch identify a fetch session, or are 0 and -1 for none (KIP-227).
 	SessionID, SessionEpoch int32
 	Topics                  []FetchTopic
 	// Forgotten are the partitions to drop from the session.
@@ -59,10 +58,10 @@ type FetchRequest struct {
 
 // FetchTopic is one topic of a FetchRequest.
 type FetchTopic struct {
-	// Name is nil from v13 on, TopicID zero before.
+	// Name is set up to v12, and TopicID from v13.
 	Name    []byte
 	TopicID kafka.TopicID
-	// First counts the partitions of the topics before this one.
+	// First is the number of partitions in the preceding topics.
 	First      int
 	Partitions []FetchPartition
 }
@@ -74,16 +73,15 @@ type FetchPartition struct {
 	// before v9.
 	CurrentLeaderEpoch kafka.LeaderEpoch
 	FetchOffset        kafka.Offset
-	// LastFetchedEpoch is that of the record before FetchOffset (KIP-595).
+	// LastFetchedEpoch is the leader epoch of the record before FetchOffset (KIP-595).
 	LastFetchedEpoch kafka.LeaderEpoch
-	// LogStartOffset is the follower's; kafka.NoOffset for consumers.
+	// LogStartOffset is the follower's log start offset, or kafka.NoOffset for a consumer.
 	LogStartOffset kafka.Offset
-	// MaxBytes limits what the partition adds, but for the first batch.
+	// MaxBytes limits the data for this partition. The response's first batch may exceed it.
 	MaxBytes int32
 	// ReplicaDirectoryID is the follower's log directory (KIP-853).
 	ReplicaDirectoryID [16]byte
-	// HighWatermark is the one the follower knows; math.MaxInt64 when it did
-	// not say (KIP-1166).
+	// HighWatermark is the follower's high watermark, or NoHighWatermark (KIP-1166).
 	HighWatermark kafka.Offset
 }
 
@@ -94,19 +92,18 @@ type ForgottenTopic struct {
 	Partitions []kafka.Partition
 }
 
-// The fewest bytes that an entry takes on the wire.
+// Minimum encoded sizes of the entries.
 const (
 	fetchTopicBytesMin         = 3 // empty name, no partitions, no tags, compact
 	fetchPartitionBytesMin     = 16
 	forgottenPartitionBytesMin = 4
 )
 
-// NoHighWatermark stands where a follower did not say which high watermark it
-// knows. Source: KIP-1166.
+// NoHighWatermark means that the follower did not send its high watermark (KIP-1166).
 const NoHighWatermark kafka.Offset = math.MaxInt64
 
-// Reset forgets the request: it keeps no frame alive, and no memory beyond what
-// is worth keeping. Parse does not need it.
+// Reset drops all references to the frame and releases oversized slices. It need not be called
+// before Parse.
 func (r *FetchRequest) Reset() {
 	*r = FetchRequest{
 		Topics: recycle(r.Topics), Forgotten: recycle(r.Forgotten),
@@ -114,10 +111,8 @@ func (r *FetchRequest) Reset() {
 	}
 }
 
-// Parse reads the body of a request of versions 4 to 18. Bytes behind it are
-// ignored, as Kafka does. After an error the request has no topics.
-//
-// Errors: ErrMalformed, ErrTooLarge.
+// Parse decodes a request body of version 4 to 18. Like Kafka, it ignores trailing bytes. On
+// ErrMalformed or ErrTooLarge the request is left without topics.
 func (r *FetchRequest) Parse(version int16, body []byte) error {
 	*r = FetchRequest{
 		Topics: rewind(r.Topics), Forgotten: rewind(r.Forgotten),
@@ -218,8 +213,8 @@ func (p *FetchPartition) parse(in *reader, version int16, flexible bool) {
 	}
 }
 
-// parseTags reads the partition's tagged fields. A tag that a later version
-// introduced is a fault in this one, as in Kafka.
+// parseTags reads the partition's tagged fields. As in Kafka, a tag that was introduced in a later
+// version is an error.
 func (p *FetchPartition) parseTags(in *reader, version int16) {
 	for count := in.uvarint(); count > 0 && !in.failed; count-- {
 		tag := in.uvarint()
@@ -267,8 +262,8 @@ func (r *FetchRequest) parseForgotten(
 	return nil
 }
 
-// parseTags reads the request's tagged fields. A tag that a later version
-// introduced is a fault in this one, as in Kafka.
+// parseTags reads the request's tagged fields. As in Kafka, a tag that was introduced in a later
+// version is an error.
 func (r *FetchRequest) parseTags(in *reader, version int16) {
 	for count := in.uvarint(); count > 0 && !in.failed; count-- {
 		tag := in.uvarint()
@@ -288,7 +283,7 @@ func (r *FetchRequest) parseTags(in *reader, version int16) {
 	}
 }
 
-// Entries is how many partitions the request names, over all topics.
+// Entries returns the total number of partitions in the request.
 func (r *FetchRequest) Entries() int {
 	if len(r.Topics) == 0 {
 		return 0

@@ -5,10 +5,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// FetchResponse answers a FetchRequest. The records never pass through it: it
-// knows their lengths, and says where in its own bytes they belong. One value
-// is reused: Reset, then AddTopic and AddPartition in the order of the request,
-// then fill Partitions in any order, then AppendFrame.
+// FetchResponse encodes a Fetch response. It holds only the lengths of the records, and reports
+// where to splice them in. It is reusable: call Reset, then AddTopic and AddPartition in request
+// order, fill in Partitions in any order, and call AppendFrame.
 //
 //	throttle_ms: int32
 //	error: int16   session_id: int32          v7+
@@ -26,13 +25,13 @@ import (
 //	[tags: 0 node_endpoints, v16+]             compact and tagged from v12
 type FetchResponse struct {
 	ThrottleMillis int32
-	// Error is the whole request's fault, for sessions.
+	// Error is the top-level error code, used for fetch sessions.
 	Error     kafka.ErrorCode
 	SessionID int32
 	Topics    []FetchResponseTopic
-	// Partitions holds the partitions of all topics, one after the other.
+	// Partitions holds the partitions of all topics, in order.
 	Partitions []FetchResponsePartition
-	// NodeEndpoints are those of the leaders named in the partitions.
+	// NodeEndpoints holds the endpoints of the leaders in the partitions' CurrentLeader.
 	NodeEndpoints []NodeEndpoint
 }
 
@@ -40,42 +39,41 @@ type FetchResponse struct {
 type FetchResponseTopic struct {
 	Name    []byte
 	TopicID kafka.TopicID
-	// Partitions is how many of the response's partitions are the topic's.
+	// Partitions is the number of entries in FetchResponse.Partitions that belong to the topic.
 	Partitions int
 }
 
-// FetchResponsePartition is what one partition has to give.
+// FetchResponsePartition is the result for one partition.
 type FetchResponsePartition struct {
 	Partition kafka.Partition
 	Error     kafka.ErrorCode
-	// Omit leaves the partition out, and its topic if nothing is left of that:
-	// in an incremental fetch, what has not changed is not sent (KIP-227).
+	// Omit excludes the partition, and its topic if no other partition remains. An incremental fetch
+	// omits unchanged partitions (KIP-227).
 	Omit             bool
 	HighWatermark    kafka.Offset
 	LastStableOffset kafka.Offset
 	LogStartOffset   kafka.Offset
-	// Aborted are the aborted transactions that overlap the records, in the order of
-	// their end markers; nil, which is null, for read_uncommitted.
+	// Aborted lists the aborted transactions that overlap the records, in the order of their markers.
+	// It is nil, encoded as null, for read_uncommitted.
 	Aborted []AbortedTransaction
-	// PreferredReadReplica sends a consumer elsewhere (KIP-392).
+	// PreferredReadReplica redirects a consumer to another replica (KIP-392).
 	PreferredReadReplica kafka.BrokerID
-	// RecordsBytes is how many bytes of records there are. They are not in the
-	// response: see Splice.
+	// RecordsBytes is the size of the records, which are sent separately; see Splice.
 	RecordsBytes int32
-	// DivergingEpoch is set when the fetcher's log differs from ours (KIP-595).
+	// DivergingEpoch is set if the fetcher's log diverges from the leader's (KIP-595).
 	DivergingEpoch EpochEndOffset
 	CurrentLeader  CurrentLeader
 }
 
-// AbortedTransaction is one whose records a read_committed consumer drops.
+// AbortedTransaction identifies a transaction whose records a read_committed consumer skips.
 type AbortedTransaction struct {
 	ProducerID  kafka.ProducerID
 	FirstOffset kafka.Offset
 }
 
-// EpochEndOffset is a leader epoch and the offset where it ends, exclusive.
+// EpochEndOffset is a leader epoch and its exclusive end offset.
 type EpochEndOffset struct {
-	// Epoch is kafka.NoLeaderEpoch when there is nothing to say.
+	// Epoch is kafka.NoLeaderEpoch if the value is unset.
 	Epoch     kafka.LeaderEpoch
 	EndOffset kafka.Offset
 }
@@ -87,18 +85,18 @@ func noEpochEndOffset() EpochEndOffset {
 // epochEndOffsetBytes is the size of the tagged struct, with its own tags.
 const epochEndOffsetBytes = 4 + 8 + 1
 
-// Splice is a place where records belong.
+// Splice marks where a partition's records must be inserted into an encoded response.
 type Splice struct {
 	// At is the position in the encoded bytes before which the records go.
 	At int
-	// Partition is the index in FetchResponse.Partitions of whose they are.
+	// Partition is the partition's index in FetchResponse.Partitions.
 	Partition int
-	// Bytes is how many bytes of records, more than zero.
+	// Bytes is the size of the records. It is always positive.
 	Bytes int32
 }
 
-// Reset forgets the response: it keeps no frame alive, and no memory beyond what
-// is worth keeping.
+// Reset empties the response, drops all references to the request frame and releases oversized
+// slices.
 func (r *FetchResponse) Reset() {
 	*r = FetchResponse{
 		Topics: recycle(r.Topics), Partitions: recycle(r.Partitions),
@@ -106,8 +104,8 @@ func (r *FetchResponse) Reset() {
 	}
 }
 
-// AddTopic appends a topic; the partitions added next are its own. name must
-// stay valid until the response is encoded.
+// AddTopic appends a topic, to which later calls to AddPartition apply. name must stay valid until
+// the response is encoded.
 func (r *FetchResponse) AddTopic(name []byte, id kafka.TopicID) {
 	r.Topics = append(r.Topics, FetchResponseTopic{Name: name, TopicID: id})
 }
@@ -126,15 +124,14 @@ func (r *FetchResponse) AddPartition(partition kafka.Partition) *FetchResponsePa
 	return &r.Partitions[len(r.Partitions)-1]
 }
 
-// AppendFrame appends a whole frame without its records to dst: length, header
-// and body. The frame's length counts the records. The splices, in the order of
-// their positions, are appended to splices.
+// AppendFrame appends the length, header and body to dst, without the records. The length includes
+// the records. It also appends the splices, in order of position.
 //
 //	dst     | length header ... records length | tags ... records length | tags ...
 //	splices                                    ^ At                      ^ At
 //
-// What leaves is dst up to the first At, that partition's records, dst up to
-// the second At, and so on.
+// The caller sends dst up to the first At, then that partition's records, then dst up to the second
+// At, and so on.
 func (r *FetchResponse) AppendFrame(
 	dst []byte, splices []Splice, version int16, correlationID int32,
 ) ([]byte, []Splice) {
@@ -253,8 +250,8 @@ func appendAborted(dst []byte, flexible bool, aborted []AbortedTransaction) []by
 	return dst
 }
 
-// appendTags appends the partition's tagged fields, those that say something.
-// The two structs have their fields in opposite order.
+// appendTags appends the partition's tagged fields that are set. Note that the epoch is the first
+// field of DivergingEpoch, but the second of CurrentLeader.
 func (p *FetchResponsePartition) appendTags(dst []byte) []byte {
 	count := len(dst)
 	dst = append(dst, 0)
@@ -272,8 +269,8 @@ func (p *FetchResponsePartition) appendTags(dst []byte) []byte {
 	return dst
 }
 
-// SetFetchThrottle overwrites throttle_ms in a frame that FetchResponse.AppendFrame has made: it
-// depends on the frame's length.
+// SetFetchThrottle overwrites throttle_ms in a frame from FetchResponse.AppendFrame. The throttle
+// time depends on the frame's length, so it is known only after encoding.
 func SetFetchThrottle(frame []byte, version int16, millis int32) {
 	at := 4 + 4 // length, correlation id
 	if api, _ := Lookup(KeyFetch); api.Flexible(version) {

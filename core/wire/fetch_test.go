@@ -18,7 +18,7 @@ import (
 
 func kafkaVersion(version int16) string { return fmt.Sprintf("v%d", version) }
 
-// fetchAsKmsg says in kmsg's words what we parsed.
+// fetchAsKmsg converts a parsed request to kmsg's type.
 func fetchAsKmsg(r *FetchRequest, version int16) *kmsg.FetchRequest {
 	out := kmsg.NewPtrFetchRequest()
 	out.Version = version
@@ -61,8 +61,8 @@ func fetchAsKmsg(r *FetchRequest, version int16) *kmsg.FetchRequest {
 	return out
 }
 
-// withoutLaterTags removes tagged fields that the version does not know yet;
-// kmsg would send them, Kafka and we refuse them.
+// withoutLaterTags removes the tagged fields of later versions. kmsg would send them, but Kafka and
+// this package reject them.
 func withoutLaterTags(request *kmsg.FetchRequest) {
 	if request.Version < 15 {
 		request.ReplicaState.Default()
@@ -122,7 +122,7 @@ func TestParseFetchAgainstKmsg(t *testing.T) {
 	}
 }
 
-func TestFetchRefuses(t *testing.T) {
+func TestFetchRejectsMalformed(t *testing.T) {
 	head12 := "ffffffff 000001f4 00000001 03200000 00 00000000 ffffffff"
 	head15 := "000001f4 00000001 03200000 00 00000000 ffffffff"
 	id := "00000000000000000000000000000001"
@@ -169,11 +169,12 @@ func TestFetchRefuses(t *testing.T) {
 func TestFetchLimitsEntries(t *testing.T) {
 	prefix := unhex(t, "ffffffff 000001f4 00000001 03200000 00 00000000 ffffffff")
 	r := new(FetchRequest)
-	full := append(crowd(prefix, RequestEntriesMax)[:len(prefix)+3+3*RequestEntriesMax], 1, 1, 0)
+	full := append(withEmptyTopics(prefix, RequestEntriesMax)[:len(prefix)+3+3*RequestEntriesMax],
+		1, 1, 0)
 	if err := r.Parse(12, full); err != nil {
 		t.Errorf("as many as may be: %v", err)
 	}
-	if err := r.Parse(12, crowd(prefix, RequestEntriesMax+1)); !errors.Is(err, ErrTooLarge) {
+	if err := r.Parse(12, withEmptyTopics(prefix, RequestEntriesMax+1)); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("one more: %v", err)
 	}
 	partitions := unhex(t, "ffffffff 000001f4 00000001 03200000 00 00000001 0000 00020000")
@@ -181,13 +182,13 @@ func TestFetchLimitsEntries(t *testing.T) {
 	if err := r.Parse(4, partitions); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("a topic and as many partitions as may be: %v", err)
 	}
-	forgotten := crowd(append(prefix[:len(prefix):len(prefix)], 1), RequestEntriesMax+1)
+	forgotten := withEmptyTopics(append(prefix[:len(prefix):len(prefix)], 1), RequestEntriesMax+1)
 	if err := r.Parse(12, forgotten); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("too many forgotten: %v", err)
 	}
 }
 
-// fetchFromKmsg makes our response of kmsg's; the records go by length only.
+// fetchFromKmsg converts a kmsg response into out, and returns the records separately.
 func fetchFromKmsg(in *kmsg.FetchResponse, out *FetchResponse) (records [][]byte) {
 	out.Reset()
 	out.ThrottleMillis, out.SessionID = in.ThrottleMillis, in.SessionID
@@ -223,7 +224,7 @@ func fetchFromKmsg(in *kmsg.FetchResponse, out *FetchResponse) (records [][]byte
 	return records
 }
 
-// drawFetchResponse draws a response that ours can say, in a version.
+// drawFetchResponse generates a response that FetchResponse can represent.
 func drawFetchResponse(t *rapid.T, version int16) *kmsg.FetchResponse {
 	drawn := kmsg.NewPtrFetchResponse()
 	fillRandom(t, drawn)
@@ -241,7 +242,7 @@ func drawFetchResponse(t *rapid.T, version int16) *kmsg.FetchResponse {
 			if p.DivergingEpoch.Epoch == -1 {
 				p.DivergingEpoch.Default()
 			}
-			p.SnapshotID.Default() // it is for the metadata log, which kmsg answers for
+			p.SnapshotID.Default() // only for the metadata log, whose responses kmsg encodes
 		}
 	}
 	for i := range drawn.Brokers {
@@ -250,8 +251,8 @@ func drawFetchResponse(t *rapid.T, version int16) *kmsg.FetchResponse {
 	return drawn
 }
 
-// weave puts records where the splices say.
-func weave(dst []byte, splices []Splice, records [][]byte) []byte {
+// spliceRecords inserts the records at their splices.
+func spliceRecords(dst []byte, splices []Splice, records [][]byte) []byte {
 	var whole []byte
 	from := 0
 	for _, splice := range splices {
@@ -275,7 +276,7 @@ func TestFetchResponseAgainstKmsg(t *testing.T) {
 			}
 			want := drawn.AppendTo(nil)
 			dst, splices := response.Append(nil, nil, version)
-			if got := weave(dst, splices, records); !bytes.Equal(got, want) {
+			if got := spliceRecords(dst, splices, records); !bytes.Equal(got, want) {
 				t.Fatalf("v%d:\nours %x\nkmsg %x", version, got, want)
 			}
 			for _, splice := range splices {
@@ -284,7 +285,7 @@ func TestFetchResponseAgainstKmsg(t *testing.T) {
 				}
 			}
 			dst, splices = response.AppendFrame([]byte("x"), make([]Splice, 2), version, 9)
-			frame := weave(dst, splices[2:], records)
+			frame := spliceRecords(dst, splices[2:], records)
 			if int(reader32(frame[1:])) != len(frame)-5 || !bytes.HasSuffix(frame, want) {
 				t.Fatalf("v%d: frame %x", version, frame)
 			}
@@ -292,8 +293,8 @@ func TestFetchResponseAgainstKmsg(t *testing.T) {
 	}
 }
 
-// omitDrawn leaves out drawn partitions: by the flag in ours, really in kmsg's,
-// where a topic goes with its last partition. A topic that had none goes, too.
+// omitDrawn omits random partitions: it sets Omit in response, and removes them from drawn. It also
+// removes topics without partitions from drawn.
 func omitDrawn(t *rapid.T, drawn *kmsg.FetchResponse, response *FetchResponse) {
 	index := 0
 	var topics []kmsg.FetchResponseTopic
@@ -332,7 +333,7 @@ func TestFetchResponseGolden(t *testing.T) {
 	}
 }
 
-// onePartition is a fetch of one partition.
+// onePartition returns the body of a Fetch request for one partition.
 func onePartition(version int16) []byte {
 	request := kmsg.NewPtrFetchRequest()
 	request.Version, request.MaxWaitMillis, request.MinBytes = version, 500, 1

@@ -8,48 +8,44 @@ import (
 	"odradek/core/assert"
 )
 
-// ErrUnknownKey is returned for an API that is not served. The connection is
-// closed: an answer in a layout the client does not expect would only confuse
-// it.
+// ErrUnknownKey is returned for an unsupported API. The connection is closed, because the broker
+// cannot encode a response that the client would understand.
 var ErrUnknownKey = errors.New("unknown API key")
 
-// ErrUnsupportedVersion is returned for a version that is not served. The
-// connection is closed, except for ApiVersions: see ParseRequestHeader.
+// ErrUnsupportedVersion is returned for an unsupported API version. The connection is closed,
+// except for ApiVersions; see ParseRequestHeader.
 var ErrUnsupportedVersion = errors.New("unsupported API version")
 
-// lengthBytes is the size of the length in front of every frame.
+// lengthBytes is the size of a frame's length prefix.
 const lengthBytes = 4
 
-// frameBytesMax is how many bytes of a frame may be in memory. Their length would fit up to
-// 2 GiB, but whoever sends them copies them.
+// frameBytesMax limits the in-memory part of a frame. The length field allows 2 GiB, but sending
+// the frame copies these bytes.
 const frameBytesMax = 1 << 30
 
-// RequestHeader is what every request starts with.
+// RequestHeader is the header of a request.
 type RequestHeader struct {
-	// Key and Version say how the body is to be read.
+	// Key and Version identify the API and its version.
 	Key, Version int16
-	// CorrelationID is the client's own number of the request; the response
-	// repeats it.
+	// CorrelationID is chosen by the client and echoed in the response.
 	CorrelationID int32
-	// ClientID is the client's name of itself, which may alias the frame; nil for null.
+	// ClientID is the client's client.id, or nil for null. It may alias the frame.
 	ClientID []byte
 }
 
-// ParseRequestHeader cuts the header off a frame (which comes without its
-// length) and returns the body.
+// ParseRequestHeader parses the header of a frame without its length prefix, and returns the body.
 //
 //	 0       2           4               8                 10
 //	+-------+-----------+---------------+-----------------+----------+--------+
 //	| key   | version   | correlationID | client_id length| client_id| [tags] |
 //	+-------+-----------+---------------+-----------------+----------+--------+
 //
-// The client id stays a classic string in flexible versions too (KIP-482), so
-// that a broker can read the header of an ApiVersions it does not know.
+// The client ID is a classic string even in flexible versions (KIP-482), so that a broker can parse
+// the header of an unknown ApiVersions version.
 //
-// With ErrUnknownKey and ErrUnsupportedVersion the header is filled as far as
-// it could be read. An ApiVersions request of an unknown version has its whole
-// header filled, and is to be answered in version 0 with UNSUPPORTED_VERSION;
-// for all else the connection is closed.
+// On ErrUnknownKey and ErrUnsupportedVersion, h holds the fields read so far and the caller must
+// close the connection. The exception is an unknown ApiVersions version: h is complete, and the
+// caller must respond with UNSUPPORTED_VERSION in version 0.
 func ParseRequestHeader(frame []byte) (h RequestHeader, body []byte, err error) {
 	r := reader{data: frame}
 	h.Key = r.int16()
@@ -79,9 +75,8 @@ func ParseRequestHeader(frame []byte) (h RequestHeader, body []byte, err error) 
 	return h, frame[r.at:], nil
 }
 
-// AppendResponseHeader appends what every response starts with: the request's
-// correlation id and, in flexible versions, an empty set of tags. ApiVersions
-// never has tags here, whatever its version (KIP-511).
+// AppendResponseHeader appends the correlation ID and, in flexible versions, empty tagged fields.
+// The ApiVersions header never has tagged fields (KIP-511).
 func AppendResponseHeader(dst []byte, key, version int16, correlationID int32) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(correlationID))
 	api := lookup(key)
@@ -91,13 +86,13 @@ func AppendResponseHeader(dst []byte, key, version int16, correlationID int32) [
 	return dst
 }
 
-// BeginFrame appends room for a frame's length. The frame starts where dst
-// ended; EndFrame wants that position.
+// BeginFrame appends a placeholder for a frame's length. Pass the previous len(dst) to EndFrame as
+// start.
 func BeginFrame(dst []byte) []byte { return append(dst, 0, 0, 0, 0) }
 
-// EndFrame fills in the length of the frame that starts at dst[start] and ends
-// with dst. splicedBytes more are part of it but not in dst: the records that
-// leave from files. A frame that is too long to be sent has the length -1: see TooLong.
+// EndFrame fills in the length of the frame dst[start:]. splicedBytes is the size of the records
+// that belong to the frame but are sent from files. A frame that is too long to send gets length
+// -1; see TooLong.
 func EndFrame(dst []byte, start int, splicedBytes int64) {
 	length := int64(len(dst)-start-lengthBytes) + splicedBytes
 	assert.That(length >= 0, "the frame length is not negative")
@@ -107,5 +102,5 @@ func EndFrame(dst []byte, start int, splicedBytes int64) {
 	binary.BigEndian.PutUint32(dst[start:], uint32(length))
 }
 
-// TooLong reports whether EndFrame found the frame that begins here too long to be sent.
+// TooLong reports whether EndFrame marked frame as too long to send.
 func TooLong(frame []byte) bool { return len(frame) > 0 && frame[0]&0x80 != 0 }

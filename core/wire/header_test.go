@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// unhex reads bytes written in groups, for golden frames.
+// unhex decodes hex digits, ignoring whitespace.
 func unhex(t testing.TB, text string) []byte {
 	t.Helper()
 	raw, err := hex.DecodeString(strings.Join(strings.Fields(text), ""))
@@ -95,7 +95,7 @@ func TestResponseHeaderGolden(t *testing.T) {
 	}
 }
 
-// Our parser reads what kmsg's formatter writes, for every API and version.
+// ParseRequestHeader parses the headers that kmsg writes, for every API and version.
 func TestHeaderAgainstKmsg(t *testing.T) {
 	named := kmsg.NewRequestFormatter(kmsg.FormatterClientID("a client"))
 	anonymous := kmsg.NewRequestFormatter()
@@ -130,10 +130,10 @@ func TestFrameLength(t *testing.T) {
 	}
 }
 
-// A frame that does not fit is an answer's fault, not the broker's end.
+// An oversized frame is marked as too long, and does not crash the broker.
 func TestFrameTooLong(t *testing.T) {
-	const most = math.MaxInt32 - int64(len("body"))
-	for spliced, want := range map[int64]bool{0: false, most: false, most + 1: true, 1 << 40: true} {
+	const limit = math.MaxInt32 - int64(len("body"))
+	for spliced, want := range map[int64]bool{0: false, limit: false, limit + 1: true, 1 << 40: true} {
 		dst := append(BeginFrame(nil), "body"...)
 		if EndFrame(dst, 0, spliced); TooLong(dst) != want {
 			t.Errorf("%d bytes more: %x", spliced, dst)

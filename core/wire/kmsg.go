@@ -8,17 +8,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ParseKmsg decodes a request of any API in the table but Produce and Fetch,
-// which have their own parsers. Nothing in the result aliases body, and every string
-// is UTF-8: see DecodeText. Bytes behind the request are ignored, as Kafka does.
+// ParseKmsg decodes a request of any supported API except Produce and Fetch, which have their own
+// parsers. The result does not alias body, and its strings are valid UTF-8 (see DecodeText). Like
+// Kafka, it ignores trailing bytes.
 //
-// Errors: ErrMalformed, ErrTooLarge; the
-// connection is closed for each.
+// On ErrMalformed or ErrTooLarge the caller closes the connection.
 func ParseKmsg(key, version int16, body []byte) (kmsg.Request, error) {
 	return ParseKmsgWithin(key, version, body, KmsgElementsMax)
 }
 
-// ParseKmsgWithin is ParseKmsg for a request that may have only so many array elements.
+// ParseKmsgWithin is like ParseKmsg, but with the given limit on array elements.
 func ParseKmsgWithin(key, version int16, body []byte, elements int) (kmsg.Request, error) {
 	api := lookup(key)
 	assert.That(api.Serves(version), "the request version is supported")
@@ -34,8 +33,8 @@ func ParseKmsgWithin(key, version int16, body []byte, elements int) (kmsg.Reques
 	return request, nil
 }
 
-// EmptyRequest makes a request with nothing but defaults, in no version yet, of an API that
-// ParseKmsg knows; nil for any other.
+// EmptyRequest returns a request with default values and no version set, or nil if ParseKmsg does
+// not support the API.
 func EmptyRequest(key int16) kmsg.Request {
 	if key < 0 || int(key) >= len(requests) || requests[key] == nil {
 		return nil
@@ -45,8 +44,8 @@ func EmptyRequest(key int16) kmsg.Request {
 	return request
 }
 
-// readKmsg turns a panic of the decoder into an error: none is known, but a
-// client must not be able to find one that stops the broker.
+// readKmsg decodes a request and converts a panic into an error. No such panic is known, but a
+// client must never be able to crash the broker.
 func readKmsg(request kmsg.Request, body []byte) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -56,10 +55,9 @@ func readKmsg(request kmsg.Request, body []byte) (err error) {
 	return request.ReadFrom(body)
 }
 
-// AppendKmsgResponse appends a whole frame: length, header and the response in
-// the version that was asked. Strings must be short enough for their version's
-// length field, 32,767 bytes in those that are not flexible: kmsg does not check,
-// so whoever quotes a client in a message has to cut the quotation.
+// AppendKmsgResponse appends a complete response frame in the given version. kmsg does not check
+// that strings fit their length field (32,767 bytes in non-flexible versions), so callers must
+// truncate client input that they quote in a message.
 func AppendKmsgResponse(
 	dst []byte, response kmsg.Response, version int16, correlationID int32,
 ) []byte {

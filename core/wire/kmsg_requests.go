@@ -2,9 +2,8 @@ package wire
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// requests makes an empty request of key k at index k. kmsg.RequestForKey does the
-// same for every API there is, and whoever calls it has the code of all of them in
-// the binary: more than a megabyte for requests that this broker refuses.
+// requests holds a request constructor for each API key. It replaces kmsg.RequestForKey, which
+// would link in more than 1 MB of code for unsupported APIs.
 //
 //tidy:allow package-variable a read-only table
 var requests = [...]func() kmsg.Request{
@@ -97,7 +96,7 @@ var requests = [...]func() kmsg.Request{
 	KeyDeleteShareGroupOffsets:      empty[kmsg.DeleteShareGroupOffsetsRequest],
 }
 
-// empty makes a request without its defaults: reading one sets them.
+// empty returns a zero request. Decoding sets the defaults.
 func empty[T any, R interface {
 	*T
 	kmsg.Request

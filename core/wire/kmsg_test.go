@@ -32,10 +32,9 @@ func forShaped(t *testing.T, body func(t *testing.T, api API, version int16)) {
 	}
 }
 
-// What kmsg writes, the shape walks over to the last byte, and ParseKmsg reads
-// back the same but for its strings, which are UTF-8 then; a byte less is never
-// enough, a byte more is left alone.
-func TestParseKmsgReadsWhatKmsgWrites(t *testing.T) {
+// The shape consumes exactly the bytes that kmsg writes, and ParseKmsg decodes the same request,
+// with strings converted to valid UTF-8. A truncated body fails, and a trailing byte is ignored.
+func TestParseKmsgRoundTrip(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	forShaped(t, func(t *testing.T, api API, version int16) {
 		rapid.Check(t, func(t *rapid.T) {
@@ -43,7 +42,7 @@ func TestParseKmsgReadsWhatKmsgWrites(t *testing.T) {
 			request.SetVersion(version)
 			fillRandom(t, request)
 			if snapshot, ok := request.(*kmsg.FetchSnapshotRequest); ok {
-				snapshot.ClusterID = nil // in a tag, which is left as it came
+				snapshot.ClusterID = nil // strings in tagged fields are not converted
 			}
 			body := request.AppendTo(nil)
 			walked, err := shapes[api.Key].walk(version, api.Flexible(version), body, KmsgElementsMax)
@@ -71,7 +70,7 @@ func TestParseKmsgReadsWhatKmsgWrites(t *testing.T) {
 	})
 }
 
-// Responses of all other APIs go through kmsg both ways; ours is the frame.
+// kmsg encodes the response body, so this tests only the framing.
 func TestAppendKmsgResponse(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	forShaped(t, func(t *testing.T, api API, version int16) {
@@ -96,7 +95,7 @@ func TestAppendKmsgResponse(t *testing.T) {
 	})
 }
 
-func TestParseKmsgRefuses(t *testing.T) {
+func TestParseKmsgRejectsMalformed(t *testing.T) {
 	cases := []struct {
 		name         string
 		key, version int16
@@ -145,12 +144,11 @@ func TestParseKmsgLimitsEntries(t *testing.T) {
 	}
 }
 
-// kmsgBytesPerElement bounds what kmsg allocates for one array element,
-// measured over all APIs; its largest is a filter of DeleteAcls.
+// kmsgBytesPerElement bounds kmsg's allocation per array element in any API. The largest element is
+// a DeleteAcls filter.
 const kmsgBytesPerElement = 100
 
-// A hostile request is one with as many and as small elements as it may have.
-// What kmsg allocates for it must stay a fixed amount.
+// kmsg's allocations stay bounded for a request with the maximum number of minimal elements.
 func TestKmsgAllocatesLittle(t *testing.T) {
 	worst := 0.0
 	for _, api := range suite.Sample(slices.Concat(Table(), PeerTable()), 8) {
@@ -175,8 +173,8 @@ func TestKmsgAllocatesLittle(t *testing.T) {
 		worst, worst*KmsgElementsMax/(1<<20))
 }
 
-// hostile writes a request whose first outermost array has as many elements as
-// may be, each as small as may be, all else empty.
+// hostile encodes a request whose first top-level array has KmsgElementsMax minimal elements. All
+// other fields are empty.
 func hostile(fields shape, version int16, flexible bool) []byte {
 	var body []byte
 	remaining := KmsgElementsMax

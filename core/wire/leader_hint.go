@@ -6,16 +6,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// CurrentLeader tells a client that came to the wrong broker who leads the
-// partition, so that it need not ask for metadata first. Source: KIP-951.
+// CurrentLeader identifies a partition's leader, which saves a Metadata request for a client that
+// contacted the wrong broker (KIP-951).
 type CurrentLeader struct {
-	// LeaderID is kafka.NoBroker when there is nothing to tell.
+	// LeaderID is kafka.NoBroker if there is no hint.
 	LeaderID kafka.BrokerID
 	// LeaderEpoch is the leader's epoch.
 	LeaderEpoch kafka.LeaderEpoch
 }
 
-// noLeader is the hint that is not sent.
+// noLeader returns an unset hint, which is not encoded.
 func noLeader() CurrentLeader { return CurrentLeader{kafka.NoBroker, kafka.NoLeaderEpoch} }
 
 // currentLeaderBytes is the size of the tagged struct, with its own empty tags.
@@ -31,7 +31,7 @@ func (c CurrentLeader) appendTo(dst []byte, tag byte) []byte {
 	return append(dst, 0)
 }
 
-// NodeEndpoint says where the broker of a CurrentLeader listens.
+// NodeEndpoint is the address of a broker named in a CurrentLeader.
 type NodeEndpoint struct {
 	NodeID kafka.BrokerID
 	Host   string
@@ -40,13 +40,13 @@ type NodeEndpoint struct {
 	Rack string
 }
 
-// appendEndpointTags appends the tags that end a Produce or Fetch response: the
-// endpoints, if there are any and the version knows them.
+// appendEndpointTags appends the tags that end a Produce or Fetch response: the endpoints, if there
+// are any and the version supports them.
 //
 //	count:uvarint [ 0:uvarint size:uvarint array of
 //	                (node_id:int32 host:text port:int32 rack:nullable text tags) ]
-func appendEndpointTags(dst []byte, known bool, endpoints []NodeEndpoint) []byte {
-	if !known || len(endpoints) == 0 {
+func appendEndpointTags(dst []byte, supported bool, endpoints []NodeEndpoint) []byte {
+	if !supported || len(endpoints) == 0 {
 		return append(dst, 0)
 	}
 	size := uvarintBytes(uint32(len(endpoints) + 1))
@@ -67,7 +67,7 @@ func appendEndpointTags(dst []byte, known bool, endpoints []NodeEndpoint) []byte
 	return dst
 }
 
-// bytes is the endpoint's size on the wire.
+// bytes returns the endpoint's encoded size.
 func (e *NodeEndpoint) bytes() int {
 	rack := 1
 	if e.Rack != "" {
@@ -76,5 +76,5 @@ func (e *NodeEndpoint) bytes() int {
 	return 4 + uvarintBytes(uint32(len(e.Host)+1)) + len(e.Host) + 4 + rack + 1
 }
 
-// uvarintBytes is how many bytes appendUvarint takes.
+// uvarintBytes returns the number of bytes that appendUvarint writes for value.
 func uvarintBytes(value uint32) int { return (bits.Len32(value|1) + 6) / 7 }

@@ -6,12 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// ParseOffsetCommit reads the body of an OffsetCommit into a request, over what it held
-// before. A client commits the same partitions of the same topics all the time: their
-// lists are used again, and so is every string that says what it said the last time, so
-// that it costs no allocation. Nothing in the result aliases body, and every string is
-// UTF-8: see DecodeText. Decoded metadata may be longer than TextBytesMax: whoever checks
-// its length answers with an error code, as Kafka does.
+// ParseOffsetCommit decodes an OffsetCommit request body into q, overwriting its contents. A client
+// commits the same partitions repeatedly, so q's slices and unchanged strings are reused to avoid
+// allocations. The result does not alias body, and its strings are valid UTF-8 (see DecodeText).
+// Decoded metadata may exceed TextBytesMax; as in Kafka, the coordinator rejects that with an error
+// code.
 //
 //	group: text   generation: int32   member_id: text
 //	instance_id: nullable text           v7+
@@ -25,19 +24,18 @@ import (
 //	    [tags]
 //	[tags]                               compact and tagged from v8
 //
-// After an error the request must not be looked at. Errors: ErrMalformed,
-// ErrTooLarge.
+// On ErrMalformed or ErrTooLarge the contents of q are undefined.
 func ParseOffsetCommit(q *kmsg.OffsetCommitRequest, version int16, body []byte) error {
 	api := lookup(KeyOffsetCommit)
 	assert.That(api.Serves(version), "the request version is supported")
 	flexible := api.Flexible(version)
 	in := reader{data: body}
 	q.Version, q.RetentionTimeMillis = version, -1
-	renew(&q.Group, in.text(flexible))
+	setString(&q.Group, in.text(flexible))
 	q.Generation = in.int32()
-	renew(&q.MemberID, in.text(flexible))
+	setString(&q.MemberID, in.text(flexible))
 	if version >= 7 {
-		renewNullable(&q.InstanceID, in.nullableText(flexible))
+		setNullable(&q.InstanceID, in.nullableText(flexible))
 	} else {
 		q.InstanceID = nil
 	}
@@ -64,7 +62,7 @@ func ParseOffsetCommit(q *kmsg.OffsetCommitRequest, version int16, body []byte) 
 	return nil
 }
 
-// The fewest bytes that an entry takes on the wire.
+// Minimum encoded sizes of the entries.
 const (
 	commitTopicBytesMin     = 3  // empty name, no partitions, no tags, compact
 	commitPartitionBytesMin = 14 // index, offset, null metadata, classic or compact with tags
@@ -72,7 +70,7 @@ const (
 
 func parseCommitTopic(in *reader, t *kmsg.OffsetCommitRequestTopic, version int16, flexible bool) {
 	name, id := in.topic(version >= 10, flexible)
-	renew(&t.Topic, name)
+	setString(&t.Topic, name)
 	t.TopicID = id
 	count := in.count(flexible, commitPartitionBytesMin)
 	t.Partitions = reuse(t.Partitions, min(count, KmsgElementsMax+1))
@@ -83,7 +81,7 @@ func parseCommitTopic(in *reader, t *kmsg.OffsetCommitRequestTopic, version int1
 		if version >= 6 {
 			p.LeaderEpoch = in.int32()
 		}
-		renewNullable(&p.Metadata, decodeText(in.nullable(in.textLength(flexible))))
+		setNullable(&p.Metadata, decodeText(in.nullable(in.textLength(flexible))))
 		if flexible {
 			in.skipTags()
 		}
@@ -93,26 +91,26 @@ func parseCommitTopic(in *reader, t *kmsg.OffsetCommitRequestTopic, version int1
 	}
 }
 
-// renew makes a string say what text says.
-func renew(value *string, text []byte) {
+// setString sets *value to text, allocating only if they differ.
+func setString(value *string, text []byte) {
 	if *value != string(text) {
 		*value = string(text)
 	}
 }
 
-// renewNullable is renew for a string that may be null, as text is then nil. What the old
-// pointer led to is never changed.
-func renewNullable(value **string, text []byte) {
+// setNullable is like setString for a nullable string; nil text means null. It never modifies the
+// string that the old pointer refers to.
+func setNullable(value **string, text []byte) {
 	switch {
 	case text == nil:
 		*value = nil
 	case *value == nil || **value != string(text):
-		made := string(text)
-		*value = &made
+		copied := string(text)
+		*value = &copied
 	}
 }
 
-// reuse gives a list of count elements, which hold what they held before.
+// reuse returns a slice of count elements, which may hold their previous values.
 func reuse[T any](list []T, count int) []T {
 	if count > cap(list) || cap(list) > entriesKept {
 		return make([]T, count)

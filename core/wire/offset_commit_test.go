@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What is read over an old request is what kmsg reads into a new one, and leaves what was
-// taken out of the old one as it was.
+// Parsing into a reused request gives the same result as kmsg, and does not modify strings that
+// were retained from the previous request.
 func TestParseOffsetCommitAgainstKmsg(t *testing.T) {
 	api, _ := Lookup(KeyOffsetCommit)
 	request := kmsg.NewPtrOffsetCommitRequest()
@@ -46,8 +46,8 @@ func TestParseOffsetCommitAgainstKmsg(t *testing.T) {
 	}
 }
 
-func TestParseOffsetCommitRefuses(t *testing.T) {
-	crowded := func(topics int, then string) []byte {
+func TestParseOffsetCommitRejectsMalformed(t *testing.T) {
+	withTopics := func(topics int, then string) []byte {
 		body := append(unhex(t, "01 ffffffff 01 00"), appendUvarint(nil, uint32(topics+1))...)
 		return append(body, then...)
 	}
@@ -61,9 +61,9 @@ func TestParseOffsetCommitRefuses(t *testing.T) {
 		{"null topics", 9, unhex(t, "01 ffffffff 01 00 00 00"), ErrMalformed},
 		{"2 GiB of topics", 7, unhex(t, "0000 ffffffff 0000 ffff 7fffffff 0000"), ErrMalformed},
 		{"too many topics", 9,
-			crowded(KmsgElementsMax+1, strings.Repeat("\x01\x01\x00", KmsgElementsMax+1)+"\x00"),
+			withTopics(KmsgElementsMax+1, strings.Repeat("\x01\x01\x00", KmsgElementsMax+1)+"\x00"),
 			ErrTooLarge},
-		{"too many partitions", 9, append(append(crowded(1, "\x01"),
+		{"too many partitions", 9, append(append(withTopics(1, "\x01"),
 			appendUvarint(nil, KmsgElementsMax+2)...), make([]byte, 18*(KmsgElementsMax+1)+2)...),
 			ErrTooLarge},
 	} {
@@ -74,7 +74,7 @@ func TestParseOffsetCommitRefuses(t *testing.T) {
 	}
 }
 
-// oneCommit is a request of one offset of one partition.
+// oneCommit returns the body of a request that commits one offset.
 func oneCommit(version int16) []byte {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group, q.MemberID = version, "readers", "reader-1"

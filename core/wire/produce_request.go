@@ -5,9 +5,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// ProduceRequest appends batches to partitions. One value is reused for many
-// requests: Parse resets it, and allocates only when a request has more entries
-// than any before it. Names and records alias the frame.
+// ProduceRequest is a parsed Produce request. It is reusable: Parse resets it, and allocates only
+// if a request has more entries than earlier ones. Names and records alias the frame.
 //
 //	transactional_id: nullable text      v3+
 //	acks: int16      timeout_ms: int32
@@ -19,10 +18,10 @@ import (
 type ProduceRequest struct {
 	// TransactionalID is nil for a producer without transactions.
 	TransactionalID []byte
-	// Acks is 0 for no answer, 1 for the leader's log, -1 for all of the isr.
-	// Any other value is the caller's to refuse.
+	// Acks is 0 for no response, 1 to wait for the leader, or -1 to wait for the whole ISR. The caller
+	// must reject other values.
 	Acks int16
-	// TimeoutMillis is how long the client waits for acks -1.
+	// TimeoutMillis is the maximum time to wait for replication with acks=-1.
 	TimeoutMillis int32
 	Topics        []ProduceTopic
 
@@ -31,11 +30,11 @@ type ProduceRequest struct {
 
 // ProduceTopic is one topic of a ProduceRequest.
 type ProduceTopic struct {
-	// Name is nil from v13 on, TopicID zero before.
+	// Name is set up to v12, and TopicID from v13.
 	Name    []byte
 	TopicID kafka.TopicID
-	// First counts the partitions of the topics before this one: partition j is
-	// entry First+j of the request, and of a response filled in its order.
+	// First is the number of partitions in the preceding topics. Partition j is entry First+j of the
+	// request, and of a response built in the same order.
 	First      int
 	Partitions []ProducePartition
 }
@@ -43,26 +42,24 @@ type ProduceTopic struct {
 // ProducePartition is one partition of a ProduceTopic.
 type ProducePartition struct {
 	Partition kafka.Partition
-	// Records is what should be one batch, nil for null.
+	// Records holds the unvalidated batch, or nil for null.
 	Records []byte
 }
 
-// The fewest bytes that an entry takes on the wire.
+// Minimum encoded sizes of the entries.
 const (
 	produceTopicBytesMin     = 3 // empty name, no partitions, no tags, compact
 	producePartitionBytesMin = 6 // index, null records, no tags, compact
 )
 
-// Reset forgets the request: it keeps no frame alive, and no memory beyond what
-// is worth keeping. Parse does not need it.
+// Reset drops all references to the frame and releases oversized slices. It need not be called
+// before Parse.
 func (r *ProduceRequest) Reset() {
 	*r = ProduceRequest{Topics: recycle(r.Topics), partitions: recycle(r.partitions)}
 }
 
-// Parse reads the body of a request of versions 3 to 13. Bytes behind it are
-// ignored, as Kafka does. After an error the request has no topics.
-//
-// Errors: ErrMalformed, ErrTooLarge.
+// Parse decodes a request body of version 3 to 13. Like Kafka, it ignores trailing bytes. On
+// ErrMalformed or ErrTooLarge the request is left without topics.
 func (r *ProduceRequest) Parse(version int16, body []byte) error {
 	r.Topics, r.partitions = rewind(r.Topics), rewind(r.partitions)
 	assert.That(lookup(KeyProduce).Serves(version), "the request version is supported")

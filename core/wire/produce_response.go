@@ -5,9 +5,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// ProduceResponse answers a ProduceRequest. One value is reused: Reset, then
-// AddTopic and AddPartition in the order of the request, then fill Partitions
-// in any order, then AppendFrame.
+// ProduceResponse encodes a Produce response. It is reusable: call Reset, then AddTopic and
+// AddPartition in request order, fill in Partitions in any order, and call AppendFrame.
 //
 //	topics: array of
 //	    name: text (v3-12) or topic_id: uuid (v13+)
@@ -23,10 +22,10 @@ import (
 //	[tags: 0 node_endpoints, v10+]           compact and tagged from v9
 type ProduceResponse struct {
 	Topics []ProduceResponseTopic
-	// Partitions holds the partitions of all topics, one after the other.
+	// Partitions holds the partitions of all topics, in order.
 	Partitions     []ProduceResponsePartition
 	ThrottleMillis int32
-	// NodeEndpoints are those of the leaders named in the partitions.
+	// NodeEndpoints holds the endpoints of the leaders in the partitions' CurrentLeader.
 	NodeEndpoints []NodeEndpoint
 }
 
@@ -34,44 +33,44 @@ type ProduceResponse struct {
 type ProduceResponseTopic struct {
 	Name    []byte
 	TopicID kafka.TopicID
-	// Partitions is how many of the response's partitions are the topic's.
+	// Partitions is the number of entries in ProduceResponse.Partitions that belong to the topic.
 	Partitions int
 }
 
-// ProduceResponsePartition is what became of one batch.
+// ProduceResponsePartition is the result for one partition.
 type ProduceResponsePartition struct {
 	Partition kafka.Partition
 	Error     kafka.ErrorCode
 	// BaseOffset is the first record's offset, kafka.NoOffset after an error.
 	BaseOffset kafka.Offset
-	// LogAppendTime is kafka.NoTimestamp unless the topic has log append time.
+	// LogAppendTime is kafka.NoTimestamp unless the topic uses LogAppendTime.
 	LogAppendTime  kafka.Timestamp
 	LogStartOffset kafka.Offset
-	// RecordErrors name the records at fault (KIP-467).
+	// RecordErrors lists the invalid records (KIP-467).
 	RecordErrors []RecordError
 	// ErrorMessage explains Error; empty for none.
 	ErrorMessage  string
 	CurrentLeader CurrentLeader
 }
 
-// RecordError says what is wrong with one record of a refused batch.
+// RecordError describes an invalid record in a rejected batch.
 type RecordError struct {
-	// Index counts the batch's records from 0.
+	// Index is the record's zero-based index in its batch.
 	Index int32
-	// Message explains the fault; empty for none.
+	// Message describes the error. It may be empty.
 	Message string
 }
 
-// Reset forgets the response: it keeps no frame alive, and no memory beyond what
-// is worth keeping.
+// Reset empties the response, drops all references to the request frame and releases oversized
+// slices.
 func (r *ProduceResponse) Reset() {
 	r.Topics, r.Partitions = recycle(r.Topics), recycle(r.Partitions)
 	r.NodeEndpoints = recycle(r.NodeEndpoints)
 	r.ThrottleMillis = 0
 }
 
-// AddTopic appends a topic; the partitions added next are its own. name must
-// stay valid until the response is encoded.
+// AddTopic appends a topic, to which later calls to AddPartition apply. name must stay valid until
+// the response is encoded.
 func (r *ProduceResponse) AddTopic(name []byte, id kafka.TopicID) {
 	r.Topics = append(r.Topics, ProduceResponseTopic{})
 	topic := &r.Topics[len(r.Topics)-1]
@@ -90,7 +89,7 @@ func (r *ProduceResponse) AddPartition(partition kafka.Partition) *ProduceRespon
 	return p
 }
 
-// Fail makes the answer that of a partition where nothing was appended.
+// Fail sets the error code and resets the other result fields to mean that nothing was appended.
 func (p *ProduceResponsePartition) Fail(code kafka.ErrorCode) {
 	p.Error = code
 	p.BaseOffset, p.LogAppendTime = kafka.NoOffset, kafka.NoTimestamp

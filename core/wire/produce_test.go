@@ -16,7 +16,7 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// produceAsKmsg says in kmsg's words what we parsed.
+// produceAsKmsg converts a parsed request to kmsg's type.
 func produceAsKmsg(r *ProduceRequest, version int16) *kmsg.ProduceRequest {
 	out := kmsg.NewPtrProduceRequest()
 	out.Version = version
@@ -42,8 +42,8 @@ func stringOrNil(text []byte) *string {
 	return kmsg.StringPtr(string(text))
 }
 
-// asKmsg compares what we read with what kmsg read: but for tags that nobody
-// knows, and for empty lists, all must be equal.
+// asKmsg returns options for comparing with kmsg's result. They ignore unknown tags, and treat nil
+// and empty lists as equal.
 func asKmsg() cmp.Options {
 	emptyLists := func(value any) bool {
 		_, isBytes := value.([]byte)
@@ -98,7 +98,7 @@ func TestParseProduceAgainstKmsg(t *testing.T) {
 	}
 }
 
-// produceFromKmsg makes our response of kmsg's.
+// produceFromKmsg converts a kmsg response into out.
 func produceFromKmsg(in *kmsg.ProduceResponse, out *ProduceResponse) {
 	out.Reset()
 	out.ThrottleMillis = in.ThrottleMillis
@@ -132,7 +132,7 @@ func textOrEmpty(text *string) string {
 	return *text
 }
 
-// nullIfEmpty makes empty and null the same: our responses only have null.
+// nullIfEmpty replaces an empty string with null, as this package's encoders do.
 func nullIfEmpty(text **string) {
 	if *text != nil && **text == "" {
 		*text = nil
@@ -179,8 +179,7 @@ func TestProduceResponseAgainstKmsg(t *testing.T) {
 	}
 }
 
-// withoutLeaderHints removes what versions before 10 do not have; kmsg would
-// send it.
+// withoutLeaderHints removes the fields added in v10, which kmsg would also send in v9.
 func withoutLeaderHints(response *kmsg.ProduceResponse) {
 	response.Brokers = nil
 	for i := range response.Topics {
@@ -192,7 +191,7 @@ func withoutLeaderHints(response *kmsg.ProduceResponse) {
 
 func reader32(data []byte) int32 { r := reader{data: data}; return r.int32() }
 
-func TestProduceRefuses(t *testing.T) {
+func TestProduceRejectsMalformed(t *testing.T) {
 	cases := []struct {
 		name    string
 		version int16
@@ -216,8 +215,8 @@ func TestProduceRefuses(t *testing.T) {
 	}
 }
 
-// crowd writes a request of count topics, all empty, after a prefix.
-func crowd(prefix []byte, count int) []byte {
+// withEmptyTopics returns prefix followed by count empty topics.
+func withEmptyTopics(prefix []byte, count int) []byte {
 	body := appendUvarint(prefix, uint32(count+1))
 	for range count {
 		body = append(body, 1, 1, 0)
@@ -225,7 +224,7 @@ func crowd(prefix []byte, count int) []byte {
 	return append(body, 0)
 }
 
-func TestLongMessageIsCutInClassicVersions(t *testing.T) {
+func TestLongMessageIsTruncatedInClassicVersions(t *testing.T) {
 	response := new(ProduceResponse)
 	response.AddTopic([]byte("t"), kafka.TopicID{})
 	response.AddPartition(0).ErrorMessage = strings.Repeat("x", 40000)
@@ -241,13 +240,13 @@ func TestLongMessageIsCutInClassicVersions(t *testing.T) {
 	}
 }
 
-func TestProduceLimitsEntriesAndGivesMemoryBack(t *testing.T) {
+func TestProduceLimitsEntriesAndReleasesMemory(t *testing.T) {
 	prefix := unhex(t, "00 0001 00000001")
 	r := new(ProduceRequest)
-	if err := r.Parse(9, crowd(prefix, RequestEntriesMax)); err != nil {
+	if err := r.Parse(9, withEmptyTopics(prefix, RequestEntriesMax)); err != nil {
 		t.Fatalf("as many as may be: %v", err)
 	}
-	if err := r.Parse(9, crowd(prefix, RequestEntriesMax+1)); !errors.Is(err, ErrTooLarge) {
+	if err := r.Parse(9, withEmptyTopics(prefix, RequestEntriesMax+1)); !errors.Is(err, ErrTooLarge) {
 		t.Fatalf("one more: %v", err)
 	}
 	partitions := append(prefix[:len(prefix):len(prefix)], 2, 1)
@@ -256,14 +255,13 @@ func TestProduceLimitsEntriesAndGivesMemoryBack(t *testing.T) {
 	if err := r.Parse(9, partitions); !errors.Is(err, ErrTooLarge) {
 		t.Fatalf("a topic and as many partitions as may be: %v", err)
 	}
-	if err := r.Parse(9, crowd(prefix, 1)); err != nil || cap(r.Topics) > entriesKept {
+	if err := r.Parse(9, withEmptyTopics(prefix, 1)); err != nil || cap(r.Topics) > entriesKept {
 		t.Fatalf("%v, capacity for %d topics is kept", err, cap(r.Topics))
 	}
 }
 
-// Partitions that were parsed must not move or change when later topics need
-// more room than there is.
-func TestPartitionsStayWhenRoomGrows(t *testing.T) {
+// Partitions that are already parsed stay intact when later topics outgrow the shared slice.
+func TestPartitionsSurviveSliceGrowth(t *testing.T) {
 	request := kmsg.NewPtrProduceRequest()
 	request.Version = 9
 	for topic := range 40 {
@@ -290,7 +288,7 @@ func TestPartitionsStayWhenRoomGrows(t *testing.T) {
 	}
 }
 
-// oneBatch is a request with one batch of 100 bytes.
+// oneBatch returns the body of a request with one 100-byte batch.
 func oneBatch(version int16) []byte {
 	request := kmsg.NewPtrProduceRequest()
 	request.Version, request.Acks, request.TimeoutMillis = version, -1, 30000
@@ -377,7 +375,7 @@ func BenchmarkProduceResponseOneBatch(b *testing.B) {
 	}
 }
 
-// Entries is how many partitions the request names, over all topics.
+// Entries returns the total number of partitions in the request.
 func (r *ProduceRequest) Entries() int {
 	if len(r.Topics) == 0 {
 		return 0

@@ -7,9 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// fillRandom sets every exported field of a kmsg struct, deep down, from the
-// drawn values; the Version stays. Slices are short, so that requests stay
-// readable when rapid has shrunk them.
+// fillRandom recursively sets every field of a kmsg struct, except Version, to a random value.
+// Slices are short, so that shrunk failures are readable.
 func fillRandom(t *rapid.T, message any) {
 	value := reflect.ValueOf(message).Elem()
 	for i := range value.NumField() {
@@ -81,8 +80,7 @@ func randomInt(t *rapid.T, bits int) int64 {
 	).Draw(t, "int")
 }
 
-// randomBytes draws bytes whose length is now and then long enough for a
-// compact length of two bytes.
+// randomBytes generates bytes that are sometimes long enough to need a 2-byte compact length.
 func randomBytes(t *rapid.T) []byte {
 	length := rapid.SampledFrom([]int{0, 1, 3, 8, 126, 127, 128, 300}).Draw(t, "size")
 	bytes := make([]byte, length)
@@ -92,7 +90,7 @@ func randomBytes(t *rapid.T) []byte {
 	return bytes
 }
 
-// randomText draws a string that now and then is not UTF-8.
+// randomText generates a string that is sometimes invalid UTF-8.
 func randomText(t *rapid.T) string {
 	text := randomBytes(t)
 	if len(text) > 0 && rapid.SampledFrom([]bool{false, false, false, true}).Draw(t, "latin1") {
@@ -101,8 +99,8 @@ func randomText(t *rapid.T) string {
 	return string(text)
 }
 
-// decodeTexts puts in place of every string of a kmsg struct, deep down, its text as we read
-// it, and returns the struct.
+// decodeTexts recursively applies decodeText to every string in a kmsg struct, and returns the
+// struct.
 func decodeTexts[T any](message T) T {
 	decodeValue(reflect.ValueOf(message))
 	return message
@@ -129,8 +127,8 @@ func decodeValue(value reflect.Value) {
 	}
 }
 
-// withoutTags removes all unknown tags from a kmsg struct, deep down: our
-// writers have no way to send any.
+// withoutTags recursively removes unknown tags from a kmsg struct, because this package's encoders
+// cannot send them.
 func withoutTags(value reflect.Value) {
 	switch value.Kind() {
 	case reflect.Struct:

@@ -7,19 +7,17 @@ import (
 	"odradek/core/kafka"
 )
 
-// ErrMalformed is returned for bytes that are not a request of the announced
-// key and version: too short, a length or count that cannot be, null where the
-// protocol forbids it. The connection is closed, as Kafka does.
+// ErrMalformed is returned for a request that does not match its API key and version: it is
+// truncated, has an invalid length or count, or has a null where none is allowed. As in Kafka, the
+// connection is closed.
 var ErrMalformed = errors.New("malformed request")
 
-// ErrTooLarge is returned for a request that is well-formed as far as it was
-// read, but has more entries than a request may have.
+// ErrTooLarge is returned for a request that exceeds a limit on the number of entries.
 var ErrTooLarge = errors.New("request has too many entries")
 
-// reader takes Kafka's primitive types off the front of a request. After the
-// first fault it is failed for good, at the end of the data, and every method
-// returns zero: callers check once, at the end. A loop over a count is safe,
-// since a count that the bytes left cannot hold is a fault itself.
+// reader decodes Kafka's primitive types. A failure is sticky: it moves to the end of the data and
+// later reads return zero, so callers check failed once at the end. Looping over the result of
+// count is safe, because count fails if the remaining bytes cannot hold the elements.
 type reader struct {
 	data   []byte
 	at     int
@@ -83,7 +81,7 @@ func (r *reader) topicID() (id kafka.TopicID) {
 	return id
 }
 
-// uvarint reads seven bits a byte, the lowest first, at most 32 bits.
+// uvarint reads an unsigned varint of at most 32 bits.
 func (r *reader) uvarint() uint32 {
 	if r.at < len(r.data) && r.data[r.at] < 0x80 {
 		value := r.data[r.at]
@@ -110,7 +108,7 @@ func (r *reader) longUvarint() uint32 {
 	return 0
 }
 
-// span takes length bytes, aliased; their capacity ends with them.
+// span returns the next length bytes without copying, with their capacity clipped.
 func (r *reader) span(length int) []byte {
 	if length < 0 || length > r.left() {
 		r.fail()
@@ -121,8 +119,7 @@ func (r *reader) span(length int) []byte {
 	return r.data[from:r.at:r.at]
 }
 
-// nullable takes length bytes, or nil for a negative length. What is not null
-// is never nil.
+// nullable is like span, but returns nil for a negative length. An empty value is non-nil.
 func (r *reader) nullable(length int) []byte {
 	if length < 0 {
 		return nil
@@ -138,9 +135,9 @@ func (r *reader) length(flexible bool) int {
 	return int(r.int32())
 }
 
-// TextBytesMax is the longest string that a request may have. A classic string cannot be
-// longer; a compact one could, but Kafka refuses it all the same: it would fit neither an
-// answer nor a record.
+// TextBytesMax is the maximum length of a string in a request. It is the limit of a classic string.
+// Kafka also applies it to compact strings, since a longer one would not fit in a response or a
+// record.
 const TextBytesMax = 1<<15 - 1
 
 // textLength reads the length of a string: -1 or less is null.
@@ -164,8 +161,8 @@ func (r *reader) nullableText(flexible bool) []byte {
 	return r.decoded(r.nullable(r.textLength(flexible)))
 }
 
-// decoded is the text of a string. One that has become longer than a string may be is a
-// fault: Kafka reads it, but can neither answer with it nor write it into a record.
+// decoded converts raw to valid UTF-8, and fails if the result exceeds TextBytesMax. Kafka accepts
+// such a string, but then cannot encode it in a response or a record.
 func (r *reader) decoded(raw []byte) []byte {
 	if isASCII(raw) {
 		return raw
@@ -178,7 +175,7 @@ func (r *reader) decoded(raw []byte) []byte {
 	return text
 }
 
-// topic reads a topic's id or, in versions before ids, its name.
+// topic reads a topic ID if byID is set, and a topic name otherwise.
 func (r *reader) topic(byID, flexible bool) (name []byte, id kafka.TopicID) {
 	if byID {
 		return nil, r.topicID()
@@ -186,8 +183,8 @@ func (r *reader) topic(byID, flexible bool) (name []byte, id kafka.TopicID) {
 	return r.text(flexible), id
 }
 
-// count reads the length of an array that must not be null, whose elements
-// take at least elementBytesMin each on the wire. Zero if it cannot be.
+// count reads the length of a non-null array whose elements take at least elementBytesMin each. It
+// fails and returns 0 if the remaining bytes cannot hold them.
 func (r *reader) count(flexible bool, elementBytesMin int) int {
 	count := r.length(flexible)
 	if count < 0 || count > r.left()/elementBytesMin {
@@ -197,7 +194,7 @@ func (r *reader) count(flexible bool, elementBytesMin int) int {
 	return count
 }
 
-// skipTags passes over tagged fields that this version does not know:
+// skipTags skips a struct's tagged fields:
 //
 //	count:uvarint (tag:uvarint size:uvarint bytes[size])*
 //
@@ -207,10 +204,10 @@ func (r *reader) skipTags() {
 		r.at++
 		return
 	}
-	r.skipSomeTags()
+	r.skipTagsSlow()
 }
 
-func (r *reader) skipSomeTags() {
+func (r *reader) skipTagsSlow() {
 	for count := r.uvarint(); count > 0 && !r.failed; count-- {
 		r.uvarint()
 		r.span(int(r.uvarint()))

@@ -37,8 +37,8 @@ func TestUvarint(t *testing.T) {
 	}
 }
 
-// A compact string may not be longer than a classic one, whatever reads it: what stands in a
-// request comes to stand in records and answers.
+// Every parser limits compact strings to the classic maximum, because request strings end up in
+// records and responses.
 func TestTextsThatAreTooLong(t *testing.T) {
 	parsers := map[string]func(text string) error{
 		"kmsg": func(text string) error {

@@ -2,20 +2,20 @@ package wire
 
 import "odradek/core/acl"
 
-// Rights is what a caller needs for requests of one API where there is an authorizer: for each type
-// of resources the operation on those that the request names, or 0. Package broker/authorize
-// applies it. Source: Kafka, KafkaApis and ControllerApis.
+// Rights lists the permissions that an API requires if an authorizer is configured: for each
+// resource type, the operation required on the resources in the request, or 0. Package
+// broker/authorize enforces them. Source: Kafka, KafkaApis and ControllerApis.
 type Rights struct {
 	Cluster, TransactionalID, Group, Topic acl.Operation
-	// Instead is an operation on the cluster that is enough by itself.
+	// Instead is a cluster operation that is sufficient on its own.
 	Instead acl.Operation
-	// Open is set if the API needs none of them.
+	// Open is set if the API requires none of these permissions.
 	Open bool
 	// Notes are the special cases, for the generated reference.
 	Notes string
 }
 
-// On is the operation that is needed on resources of a type, 0 for none.
+// On returns the operation required on a resource type, or 0 for none.
 func (r Rights) On(resource acl.ResourceType) acl.Operation {
 	switch resource {
 	case acl.Cluster:
@@ -30,8 +30,8 @@ func (r Rights) On(resource acl.ResourceType) acl.Operation {
 	return 0
 }
 
-// RightsOf returns the row of a key. It is the zero value if there is none: no such request is
-// answered then, except for super users.
+// RightsOf returns the permissions that an API requires. For an API without an entry it returns the
+// zero value, which allows only super users.
 func RightsOf(key int16) Rights {
 	if key < 0 || int(key) >= len(rights) {
 		return Rights{}
@@ -45,7 +45,7 @@ const (
 	renewer = "The caller must be the token's owner or renewer."
 )
 
-// rights holds the row of key k at index k.
+// rights is indexed by API key.
 //
 //tidy:allow package-variable a read-only table, filled at compile time
 var rights = [...]Rights{

@@ -2,23 +2,21 @@ package wire
 
 import "unicode/utf8"
 
-// A shape says how the body of a request lies on the wire, field by field, for
-// all versions at once: enough to walk over it, not to understand it. kmsg
-// decodes what the walk has passed.
+// A shape describes the wire layout of a request body for all versions, in just enough detail to
+// skip over each field. A request is checked against its shape before kmsg decodes it.
 //
-// The walk is needed because kmsg, made for clients, trusts counts in two
-// places. It counts an array's elements against the bytes left, but one byte
-// can become a struct of a hundred; and it runs through the announced number of
-// tagged fields even when the bytes have ended: five bytes keep it busy for
-// minutes.
+// The check is needed because kmsg, a client library, trusts two kinds of count. It checks array
+// lengths against the remaining bytes, but one byte can become a 100-byte struct. And it loops over
+// the declared number of tagged fields even after the input ends, so five bytes can keep it busy
+// for minutes.
 type shape []field
 
-// field is one field, of the versions from since to until, both inclusive.
+// field describes a field that exists in versions since to until, inclusive.
 type field struct {
 	kind         fieldKind
 	bytes        int
 	since, until int16
-	// nullable is for arrays; of strings kmsg knows which may be null.
+	// nullable applies to arrays and bytes. kmsg checks the nullability of strings itself.
 	nullable bool
 	of       shape
 }
@@ -28,33 +26,32 @@ type fieldKind uint8
 const (
 	// fixedField takes a fixed number of bytes.
 	fixedField fieldKind = iota
-	// textField is a string, null or not.
+	// textField is a string, which may be null.
 	textField
-	// bytesField is bytes. Where null is not allowed, kmsg takes it for empty all the same.
+	// bytesField is a byte array. kmsg would decode a forbidden null as empty, so the walker rejects
+	// it.
 	bytesField
-	// listField is an array of single values, without tags of their own.
+	// listField is an array of primitive values, which have no tags.
 	listField
 	// structsField is an array of structs, each ending with its tags.
 	structsField
-	// optionField is a byte, and unless that is -1 a struct with its tags.
+	// optionField is a nullable struct: a marker byte, then the struct unless the byte is -1.
 	optionField
 	// structField is a struct with its tags.
 	structField
 )
 
-// lastVersion is the until of a field that was never dropped.
+// lastVersion is the until value of a field that has not been removed.
 const lastVersion = 1<<15 - 1
 
-// Limits of a request that kmsg decodes. With both, what kmsg allocates is at
-// most a fixed amount beside a copy of the frame: TestKmsgAllocatesLittle
-// measures it.
+// Limits for requests that kmsg decodes. Together they bound kmsg's allocations to a constant plus
+// a copy of the frame; see TestKmsgAllocatesLittle.
 const (
-	// KmsgElementsMax is how many array elements one request may have. A
-	// topic with its partitions, a resource with its configuration keys: a
-	// quarter of a million is beyond what one broker holds.
+	// KmsgElementsMax limits the total number of array elements in a request. It exceeds the number of
+	// partitions or configuration keys that one broker holds.
 	KmsgElementsMax = 1 << 18
-	// UnknownTagsMax is how many tagged fields that no version knows one
-	// request may have; kmsg keeps each in a map. No client sends any.
+	// UnknownTagsMax limits the tagged fields in a request, because kmsg stores each unknown one in a
+	// map. Real clients send no unknown tags.
 	UnknownTagsMax = 1 << 10
 )
 
@@ -97,8 +94,8 @@ func until(version int16, f field) field {
 	return f
 }
 
-// shapes holds the shape of the requests of key k at index k. The order of the
-// fields is the protocol's; their names are in Kafka's message definitions.
+// shapes is indexed by API key. Fields are in wire order; see Kafka's message definitions for their
+// names.
 //
 //tidy:allow package-variable a read-only table
 var shapes = [...]shape{
@@ -416,28 +413,28 @@ func streamsTasks() field { return orNull(structs(text(), list(fixed(4)))) }
 
 func streamsOffsets() field { return orNull(structs(text(), fixed(4), fixed(8))) }
 
-// walker goes over one request along its shape.
+// walker checks one request against its shape.
 type walker struct {
 	reader
 	version  int16
 	flexible bool
-	// room is how many more array elements there may be.
-	room    int
-	tags    int
-	crowded bool
-	// rewritten is what becomes of data[:copied], where a string has been decoded.
+	// elementsLeft is the remaining budget of array elements.
+	elementsLeft int
+	tags         int
+	tooLarge     bool
+	// rewritten replaces data[:copied] once a string has been converted to valid UTF-8.
 	rewritten []byte
 	copied    int
 }
 
-// walk goes over a body and returns the request without what is behind it, ErrMalformed or
-// ErrTooLarge. The request is the body's own bytes, and nothing is allocated, unless a
-// string has to be decoded: see DecodeText.
+// walk checks body and returns it without trailing bytes, or returns ErrMalformed or ErrTooLarge.
+// The result aliases body, with no allocation, unless a string is not valid UTF-8; see DecodeText.
 func (s shape) walk(version int16, flexible bool, body []byte, elements int) ([]byte, error) {
-	w := walker{reader: reader{data: body}, version: version, flexible: flexible, room: elements}
+	w := walker{reader: reader{data: body}, version: version, flexible: flexible,
+		elementsLeft: elements}
 	w.object(s)
 	switch {
-	case w.crowded:
+	case w.tooLarge:
 		return nil, ErrTooLarge
 	case w.failed:
 		return nil, ErrMalformed
@@ -459,8 +456,7 @@ func (w *walker) object(fields shape) {
 	}
 }
 
-// field walks over one field. The nesting is the shape's own: input cannot
-// deepen it.
+// field walks over one field. The recursion depth is bounded by the shape, not by the input.
 func (w *walker) field(f *field) {
 	switch f.kind {
 	case fixedField:
@@ -484,7 +480,7 @@ func (w *walker) field(f *field) {
 	}
 }
 
-// text walks over a string, null or not, and decodes it if it is not UTF-8.
+// text walks over a nullable string, and rewrites it if it is not valid UTF-8.
 func (w *walker) text() {
 	from := w.at
 	raw := w.nullable(w.textLength(w.flexible))
@@ -504,8 +500,8 @@ func (w *walker) array(f *field) {
 		w.fail()
 		return
 	}
-	if w.room -= max(count, 0); w.room < 0 {
-		w.crowded = true
+	if w.elementsLeft -= max(count, 0); w.elementsLeft < 0 {
+		w.tooLarge = true
 		w.fail()
 		return
 	}
@@ -522,7 +518,7 @@ func (w *walker) unknownTags() {
 	for count := w.uvarint(); count > 0 && !w.failed; count-- {
 		w.tags++
 		if w.tags > UnknownTagsMax {
-			w.crowded = true
+			w.tooLarge = true
 			w.fail()
 			return
 		}

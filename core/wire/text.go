@@ -5,15 +5,14 @@ import (
 	"unicode/utf8"
 )
 
-// replacement is U+FFFD in UTF-8: what a decoder puts in place of bytes that it cannot read.
+// replacement is the Unicode replacement character.
 const replacement = "\uFFFD"
 
-// DecodeText gives the text of a string as Apache Kafka reads it: always UTF-8. Bytes that
-// are UTF-8 are returned as they are; of all others a decoded copy is made, in which each
-// malformed sequence is one U+FFFD. What that makes longer than TextBytesMax is cut, so that
-// the text can be answered and written into a record.
+// DecodeText converts a protocol string to valid UTF-8, as Apache Kafka does. Valid input is
+// returned as is. Otherwise the result is a copy with each malformed sequence replaced by U+FFFD.
+// It is truncated to TextBytesMax, so that it fits in a response or a record.
 //
-// Source: Java's String(byte[], UTF_8), by which Kafka reads every string of the protocol.
+// Source: Java's String(byte[], UTF_8), which Kafka uses for every protocol string.
 func DecodeText(raw []byte) []byte {
 	text := decodeText(raw)
 	if len(text) <= TextBytesMax {
@@ -26,7 +25,7 @@ func DecodeText(raw []byte) []byte {
 	return text[:end]
 }
 
-// decodeText is DecodeText of any length: the text may be three times as long as raw.
+// decodeText is DecodeText without truncation. The result may be three times as long as raw.
 func decodeText(raw []byte) []byte {
 	if isASCII(raw) || utf8.Valid(raw) {
 		return raw
@@ -45,8 +44,8 @@ func decodeText(raw []byte) []byte {
 	return text
 }
 
-// isASCII reports whether all bytes are below 0x80, as nearly every name's are. It looks at
-// eight at a time, some of them twice: a string costs a request a nanosecond or two.
+// isASCII reports whether all bytes are below 0x80, which is true of nearly every name. It uses
+// overlapping loads of up to 8 bytes, so a typical string takes 1 or 2 ns.
 func isASCII(raw []byte) bool {
 	last := len(raw) - 1
 	switch {
@@ -65,28 +64,28 @@ func isASCII(raw []byte) bool {
 	return true
 }
 
-// malformedBytes is how many of the bytes in front are replaced together. A character that
-// is cut short is one, as in Unicode's recommendation. So is a surrogate, for which that
-// has three: Java reads its three bytes first, and then refuses the character.
+// malformedBytes returns the number of leading bytes that one U+FFFD replaces. A truncated
+// character counts as one sequence, as Unicode recommends. So does an encoded surrogate, as in
+// Java, although Unicode recommends three replacements.
 func malformedBytes(raw []byte) int {
 	first, longest := raw[0], 1
 	switch {
 	case first >= 0xe0 && first <= 0xef:
 		longest = 3
 	case first >= 0xf0 && first <= 0xf4:
-		longest = 3 // with the fourth byte it would be a character
+		longest = 3 // all four bytes would form a valid character
 	}
 	if longest == 1 || len(raw) == 1 || !mayFollow(first, raw[1]) {
 		return 1
 	}
-	if len(raw) == 2 || !continues(raw[2]) {
+	if len(raw) == 2 || !isContinuation(raw[2]) {
 		return 2
 	}
 	return 3
 }
 
-// mayFollow reports whether a character of three or four bytes can begin with these two. A
-// surrogate can.
+// mayFollow reports whether a 3- or 4-byte sequence can start with these two bytes. It allows
+// surrogates.
 func mayFollow(first, second byte) bool {
 	switch first {
 	case 0xe0:
@@ -96,8 +95,8 @@ func mayFollow(first, second byte) bool {
 	case 0xf4:
 		return second >= 0x80 && second <= 0x8f
 	}
-	return continues(second)
+	return isContinuation(second)
 }
 
-// continues reports whether a byte is one of those behind a character's first.
-func continues(b byte) bool { return b&0xc0 == 0x80 }
+// isContinuation reports whether b is a UTF-8 continuation byte.
+func isContinuation(b byte) bool { return b&0xc0 == 0x80 }

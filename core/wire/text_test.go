@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The wanted texts are what Java 17 makes of the bytes.
+// The expected strings are Java 17's results.
 func TestDecodeTextAsJava(t *testing.T) {
 	const bad = "\uFFFD"
 	for _, c := range []struct{ raw, want string }{
@@ -21,7 +21,7 @@ func TestDecodeTextAsJava(t *testing.T) {
 		{"na\xefve", "na" + bad + "ve"},
 		{"\xe9\xe9", bad + bad},
 		{"\x80\xbf", bad + bad},
-		{"\xc0\x80", bad + bad}, // zero as two bytes
+		{"\xc0\x80", bad + bad}, // overlong encoding of zero
 		{"\xc2", bad},
 		{"\xc2A", bad + "A"},
 		{"\xe0\x80\x80", bad + bad + bad},
@@ -36,7 +36,7 @@ func TestDecodeTextAsJava(t *testing.T) {
 		{"\xf0\x9f\x98", bad},
 		{"\xf0\x9f\x98A", bad + "A"},
 		{"\xf0\x9fA", bad + "A"},
-		{"\xf4\x90\x80\x80", bad + bad + bad + bad}, // beyond the last character
+		{"\xf4\x90\x80\x80", bad + bad + bad + bad}, // above U+10FFFF
 		{"\xf5\x80\xff", bad + bad + bad},
 		{bad, bad},
 	} {
@@ -46,7 +46,7 @@ func TestDecodeTextAsJava(t *testing.T) {
 	}
 }
 
-func TestIsASCIILooksAtEveryByte(t *testing.T) {
+func TestIsASCIIChecksEveryByte(t *testing.T) {
 	for length := range 40 {
 		raw := bytes.Repeat([]byte{0x7f}, length)
 		if !isASCII(raw) {
@@ -72,9 +72,9 @@ func TestDecodedTextFitsARecord(t *testing.T) {
 	}
 }
 
-// Names that are three times as long as they came: those that would be written or answered
-// are refused, as Kafka cannot do either; a client id is cut, and offset metadata is the
-// coordinator's to refuse.
+// Replacement characters can triple a string's length. A name that exceeds the limit is rejected,
+// because it could not be encoded in a record or a response. A client ID is truncated, and offset
+// metadata is left for the coordinator to reject.
 func TestNamesThatDecodingMakesTooLong(t *testing.T) {
 	long := strings.Repeat("\xe9", TextBytesMax/3+1)
 	heartbeat := kmsg.NewPtrHeartbeatRequest()

@@ -1,6 +1,6 @@
 package wire
 
-// The keys of the APIs this broker serves, under Kafka's names.
+// The keys of the supported APIs.
 const (
 	KeyProduce                      int16 = 0
 	KeyFetch                        int16 = 1
@@ -93,39 +93,37 @@ const (
 	KeyDeleteShareGroupOffsets      int16 = 92
 )
 
-// API is one row of the table of what this broker serves.
+// API describes a supported API.
 type API struct {
 	// Key is the API's number on the wire.
 	Key int16
-	// Name is Kafka's name of the API.
+	// Name is the API's name in Kafka.
 	Name string
 	// Min and Max are the versions that ApiVersions advertises, both inclusive.
 	Min, Max int16
-	// ServedFrom is the first version that is really answered. It is Min for
-	// every API but Produce: see the notes there.
+	// ServedFrom is the lowest version that is actually supported. It equals Min for every API except
+	// Produce; see its Notes.
 	ServedFrom int16
 	// FlexibleFrom is the first version with compact encodings and tags
 	// (KIP-482).
 	FlexibleFrom int16
-	// Peers: the API is for the nodes of the cluster, at a listener for controllers. Clients are
-	// not told of it.
+	// Peers is set for inter-node APIs on the controller listener. They are not advertised to clients.
 	Peers bool
-	// Negotiated: the API is part of an exchange that a node's settings must have turned on, as a
-	// login. A client cannot ask it at any moment.
+	// Negotiated is set if the API belongs to an exchange that the node's configuration must enable,
+	// such as SASL authentication. A client cannot send it at any time.
 	Negotiated bool
-	// Notes says what the versions brought, for the generated reference.
+	// Notes summarises the changes in each version, for the generated reference.
 	Notes string
 }
 
-// Serves reports whether requests of the version are answered.
+// Serves reports whether the version is supported.
 func (a *API) Serves(version int16) bool { return a.ServedFrom <= version && version <= a.Max }
 
 // Flexible reports whether the version has compact encodings and tags.
 func (a *API) Flexible(version int16) bool { return version >= a.FlexibleFrom }
 
-// apis holds the row of key k at index k; a row without a name is not served.
-// A range is the widest that the broker answers as Kafka 4.3 would (ApiVersions
-// 5 is of 4.4), and never wider than kmsg's.
+// apis is indexed by API key; an entry without a name is unsupported. Each range is the widest in
+// which the broker behaves like Kafka 4.3 (4.4 for ApiVersions v5), and is never wider than kmsg's.
 //
 //tidy:allow package-variable a read-only table, filled at compile time
 var apis = [...]API{
@@ -519,7 +517,7 @@ var apis = [...]API{
 	},
 }
 
-// lookup returns the row of a key, or nil when the API is not served.
+// lookup returns the entry for key, or nil if the API is unsupported.
 func lookup(key int16) *API {
 	if key < 0 || int(key) >= len(apis) || apis[key].Name == "" {
 		return nil
@@ -527,7 +525,7 @@ func lookup(key int16) *API {
 	return &apis[key]
 }
 
-// Lookup returns the row of a key, and whether the API is served at all.
+// Lookup returns the entry for key, and whether the API is supported.
 func Lookup(key int16) (API, bool) {
 	row := lookup(key)
 	if row == nil {
@@ -538,7 +536,7 @@ func Lookup(key int16) (API, bool) {
 	return api, true
 }
 
-// ForPeers reports whether an API is for the nodes of a cluster.
+// ForPeers reports whether an API is only for communication between nodes.
 func ForPeers(key int16) bool {
 	row := lookup(key)
 	return row != nil && row.Peers
@@ -549,11 +547,10 @@ func ForTelemetry(key int16) bool {
 	return key == KeyGetTelemetrySubscriptions || key == KeyPushTelemetry
 }
 
-// Table returns all rows for clients in the order of their keys, in a slice of the
-// caller's own. It is what ApiVersions advertises.
+// Table returns a new slice of the client APIs, ordered by key. ApiVersions advertises them.
 func Table() []API { return table(false) }
 
-// PeerTable is Table for what other nodes ask of this one at a listener for controllers.
+// PeerTable is like Table for the inter-node APIs of the controller listener.
 func PeerTable() []API { return table(true) }
 
 func table(peers bool) (table []API) {

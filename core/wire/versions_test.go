@@ -26,8 +26,7 @@ func TestTableIsSortedAndFoundByKey(t *testing.T) {
 	}
 }
 
-// The table may not claim what kmsg cannot read or write, and must agree with
-// it on which versions are flexible.
+// kmsg must support every version in the table, and agree on which versions are flexible.
 func TestTableIsWithinKmsg(t *testing.T) {
 	for _, api := range slices.Concat(Table(), PeerTable()) {
 		request := kmsg.RequestForKey(api.Key)

@@ -8,9 +8,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// The append functions put Kafka's primitive types behind dst. flexible chooses
-// the compact encoding (KIP-482): a length is written plus one, as a uvarint,
-// and zero is null.
+// The append functions encode Kafka's primitive types. flexible selects the compact encoding
+// (KIP-482), in which a length is a uvarint holding the length plus one, and zero means null.
 
 func appendInt16(dst []byte, value int16) []byte {
 	return binary.BigEndian.AppendUint16(dst, uint16(value))
@@ -52,9 +51,8 @@ func appendText[T string | []byte](dst []byte, flexible bool, text T) []byte {
 	return append(dst, text...)
 }
 
-// appendTextOrNull appends a string, or null in place of an empty one. It is for
-// messages, which may quote what a client sent: one too long for a classic
-// length field is cut.
+// appendTextOrNull appends a string, or null if it is empty. It is used for error messages, which
+// may quote client input, so it truncates a string that is too long for a classic length field.
 func appendTextOrNull(dst []byte, flexible bool, text string) []byte {
 	switch {
 	case text != "" && !flexible:
@@ -68,7 +66,7 @@ func appendTextOrNull(dst []byte, flexible bool, text string) []byte {
 	}
 }
 
-// appendTopic appends a topic's id or, in versions before ids, its name.
+// appendTopic appends the topic ID if byID is set, and the topic name otherwise.
 func appendTopic(dst []byte, byID, flexible bool, name []byte, id kafka.TopicID) []byte {
 	if byID {
 		return append(dst, id[:]...)

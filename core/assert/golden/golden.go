@@ -8,18 +8,18 @@ import (
 	"odradek/internal/base/script"
 )
 
-// Rewriting reports whether the golden files are to be written anew.
+// Rewriting reports whether the -rewrite flag is set.
 func Rewriting() bool { return script.Rewriting() }
 
-// Check compares what a test got with a file, or writes the file.
+// Check compares got with the contents of file. With -rewrite it writes got to the file instead.
 func Check(t testing.TB, file, got string) {
 	t.Helper()
 	script.Check(t, file, got)
 }
 
-// Scripts runs a test for each file that a pattern matches, as testdata/*.txt. play gets what
-// the file says, does it, and returns the file as it has to be: the script with what came of
-// each step.
+// Scripts runs a subtest for each file that matches pattern, such as testdata/*.txt. play executes
+// the file's contents, and returns the script with the output of each step. The result is checked
+// against the same file.
 func Scripts(
 	t *testing.T, pattern string, play func(t *testing.T, script string) string,
 ) {
@@ -27,13 +27,13 @@ func Scripts(
 	script.EachFile(t, pattern, func(t *testing.T, _, text string) string { return play(t, text) })
 }
 
-// Cases runs the cases of one file, each of which is a title, a script, and what comes of it:
+// Cases runs the cases in a golden file. Each has a title, a script and a result:
 //
 //	-- TITLE
 //	SCRIPT
 //	=> RESULT
 //
-// play gets a script and returns the result. What is before the first case stays as it is.
+// play executes a script and returns its result. Text before the first case is left unchanged.
 func Cases(t testing.TB, file string, play func(title, script string) (result string)) {
 	t.Helper()
 	raw, err := os.ReadFile(file)

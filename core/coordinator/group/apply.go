@@ -16,11 +16,8 @@ func (c *Coordinator) Parse(key, value []byte) (record.Record, error) {
 	return r, err
 }
 
-// Apply notes what a record says. It is given every record of the partition in the order
-// of the log: all that are there before Loaded, and then each that the coordinator has
-// decided on, when it is in the log. A compacted log may lack any record that a later
-// one of its key has made old: tombstones of what is not there, and members of groups
-// that are not there yet, are taken as they come.
+// Apply implements coordinator.Machine. A compacted log may lack any superseded record, so Apply
+// accepts tombstones for unknown keys and members of groups that do not exist yet.
 func (c *Coordinator) Apply(r record.Record) {
 	switch r := r.(type) {
 	case *record.OffsetCommit:
@@ -40,32 +37,31 @@ func (c *Coordinator) Apply(r record.Record) {
 func (c *Coordinator) ApplyOpen(producer kafka.ProducerID, r record.Record) {
 	commit, ok := r.(*record.OffsetCommit)
 	if !ok {
-		c.Apply(r) // nobody writes others in transactions
+		c.Apply(r) // only offset commits are written in transactions
 		return
 	}
 	c.offsets.ApplyOpen(producer, commit)
-	c.makeForOffset(commit)
+	c.ensureGroupForOffset(commit)
 }
 
-// ApplyEnd notes that the end marker of a producer's transaction is in the log.
+// ApplyEnd applies a producer's transaction marker.
 func (c *Coordinator) ApplyEnd(producer kafka.ProducerID, committed bool) {
 	c.offsets.End(producer, committed)
 }
 
-// applyOffsetCommit notes an offset.
 func (c *Coordinator) applyOffsetCommit(r *record.OffsetCommit) {
 	c.offsets.Apply(r)
-	c.makeForOffset(r)
+	c.ensureGroupForOffset(r)
 }
 
-// makeForOffset makes the group of an offset: one that has any is there, if only for that.
-func (c *Coordinator) makeForOffset(r *record.OffsetCommit) {
+// ensureGroupForOffset creates an empty classic group for an offset that has no group.
+func (c *Coordinator) ensureGroupForOffset(r *record.OffsetCommit) {
 	if r.Value != nil && c.group(r.Group) == nil {
 		c.newClassic(r.Group, kafka.NoTimestamp)
 	}
 }
 
-// applyGroupMetadata notes a generation of a classic group, or that the group is gone.
+// applyGroupMetadata applies a classic group's generation or tombstone.
 func (c *Coordinator) applyGroupMetadata(r *record.GroupMetadata) {
 	g := c.classic(r.Group)
 	if r.Value != nil {
@@ -84,8 +80,7 @@ func (c *Coordinator) applyGroupMetadata(r *record.GroupMetadata) {
 	g.Retire()
 	c.groups.Delete(r.Group)
 	if c.offsets.Has(r.Group) {
-		// A tombstone for the group alone: it becomes one of another kind, or a log was
-		// compacted in between.
+		// The offsets outlive the tombstone if the group is changing type or the log was compacted.
 		c.newClassic(r.Group, kafka.NoTimestamp)
 	}
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// batchBytesMax is Kafka's default of max.message.bytes.
+// batchBytesMax is Kafka's default max.message.bytes.
 const batchBytesMax = 1 << 20
 
-// bounded takes steps until there is no more, none of which may write more than a batch.
+// bounded repeats step until it is done, and fails if a step exceeds one batch.
 func (w *world) bounded(t *testing.T, step func() (d coordinator.Decision, more bool)) {
 	t.Helper()
 	for more := true; more; {
@@ -34,9 +34,9 @@ func (w *world) bounded(t *testing.T, step func() (d coordinator.Decision, more 
 	}
 }
 
-// After a restart the sessions of all members end together. Were they to leave together,
-// their tombstones would be more than a batch may have, and none would ever leave.
-func TestAllMembersAreGone(t *testing.T) {
+// After a restart all sessions expire together. Removing all members in one step would exceed the
+// batch limit, so none would ever be removed.
+func TestAllMembersExpire(t *testing.T) {
 	for _, c := range []struct {
 		name            string
 		group, member   string
@@ -77,10 +77,10 @@ func TestAllMembersAreGone(t *testing.T) {
 	}
 }
 
-// Groups whose names are as long as can be go in steps that can be written.
+// Groups with the longest possible IDs are deleted in steps that fit in a batch.
 func TestTombstonesOfLongNames(t *testing.T) {
 	w := newWorld()
-	w.topics.make("t", 1)
+	w.topics.create("t", 1)
 	fill := func() {
 		for i := range 100 {
 			w.coordinator.Apply(&record.OffsetCommit{Topic: "t",
@@ -110,9 +110,9 @@ func TestTombstonesOfLongNames(t *testing.T) {
 	}
 }
 
-// After a restart the members of thousands of groups may be gone. Whether the log takes what that
-// comes to is not worked out anew for each.
-func TestAllGroupsAreLeft(t *testing.T) {
+// After a restart the members of thousands of groups may expire together. The batch is not
+// remeasured for each group.
+func TestManyGroupsExpireTogether(t *testing.T) {
 	const groups = 2000
 	w := newWorld()
 	for i := range groups {
@@ -137,8 +137,8 @@ func TestAllGroupsAreLeft(t *testing.T) {
 	}
 }
 
-// A group that has read more partitions than one batch can forget is deleted all the same, and
-// another one that is named with it, too. Whoever asks is answered once.
+// A group with more offsets than fit in one batch is deleted, along with another group in the same
+// request. The client gets one response.
 func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	w := newWorld()
 	for _, name := range []string{"large", "small"} {
@@ -150,28 +150,27 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	}
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.Version, q.Groups = 2, []string{"small", "large", "none"}
-	var answers []coordinator.Answer
+	var responses []coordinator.Answer
 	w.bounded(t, func() (coordinator.Decision, bool) {
 		d, _ := w.coordinator.Handle(w.moment(), []coordinator.Request{{Ticket: 1, Body: q}})
-		answers, d.Answers = append(answers, d.Answers...), nil
+		responses, d.Answers = append(responses, d.Answers...), nil
 		return d, d.Continues
 	})
 	if left := stored(t, w.coordinator); left != "" {
 		t.Errorf("%d bytes are left", len(left))
 	}
-	if len(answers) != 1 {
-		t.Fatalf("%d answers", len(answers))
+	if len(responses) != 1 {
+		t.Fatalf("%d answers", len(responses))
 	}
 	for i, want := range []kafka.ErrorCode{kafka.None, kafka.None, kafka.ErrGroupIDNotFound} {
-		got := answers[0].Response.(*kmsg.DeleteGroupsResponse).Groups[i]
+		got := responses[0].Response.(*kmsg.DeleteGroupsResponse).Groups[i]
 		if got.Group != q.Groups[i] || kafka.ErrorCode(got.ErrorCode) != want {
 			t.Errorf("%s: %v, want %v", got.Group, kafka.ErrorCode(got.ErrorCode), want)
 		}
 	}
 }
 
-// Two topics are deleted one after the other, and their offsets in turns: each deletion comes
-// to every group.
+// Two interleaved topic deletions each reach every group.
 func TestTwoDeletionsAtOnce(t *testing.T) {
 	w := newWorld()
 	for _, name := range []string{"a", "b"} {

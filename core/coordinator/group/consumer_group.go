@@ -10,29 +10,29 @@ import (
 	"odradek/core/kafka"
 )
 
-// consumerGroup is a group of KIP-848 among the others.
+// consumerGroup adapts a consumer group (KIP-848) to Group.
 type consumerGroup struct {
 	*consumer.Group
 	timers *timer.Queue
-	// due is the first of the group's time-outs.
+	// due fires at the group's earliest deadline.
 	due *timer.Timer
 }
 
 var _ Group = consumerGroup{}
 
-// Type is Consumer.
+// Type implements Group.
 func (g consumerGroup) Type() Type { return Consumer }
 
-// State is its name.
+// State implements Group.
 func (g consumerGroup) State() string { return string(g.Group.State()) }
 
-// ProtocolType is that of consumers.
+// ProtocolType implements Group.
 func (g consumerGroup) ProtocolType() string { return consumer.ClassicProtocolType }
 
 // Begin implements Group.
 func (g consumerGroup) Begin(s *Step) {
 	g.Resume(s.consumer(g.ID()))
-	g.await(s)
+	g.scheduleTimer(s)
 }
 
 // Expired implements Group.
@@ -41,12 +41,12 @@ func (g consumerGroup) Expired(s *Step, t *timer.Timer) {
 		return
 	}
 	d, down := g.Expire(s.consumer(g.ID()))
-	s.coordinator.settle(s, g, d, down)
+	s.coordinator.finishConsumerStep(s, g, d, down)
 }
 
-// await sets the timer to the first of the group's time-outs. What is due by now is left
-// to the next step: this one's records have to be applied first.
-func (g consumerGroup) await(s *Step) {
+// scheduleTimer sets the timer to the group's earliest deadline. A deadline that has already passed
+// is deferred to the next step, because this step's records must be applied first.
+func (g consumerGroup) scheduleTimer(s *Step) {
 	next := g.NextDeadline()
 	if next == kafka.Never {
 		g.timers.Stop(g.due)
@@ -58,9 +58,9 @@ func (g consumerGroup) await(s *Step) {
 // Retire implements Group.
 func (g consumerGroup) Retire() { g.timers.Stop(g.due) }
 
-// MayCommit implements Group. If a partition may not be committed, none may: as with
-// Kafka the request then fails as a whole. A producer that names no member may commit within its
-// transaction, and one whose member's epoch is over hears of a generation, in any version.
+// MayCommit implements Group. As in Kafka, one rejected partition fails the whole request. A
+// transactional commit needs no member ID, and with a stale member epoch it fails with
+// ILLEGAL_GENERATION in every version.
 func (g consumerGroup) MayCommit(_ *Step, c offset.Committer,
 	topics []offset.CommitTopic) kafka.ErrorCode {
 	if c.Transactional && c.IsNobody() {
@@ -92,7 +92,7 @@ func (g consumerGroup) MayFetch(memberID *string, epoch kafka.MemberEpoch) kafka
 	return g.CheckFetch(memberID, epoch)
 }
 
-// MayDeleteOffsets implements Group: what nobody is subscribed to.
+// MayDeleteOffsets implements Group. Subscribed topics are rejected later, per partition.
 func (g consumerGroup) MayDeleteOffsets() kafka.ErrorCode { return kafka.None }
 
 // MayDelete implements Group.
@@ -106,8 +106,8 @@ func (g consumerGroup) MayDelete() kafka.ErrorCode {
 // SubscribedTo implements Group.
 func (g consumerGroup) SubscribedTo(topic string) bool { return g.Subscribed(topic) }
 
-// Expiry implements Group: each offset's retention counts from its commit, as long as
-// nobody is subscribed to its topic.
+// Expiry implements Group. Retention counts from each commit, and applies only to topics without
+// subscribers.
 func (g consumerGroup) Expiry() (offset.Expiry, bool) { return offset.SinceCommit(), true }
 
 // Idle implements Group.
@@ -116,26 +116,24 @@ func (g consumerGroup) Idle() bool { return g.Empty() }
 // Stored implements Group.
 func (g consumerGroup) Stored() iter.Seq[record.Record] { return g.Group.Stored() }
 
-// consumer returns a group of KIP-848; ok is false when there is none of that id.
+// consumer returns the consumer group with the ID, if there is one.
 func (c *Coordinator) consumer(id string) (g consumerGroup, ok bool) {
 	g, ok = c.group(id).(consumerGroup)
 	return g, ok
 }
 
-// putConsumer puts a group of KIP-848 in the place of whatever has its id.
-func (c *Coordinator) putConsumer(made *consumer.Group) consumerGroup {
-	g := consumerGroup{made, c.timers, &timer.Timer{Group: made.ID()}}
-	c.put(made.ID(), g)
+// putConsumer adds a consumer group, replacing any other group with its ID.
+func (c *Coordinator) putConsumer(created *consumer.Group) consumerGroup {
+	g := consumerGroup{created, c.timers, &timer.Timer{Group: created.ID()}}
+	c.put(created.ID(), g)
 	return g
 }
 
-// applyConsumer notes what a record says of a group of KIP-848. In the place of a group
-// that has only offsets it is simply put. A tombstone may come when there is a classic
-// group again.
+// applyConsumer applies a consumer group record. The consumer group replaces a group that has only
+// offsets. A tombstone may arrive after the group has become classic again.
 //
-// Such a group is there as long as any record says something of it. It is taken out with
-// its epoch, which goes last, and not in the middle of a batch: when its only member is
-// replaced, for a moment there is nothing.
+// The group exists as long as it has any record. It is removed only at the epoch tombstone, which
+// is written last: while its only member is being replaced, it briefly has no records.
 func (c *Coordinator) applyConsumer(id string, r record.Record, tombstone bool) {
 	g, ok := c.consumer(id)
 	if !ok {
@@ -150,15 +148,15 @@ func (c *Coordinator) applyConsumer(id string, r record.Record, tombstone bool) 
 	}
 }
 
-// dropConsumer takes a group out if no record says anything of it.
+// dropConsumer removes a group if it has no records.
 func (c *Coordinator) dropConsumer(g consumerGroup) {
 	if !g.Exists() {
 		c.remove(g.ID())
 	}
 }
 
-// dropConsumers takes out all groups that no record says anything of: of a log that was
-// not written by us, the order in which tombstones come is not known.
+// dropConsumers removes all consumer groups without records. A log written by another
+// implementation may have its tombstones in any order.
 func (c *Coordinator) dropConsumers() {
 	var empty []consumerGroup
 	for _, g := range c.groups.Entries() {
@@ -171,7 +169,7 @@ func (c *Coordinator) dropConsumers() {
 	}
 }
 
-// applyConsumerRecord notes a record if it is one of KIP-848.
+// applyConsumerRecord applies r if it is a consumer group record.
 func (c *Coordinator) applyConsumerRecord(r record.Record) {
 	switch r := r.(type) {
 	case *record.ConsumerGroupMetadata:

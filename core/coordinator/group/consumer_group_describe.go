@@ -6,11 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// consumerGroupDescribe decides on a ConsumerGroupDescribe (KIP-848). A group of another
-// kind is not found: tools then ask by DescribeGroups.
+// consumerGroupDescribe handles a ConsumerGroupDescribe (KIP-848). Other group types get
+// GROUP_ID_NOT_FOUND, on which tools fall back to DescribeGroups.
 func (c *Coordinator) consumerGroupDescribe(s *Step, q *kmsg.ConsumerGroupDescribeRequest) {
-	answer := kmsg.NewPtrConsumerGroupDescribeResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrConsumerGroupDescribeResponse()
+	response.Version = q.Version
 	for _, id := range q.Groups {
 		group := kmsg.NewConsumerGroupDescribeResponseGroup()
 		group.Group = id
@@ -28,7 +28,7 @@ func (c *Coordinator) consumerGroupDescribe(s *Step, q *kmsg.ConsumerGroupDescri
 				group.AuthorizedOperations = groupOperations
 			}
 		}
-		answer.Groups = append(answer.Groups, group)
+		response.Groups = append(response.Groups, group)
 	}
-	s.answer(answer)
+	s.respond(response)
 }

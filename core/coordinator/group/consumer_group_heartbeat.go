@@ -9,18 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// consumerGroupHeartbeat decides on a ConsumerGroupHeartbeat (KIP-848). A member that
-// joins makes the group, be it of nothing, of an empty classic group, or of a classic
-// group with members, which then are the consumer group's (live upgrade).
+// consumerGroupHeartbeat handles a ConsumerGroupHeartbeat (KIP-848). A joining member creates the
+// group, replaces an empty classic group, or converts a classic group and its members (online
+// upgrade).
 func (c *Coordinator) consumerGroupHeartbeat(s *Step, q *kmsg.ConsumerGroupHeartbeatRequest) {
 	settings := s.consumer(q.Group).Settings
-	if refused, d := consumer.ValidateHeartbeat(s.Ticket, q, &settings); refused {
+	if rejected, d := consumer.ValidateHeartbeat(s.Ticket, q, &settings); rejected {
 		s.Decision.Add(d)
 		return
 	}
 	if g, ok := c.consumer(q.Group); ok {
-		d, down := g.Heartbeat(s.consumer(q.Group), s.Ticket, q)
-		c.settle(s, g, d, down)
+		d, downgrade := g.Heartbeat(s.consumer(q.Group), s.Ticket, q)
+		c.finishConsumerStep(s, g, d, downgrade)
 		return
 	}
 	if kafka.MemberEpoch(q.MemberEpoch) != kafka.JoinEpoch {
@@ -29,15 +29,15 @@ func (c *Coordinator) consumerGroupHeartbeat(s *Step, q *kmsg.ConsumerGroupHeart
 		return
 	}
 	old := c.classic(q.Group)
-	made, code, why := c.forConsumer(s, q.Group)
+	created, code, message := c.forConsumer(s, q.Group)
 	if code != kafka.None {
-		s.Decision.Add(consumer.RefuseHeartbeat(s.Ticket, q, code, why))
+		s.Decision.Add(consumer.RefuseHeartbeat(s.Ticket, q, code, message))
 		return
 	}
-	d, down := made.Heartbeat(s.consumer(q.Group), s.Ticket, q)
-	assert.That(down == nil, "a consumer-protocol join does not downgrade the group")
+	d, downgrade := created.Heartbeat(s.consumer(q.Group), s.Ticket, q)
+	assert.That(downgrade == nil, "a consumer-protocol join does not downgrade the group")
 	if len(d.Records) == 0 {
-		// The member was refused: nothing has happened.
+		// The member was rejected, so discard the conversion too.
 		*s.Decision = coordinator.Decision{}
 		s.Decision.Add(d)
 		return
@@ -51,10 +51,10 @@ func (c *Coordinator) consumerGroupHeartbeat(s *Step, q *kmsg.ConsumerGroupHeart
 	}
 	s.Decision.Add(d)
 	s.Decision.Volatile = true
-	c.putConsumer(made).await(s)
+	c.putConsumer(created).scheduleTimer(s)
 }
 
-// notConsumer says, as Kafka does, why a group cannot be spoken of by who is not joining.
+// notConsumer returns Kafka's error message for an ID that has no consumer group.
 func (c *Coordinator) notConsumer(id string, epoch kafka.MemberEpoch) string {
 	switch {
 	case c.group(id) != nil:
@@ -65,7 +65,7 @@ func (c *Coordinator) notConsumer(id string, epoch kafka.MemberEpoch) string {
 	return "Group " + id + " not found."
 }
 
-// consumer is what a step of a consumer group is called with.
+// consumer returns the context for an operation on a consumer group.
 func (s *Step) consumer(id string) *consumer.Call {
 	settings := s.Settings.Consumer
 	settings.ClassicMaxSize = int(s.Settings.Classic.GroupMaxSize)

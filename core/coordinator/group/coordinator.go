@@ -18,21 +18,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Coordinator is the groups of one partition of __consumer_offsets. See New.
+// Coordinator manages the groups of one __consumer_offsets partition.
 //
-// It is made empty, is given the partition's records by Apply, and takes requests once
-// Loaded was called. All of its methods are called by one shard, and none waits.
+// It starts empty, replays the log through Apply, and handles requests after Loaded. One shard
+// calls all its methods, and none blocks.
 type Coordinator struct {
 	options Options
 	groups  *order.Map[string, Group]
 	offsets *offset.Store
 	timers  *timer.Queue
 	hashes  consumer.TopicHashes
-	// loaded is set by Loaded: Apply then is of what the coordinator itself decided.
+	// loaded is set by Loaded. From then on, Apply receives only the coordinator's own records.
 	loaded bool
-	// cleaning is where CleanUp goes on, when it has stopped at the limit of its work: the
-	// id of the next group.
-	cleaning string
+	// cleanUpFrom is the group ID at which CleanUp resumes after reaching its work limit.
+	cleanUpFrom string
 	// verified counts the calls of Verify.
 	verified int
 }
@@ -42,39 +41,37 @@ var (
 	_ coordinator.Verifier      = (*Coordinator)(nil)
 )
 
-// Options is what a coordinator is made with.
+// Options configures a Coordinator.
 type Options struct {
-	// Settings are the broker's, as they are at present.
+	// Settings returns the broker's current settings.
 	Settings func() Settings
-	// Random is for the ids of members.
+	// Random generates member IDs.
 	Random env.Random
-	// Topics is the present image.
+	// Topics returns the current metadata image.
 	Topics func() Topics
-	// GroupConfig is what is set for one group (resources of type GROUP). Nil: nothing is
-	// set for any.
+	// GroupConfig returns a group's overrides (config resource type GROUP). It may be nil.
 	GroupConfig func(group string) consumer.GroupConfig
 	// ShareSettings returns the effective settings of a share group. If nil, the defaults apply.
 	ShareSettings func(group string) share.Settings
 	// StreamsSettings is ShareSettings for a streams group.
 	StreamsSettings func(group string) streams.Settings
-	// Fits reports whether the partition takes a batch of these records. It is asked where a
-	// client can bring as much as it likes and more than the request hangs on it. Nil: it
-	// takes any.
+	// Fits reports whether the records fit in one batch. It is called where a client controls their
+	// size and a failed write would affect more than that request. Nil means no limit.
 	Fits func(...record.Record) bool
-	// BatchBytesMax is the partition's max.message.bytes. Nil: it takes any batch.
+	// BatchBytesMax returns the partition's max.message.bytes. Nil means no limit.
 	BatchBytesMax func() int
 	Trace         env.Trace
 	// Log receives rebalances and their causes. It may be nil.
 	Log env.Log
 }
 
-// Topics is what the coordinator asks of the image.
+// Topics is the coordinator's view of the metadata image.
 type Topics interface {
 	offset.Topics
 	consumer.Topics
 }
 
-// New makes a coordinator that knows of nothing.
+// New returns an empty coordinator.
 func New(o Options) *Coordinator {
 	return &Coordinator{
 		options: o,
@@ -84,8 +81,8 @@ func New(o Options) *Coordinator {
 	}
 }
 
-// Loaded says that all of the log was applied. The sessions of all members begin. It is
-// called once; requests come afterwards.
+// Loaded starts the sessions of all members. It is called once, after replay and before any
+// request.
 func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 	assert.That(!c.loaded, "a coordinator is loaded once")
 	c.loaded = true
@@ -98,10 +95,9 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 	return d
 }
 
-// Handle decides on requests, of which those that are OffsetCommits are taken together. The
-// answer is in this decision or, for who waits for a rebalance, in a later one. A request's
-// strings are kept, its bytes are not. One about several groups names only groups of this
-// partition.
+// Handle handles one request, or a run of OffsetCommits. The response is in the returned decision,
+// or in a later one if the request waits for a rebalance. Handle retains a request's strings but
+// not its byte slices. A request for several groups must name only groups of this partition.
 //
 // The APIs are JoinGroup (0-9), SyncGroup (0-5), Heartbeat (0-4), LeaveGroup (0-5), OffsetCommit
 // (2-10), TxnOffsetCommit (0-5), OffsetFetch (1-10), DescribeGroups (0-6), ListGroups (0-5),
@@ -111,20 +107,20 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
-	if commits := c.commitsTogether(requests); commits > 0 {
+	if commits := c.batchableCommits(requests); commits > 0 {
 		return c.commit(m, requests[:commits]), commits
 	}
 	s := c.step(m, &d)
 	r := &requests[0]
 	s.From, s.Ticket = r.From, r.Ticket
-	if code := c.acceptable(r.From, r.Body); code != kafka.None {
-		s.answer(Refuse(r.Body, code))
+	if code := c.validate(r.From, r.Body); code != kafka.None {
+		s.respond(Refuse(r.Body, code))
 		return d, 1
 	}
 	c.handle(s, r.Body)
 	if s.tooLarge {
 		d = coordinator.Decision{}
-		s.answer(Refuse(r.Body, WriteError(r.Body, kafka.ErrMessageTooLarge)))
+		s.respond(Refuse(r.Body, WriteError(r.Body, kafka.ErrMessageTooLarge)))
 	}
 	return d, 1
 }

@@ -15,8 +15,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestAnyOrder applies records in orders that no coordinator has written them in, as a
-// log may have them that was compacted in part (KAFKA-17306, KAFKA-19862).
+// TestAnyOrder applies records in orders that only partial compaction produces (KAFKA-17306,
+// KAFKA-19862).
 func TestAnyOrder(t *testing.T) {
 	commit := func(value *record.OffsetCommitValue) record.Record {
 		return &record.OffsetCommit{Group: "g", Topic: "t", Value: value}
@@ -64,9 +64,9 @@ func TestAnyOrder(t *testing.T) {
 			w.coordinator.Verify()
 			describe := kmsg.NewPtrDescribeGroupsRequest()
 			describe.Groups = []string{"g"}
-			_, d := w.ask(t, coordinator.Client{}, describe)
-			_, answers := w.write(t, d)
-			described := answers[0].Response.(*kmsg.DescribeGroupsResponse).Groups[0]
+			_, d := w.send(t, coordinator.Client{}, describe)
+			_, responses := w.write(t, d)
+			described := responses[0].Response.(*kmsg.DescribeGroupsResponse).Groups[0]
 			if described.State != c.state {
 				t.Errorf("the group is %s, not %s", described.State, c.state)
 			}
@@ -77,23 +77,23 @@ func TestAnyOrder(t *testing.T) {
 	}
 }
 
-// fetch is how far a group has read a partition.
+// fetch returns a group's committed offset for a partition.
 func (w *world) fetch(t testing.TB, group, topic string, partition int32) int64 {
 	t.Helper()
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.Version, q.Group = 7, group
-	asked := kmsg.NewOffsetFetchRequestTopic()
-	asked.Topic, asked.Partitions = topic, []int32{partition}
-	q.Topics = append(q.Topics, asked)
-	_, d := w.ask(t, coordinator.Client{}, q)
-	_, answers := w.write(t, d)
-	return answers[0].Response.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
+	requested := kmsg.NewOffsetFetchRequestTopic()
+	requested.Topic, requested.Partitions = topic, []int32{partition}
+	q.Topics = append(q.Topics, requested)
+	_, d := w.send(t, coordinator.Client{}, q)
+	_, responses := w.write(t, d)
+	return responses[0].Response.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
 }
 
-// TestTooLong: a member whose id could not be written is refused, and nothing else suffers.
-func TestTooLong(t *testing.T) {
+// A join whose member ID would be too long for a record is rejected and writes nothing.
+func TestMemberIDTooLong(t *testing.T) {
 	w := newWorld()
-	w.topics.make("t", 1)
+	w.topics.create("t", 1)
 	long := strings.Repeat("x", record.StringBytesMax-36)
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group, q.SessionTimeoutMillis, q.ProtocolType = 9, "g", 6000, "consumer"
@@ -102,9 +102,9 @@ func TestTooLong(t *testing.T) {
 	q.Protocols = append(q.Protocols, protocol)
 	for _, instance := range []*string{&long, nil} {
 		q.InstanceID = instance
-		_, d := w.ask(t, coordinator.Client{ID: long}, q)
-		_, answers := w.write(t, d)
-		code := kafka.ErrorCode(answers[0].Response.(*kmsg.JoinGroupResponse).ErrorCode)
+		_, d := w.send(t, coordinator.Client{ID: long}, q)
+		_, responses := w.write(t, d)
+		code := kafka.ErrorCode(responses[0].Response.(*kmsg.JoinGroupResponse).ErrorCode)
 		if code != kafka.ErrInvalidRequest {
 			t.Errorf("a long name, of an instance %t: %v", instance != nil, code)
 		}
@@ -114,7 +114,7 @@ func TestTooLong(t *testing.T) {
 	}
 }
 
-// TestWriteError is the table of what a client is told of a log that cannot be written.
+// TestWriteError checks the mapping of write errors to coordinator errors.
 func TestWriteError(t *testing.T) {
 	commit, fetch := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewPtrOffsetFetchRequest()
 	for _, c := range []struct {
@@ -138,11 +138,12 @@ func TestWriteError(t *testing.T) {
 	}
 }
 
-// TestThousandMembers settles a group of a thousand, loses half of it, and settles what
-// is left.
+// TestThousandMembers stabilises a group of 1,000 members, lets half expire, and rebalances the
+// rest.
 func TestThousandMembers(t *testing.T) {
 	const size = 1000
-	c := &crowd{world: newWorld(), ids: make([]string, size), waits: map[coordinator.Ticket]int{}}
+	c := &largeGroup{world: newWorld(), ids: make([]string, size),
+		pending: map[coordinator.Ticket]int{}}
 	c.join(t, size)
 	c.join(t, size)
 	c.expire(t, 6*time.Second)
@@ -152,7 +153,7 @@ func TestThousandMembers(t *testing.T) {
 		for i := range size / 2 {
 			q := kmsg.NewPtrHeartbeatRequest()
 			q.Group, q.MemberID, q.Generation = "g", c.ids[i], 1
-			c.ask(t, i, q)
+			c.send(t, i, q)
 		}
 	}
 	c.join(t, size/2)
@@ -160,36 +161,36 @@ func TestThousandMembers(t *testing.T) {
 	c.coordinator.Verify()
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	describe.Groups = []string{"g"}
-	_, d := c.world.ask(t, coordinator.Client{}, describe)
+	_, d := c.world.send(t, coordinator.Client{}, describe)
 	g := d.Answers[0].Response.(*kmsg.DescribeGroupsResponse).Groups[0]
 	if g.State != "Stable" || len(g.Members) != size/2 {
 		t.Errorf("%s with %d members", g.State, len(g.Members))
 	}
 }
 
-// crowd is many members of one group.
-type crowd struct {
+// largeGroup drives many members of one group.
+type largeGroup struct {
 	*world
-	ids   []string
-	waits map[coordinator.Ticket]int
+	ids     []string
+	pending map[coordinator.Ticket]int
 }
 
-func (c *crowd) ask(t *testing.T, i int, q kmsg.Request) {
-	ticket, d := c.world.ask(t, coordinator.Client{ID: fmt.Sprint("c", i), Host: "/h"}, q)
-	c.waits[ticket] = i
-	c.hear(t, d)
+func (c *largeGroup) send(t *testing.T, i int, q kmsg.Request) {
+	ticket, d := c.world.send(t, coordinator.Client{ID: fmt.Sprint("c", i), Host: "/h"}, q)
+	c.pending[ticket] = i
+	c.onResponse(t, d)
 }
 
-func (c *crowd) hear(t *testing.T, d coordinator.Decision) {
-	_, answers := c.write(t, d)
-	for _, a := range answers {
+func (c *largeGroup) onResponse(t *testing.T, d coordinator.Decision) {
+	_, responses := c.write(t, d)
+	for _, a := range responses {
 		if r, ok := a.Response.(*kmsg.JoinGroupResponse); ok {
-			c.ids[c.waits[a.Ticket]] = r.MemberID
+			c.ids[c.pending[a.Ticket]] = r.MemberID
 		}
 	}
 }
 
-func (c *crowd) join(t *testing.T, count int) {
+func (c *largeGroup) join(t *testing.T, count int) {
 	for i := range count {
 		q := kmsg.NewPtrJoinGroupRequest()
 		q.Version, q.Group, q.MemberID, q.ProtocolType = 9, "g", c.ids[i], "consumer"
@@ -197,27 +198,27 @@ func (c *crowd) join(t *testing.T, count int) {
 		protocol := kmsg.NewJoinGroupRequestProtocol()
 		protocol.Name, protocol.Metadata = "range", subscription("t")
 		q.Protocols = append(q.Protocols, protocol)
-		c.ask(t, i, q)
+		c.send(t, i, q)
 	}
 }
 
 // sync sends the SyncGroups of a generation, the leader's last.
-func (c *crowd) sync(t *testing.T, count int, generation int32) {
+func (c *largeGroup) sync(t *testing.T, count int, generation int32) {
 	for i := count - 1; i >= 0; i-- {
 		q := kmsg.NewPtrSyncGroupRequest()
 		q.Group, q.MemberID, q.Generation = "g", c.ids[i], generation
-		c.ask(t, i, q)
+		c.send(t, i, q)
 	}
-	if len(c.asked) != 0 {
-		t.Fatalf("%d members wait", len(c.asked))
+	if len(c.inFlight) != 0 {
+		t.Fatalf("%d members wait", len(c.inFlight))
 	}
 }
 
-func (c *crowd) expire(t *testing.T, d time.Duration) {
+func (c *largeGroup) expire(t *testing.T, d time.Duration) {
 	for end := c.now.Plus(d); c.now < end; {
 		c.pass(min(3*time.Second, end.Since(c.now)))
 		for c.coordinator.NextDeadline() <= c.now {
-			c.hear(t, c.coordinator.Expire(c.moment()))
+			c.onResponse(t, c.coordinator.Expire(c.moment()))
 		}
 	}
 }
@@ -228,7 +229,7 @@ func TestManyGroups(t *testing.T) {
 	suite.LongOnly(t)
 	const groups, offsets = 10_000, 10
 	w := newWorld()
-	w.topics.make("t", offsets)
+	w.topics.create("t", offsets)
 	var log []entry
 	for g := range groups {
 		for p := range offsets {

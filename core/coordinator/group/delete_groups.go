@@ -7,15 +7,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// deleteGroups decides on a DeleteGroups: groups without members go, with their offsets.
-// One that is named twice is answered once. A group may have more offsets than can be
-// forgotten in one batch: they go first, and the groups themselves all in the last.
+// deleteGroups handles a DeleteGroups, which deletes empty groups and their offsets. A duplicate
+// group ID gets one result. The offset tombstones may need several batches, and all group
+// tombstones go in the last one.
 func (c *Coordinator) deleteGroups(s *Step, q *kmsg.DeleteGroupsRequest) {
-	answer := kmsg.NewPtrDeleteGroupsResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrDeleteGroupsResponse()
+	response.Version = q.Version
 	seen := make(map[string]bool, len(q.Groups))
 	room := c.room(s.Decision)
-	var gone []record.Record
+	var tombstones []record.Record
 	for _, id := range q.Groups {
 		if seen[id] {
 			continue
@@ -27,14 +27,14 @@ func (c *Coordinator) deleteGroups(s *Step, q *kmsg.DeleteGroupsRequest) {
 				s.Decision.Continues = true
 				return
 			}
-			gone = append(gone, c.group(id).Tombstones()...)
+			tombstones = append(tombstones, c.group(id).Tombstones()...)
 		}
 		group := kmsg.NewDeleteGroupsResponseGroup()
 		group.Group, group.ErrorCode = id, int16(code)
-		answer.Groups = append(answer.Groups, group)
+		response.Groups = append(response.Groups, group)
 	}
-	s.Decision.Write(gone...)
-	s.answer(answer)
+	s.Decision.Write(tombstones...)
+	s.respond(response)
 }
 
 // mayDelete checks that a group exists and can be deleted.

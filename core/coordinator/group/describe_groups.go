@@ -7,16 +7,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// groupOperations is what may be done to a group where nobody is forbidden anything:
-// read, delete, describe, describe and alter its configs, as bits (KIP-430).
+// groupOperations is the bit set of all operations on a group (KIP-430): READ, DELETE, DESCRIBE,
+// DESCRIBE_CONFIGS and ALTER_CONFIGS.
 const groupOperations = 1<<3 | 1<<6 | 1<<8 | 1<<10 | 1<<11
 
-// describeGroups decides on a DescribeGroups: groups of the classic protocol, and those
-// that are not there as dead ones. Since version 6 that is an error (KIP-1043), by which
-// a tool knows that it may be a group of another kind.
+// describeGroups handles a DescribeGroups. An ID without a classic group is reported as Dead. From
+// version 6 it also gets GROUP_ID_NOT_FOUND (KIP-1043), so that tools can try other group types.
 func (c *Coordinator) describeGroups(s *Step, q *kmsg.DescribeGroupsRequest) {
-	answer := kmsg.NewPtrDescribeGroupsResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrDescribeGroupsResponse()
+	response.Version = q.Version
 	for _, id := range q.Groups {
 		group := kmsg.NewDescribeGroupsResponseGroup()
 		group.Group = id
@@ -33,12 +32,12 @@ func (c *Coordinator) describeGroups(s *Step, q *kmsg.DescribeGroupsRequest) {
 		if q.Version >= 3 && q.IncludeAuthorizedOperations && group.ErrorCode == 0 {
 			group.AuthorizedOperations = groupOperations
 		}
-		answer.Groups = append(answer.Groups, group)
+		response.Groups = append(response.Groups, group)
 	}
-	s.answer(answer)
+	s.respond(response)
 }
 
-// notClassic says, as Kafka does, why there is no such group.
+// notClassic returns Kafka's error message for an ID that has no classic group.
 func (c *Coordinator) notClassic(id string) string {
 	if c.group(id) == nil {
 		return "Group " + id + " not found."

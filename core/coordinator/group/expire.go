@@ -8,21 +8,18 @@ import (
 )
 
 const (
-	// expiredMax is the most timers that one Expire looks after: a node that slept finds
-	// all sessions over at once, and must answer others in between.
+	// expiredMax limits the timers handled per Expire. After a pause all sessions expire at once, and
+	// requests must still be served in between.
 	expiredMax = 256
-	// offsetsSeenMax is the most offsets that one CleanUp looks at; it takes some
-	// milliseconds.
+	// offsetsSeenMax limits the offsets scanned per CleanUp, to a few milliseconds of work.
 	offsetsSeenMax = 50_000
 )
 
-// NextDeadline is when Expire is to be called next, kafka.Never when nothing is waited
-// for.
+// NextDeadline returns the time at which to call Expire, or kafka.Never.
 func (c *Coordinator) NextDeadline() kafka.Instant { return c.timers.Next() }
 
-// Expire decides on what has come due by now: sessions that ended, rebalances whose time
-// is up. Its work is bounded: NextDeadline may still be in the past afterwards, and
-// Expire is to be called again when the Records were applied.
+// Expire handles session and rebalance timeouts. Its work is bounded: if NextDeadline is still in
+// the past, the caller calls it again after applying the records.
 func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
@@ -41,15 +38,15 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	return d
 }
 
-// CleanUp decides on offsets whose retention has passed, and on groups that hold nothing
-// any more. It is to be called every offsets.retention.check.interval.ms; when the
-// decision says that there is More, once again after its Records were applied.
+// CleanUp deletes expired offsets and unused groups. Call it every
+// offsets.retention.check.interval.ms and, if the decision has More set, again after applying the
+// records.
 func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
 	seen := 0
-	first := c.cleaning
-	c.cleaning = ""
+	first := c.cleanUpFrom
+	c.cleanUpFrom = ""
 	for id, g := range c.groups.From(first) {
 		if !room.Full() && seen < offsetsSeenMax {
 			seen += 1 + c.cleanUp(s, room, id, g)
@@ -57,49 +54,49 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 			d.More = true
 		}
 		if d.More {
-			c.cleaning = id
+			c.cleanUpFrom = id
 			break
 		}
 	}
 	return d
 }
 
-// cleanUp decides on one group, and returns how many offsets it has looked at.
+// cleanUp cleans up one group and returns the number of offsets scanned.
 func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Group) (seen int) {
-	gone := true
+	allExpired := true
 	if c.offsets.Has(id) {
 		from, ok := g.Expiry()
 		if !ok {
 			return 0
 		}
-		seen, gone = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Wall,
+		seen, allExpired = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Wall,
 			room, s.Decision)
 	}
-	if gone && g.Idle() {
+	if allExpired && g.Idle() {
 		s.Decision.Write(g.Tombstones()...)
 	}
 	return seen
 }
 
-// Deletion is topics that were deleted together, and how far a coordinator has come with
-// their offsets. Several may be under way at the same time.
+// Deletion tracks the removal of the offsets of topics that were deleted together. Several can be
+// in progress at once.
 type Deletion struct {
-	// Topics are their names.
+	// Topics are the names of the deleted topics.
 	Topics []string
-	// next is the group to go on with.
+	// next is the group ID at which to resume.
 	next string
 }
 
-// TopicsDeleted decides on the offsets of topics that were deleted. When the decision
-// says that there is More, it is to be called again with the same deletion after its
-// Records were applied. If they could not be, the deletion has to begin anew.
+// TopicsDeleted deletes the offsets of deleted topics. If the decision has More set, call it again
+// with the same Deletion after applying the records. If the write fails, restart with a new
+// Deletion.
 func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
 	for id := range c.offsets.Groups(deleted.next) {
 		for _, name := range deleted.Topics {
-			now, _ := s.Topics.TopicID(name)
-			c.offsets.TopicDeleted(id, name, now, room, &d)
+			currentID, _ := s.Topics.TopicID(name)
+			c.offsets.TopicDeleted(id, name, currentID, room, &d)
 		}
 		if d.More {
 			deleted.next = id
@@ -109,7 +106,7 @@ func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coo
 	return d
 }
 
-// room is that of a step which stops when its batch is large enough.
+// room returns a Room that limits d to one batch.
 func (c *Coordinator) room(d *coordinator.Decision) *coordinator.Room {
 	return coordinator.NewRoom(d, c.batchBytesMax())
 }

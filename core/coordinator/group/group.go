@@ -10,59 +10,58 @@ import (
 	"odradek/core/kafka"
 )
 
-// Type is the protocol of a group, as ListGroups names it.
+// Type is a group type, as reported by ListGroups.
 type Type string
 
-// The types.
+// Group types.
 const (
 	Classic  Type = "classic"
 	Consumer Type = "consumer"
 )
 
-// Group is a group of either protocol, as far as those parts of the coordinator see it
-// that are the same for both.
+// Group is the interface common to all group types.
 type Group interface {
 	Type() Type
-	// State is its name as ListGroups gives it.
+	// State returns the state name reported by ListGroups.
 	State() string
 	ProtocolType() string
-	// Begin lets a group that was loaded become live: sessions begin.
+	// Begin starts the member sessions after loading.
 	Begin(s *Step)
-	// Expired is told of a timer that carries the group's id and came due.
+	// Expired handles one of the group's timers.
 	Expired(s *Step, t *timer.Timer)
-	// Retire stops the group's timers, when Apply takes it out.
+	// Retire stops the group's timers when the group is removed or replaced.
 	Retire()
 
-	// MayCommit tells whether a commit is from somebody who may commit these topics.
+	// MayCommit checks that the committer may commit offsets for the topics.
 	MayCommit(s *Step, c offset.Committer, topics []offset.CommitTopic) kafka.ErrorCode
-	// MayFetch tells whether offsets may be fetched by who says that it is a member.
+	// MayFetch validates the member ID and epoch of an OffsetFetch.
 	MayFetch(memberID *string, memberEpoch kafka.MemberEpoch) kafka.ErrorCode
-	// MayDeleteOffsets tells whether single offsets may be deleted.
+	// MayDeleteOffsets checks that the group allows OffsetDelete.
 	MayDeleteOffsets() kafka.ErrorCode
-	// MayDelete tells whether the group may be deleted.
+	// MayDelete checks that the group can be deleted.
 	MayDelete() kafka.ErrorCode
-	// SubscribedTo reports whether the group reads a topic, as far as is known.
+	// SubscribedTo reports whether the group is subscribed to a topic, as far as is known.
 	SubscribedTo(topic string) bool
-	// Expiry says from when on the retention of the group's offsets counts; ok is false
-	// while none expires.
+	// Expiry returns the start of the offsets' retention period. ok is false if no offset can expire
+	// at present.
 	Expiry() (from offset.Expiry, ok bool)
 	// Idle reports whether the group may be deleted when it has no offsets.
 	Idle() bool
-	// Tombstones are the records by which the group is gone, its offsets aside.
+	// Tombstones returns the records that delete the group, but not its offsets.
 	Tombstones() []record.Record
-	// Stored yields the records that the log comes to, of the group alone.
+	// Stored yields the group's records as a compacted log would hold them, without offsets.
 	Stored() iter.Seq[record.Record]
 }
 
-// classicGroup is a group of the classic protocol among the others.
+// classicGroup adapts a classic group to Group.
 type classicGroup struct{ *classic.Group }
 
 var _ Group = classicGroup{}
 
-// Type is Classic.
+// Type implements Group.
 func (g classicGroup) Type() Type { return Classic }
 
-// State is its name.
+// State implements Group.
 func (g classicGroup) State() string { return g.Group.State().String() }
 
 // Begin implements Group.
@@ -77,13 +76,13 @@ func (g classicGroup) MayCommit(s *Step, c offset.Committer,
 	return g.Group.MayCommit(s.classic(), c)
 }
 
-// MayFetch implements Group: anybody may.
+// MayFetch implements Group. Any client may fetch.
 func (g classicGroup) MayFetch(*string, kafka.MemberEpoch) kafka.ErrorCode { return kafka.None }
 
 // Tombstones implements Group.
 func (g classicGroup) Tombstones() []record.Record { return []record.Record{g.Tombstone()} }
 
-// group returns a group, nil when there is none.
+// group returns the group with the ID, or nil.
 func (c *Coordinator) group(id string) Group {
 	g, _ := c.groups.Get(id)
 	return g
@@ -106,7 +105,7 @@ func (c *Coordinator) remove(id string) {
 	}
 }
 
-// classic returns a group of the classic protocol, nil when there is none of that id.
+// classic returns the classic group with the ID, or nil.
 func (c *Coordinator) classic(id string) *classic.Group {
 	if g, ok := c.group(id).(classicGroup); ok {
 		return g.Group
@@ -114,7 +113,7 @@ func (c *Coordinator) classic(id string) *classic.Group {
 	return nil
 }
 
-// newClassic makes a group of the classic protocol.
+// newClassic creates and adds a classic group.
 func (c *Coordinator) newClassic(id string, now kafka.Timestamp) *classic.Group {
 	g := classic.New(id, c.timers, now)
 	c.groups.Put(id, classicGroup{g})

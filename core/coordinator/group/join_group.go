@@ -6,54 +6,53 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// joinGroup decides on a JoinGroup. A group that there is not yet is made by a member
-// without an id, and written at once, whatever becomes of the member: so it is with
-// Kafka, whose tools show it. A member that comes with an id to a group that there is
-// not has been forgotten together with it.
+// joinGroup handles a JoinGroup. A member without an ID creates the group if needed. As in Kafka,
+// the group is written at once, and so is visible to tools, even if the join fails. A member with
+// an ID gets UNKNOWN_MEMBER_ID if the group does not exist.
 func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 	q.Protocols = distinctProtocols(q.Protocols)
 	if g, ok := c.consumer(q.Group); ok {
 		if !g.Empty() {
 			d, down := g.Join(s.consumer(q.Group), s.Ticket, q)
-			c.settle(s, g, d, down)
+			c.finishConsumerStep(s, g, d, down)
 			return
 		}
 		if q.MemberID == "" {
-			// Without members the group may be of any kind.
+			// An empty group can change its type.
 			g.Retire()
 			s.Decision.Write(g.Tombstones()...)
 		}
 	}
-	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // it is empty: see acceptableJoin
+	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // empty, as validateJoin checked
 		g.Retire()
 		s.Decision.Write(g.Tombstones()...)
 	}
 	g := c.classic(q.Group)
-	made := g == nil
-	if made {
+	created := g == nil
+	if created {
 		if q.MemberID != "" {
-			s.answer(Refuse(q, kafka.ErrUnknownMemberID))
+			s.respond(Refuse(q, kafka.ErrUnknownMemberID))
 			return
 		}
 		g = c.newClassic(q.Group, s.Wall)
 	}
 	step := s.classic()
-	if made {
+	if created {
 		g.WriteEmpty(step)
 	}
 	g.Join(step, q)
 }
 
-// distinctProtocols leaves out protocols whose name has come before. Kafka counts them
-// twice, finds no protocol that all members support, and answers nobody any more.
+// distinctProtocols drops protocols with duplicate names. Kafka counts them twice, then finds no
+// protocol that all members support and stops responding.
 func distinctProtocols(protocols []kmsg.JoinGroupRequestProtocol) []kmsg.JoinGroupRequestProtocol {
 	seen := make(map[string]bool, len(protocols))
-	left := make([]kmsg.JoinGroupRequestProtocol, 0, len(protocols))
+	distinct := make([]kmsg.JoinGroupRequestProtocol, 0, len(protocols))
 	for _, p := range protocols {
 		if !seen[p.Name] {
 			seen[p.Name] = true
-			left = append(left, p)
+			distinct = append(distinct, p)
 		}
 	}
-	return left
+	return distinct
 }

@@ -6,9 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// leaveGroup decides on a LeaveGroup. Since version 3 it names several members, each of
-// which gets a code of its own, also when the group is not there; before, the one
-// member's code is the answer's.
+// leaveGroup handles a LeaveGroup. From version 3 each listed member gets its own error code, even
+// if the group does not exist. Older versions name one member and use the top-level code.
 func (c *Coordinator) leaveGroup(s *Step, q *kmsg.LeaveGroupRequest) {
 	members := q.Members
 	if q.Version < 3 {
@@ -20,7 +19,7 @@ func (c *Coordinator) leaveGroup(s *Step, q *kmsg.LeaveGroupRequest) {
 	if g, ok := c.consumer(q.Group); ok {
 		left, d, down := g.Leave(s.consumer(q.Group), members)
 		codes = left
-		c.settle(s, g, d, down)
+		c.finishConsumerStep(s, g, d, down)
 	} else if g := c.classic(q.Group); g != nil {
 		codes = g.Leave(s.classic(), members)
 	} else {
@@ -28,16 +27,16 @@ func (c *Coordinator) leaveGroup(s *Step, q *kmsg.LeaveGroupRequest) {
 			codes[i] = kafka.ErrUnknownMemberID
 		}
 	}
-	answer := kmsg.NewPtrLeaveGroupResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrLeaveGroupResponse()
+	response.Version = q.Version
 	if q.Version < 3 {
-		answer.ErrorCode = int16(codes[0])
+		response.ErrorCode = int16(codes[0])
 	}
 	for i := range members {
 		member := kmsg.NewLeaveGroupResponseMember()
 		member.MemberID, member.InstanceID = members[i].MemberID, members[i].InstanceID
 		member.ErrorCode = int16(codes[i])
-		answer.Members = append(answer.Members, member)
+		response.Members = append(response.Members, member)
 	}
-	s.answer(answer)
+	s.respond(response)
 }

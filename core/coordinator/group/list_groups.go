@@ -6,9 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// listGroups decides on a ListGroups: all groups, or those in certain states (version 4,
-// KIP-518) and of certain types (version 5, KIP-848), whose names may be written in any
-// case. An unknown name is that of no group.
+// listGroups handles a ListGroups, optionally filtered by state (version 4, KIP-518) and type
+// (version 5, KIP-848). Filters are case-insensitive, and an unknown name matches no group.
 func (c *Coordinator) listGroups(s *Step, q *kmsg.ListGroupsRequest) {
 	states := make(map[string]bool, len(q.StatesFilter))
 	for _, state := range q.StatesFilter {
@@ -21,8 +20,8 @@ func (c *Coordinator) listGroups(s *Step, q *kmsg.ListGroupsRequest) {
 	for _, name := range q.TypesFilter {
 		types[strings.ToLower(name)] = true
 	}
-	answer := kmsg.NewPtrListGroupsResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrListGroupsResponse()
+	response.Version = q.Version
 	for id, g := range c.groups.Entries() {
 		if len(states) > 0 && !states[strings.ToLower(g.State())] ||
 			len(types) > 0 && !types[string(g.Type())] {
@@ -31,7 +30,7 @@ func (c *Coordinator) listGroups(s *Step, q *kmsg.ListGroupsRequest) {
 		group := kmsg.NewListGroupsResponseGroup()
 		group.Group, group.ProtocolType = id, g.ProtocolType()
 		group.GroupState, group.GroupType = g.State(), string(g.Type())
-		answer.Groups = append(answer.Groups, group)
+		response.Groups = append(response.Groups, group)
 	}
-	s.answer(answer)
+	s.respond(response)
 }

@@ -7,39 +7,38 @@ import (
 	"odradek/core/kafka"
 )
 
-// settle is the end of a step of a consumer group, whose decision is added to the step's: its
-// time-outs are awaited, or, if it was downgraded, a classic group with its members takes its
-// place. If members were to go and the log does not take what that comes to, they stay: the
-// group is what it was, and the request, if there is one, is refused.
-func (c *Coordinator) settle(s *Step, g consumerGroup, d coordinator.Decision,
+// finishConsumerStep adds a consumer group's decision to the step. It then reschedules the group's
+// timer or, after a downgrade, replaces the group with a classic one. If the records that remove
+// members do not fit in a batch, the group stays unchanged and the request, if any, is rejected.
+func (c *Coordinator) finishConsumerStep(s *Step, g consumerGroup, d coordinator.Decision,
 	down *consumer.Downgrade) {
-	var made *classic.Group
+	var created *classic.Group
 	if down != nil {
-		made = c.takeOver(s, g, &d, down)
+		created = c.downgradeToClassic(s, g, &d, down)
 	}
-	// Steps end when half a batch is full, so what is small finds its place. When thousands of
-	// groups end together, it would else be worked out for each what all before it come to.
+	// Steps stop at half a batch, so a small decision always fits. Skipping its check avoids
+	// remeasuring all earlier records for each of thousands of groups that expire together.
 	if d.Volatile && c.room(&d).Full() && !s.fits(d) {
-		if made != nil {
-			made.Retire()
+		if created != nil {
+			created.Retire()
 		}
 		g.Resume(s.consumer(g.ID()))
-		g.await(s)
+		g.scheduleTimer(s)
 		s.tooLarge = true
 		return
 	}
 	s.Decision.Add(d)
-	if made == nil {
-		g.await(s)
+	if created == nil {
+		g.scheduleTimer(s)
 		return
 	}
 	g.Retire()
-	c.groups.Put(g.ID(), classicGroup{made})
+	c.groups.Put(g.ID(), classicGroup{created})
 }
 
-// takeOver makes the classic group that a consumer group becomes, and adds its record to the
-// decision.
-func (c *Coordinator) takeOver(s *Step, g consumerGroup, d *coordinator.Decision,
+// downgradeToClassic creates the classic group that replaces a consumer group, and adds its record
+// to d.
+func (c *Coordinator) downgradeToClassic(s *Step, g consumerGroup, d *coordinator.Decision,
 	down *consumer.Downgrade) *classic.Group {
 	members := make([]classic.Member, 0, len(down.Members))
 	for _, m := range down.Members {
@@ -52,9 +51,9 @@ func (c *Coordinator) takeOver(s *Step, g consumerGroup, d *coordinator.Decision
 	return classic.TakeOver(g.ID(), c.timers, step, down.Generation, members, down.Rebalance)
 }
 
-// forConsumer returns the group that a member of the consumer protocol joins: one that is
-// there, a new one, or one that is made of a classic group. The group is put into its
-// place by the caller, once the member was taken in.
+// forConsumer returns the group for a member that joins with the consumer protocol: the existing
+// group, a new one, or a converted classic group. The caller installs it once the member is
+// accepted.
 func (c *Coordinator) forConsumer(s *Step, id string) (*consumer.Group, kafka.ErrorCode, string) {
 	if g, ok := c.consumer(id); ok {
 		return g.Group, kafka.None, ""
@@ -70,32 +69,31 @@ func (c *Coordinator) forConsumer(s *Step, id string) (*consumer.Group, kafka.Er
 		return consumer.New(id), kafka.None, ""
 	}
 	call := s.consumer(id)
-	if why := mayUpgrade(call, old); why != "" {
+	if reason := upgradeRejection(call, old); reason != "" {
 		return nil, kafka.ErrGroupIDNotFound,
-			"Cannot upgrade classic group " + id + " to consumer group because " + why
+			"Cannot upgrade classic group " + id + " to consumer group because " + reason
 	}
 	members := old.Members()
-	handed := make([]consumer.ClassicMember, 0, len(members))
+	converted := make([]consumer.ClassicMember, 0, len(members))
 	for _, m := range members {
-		handed = append(handed, consumer.ClassicMember{MemberID: m.MemberID,
+		converted = append(converted, consumer.ClassicMember{MemberID: m.MemberID,
 			InstanceID: m.GroupInstanceID, ClientID: m.ClientID, ClientHost: m.ClientHost,
 			RebalanceTimeoutMs: m.RebalanceTimeoutMs, SessionTimeoutMs: m.SessionTimeoutMs,
 			Protocols: m.Protocols, Assignment: m.Assignment})
 	}
-	made, d, fault := consumer.Upgrade(call, id, old.Generation(), old.State() == classic.Stable,
-		handed)
+	created, d, fault := consumer.Upgrade(call, id, old.Generation(), old.State() == classic.Stable,
+		converted)
 	if fault != "" {
 		return nil, kafka.ErrGroupIDNotFound,
 			"Cannot upgrade classic group " + id + " to consumer group because " + string(fault)
 	}
 	s.Decision.Write(old.Tombstone())
 	s.Decision.Add(d)
-	return made, kafka.None, ""
+	return created, kafka.None, ""
 }
 
-// mayUpgrade says why a classic group with members cannot become a consumer group, or
-// nothing.
-func mayUpgrade(call *consumer.Call, g *classic.Group) string {
+// upgradeRejection returns the reason that a non-empty classic group cannot be upgraded, or "".
+func upgradeRejection(call *consumer.Call, g *classic.Group) string {
 	switch {
 	case !call.Settings.MigrationPolicy.Upgrade():
 		return "online upgrade is disabled."

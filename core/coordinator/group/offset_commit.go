@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// commit decides on several OffsetCommits, each on the state before all of them: what one of
-// them writes says nothing about whether another is allowed.
+// commit handles several OffsetCommits against the same state. The records of one commit never
+// affect the validity of another.
 func (c *Coordinator) commit(m coordinator.Moment,
 	commits []coordinator.Request) coordinator.Decision {
 	d := coordinator.Decision{Records: make([]record.Record, 0, len(commits)),
@@ -19,8 +19,8 @@ func (c *Coordinator) commit(m coordinator.Moment,
 	for i := range commits {
 		s.From, s.Ticket = commits[i].From, commits[i].Ticket
 		q := commits[i].Body.(*kmsg.OffsetCommitRequest)
-		if code := c.acceptable(s.From, q); code != kafka.None {
-			s.answer(Refuse(q, code))
+		if code := c.validate(s.From, q); code != kafka.None {
+			s.respond(Refuse(q, code))
 			continue
 		}
 		c.offsetCommit(s, q)
@@ -28,10 +28,9 @@ func (c *Coordinator) commit(m coordinator.Moment,
 	return d
 }
 
-// commitsTogether is how many of the first requests are OffsetCommits whose records certainly
-// fit into one batch; at least one if the first is an OffsetCommit, which may be refused for its
-// size.
-func (c *Coordinator) commitsTogether(requests []coordinator.Request) int {
+// batchableCommits returns the number of leading OffsetCommits whose records are certain to fit in
+// one batch. The first one always counts, although it may then be rejected as too large.
+func (c *Coordinator) batchableCommits(requests []coordinator.Request) int {
 	bytes, bytesMax := 0, c.batchBytesMax()
 	for i := range requests {
 		q, is := requests[i].Body.(*kmsg.OffsetCommitRequest)
@@ -45,11 +44,11 @@ func (c *Coordinator) commitsTogether(requests []coordinator.Request) int {
 	return len(requests)
 }
 
-// commitBytesMax is the most that the records of a commit can take.
+// commitBytesMax returns an upper bound on the size of a commit's records.
 func commitBytesMax(q *kmsg.OffsetCommitRequest) int {
 	const (
-		nameBytesMax   = 249 // of a topic
-		recordBytesMax = 128 // the rest of a record, and its share of the batch's header
+		nameBytesMax   = 249 // longest topic name
+		recordBytesMax = 128 // other fields, and a share of the batch header
 	)
 	bytes := 0
 	for i := range q.Topics {
@@ -63,18 +62,18 @@ func commitBytesMax(q *kmsg.OffsetCommitRequest) int {
 	return bytes
 }
 
-// offsetCommit decides on an OffsetCommit. The group is asked only if there is something
-// to commit. Who is no member commits to a group that there is not, and makes it.
+// offsetCommit handles an OffsetCommit. The group validates it only if there is something to
+// commit. A commit from a non-member creates the group if needed.
 func (c *Coordinator) offsetCommit(s *Step, q *kmsg.OffsetCommitRequest) {
 	commit := offset.NewCommit(s.Topics, q)
 	if code := c.mayCommit(s, q, offset.CommitterOf(q), commit); code != kafka.None {
-		s.answer(commit.Refuse(code))
+		s.respond(commit.Refuse(code))
 		return
 	}
-	s.answer(commit.Write(s.Settings.Offsets, s.Wall, s.Decision))
+	s.respond(commit.Write(s.Settings.Offsets, s.Wall, s.Decision))
 }
 
-func (c *Coordinator) mayCommit(s *Step, q *kmsg.OffsetCommitRequest, who offset.Committer,
+func (c *Coordinator) mayCommit(s *Step, q *kmsg.OffsetCommitRequest, committer offset.Committer,
 	commit *offset.Commit) kafka.ErrorCode {
 	if len(commit.Topics) == 0 {
 		return kafka.None
@@ -82,7 +81,7 @@ func (c *Coordinator) mayCommit(s *Step, q *kmsg.OffsetCommitRequest, who offset
 	g := c.group(q.Group)
 	switch {
 	case g != nil:
-		return g.MayCommit(s, who, commit.Topics)
+		return g.MayCommit(s, committer, commit.Topics)
 	case q.Generation < 0:
 		return kafka.None
 	case q.Version >= 9:

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// offsetFetch decides on an OffsetFetch, of one group or (version 8) several.
+// offsetFetch handles an OffsetFetch for one group or, from version 8, several.
 func (c *Coordinator) offsetFetch(s *Step, q *kmsg.OffsetFetchRequest) {
 	var groups []kmsg.OffsetFetchResponseGroup
 	fetches := offset.Fetches(q)
@@ -23,5 +23,5 @@ func (c *Coordinator) offsetFetch(s *Step, q *kmsg.OffsetFetchRequest) {
 		}
 		groups = append(groups, c.offsets.Fetch(s.Topics, q.Version, fetch, q.RequireStable))
 	}
-	s.answer(offset.FetchResponse(q.Version, groups))
+	s.respond(offset.FetchResponse(q.Version, groups))
 }

@@ -57,8 +57,8 @@ type scenario struct {
 	*world
 	ids  *labels
 	next kafka.Instant
-	// refusal is set while there is no coordinator.
-	refusal kafka.ErrorCode
+	// rejectCode is set while no coordinator is loaded.
+	rejectCode kafka.ErrorCode
 	// command is the one being executed.
 	command *script.Command
 }
@@ -68,15 +68,15 @@ func (s *scenario) step(t *testing.T) {
 	t.Helper()
 	if client, ok := strings.CutSuffix(s.command.Name, ":"); ok {
 		from, q := coordinator.Client{ID: client, Host: "/" + client}, s.parse(s.command)
-		if s.refusal == kafka.None {
-			_, d := s.ask(t, from, q)
-			s.settle(t, d)
+		if s.rejectCode == kafka.None {
+			_, d := s.send(t, from, q)
+			s.applyDecision(t, d)
 		} else {
 			s.receive(t, from, q)
-			s.refuseAll(t)
+			s.rejectPending(t)
 		}
 	} else {
-		s.happen(t, s.command)
+		s.runEvent(t, s.command)
 	}
 	s.coordinator.Verify()
 	if next := s.coordinator.NextDeadline(); next != s.next {
@@ -89,26 +89,26 @@ func (s *scenario) step(t *testing.T) {
 	}
 }
 
-// settle writes and answers what was decided.
-func (s *scenario) settle(t *testing.T, d coordinator.Decision) {
+// applyDecision writes the records and prints them and the responses.
+func (s *scenario) applyDecision(t *testing.T, d coordinator.Decision) {
 	t.Helper()
 	requests := map[coordinator.Ticket]kmsg.Request{}
 	for _, a := range d.Answers {
-		requests[a.Ticket] = s.asked[a.Ticket]
+		requests[a.Ticket] = s.inFlight[a.Ticket]
 	}
-	records, answers := s.write(t, d)
+	records, responses := s.write(t, d)
 	for _, r := range records {
-		s.command.Printf("log:    %s", s.sayRecord(t, r))
+		s.command.Printf("log:    %s", s.formatRecord(t, r))
 	}
-	for _, a := range answers {
-		for _, words := range s.sayAnswer(t, requests[a.Ticket], a.Response) {
+	for _, a := range responses {
+		for _, words := range s.formatResponse(t, requests[a.Ticket], a.Response) {
 			s.command.Printf("answer: #%d %s", a.Ticket, words)
 		}
 	}
 }
 
-// happen plays what befalls the coordinator.
-func (s *scenario) happen(t *testing.T, c *script.Command) {
+// runEvent runs a step that is not a request.
+func (s *scenario) runEvent(t *testing.T, c *script.Command) {
 	t.Helper()
 	switch c.Name {
 	case "settings":
@@ -116,7 +116,7 @@ func (s *scenario) happen(t *testing.T, c *script.Command) {
 			s.set(t, name, int32(c.ParseInt(value)))
 		}
 	case "topic":
-		s.topics.make(c.Arg(0), int32(c.Int(1)))
+		s.topics.create(c.Arg(0), int32(c.Int(1)))
 	case "drop":
 		s.topics.drop(c.Arg(0))
 	case "hear":
@@ -124,20 +124,20 @@ func (s *scenario) happen(t *testing.T, c *script.Command) {
 		for more := true; more; {
 			d := s.coordinator.TopicsDeleted(s.moment(), &deleted)
 			more = d.More
-			s.settle(t, d)
+			s.applyDecision(t, d)
 		}
 	case "advance":
 		end := s.now.Plus(time.Duration(c.Int(0)) * time.Millisecond)
 		for next := s.coordinator.NextDeadline(); next <= end; next = s.coordinator.NextDeadline() {
 			s.pass(max(next.Since(s.now), 0))
-			s.settle(t, s.coordinator.Expire(s.moment()))
+			s.applyDecision(t, s.coordinator.Expire(s.moment()))
 		}
 		s.pass(end.Since(s.now))
 	case "clean-up":
 		for more := true; more; {
 			d := s.coordinator.CleanUp(s.moment())
 			more = d.More
-			s.settle(t, d)
+			s.applyDecision(t, d)
 		}
 	case "open":
 		s.commitOpen(c)
@@ -146,9 +146,9 @@ func (s *scenario) happen(t *testing.T, c *script.Command) {
 			committed: c.Arg(1) == "commit"})
 		s.apply(s.log[len(s.log)-1])
 	case "restart":
-		s.refusal = kafka.None
-		clear(s.asked)
-		s.settle(t, s.load(s.log))
+		s.rejectCode = kafka.None
+		clear(s.inFlight)
+		s.applyDecision(t, s.load(s.log))
 	case "compact":
 		s.log = compact(s.log, c.Has("all"))
 	case "refuse":
@@ -158,27 +158,27 @@ func (s *scenario) happen(t *testing.T, c *script.Command) {
 	}
 }
 
-// refuse has the coordinator be away, as it is for its clients while none is loaded.
+// unload simulates an unloaded coordinator, which fails all requests with code.
 func (s *scenario) refuse(t *testing.T, code string) {
-	s.refusal = kafka.ErrNotCoordinator
-	if code != s.refusal.String() {
-		s.refusal = kafka.ErrCoordinatorLoadInProgress
+	s.rejectCode = kafka.ErrNotCoordinator
+	if code != s.rejectCode.String() {
+		s.rejectCode = kafka.ErrCoordinatorLoadInProgress
 	}
-	if code != s.refusal.String() {
+	if code != s.rejectCode.String() {
 		t.Fatalf("nobody is refused with %s", code)
 	}
-	s.refuseAll(t)
+	s.rejectPending(t)
 }
 
-func (s *scenario) refuseAll(t *testing.T) {
+func (s *scenario) rejectPending(t *testing.T) {
 	var d coordinator.Decision
-	for _, ticket := range slices.Sorted(maps.Keys(s.asked)) {
-		d.Answer(ticket, group.Refuse(s.asked[ticket], s.refusal))
+	for _, ticket := range slices.Sorted(maps.Keys(s.inFlight)) {
+		d.Answer(ticket, group.Refuse(s.inFlight[ticket], s.rejectCode))
 	}
-	s.settle(t, d)
+	s.applyDecision(t, d)
 }
 
-// commitOpen has the log get an offset of a transaction, as Kafka's TxnOffsetCommit writes it.
+// commitOpen appends a transactional offset commit, as TxnOffsetCommit would.
 func (s *scenario) commitOpen(c *script.Command) {
 	place, offset, _ := strings.Cut(c.Arg(2), ":")
 	topic, partition, _ := strings.Cut(place, "/")
@@ -216,12 +216,12 @@ func (s *scenario) set(t *testing.T, name string, value int32) {
 	}
 }
 
-// labels gives the ids of members short names, and back.
+// labels maps member IDs to short labels and back.
 type labels struct{ label, id map[string]string }
 
 func newLabels() *labels { return &labels{map[string]string{}, map[string]string{}} }
 
-// of is the name of an id, after what stands before its UUID and how many there were.
+// of returns the label for a member ID: the prefix before its UUID, and a counter.
 func (l *labels) of(id string) string {
 	const suffix = len("-01234567-0123-0123-0123-012345678901")
 	if label, ok := l.label[id]; ok || len(id) < suffix {
@@ -239,7 +239,7 @@ func (l *labels) of(id string) string {
 	}
 }
 
-// real is the id of a name; a name that was given to nobody is an id itself.
+// real returns the member ID for a label. An unknown label is returned unchanged.
 func (l *labels) real(label string) string {
 	if id, ok := l.id[label]; ok {
 		return id

@@ -6,14 +6,14 @@ import (
 	"odradek/core/coordinator/group/offset"
 )
 
-// Settings are the broker's settings that the coordinator knows, under Kafka's names.
+// Settings holds the broker settings that the coordinator uses, named as in Kafka.
 type Settings struct {
 	Classic  classic.Settings
 	Consumer consumer.Settings
 	Offsets  offset.Settings
 }
 
-// DefaultSettings are those of Kafka.
+// DefaultSettings returns Kafka's defaults.
 func DefaultSettings() Settings { //sim:unreached tests alone take these
 	return Settings{Classic: classic.DefaultSettings(), Consumer: consumer.DefaultSettings(),
 		Offsets: offset.DefaultSettings()}

@@ -19,7 +19,7 @@ func (c *Coordinator) shareGroupHeartbeat(s *Step, q *kmsg.ShareGroupHeartbeatRe
 		response = &kmsg.ShareGroupHeartbeatResponse{Version: q.Version,
 			ErrorCode: int16(rejected.Code), ErrorMessage: rejected.Message}
 	}
-	s.answer(response)
+	s.respond(response)
 }
 
 // shareGroupDescribe handles a ShareGroupDescribe.
@@ -38,5 +38,5 @@ func (c *Coordinator) shareGroupDescribe(s *Step, q *kmsg.ShareGroupDescribeRequ
 		}
 		response.Groups = append(response.Groups, group)
 	}
-	s.answer(response)
+	s.respond(response)
 }

@@ -9,26 +9,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Step is what a step of the coordinator may use, and what it has come to so far.
+// Step holds the inputs of one coordinator step and the decision built so far.
 type Step struct {
 	coordinator.Moment
-	// From and Ticket are of the request, if it is one.
+	// From and Ticket identify the request, if there is one.
 	From   coordinator.Client
 	Ticket coordinator.Ticket
-	// Settings are as they were when the step began.
+	// Settings is a snapshot from the start of the step.
 	Settings Settings
-	// Topics is the image as it was when the step began.
+	// Topics is the metadata image at the start of the step.
 	Topics Topics
-	// Decision is added to.
+	// Decision collects the step's records and responses.
 	Decision *coordinator.Decision
 
-	// tooLarge is set when the log does not take what the step would have come to, and it
-	// has come to nothing: the request is refused for it.
+	// tooLarge is set if the step was abandoned because its records do not fit in a batch. The request
+	// is then rejected.
 	tooLarge bool
 
 	coordinator *Coordinator
-	// ofClassic is what classic returns.
-	ofClassic classic.Step
+	// classicStep backs the result of classic.
+	classicStep classic.Step
 }
 
 func (c *Coordinator) step(m coordinator.Moment, d *coordinator.Decision) *Step {
@@ -36,21 +36,21 @@ func (c *Coordinator) step(m coordinator.Moment, d *coordinator.Decision) *Step 
 		Decision: d, coordinator: c}
 }
 
-// answer answers the request of the step.
-func (s *Step) answer(response kmsg.Response) { s.Decision.Answer(s.Ticket, response) }
+// respond responds to the step's request.
+func (s *Step) respond(response kmsg.Response) { s.Decision.Answer(s.Ticket, response) }
 
-// fits reports whether the log takes the step's records with those of another decision.
+// fits reports whether the step's records and those of d fit in one batch.
 func (s *Step) fits(d coordinator.Decision) bool {
 	fits := s.coordinator.options.Fits
 	records := slices.Concat(s.Decision.Records, d.Records)
 	return fits == nil || len(records) == 0 || fits(records...)
 }
 
-// classic is the step for a group of the classic protocol, until it is asked for again.
+// classic returns the context for an operation on a classic group. It is valid until the next call.
 func (s *Step) classic() *classic.Step {
-	s.ofClassic = classic.Step{Moment: s.Moment, From: s.From, Ticket: s.Ticket,
+	s.classicStep = classic.Step{Moment: s.Moment, From: s.From, Ticket: s.Ticket,
 		Settings: s.Settings.Classic,
 		Random:   s.coordinator.options.Random, Log: s.coordinator.options.Log,
 		Trace: s.coordinator.options.Trace, Fits: s.coordinator.options.Fits, Decision: s.Decision}
-	return &s.ofClassic
+	return &s.classicStep
 }

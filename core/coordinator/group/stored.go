@@ -6,9 +6,8 @@ import (
 	"odradek/core/coordinator/group/record"
 )
 
-// Stored yields the records that the log comes to: the last one of every key that is not
-// a tombstone. Whoever is given these and no others is the same coordinator, but for
-// what is in no record. For tests, for Verify, and for whoever looks into a coordinator.
+// Stored yields the contents of the fully compacted log: the latest record of each key, without
+// tombstones. Replaying them restores the persistent state. It is for tests, Verify and inspection.
 func (c *Coordinator) Stored() iter.Seq[record.Record] {
 	return func(yield func(record.Record) bool) {
 		for id, g := range c.groups.Entries() {

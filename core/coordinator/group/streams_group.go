@@ -30,7 +30,7 @@ func (g streamsGroup) ProtocolType() string { return string(Streams) }
 // Begin implements Group.
 func (g streamsGroup) Begin(s *Step) {
 	g.Resume(s.streams(g.ID()))
-	g.await(s)
+	g.scheduleTimer(s)
 }
 
 // Expired implements Group. Records that do not fit in the batch are dropped, so that they cannot
@@ -40,11 +40,12 @@ func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	if !s.coordinator.room(&d).Full() || s.fits(d) {
 		s.Decision.Add(d)
 	}
-	g.await(s)
+	g.scheduleTimer(s)
 }
 
-// await schedules the group's next deadline, for a step after this one's records are applied.
-func (g streamsGroup) await(s *Step) {
+// scheduleTimer schedules the group's next deadline, for a step after this one's records are
+// applied.
+func (g streamsGroup) scheduleTimer(s *Step) {
 	if next := g.NextDeadline(); next != kafka.Never {
 		g.timers.Start(g.due, max(next, s.Now+1))
 	}

@@ -21,5 +21,5 @@ func (c *Coordinator) streamsGroupDescribe(s *Step, q *kmsg.StreamsGroupDescribe
 		}
 		response.Groups = append(response.Groups, described)
 	}
-	s.answer(response)
+	s.respond(response)
 }

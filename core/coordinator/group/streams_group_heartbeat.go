@@ -19,16 +19,16 @@ func (c *Coordinator) streamsGroupHeartbeat(s *Step, q *kmsg.StreamsGroupHeartbe
 		g, rejection = c.newStreams(q.Group), c.mayCreateStreams(q)
 	}
 	if rejection != nil {
-		s.answer(rejection.Response())
+		s.respond(rejection.Response())
 		return
 	}
 	records, response := g.Heartbeat(s.streams(q.Group), q)
-	s.answer(response)
+	s.respond(response)
 	if !exists && (len(records) == 0 || !c.createStreams(s, g, records)) {
 		return
 	}
 	s.Decision.Write(records...)
-	g.await(s)
+	g.scheduleTimer(s)
 }
 
 func (c *Coordinator) mayCreateStreams(q *kmsg.StreamsGroupHeartbeatRequest) *streams.Rejection {

@@ -8,34 +8,34 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// txnOffsetCommit decides on a commit that is part of a producer's transaction. It is one like any
-// other but for who may: a producer need not be a member of the group, and one that says it is may
-// commit while the group is being rebalanced, as what it has read is in the transaction (KIP-447).
+// txnOffsetCommit handles a TxnOffsetCommit. It differs from OffsetCommit only in validation: the
+// producer need not be a group member, and a member may commit during a rebalance, because the
+// offsets are part of its transaction (KIP-447).
 func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
-	asked := plain(q)
-	commit := offset.NewCommit(s.Topics, asked)
-	who := offset.CommitterOf(asked)
-	who.Transactional = true
-	if code := c.mayCommit(s, asked, who, commit); code != kafka.None {
-		s.answer(transactional(commit.Refuse(code), q.Version))
+	request := toOffsetCommit(q)
+	commit := offset.NewCommit(s.Topics, request)
+	committer := offset.CommitterOf(request)
+	committer.Transactional = true
+	if code := c.mayCommit(s, request, committer, commit); code != kafka.None {
+		s.respond(toTxnResponse(commit.Refuse(code), q.Version))
 		return
 	}
-	answer := commit.Write(s.Settings.Offsets, s.Wall, s.Decision)
+	response := commit.Write(s.Settings.Offsets, s.Wall, s.Decision)
 	if len(s.Decision.Records) > 0 {
 		s.Decision.Producer = &coordinator.Producer{ID: kafka.ProducerID(q.ProducerID),
 			Epoch: kafka.ProducerEpoch(q.ProducerEpoch)}
 	}
-	s.answer(transactional(answer, q.Version))
+	s.respond(toTxnResponse(response, q.Version))
 }
 
-// plainVersion is a version of OffsetCommit whose errors and fields are those of a TxnOffsetCommit.
+// plainVersion is the OffsetCommit version with the same errors and fields as TxnOffsetCommit.
 const plainVersion = 8
 
-// plain is the same commit without a transaction.
-func plain(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
-	asked := kmsg.NewPtrOffsetCommitRequest()
-	asked.Version, asked.Group, asked.Generation = plainVersion, q.Group, q.Generation
-	asked.MemberID, asked.InstanceID = q.MemberID, q.InstanceID
+// toOffsetCommit converts a TxnOffsetCommit request to an OffsetCommit request.
+func toOffsetCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Version, request.Group, request.Generation = plainVersion, q.Group, q.Generation
+	request.MemberID, request.InstanceID = q.MemberID, q.InstanceID
 	for _, t := range q.Topics {
 		topic := kmsg.NewOffsetCommitRequestTopic()
 		topic.Topic = t.Topic
@@ -45,15 +45,15 @@ func plain(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 			partition.LeaderEpoch, partition.Metadata = p.LeaderEpoch, p.Metadata
 			topic.Partitions = append(topic.Partitions, partition)
 		}
-		asked.Topics = append(asked.Topics, topic)
+		request.Topics = append(request.Topics, topic)
 	}
-	return asked
+	return request
 }
 
-// transactional is the answer to plain as one to the request itself.
-func transactional(plain *kmsg.OffsetCommitResponse, version int16) *kmsg.TxnOffsetCommitResponse {
-	answer := kmsg.NewPtrTxnOffsetCommitResponse()
-	answer.Version = version
+// toTxnResponse converts an OffsetCommit response to a TxnOffsetCommit response.
+func toTxnResponse(plain *kmsg.OffsetCommitResponse, version int16) *kmsg.TxnOffsetCommitResponse {
+	response := kmsg.NewPtrTxnOffsetCommitResponse()
+	response.Version = version
 	for _, t := range plain.Topics {
 		topic := kmsg.NewTxnOffsetCommitResponseTopic()
 		topic.Topic = t.Topic
@@ -63,7 +63,7 @@ func transactional(plain *kmsg.OffsetCommitResponse, version int16) *kmsg.TxnOff
 			}
 			topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitResponseTopicPartition(p))
 		}
-		answer.Topics = append(answer.Topics, topic)
+		response.Topics = append(response.Topics, topic)
 	}
-	return answer
+	return response
 }

@@ -9,40 +9,40 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// acceptable checks a request as far as no group is needed for it. Its strings can be written:
-// package wire lets none pass that is longer than a record's may be.
-func (c *Coordinator) acceptable(from coordinator.Client, q kmsg.Request) kafka.ErrorCode {
+// validate performs the checks that need no group state. Package wire has already rejected strings
+// that are too long for a record.
+func (c *Coordinator) validate(from coordinator.Client, q kmsg.Request) kafka.ErrorCode {
 	switch q := q.(type) {
 	case *kmsg.JoinGroupRequest:
-		return c.acceptableJoin(from, q)
+		return c.validateJoin(from, q)
 	case *kmsg.SyncGroupRequest:
 		if q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil) {
 			return kafka.ErrInconsistentGroupProtocol
 		}
-		return groupNamed(q.Group)
+		return requireGroupID(q.Group)
 	case *kmsg.HeartbeatRequest:
-		return groupNamed(q.Group)
+		return requireGroupID(q.Group)
 	case *kmsg.LeaveGroupRequest:
-		return groupNamed(q.Group)
+		return requireGroupID(q.Group)
 	case *kmsg.OffsetDeleteRequest:
-		return groupNamed(q.Group)
+		return requireGroupID(q.Group)
 	case *kmsg.TxnOffsetCommitRequest:
-		return groupNamed(q.Group)
+		return requireGroupID(q.Group)
 	}
 	return kafka.None
 }
 
-// groupNamed checks a group id. That of offsets alone may be empty: clients that name no
-// group have always been able to commit.
-func groupNamed(id string) kafka.ErrorCode {
+// requireGroupID rejects an empty group ID. OffsetCommit and OffsetFetch skip this check, because
+// clients have always been able to commit without a group ID.
+func requireGroupID(id string) kafka.ErrorCode {
 	if id == "" {
 		return kafka.ErrInvalidGroupID
 	}
 	return kafka.None
 }
 
-// acceptableJoin checks a JoinGroup. What is made of its strings must fit into a record, too.
-func (c *Coordinator) acceptableJoin(from coordinator.Client,
+// validateJoin validates a JoinGroup, including that the generated member ID fits in a record.
+func (c *Coordinator) validateJoin(from coordinator.Client,
 	q *kmsg.JoinGroupRequest) kafka.ErrorCode {
 	if q.Group == "" {
 		return kafka.ErrInvalidGroupID

@@ -7,12 +7,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// storedVerifiedEvery is how many calls of Verify there are for each that reads what is stored: it
-// takes longer than all else.
+// storedVerifiedEvery is the number of Verify calls per verifyStored, which is the slowest check.
 const storedVerifiedEvery = 32
 
-// Verify asserts what must hold between any two steps. It looks at everything, and is
-// for tests and the simulator. Before it is loaded a coordinator promises nothing.
+// Verify asserts the invariants that hold between steps once the coordinator is loaded. It scans
+// the whole state, and is for tests and the simulator.
 func (c *Coordinator) Verify() {
 	if !c.loaded {
 		return
@@ -41,7 +40,7 @@ func (c *Coordinator) Verify() {
 	c.verified++
 }
 
-// verifyStored asserts that whoever is given what is stored, and nothing else, stores the same.
+// verifyStored asserts that replaying Stored into a new coordinator yields the same records.
 func (c *Coordinator) verifyStored() {
 	other := New(c.options)
 	var before, after []byte

@@ -18,27 +18,27 @@ import (
 	"odradek/core/kafka"
 )
 
-// world is a coordinator with a log, a clock and an image: the shell, as a test has it.
-// Whatever is written is written as bytes and read again before it is applied.
+// world runs a coordinator with a fake log, clock and metadata image. Records are encoded and
+// parsed again before they are applied.
 type world struct {
 	settings    group.Settings
 	topics      topics
 	random      counter
 	coordinator *group.Coordinator
-	// batchBytesMax is the largest batch that the log takes; 0: it takes any.
+	// batchBytesMax limits the batch size. Zero means no limit.
 	batchBytesMax int
-	// measured is how many records were asked about by fits.
+	// measured counts the records passed to fits.
 	measured int
 	now      kafka.Instant
 	wall     kafka.Timestamp
 	log      []entry
 	tickets  coordinator.Ticket
-	// asked are the requests without an answer so far.
-	asked map[coordinator.Ticket]kmsg.Request
+	// inFlight holds the requests that have no response yet.
+	inFlight map[coordinator.Ticket]kmsg.Request
 }
 
-// entry is a record in the log. One of a transaction has its producer; without a record it is
-// the end marker.
+// entry is a log record. producer is set within a transaction, and a nil record is a transaction
+// marker.
 type entry struct {
 	key, value []byte
 	record     record.Record
@@ -46,7 +46,7 @@ type entry struct {
 	committed  bool
 }
 
-// apply gives an entry of the log to the coordinator.
+// apply passes a log entry to the coordinator.
 func (w *world) apply(e entry) {
 	switch {
 	case e.record == nil:
@@ -60,12 +60,12 @@ func (w *world) apply(e entry) {
 
 func newWorld() *world {
 	w := &world{settings: group.DefaultSettings(), wall: 1_700_000_000_000,
-		asked: map[coordinator.Ticket]kmsg.Request{}}
+		inFlight: map[coordinator.Ticket]kmsg.Request{}}
 	w.load(w.log)
 	return w
 }
 
-// load makes a coordinator of a log.
+// load creates a coordinator and replays log into it.
 func (w *world) load(log []entry) coordinator.Decision {
 	w.coordinator = group.New(group.Options{
 		Settings: func() group.Settings { return w.settings },
@@ -78,7 +78,7 @@ func (w *world) load(log []entry) coordinator.Decision {
 			}
 			return w.batchBytesMax
 		},
-		Trace: silence{},
+		Trace: nopTrace{},
 	})
 	for _, e := range log {
 		w.apply(e)
@@ -86,7 +86,7 @@ func (w *world) load(log []entry) coordinator.Decision {
 	return w.coordinator.Loaded(w.moment())
 }
 
-// fits reports whether the log takes a batch.
+// fits reports whether the records fit in one batch.
 func (w *world) fits(records ...record.Record) bool {
 	w.measured += len(records)
 	bytes := 0
@@ -103,15 +103,15 @@ func (w *world) pass(d time.Duration) {
 	w.wall += kafka.Timestamp(d.Milliseconds())
 }
 
-// ask hands a request to the coordinator.
-func (w *world) ask(t rapid.TB, from coordinator.Client, q kmsg.Request) (coordinator.Ticket,
+// send passes a request to the coordinator.
+func (w *world) send(t rapid.TB, from coordinator.Client, q kmsg.Request) (coordinator.Ticket,
 	coordinator.Decision) {
 	t.Helper()
 	d, _ := w.coordinator.Handle(w.moment(), []coordinator.Request{w.receive(t, from, q)})
 	return w.tickets, d
 }
 
-// receive takes a request as it comes over the wire.
+// receive round-trips a request through its wire format and assigns it a ticket.
 func (w *world) receive(t rapid.TB, from coordinator.Client, q kmsg.Request) coordinator.Request {
 	t.Helper()
 	read := kmsg.RequestForKey(q.Key())
@@ -120,14 +120,14 @@ func (w *world) receive(t rapid.TB, from coordinator.Client, q kmsg.Request) coo
 		t.Fatal(err)
 	}
 	w.tickets++
-	w.asked[w.tickets] = read
+	w.inFlight[w.tickets] = read
 	return coordinator.Request{Ticket: w.tickets, From: from, Body: read}
 }
 
-// write appends the records of a decision to the log and applies them, and takes its
-// answers over the wire.
+// write appends and applies a decision's records, and round-trips its responses through their wire
+// format.
 func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Record,
-	answers []coordinator.Answer) {
+	responses []coordinator.Answer) {
 	t.Helper()
 	for _, r := range d.Records {
 		e := entry{key: r.AppendKey(nil), value: r.AppendValue(nil)}
@@ -140,11 +140,11 @@ func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Reco
 		w.coordinator.Apply(e.record)
 	}
 	for _, a := range d.Answers {
-		q := w.asked[a.Ticket]
+		q := w.inFlight[a.Ticket]
 		if q == nil {
 			t.Fatalf("ticket %d is answered twice, or was not given: %+v", a.Ticket, a.Response)
 		}
-		delete(w.asked, a.Ticket)
+		delete(w.inFlight, a.Ticket)
 		if q.GetVersion() != a.Response.GetVersion() || q.Key() != a.Response.Key() {
 			t.Fatalf("%T of version %d is answered by %T of version %d", q, q.GetVersion(), a.Response,
 				a.Response.GetVersion())
@@ -153,42 +153,40 @@ func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Reco
 		if err := read.ReadFrom(a.Response.AppendTo(nil)); err != nil {
 			t.Fatal(err)
 		}
-		answers = append(answers, coordinator.Answer{Ticket: a.Ticket, Response: read})
+		responses = append(responses, coordinator.Answer{Ticket: a.Ticket, Response: read})
 	}
-	return records, answers
+	return records, responses
 }
 
-// compact is what a cleaner leaves of a log: the last record of each key, and with
-// dropTombstones not that one either if it is a tombstone.
+// compact keeps the last record of each key and, with dropTombstones, also drops tombstones.
 func compact(log []entry, dropTombstones bool) []entry {
 	last := map[string]int{}
 	for i, e := range log {
 		last[string(e.key)] = i
 	}
-	var left []entry
+	var kept []entry
 	for i, e := range log {
 		if last[string(e.key)] == i && (e.value != nil || !dropTombstones) {
-			left = append(left, e)
+			kept = append(kept, e)
 		}
 	}
-	return left
+	return kept
 }
 
-// counter is a random that counts.
+// counter is an env.Random that returns consecutive numbers.
 type counter uint64
 
 func (c *counter) Uint64() uint64 { *c++; return uint64(*c) }
 
 func (c *counter) Fork(string) env.Random { return c }
 
-// silence is a trace that nobody reads.
-type silence struct{}
+// nopTrace discards trace events.
+type nopTrace struct{}
 
-func (silence) Event(string, string, int64, int64) {}
-func (silence) Sometimes(string, bool)             {}
+func (nopTrace) Event(string, string, int64, int64) {}
+func (nopTrace) Sometimes(string, bool)             {}
 
-// topics is an image: topics in the order in which they were made. One without a name is
-// gone.
+// topics is a metadata image, in creation order. A deleted topic has an empty name.
 type topics []topic
 
 type topic struct {
@@ -236,7 +234,7 @@ func (t topics) Names(first string) iter.Seq[string] {
 
 func (t topics) Racks(kafka.TopicID, kafka.Partition) []string { return nil }
 
-// Version is another one with every topic made or dropped.
+// Version changes whenever a topic is created, deleted or resized.
 func (t topics) Version() (version int64) {
 	for _, topic := range t {
 		version = version*31 + int64(topic.id[15])*7 + int64(topic.partitions)
@@ -244,7 +242,7 @@ func (t topics) Version() (version int64) {
 	return version
 }
 
-// Created is that of the last topic made.
+// Created increases with every topic created.
 func (t topics) Created() (created int64) {
 	for _, topic := range t {
 		created = max(created, int64(topic.id[15]))
@@ -252,20 +250,20 @@ func (t topics) Created() (created int64) {
 	return created
 }
 
-// make adds a topic, with an id that says how many there were before.
-func (t *topics) make(name string, partitions int32) {
-	made := byte(1)
+// create adds a topic with the next sequential ID.
+func (t *topics) create(name string, partitions int32) {
+	nextID := byte(1)
 	for i, topic := range *t {
-		if topic.name == name { // it grows
+		if topic.name == name { // resize an existing topic
 			(*t)[i].partitions = partitions
 			return
 		}
-		made = max(made, topic.id[15]+1)
+		nextID = max(nextID, topic.id[15]+1)
 	}
-	*t = append(*t, topic{name, kafka.TopicID{15: made}, partitions})
+	*t = append(*t, topic{name, kafka.TopicID{15: nextID}, partitions})
 }
 
-// drop leaves the topic's id behind, which no other gets.
+// drop deletes a topic but keeps its entry, so that the ID is not reused.
 func (t topics) drop(name string) {
 	for i := range t {
 		if t[i].name == name {
@@ -274,8 +272,7 @@ func (t topics) drop(name string) {
 	}
 }
 
-// stored is what a coordinator would be loaded as, in words: what the last record of
-// each key says, as DescribeGroups and OffsetFetch would, were nobody there.
+// stored returns a hex dump of the coordinator's persistent state, one record per line.
 func stored(t rapid.TB, c *group.Coordinator) string {
 	t.Helper()
 	var out strings.Builder

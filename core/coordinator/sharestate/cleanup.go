@@ -19,7 +19,7 @@ type Scan struct {
 // BeginScan starts a pass for SnapshotAll or RemoveTopics.
 func (c *Coordinator) BeginScan() *Scan { return &Scan{records: c.records} }
 
-// Redundant returns by how many records SnapshotAll and pruning would shorten the log.
+// Redundant returns the number of records that SnapshotAll and pruning would save.
 func (c *Coordinator) Redundant() int { return c.records - c.Len() }
 
 // SnapshotAll writes a snapshot of every share partition, so that idle ones do not prevent pruning.

@@ -35,7 +35,7 @@ func (c *Coordinator) decide(now kafka.Timestamp, op *Operation) (coordinator.Re
 	return &record.Snapshot{Key: op.Key}, Outcome{}
 }
 
-// validate returns what is wrong with an operation regardless of the state, or "".
+// validate runs the checks that do not depend on the state, and returns an error message or "".
 func validate(op *Operation) string {
 	switch {
 	case op.Key.Partition.Partition < 0:

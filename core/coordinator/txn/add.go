@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// addPartitions notes that a transaction writes to partitions: they are told of its end. With
-// VerifyOnly it just says which of them are in it. Source: KIP-890.
+// addPartitions handles an AddPartitionsToTxn. The added partitions get a marker when the
+// transaction ends. With VerifyOnly it only checks that they are in the transaction (KIP-890).
 func (c *Coordinator) addPartitions(t *kmsg.AddPartitionsToTxnRequestTransaction,
 	q *kmsg.AddPartitionsToTxnRequest) (*record.Value, kmsg.Response) {
 	v := c.valueOf(t.TransactionalID)
@@ -26,30 +26,30 @@ func (c *Coordinator) addPartitions(t *kmsg.AddPartitionsToTxnRequestTransaction
 	code := mayAdd(v, t)
 	var next *record.Value
 	if code == kafka.None {
-		next = c.with(v, t)
+		next = c.withPartitions(v, t)
 	}
 	return next, Added(q, func(string, int32) kafka.ErrorCode { return code })
 }
 
-// Added is the answer to an AddPartitionsToTxn of one transaction, with a code for each partition.
+// Added builds the AddPartitionsToTxn response for one transaction, with a code for each partition.
 func Added(q *kmsg.AddPartitionsToTxnRequest,
 	code func(topic string, partition int32) kafka.ErrorCode) *kmsg.AddPartitionsToTxnResponse {
-	answer := kmsg.NewPtrAddPartitionsToTxnResponse()
-	answer.Version = q.Version
-	one := kmsg.NewAddPartitionsToTxnResponseTransaction()
-	one.TransactionalID = q.Transactions[0].TransactionalID
-	for _, of := range q.Transactions[0].Topics {
+	response := kmsg.NewPtrAddPartitionsToTxnResponse()
+	response.Version = q.Version
+	result := kmsg.NewAddPartitionsToTxnResponseTransaction()
+	result.TransactionalID = q.Transactions[0].TransactionalID
+	for _, requested := range q.Transactions[0].Topics {
 		topic := kmsg.NewAddPartitionsToTxnResponseTransactionTopic()
-		topic.Topic = of.Topic
-		for _, p := range of.Partitions {
+		topic.Topic = requested.Topic
+		for _, p := range requested.Partitions {
 			partition := kmsg.NewAddPartitionsToTxnResponseTransactionTopicPartition()
-			partition.Partition, partition.ErrorCode = p, int16(code(of.Topic, p))
+			partition.Partition, partition.ErrorCode = p, int16(code(requested.Topic, p))
 			topic.Partitions = append(topic.Partitions, partition)
 		}
-		one.Topics = append(one.Topics, topic)
+		result.Topics = append(result.Topics, topic)
 	}
-	answer.Transactions = append(answer.Transactions, one)
-	return answer
+	response.Transactions = append(response.Transactions, result)
+	return response
 }
 
 func mayVerify(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) kafka.ErrorCode {
@@ -66,8 +66,8 @@ func mayVerify(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) ka
 	return kafka.None
 }
 
-// mayAdd looks first whether an end is under way: a producer may have its next id already, which
-// holds when that is over (KAFKA-18464).
+// mayAdd checks for a prepared transaction first, because the producer may already use its next ID,
+// which takes effect on completion (KAFKA-18464).
 func mayAdd(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) kafka.ErrorCode {
 	if v != nil && v.State.Prepared() {
 		return kafka.ErrConcurrentTransactions
@@ -75,8 +75,9 @@ func mayAdd(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) kafka
 	return mayVerify(v, t)
 }
 
-// with is the value with more partitions, nil if all are there.
-func (c *Coordinator) with(v *record.Value,
+// withPartitions returns v with the partitions added, or nil if the transaction already has them
+// all.
+func (c *Coordinator) withPartitions(v *record.Value,
 	t *kmsg.AddPartitionsToTxnRequestTransaction) *record.Value {
 	next := *v
 	if v.State != record.Ongoing {
@@ -84,10 +85,10 @@ func (c *Coordinator) with(v *record.Value,
 	}
 	before := len(next.Partitions)
 	next.Partitions = slices.Clone(next.Partitions)
-	for _, of := range t.Topics {
-		for _, p := range of.Partitions {
+	for _, requested := range t.Topics {
+		for _, p := range requested.Partitions {
 			next.Partitions = append(next.Partitions,
-				record.Partition{Topic: of.Topic, Partition: kafka.Partition(p)})
+				record.Partition{Topic: requested.Topic, Partition: kafka.Partition(p)})
 		}
 	}
 	next.Partitions = record.Sorted(next.Partitions)

@@ -15,28 +15,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Coordinator is the transactional ids of one partition of __transaction_state. See New.
+// Coordinator manages the transactional IDs of one __transaction_state partition.
 type Coordinator struct {
 	options Options
 	ids     *order.Map[string, *entry]
-	// deadlines are when open transactions end by themselves.
+	// deadlines holds the timeouts of open transactions.
 	deadlines *order.Map[deadline, *entry]
-	// moment is that of the present step.
+	// moment is the time of the current step.
 	moment coordinator.Moment
 	loaded bool
-	// cleaning is where CleanUp goes on.
-	cleaning string
+	// cleanUpFrom is the ID at which CleanUp resumes.
+	cleanUpFrom string
 }
 
 var _ coordinator.Verifier = (*Coordinator)(nil)
 
-// entry is one transactional id.
+// entry is the state of one transactional ID.
 type entry struct {
 	id    string
 	value *record.Value
-	// untold are the partitions that have no end marker yet, of a transaction that is prepared.
-	untold []record.Partition
-	due    deadline
+	// pendingMarkers lists the partitions of a prepared transaction that have no marker yet.
+	pendingMarkers []record.Partition
+	due            deadline
 }
 
 type deadline struct {
@@ -48,42 +48,42 @@ func (d deadline) compare(other deadline) int {
 	return cmp.Or(cmp.Compare(d.at, other.at), cmp.Compare(d.id, other.id))
 }
 
-// Settings are the broker's settings of transactions.
+// Settings holds the broker's transaction settings.
 type Settings struct {
-	// TimeoutMaxMs is the longest that a producer may ask for.
+	// TimeoutMaxMs is the longest transaction timeout that a producer may request.
 	TimeoutMaxMs int64
-	// ExpirationMs is after how long an id is forgotten that nobody uses.
+	// ExpirationMs is the idle time after which a transactional ID is deleted.
 	ExpirationMs int64
 	// Version is the finalized level of transaction.version.
 	Version int16
 }
 
-// Options is what a coordinator is made with.
+// Options configures a Coordinator.
 type Options struct {
-	// Settings are the broker's, as they are at present.
+	// Settings returns the broker's current settings.
 	Settings func() Settings
-	// ProducerID returns an id that no producer has. ok is false while there is none at hand.
+	// ProducerID allocates a producer ID. ok is false if none is available yet.
 	ProducerID func() (id kafka.ProducerID, ok bool)
-	// Decided is called when it is in the log what becomes of a transaction. Once that is durable,
-	// its partitions are to be told, and each is to be given to Told.
+	// Decided is called when a Prepare record is applied. Once that record is durable, the caller
+	// writes the markers and calls Told for each partition.
 	Decided func(End)
-	// BatchBytesMax is the partition's max.message.bytes.
+	// BatchBytesMax returns the partition's max.message.bytes.
 	BatchBytesMax func() int
 }
 
-// End is what the partitions of a transaction are to be told.
+// End describes the markers to write for a transaction.
 type End struct {
 	ID string
-	// ProducerID and Epoch are those of the markers.
+	// ProducerID and Epoch are written into the markers.
 	ProducerID kafka.ProducerID
 	Epoch      kafka.ProducerEpoch
 	Committed  bool
 	Partitions []record.Partition
-	// Version is the transaction.version by whose rules the transaction was ended.
+	// Version is the transaction.version under which the transaction ended.
 	Version int16
 }
 
-// New makes a coordinator that knows of nothing.
+// New returns an empty coordinator.
 func New(o Options) *Coordinator {
 	return &Coordinator{options: o, ids: order.NewMap[string, *entry](cmp.Compare[string]),
 		deadlines: order.NewMap[deadline, *entry](deadline.compare)}
@@ -103,40 +103,40 @@ func (c *Coordinator) Parse(key, value []byte) (coordinator.Record, error) {
 
 // Apply implements coordinator.Machine.
 func (c *Coordinator) Apply(r coordinator.Record) {
-	said := r.(*record.Transaction)
-	e, known := c.ids.Get(said.ID)
+	txn := r.(*record.Transaction)
+	e, known := c.ids.Get(txn.ID)
 	if known && e.due.id != "" {
 		c.deadlines.Delete(e.due)
 	}
-	if said.Value == nil {
-		c.ids.Delete(said.ID)
+	if txn.Value == nil {
+		c.ids.Delete(txn.ID)
 		return
 	}
 	if !known {
-		e = &entry{id: said.ID}
-		c.ids.Put(said.ID, e)
+		e = &entry{id: txn.ID}
+		c.ids.Put(txn.ID, e)
 	}
-	assert.That(!c.loaded || !known || e.value.ProducerID != said.Value.ProducerID ||
-		e.value.Epoch <= said.Value.Epoch, "a producer epoch never decreases")
-	e.value, e.untold, e.due = said.Value, nil, deadline{}
+	assert.That(!c.loaded || !known || e.value.ProducerID != txn.Value.ProducerID ||
+		e.value.Epoch <= txn.Value.Epoch, "a producer epoch never decreases")
+	e.value, e.pendingMarkers, e.due = txn.Value, nil, deadline{}
 	if c.loaded {
-		c.follow(e)
+		c.onTransition(e)
 	}
 }
 
-// follow sees to what a new state asks for: a transaction that was decided on is to be ended, and
-// an open one has its time.
-func (c *Coordinator) follow(e *entry) {
+// onTransition requests the markers of a prepared transaction, or starts the timeout of an open
+// one.
+func (c *Coordinator) onTransition(e *entry) {
 	v := e.value
 	switch {
 	case v.State.Prepared():
-		e.untold = slices.Clone(v.Partitions)
+		e.pendingMarkers = slices.Clone(v.Partitions)
 		c.options.Decided(End{ID: e.id, ProducerID: v.ProducerID, Epoch: v.Epoch,
 			Committed: v.State == record.PrepareCommit, Partitions: v.Partitions, Version: v.Version})
 	case v.State == record.Ongoing:
-		// The wall clock says for how long it has been open. It may have jumped since.
-		open := min(max(int64(c.moment.Wall-v.Begun), 0), int64(v.TimeoutMs))
-		e.due = deadline{c.moment.Now.Plus(kafka.Milliseconds(int64(v.TimeoutMs) - open)), e.id}
+		// Clamp the elapsed time, because the wall clock may have jumped.
+		elapsed := min(max(int64(c.moment.Wall-v.Begun), 0), int64(v.TimeoutMs))
+		e.due = deadline{c.moment.Now.Plus(kafka.Milliseconds(int64(v.TimeoutMs) - elapsed)), e.id}
 		c.deadlines.Put(e.due, e)
 	}
 }
@@ -146,7 +146,7 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 	assert.That(!c.loaded, "a coordinator is loaded once")
 	c.loaded, c.moment = true, m
 	for _, e := range c.ids.Entries() {
-		c.follow(e)
+		c.onTransition(e)
 	}
 	return coordinator.Decision{}
 }
@@ -159,31 +159,30 @@ func (c *Coordinator) NextDeadline() kafka.Instant {
 	return kafka.Never
 }
 
-// Handle decides on requests. Those about different ids are decided on together, as far as one
-// batch holds what is to be written. The APIs are InitProducerId (0-5) of a transactional id,
-// AddPartitionsToTxn (4-5) of one transaction, EndTxn (0-5), DescribeTransactions (0) and
-// ListTransactions (0-2).
+// Handle batches requests for distinct transactional IDs, as long as their records fit in one
+// batch. The APIs are InitProducerId (0-5) with a transactional ID, AddPartitionsToTxn (4-5) for
+// one transaction, EndTxn (0-5), DescribeTransactions (0) and ListTransactions (0-2).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
 	c.moment = m
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
-	named := map[string]bool{}
+	seen := map[string]bool{}
 	for taken < len(requests) {
 		id := idOf(requests[taken].Body)
-		if taken > 0 && (id == "" || named[id]) {
+		if taken > 0 && (id == "" || seen[id]) {
 			break
 		}
 		before := d
-		value, answer := c.decide(requests[taken].Body)
+		value, response := c.decide(requests[taken].Body)
 		if value != nil {
 			d.Write(c.record(id, value))
 		}
 		if taken > 0 && room.Full() {
 			return before, taken
 		}
-		d.Answer(requests[taken].Ticket, answer)
-		named[id] = true
+		d.Answer(requests[taken].Ticket, response)
+		seen[id] = true
 		if taken++; id == "" {
 			break
 		}
@@ -191,12 +190,12 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 	return d, taken
 }
 
-// record is what is written of an id.
+// record returns the log record for a transactional ID.
 func (c *Coordinator) record(id string, value *record.Value) *record.Transaction {
 	return &record.Transaction{ID: id, Value: value, Legacy: c.options.Settings().Version == 0}
 }
 
-// idOf is the transactional id that a request is about; "" for one about several or none.
+// idOf returns a request's transactional ID, or "" if it has none or several.
 func idOf(q kmsg.Request) string {
 	switch q := q.(type) {
 	case *kmsg.InitProducerIDRequest:
@@ -209,8 +208,8 @@ func idOf(q kmsg.Request) string {
 	return ""
 }
 
-// decide decides on one request. The value is what is to be written, nil if nothing is.
-func (c *Coordinator) decide(q kmsg.Request) (value *record.Value, answer kmsg.Response) {
+// decide handles one request and returns the value to write, or nil.
+func (c *Coordinator) decide(q kmsg.Request) (value *record.Value, response kmsg.Response) {
 	switch q := q.(type) {
 	case *kmsg.InitProducerIDRequest:
 		return c.initProducerID(q)
@@ -227,7 +226,7 @@ func (c *Coordinator) decide(q kmsg.Request) (value *record.Value, answer kmsg.R
 	return nil, nil
 }
 
-// valueOf is what holds for an id; nil if it is not known.
+// valueOf returns the state of a transactional ID, or nil if it is unknown.
 func (c *Coordinator) valueOf(id string) *record.Value {
 	if e, known := c.ids.Get(id); known {
 		return e.value
@@ -235,9 +234,9 @@ func (c *Coordinator) valueOf(id string) *record.Value {
 	return nil
 }
 
-// lastClientEpoch is the last epoch that a client is told. The next one is for the marker that
-// fences it, and after that there is another producer id.
+// lastClientEpoch is the highest epoch given to a client. The next one is reserved for the marker
+// that fences it, after which the producer ID changes.
 const lastClientEpoch kafka.ProducerEpoch = math.MaxInt16 - 1
 
-// exhausted reports whether a producer id has no epoch left for another client.
+// exhausted reports whether a producer ID has run out of client epochs.
 func exhausted(epoch kafka.ProducerEpoch) bool { return epoch >= lastClientEpoch }

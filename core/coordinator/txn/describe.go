@@ -9,18 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describe tells what is known of ids. Of a transaction that is being ended it names the partitions
-// that have no end marker yet. Source: KIP-664.
+// describe handles a DescribeTransactions (KIP-664). For a prepared transaction it lists only the
+// partitions that have no marker yet.
 func (c *Coordinator) describe(q *kmsg.DescribeTransactionsRequest) kmsg.Response {
-	answer := kmsg.NewPtrDescribeTransactionsResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrDescribeTransactionsResponse()
+	response.Version = q.Version
 	for _, id := range q.TransactionalIDs {
 		state := kmsg.NewDescribeTransactionsResponseTransactionState()
 		state.TransactionalID = id
 		e, known := c.ids.Get(id)
 		if !known {
 			state.ErrorCode = int16(kafka.ErrTransactionalIDNotFound)
-			answer.TransactionStates = append(answer.TransactionStates, state)
+			response.TransactionStates = append(response.TransactionStates, state)
 			continue
 		}
 		v := e.value
@@ -29,12 +29,12 @@ func (c *Coordinator) describe(q *kmsg.DescribeTransactionsRequest) kmsg.Respons
 		state.ProducerID, state.ProducerEpoch = int64(v.ProducerID), int16(v.Epoch)
 		partitions := v.Partitions
 		if v.State.Prepared() {
-			partitions = e.untold
+			partitions = e.pendingMarkers
 		}
 		state.Topics = byTopic(partitions)
-		answer.TransactionStates = append(answer.TransactionStates, state)
+		response.TransactionStates = append(response.TransactionStates, state)
 	}
-	return answer
+	return response
 }
 
 func byTopic(
@@ -49,24 +49,23 @@ func byTopic(
 	return topics
 }
 
-// list tells the ids that are in one of some states, of some producers, and whose transaction lasts
-// for longer than some time. Whoever asks looks for a pattern itself, as that may take long.
-// Source: KIP-664, KIP-994.
+// list handles a ListTransactions, filtered by state, producer ID and duration (KIP-664, KIP-994).
+// The caller applies the ID pattern, because matching can be slow.
 func (c *Coordinator) list(q *kmsg.ListTransactionsRequest) kmsg.Response {
-	answer := kmsg.NewPtrListTransactionsResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrListTransactionsResponse()
+	response.Version = q.Version
 	for id, e := range c.ids.Entries() {
 		v := e.value
-		lasts := int64(c.moment.Wall - v.Begun)
+		duration := int64(c.moment.Wall - v.Begun)
 		if len(q.StateFilters) > 0 && !slices.Contains(q.StateFilters, v.State.String()) ||
 			len(q.ProducerIDFilters) > 0 && !slices.Contains(q.ProducerIDFilters, int64(v.ProducerID)) ||
-			q.Version >= 1 && q.DurationFilterMillis >= 0 && lasts <= q.DurationFilterMillis {
+			q.Version >= 1 && q.DurationFilterMillis >= 0 && duration <= q.DurationFilterMillis {
 			continue
 		}
 		state := kmsg.NewListTransactionsResponseTransactionState()
 		state.TransactionalID, state.ProducerID = id, int64(v.ProducerID)
 		state.TransactionState = v.State.String()
-		answer.TransactionStates = append(answer.TransactionStates, state)
+		response.TransactionStates = append(response.TransactionStates, state)
 	}
-	return answer
+	return response
 }

@@ -10,27 +10,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// endTransaction decides on an EndTxn. The answer is given when the decision is durable, not when
-// the partitions have been told.
+// endTransaction handles an EndTxn. It responds once the Prepare record is durable, without waiting
+// for the markers. While a transaction is prepared, requests get CONCURRENT_TRANSACTIONS.
 //
-// Up to version 4 the producer's epoch stays, and who repeats a request is told what has become of
-// the last transaction:
+// Up to version 4 the epoch stays the same, and a retry gets the outcome of the last transaction:
 //
-//	          Empty      Ongoing        CompleteCommit  CompleteAbort    while it is being ended
-//	commit    invalid    PrepareCommit  done            invalid          CONCURRENT_TRANSACTIONS
+//	          Empty      Ongoing        CompleteCommit  CompleteAbort
+//	commit    invalid    PrepareCommit  done            invalid
 //	abort     invalid    PrepareAbort   invalid         done
 //
-// From version 5 on each transaction raises the epoch, and the answer says which producer id and
-// epoch come next. Who repeats a request has the epoch before (KIP-890):
+// From version 5 each transaction bumps the epoch, and the response has the next producer ID and
+// epoch. A retry has the previous epoch (KIP-890):
 //
 //	          Empty      Ongoing        CompleteCommit  CompleteAbort
 //	commit    invalid    PrepareCommit  invalid         invalid
-//	again     fenced     fenced         done            invalid
-//	abort     PrepareAbort everywhere
-//	again     fenced     fenced         invalid         done
+//	 retry    fenced     fenced         done            invalid
+//	abort     PrepareAbort in every state
+//	 retry    fenced     fenced         invalid         done
 func (c *Coordinator) endTransaction(q *kmsg.EndTxnRequest) (*record.Value, kmsg.Response) {
-	answer := kmsg.NewPtrEndTxnResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrEndTxnResponse()
+	response.Version = q.Version
 	v := c.valueOf(q.TransactionalID)
 	var next *record.Value
 	code := kafka.ErrInvalidProducerIDMapping
@@ -39,23 +38,23 @@ func (c *Coordinator) endTransaction(q *kmsg.EndTxnRequest) (*record.Value, kmsg
 		code = kafka.ErrInvalidRequest
 	case v == nil:
 	case q.Version < 5:
-		next, code = c.endKeeping(v, q)
+		next, code = c.endWithoutEpochBump(v, q)
 	default:
-		next, code = c.endRaising(v, q)
+		next, code = c.endWithEpochBump(v, q)
 		if code == kafka.None {
-			told := v
+			final := v
 			if next != nil {
-				told = completed(next)
+				final = completed(next)
 			}
-			answer.ProducerID, answer.ProducerEpoch = int64(told.ProducerID), int16(told.Epoch)
+			response.ProducerID, response.ProducerEpoch = int64(final.ProducerID), int16(final.Epoch)
 		}
 	}
-	answer.ErrorCode = int16(code)
-	return next, answer
+	response.ErrorCode = int16(code)
+	return next, response
 }
 
-// endKeeping ends a transaction whose producer keeps its epoch.
-func (c *Coordinator) endKeeping(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
+// endWithoutEpochBump handles EndTxn up to version 4.
+func (c *Coordinator) endWithoutEpochBump(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
 	kafka.ErrorCode) {
 	ended := record.CompleteAbort
 	if q.Commit {
@@ -78,22 +77,23 @@ func (c *Coordinator) endKeeping(v *record.Value, q *kmsg.EndTxnRequest) (*recor
 	return next, kafka.None
 }
 
-// endRaising ends a transaction, and its producer gets the next epoch.
-func (c *Coordinator) endRaising(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
+// endWithEpochBump handles EndTxn from version 5.
+func (c *Coordinator) endWithEpochBump(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
 	kafka.ErrorCode) {
 	id, epoch := kafka.ProducerID(q.ProducerID), kafka.ProducerEpoch(q.ProducerEpoch)
-	// An end that kept the epoch was an old client's: who has the epoch before is its zombie.
+	// If an old client ended the last transaction without a bump, the previous epoch belongs to a
+	// zombie, not to a retry.
 	ended := (v.State == record.CompleteCommit || v.State == record.CompleteAbort) &&
 		v.Version >= epochBumpVersion
-	// The producer has not heard that its last transaction was ended.
-	again := ended && (id == v.ProducerID && epoch == v.Epoch-1 && v.Epoch <= lastClientEpoch ||
+	// The producer missed the response to its last EndTxn.
+	retry := ended && (id == v.ProducerID && epoch == v.Epoch-1 && v.Epoch <= lastClientEpoch ||
 		id == v.PreviousProducerID && epoch == lastClientEpoch && v.Epoch == 0 && id != v.ProducerID)
 	switch {
-	case v.State.Prepared(): // before anything else: the producer may have its next id already
+	case v.State.Prepared(): // checked first, because the producer may already use its next ID
 		return nil, kafka.ErrConcurrentTransactions
-	case again && (v.State == record.CompleteCommit) == q.Commit:
+	case retry && (v.State == record.CompleteCommit) == q.Commit:
 		return nil, kafka.None
-	case again:
+	case retry:
 		return nil, kafka.ErrInvalidTxnState
 	case id != v.ProducerID:
 		return nil, kafka.ErrInvalidProducerIDMapping
@@ -104,20 +104,21 @@ func (c *Coordinator) endRaising(v *record.Value, q *kmsg.EndTxnRequest) (*recor
 	}
 	next := c.prepared(v, q.Commit)
 	if exhausted(v.Epoch) {
-		after, ok := c.options.ProducerID()
+		nextID, ok := c.options.ProducerID()
 		if !ok {
 			return nil, kafka.ErrCoordinatorLoadInProgress
 		}
-		next.NextProducerID = after
+		next.NextProducerID = nextID
 	}
 	next.Version, next.LastEpoch, next.Epoch = epochBumpVersion, v.Epoch, v.Epoch+1
 	return next, kafka.None
 }
 
-// epochBumpVersion is the transaction.version since which each transaction has an epoch of its own.
+// epochBumpVersion is the first transaction.version in which each transaction bumps the epoch.
 const epochBumpVersion = 2
 
-// prepared is the decision on a transaction. One that nobody has begun begins and ends with it.
+// prepared returns v in PrepareCommit or PrepareAbort. Without an ongoing transaction, it prepares
+// an empty one.
 func (c *Coordinator) prepared(v *record.Value, commit bool) *record.Value {
 	next := *v
 	next.State, next.Updated = record.PrepareAbort, c.moment.Wall
@@ -130,8 +131,8 @@ func (c *Coordinator) prepared(v *record.Value, commit bool) *record.Value {
 	return &next
 }
 
-// completed is the value when all partitions have been told. If the producer's epochs are used up
-// it has its next id from then on.
+// completed returns the state after all markers are written. A producer whose epochs are exhausted
+// switches to its next ID.
 func completed(v *record.Value) *record.Value {
 	next := *v
 	next.State = record.CompleteAbort
@@ -145,20 +146,20 @@ func completed(v *record.Value) *record.Value {
 	return &next
 }
 
-// Told notes that a partition has the end marker of a transaction, or is not there any more. When
-// all are told, Complete has something to decide.
+// Told records that a partition has its marker or no longer exists. Call Complete after the last
+// partition.
 func (c *Coordinator) Told(end *End, p record.Partition) {
-	e := c.ending(end)
+	e := c.preparedEntry(end)
 	if e == nil {
 		return
 	}
-	if i, found := slices.BinarySearchFunc(e.untold, p, record.Partition.Compare); found {
-		e.untold = slices.Delete(e.untold, i, i+1)
+	if i, found := slices.BinarySearchFunc(e.pendingMarkers, p, record.Partition.Compare); found {
+		e.pendingMarkers = slices.Delete(e.pendingMarkers, i, i+1)
 	}
 }
 
-// ending finds the transaction that an End is of; nil if it is over.
-func (c *Coordinator) ending(end *End) *entry {
+// preparedEntry returns the prepared transaction that end refers to, or nil if it has completed.
+func (c *Coordinator) preparedEntry(end *End) *entry {
 	e, known := c.ids.Get(end.ID)
 	if !known || !e.value.State.Prepared() || e.value.ProducerID != end.ProducerID ||
 		e.value.Epoch != end.Epoch {
@@ -167,10 +168,10 @@ func (c *Coordinator) ending(end *End) *entry {
 	return e
 }
 
-// Complete decides on what is to be written when all partitions of a transaction have been told.
+// Complete writes the Complete record if all partitions have their markers.
 func (c *Coordinator) Complete(m coordinator.Moment, end *End) (d coordinator.Decision) {
 	c.moment = m
-	if e := c.ending(end); e != nil && len(e.untold) == 0 {
+	if e := c.preparedEntry(end); e != nil && len(e.pendingMarkers) == 0 {
 		next := completed(e.value)
 		next.Updated = m.Wall
 		d.Write(c.record(e.id, next))
@@ -178,8 +179,8 @@ func (c *Coordinator) Complete(m coordinator.Moment, end *End) (d coordinator.De
 	return d
 }
 
-// Expire implements coordinator.Machine: transactions whose time is over are aborted, and their
-// producers fenced.
+// Expire implements coordinator.Machine. It aborts timed-out transactions and fences their
+// producers.
 func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
@@ -192,25 +193,25 @@ func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 	return d
 }
 
-// CleanUp forgets ids that nobody has used for so long as the settings say. Source: KIP-98.
+// CleanUp deletes transactional IDs that have been idle for ExpirationMs. Source: KIP-98.
 func (c *Coordinator) CleanUp(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
-	before := m.Wall - kafka.Timestamp(c.options.Settings().ExpirationMs)
+	cutoff := m.Wall - kafka.Timestamp(c.options.Settings().ExpirationMs)
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
 	seen := 0
-	for id, e := range c.ids.From(c.cleaning) {
-		if seen++; seen > cleanedMax || room.Full() {
-			c.cleaning, d.More = id, true
+	for id, e := range c.ids.From(c.cleanUpFrom) {
+		if seen++; seen > cleanUpScanMax || room.Full() {
+			c.cleanUpFrom, d.More = id, true
 			return d
 		}
 		v := e.value
-		if v.State != record.Ongoing && !v.State.Prepared() && v.Updated <= before {
+		if v.State != record.Ongoing && !v.State.Prepared() && v.Updated <= cutoff {
 			d.Write(&record.Transaction{ID: id})
 		}
 	}
-	c.cleaning = ""
+	c.cleanUpFrom = ""
 	return d
 }
 
-// cleanedMax is how many ids one step of CleanUp looks at.
-const cleanedMax = 10_000
+// cleanUpScanMax limits the IDs scanned per CleanUp.
+const cleanUpScanMax = 10_000

@@ -9,61 +9,62 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// initProducerID gives a transactional id to whoever asks for it. Who had it before is fenced by a
-// later epoch. An open transaction is aborted first: the answer is CONCURRENT_TRANSACTIONS until
-// that is done. A producer that says which id and epoch it has goes on as itself, unless another
-// one has come since (KIP-360).
+// initProducerID handles an InitProducerId. It bumps the epoch, which fences the previous producer.
+// An open transaction is aborted first, and the request gets CONCURRENT_TRANSACTIONS until then. A
+// producer that sends its current ID and epoch can resume, unless another has fenced it (KIP-360).
 func (c *Coordinator) initProducerID(q *kmsg.InitProducerIDRequest) (*record.Value, kmsg.Response) {
-	answer := kmsg.NewPtrInitProducerIDResponse()
-	answer.Version = q.Version
-	answer.ProducerID, answer.ProducerEpoch = int64(kafka.NoProducerID), int16(kafka.NoProducerEpoch)
-	next, code := c.initialized(q)
+	response := kmsg.NewPtrInitProducerIDResponse()
+	response.Version = q.Version
+	response.ProducerID, response.ProducerEpoch = int64(kafka.NoProducerID),
+		int16(kafka.NoProducerEpoch)
+	next, code := c.initProducer(q)
 	switch {
 	case code != kafka.None:
-		answer.ErrorCode = int16(code)
+		response.ErrorCode = int16(code)
 	default:
-		answer.ProducerID, answer.ProducerEpoch = int64(next.ProducerID), int16(next.Epoch)
+		response.ProducerID, response.ProducerEpoch = int64(next.ProducerID), int16(next.Epoch)
 	}
-	return next, answer
+	return next, response
 }
 
-func (c *Coordinator) initialized(q *kmsg.InitProducerIDRequest) (*record.Value, kafka.ErrorCode) {
+func (c *Coordinator) initProducer(q *kmsg.InitProducerIDRequest) (*record.Value, kafka.ErrorCode) {
 	if q.TransactionTimeoutMillis <= 0 ||
 		int64(q.TransactionTimeoutMillis) > c.options.Settings().TimeoutMaxMs {
 		return nil, kafka.ErrInvalidTransactionTimeout
 	}
 	v := c.valueOf(*q.TransactionalID)
 	if v == nil {
-		return c.anew(q, &record.Value{ProducerID: kafka.NoProducerID, Epoch: kafka.NoProducerEpoch})
+		return c.newProducerID(q,
+			&record.Value{ProducerID: kafka.NoProducerID, Epoch: kafka.NoProducerEpoch})
 	}
-	goesOn, epoch := q.ProducerID >= 0, kafka.ProducerEpoch(q.ProducerEpoch)
-	is := kafka.ProducerID(q.ProducerID) == v.ProducerID
-	was := kafka.ProducerID(q.ProducerID) == v.PreviousProducerID && exhausted(epoch)
+	resumes, epoch := q.ProducerID >= 0, kafka.ProducerEpoch(q.ProducerEpoch)
+	isCurrent := kafka.ProducerID(q.ProducerID) == v.ProducerID
+	isPrevious := kafka.ProducerID(q.ProducerID) == v.PreviousProducerID && exhausted(epoch)
 	switch {
 	case v.State.Prepared():
 		return nil, kafka.ErrConcurrentTransactions
-	case goesOn && !is && !was:
+	case resumes && !isCurrent && !isPrevious:
 		return nil, kafka.ErrProducerFenced
 	case v.State == record.Ongoing:
 		return c.fence(v), kafka.ErrConcurrentTransactions
-	case exhausted(v.Epoch) && (!goesOn || epoch == v.Epoch):
-		return c.anew(q, v)
+	case exhausted(v.Epoch) && (!resumes || epoch == v.Epoch):
+		return c.newProducerID(q, v)
 	}
-	next := c.idle(q, v)
+	next := c.emptyState(q, v)
 	switch {
-	case !goesOn:
+	case !resumes:
 		next.Epoch, next.LastEpoch = v.Epoch+1, kafka.NoProducerEpoch
-	case is && epoch == v.Epoch:
+	case isCurrent && epoch == v.Epoch:
 		next.Epoch, next.LastEpoch = v.Epoch+1, v.Epoch
-	case epoch == v.LastEpoch: // the answer was lost
+	case epoch == v.LastEpoch: // a retry after a lost response
 	default:
 		return nil, kafka.ErrProducerFenced
 	}
 	return next, kafka.None
 }
 
-// idle is a value without a transaction.
-func (c *Coordinator) idle(q *kmsg.InitProducerIDRequest, v *record.Value) *record.Value {
+// emptyState returns v without a transaction.
+func (c *Coordinator) emptyState(q *kmsg.InitProducerIDRequest, v *record.Value) *record.Value {
 	next := *v
 	next.State, next.Partitions, next.Begun = record.Empty, nil, kafka.NoTimestamp
 	next.TimeoutMs, next.Updated = q.TransactionTimeoutMillis, c.moment.Wall
@@ -71,15 +72,15 @@ func (c *Coordinator) idle(q *kmsg.InitProducerIDRequest, v *record.Value) *reco
 	return &next
 }
 
-// anew gives the transactional id to a producer id that nobody had. Clients ask again when there is
-// none at hand: old ones do not expect a better error.
-func (c *Coordinator) anew(q *kmsg.InitProducerIDRequest, v *record.Value) (*record.Value,
+// newProducerID assigns a fresh producer ID. If none is available it returns
+// COORDINATOR_LOAD_IN_PROGRESS, which even old clients retry.
+func (c *Coordinator) newProducerID(q *kmsg.InitProducerIDRequest, v *record.Value) (*record.Value,
 	kafka.ErrorCode) {
 	id, ok := c.options.ProducerID()
 	if !ok {
 		return nil, kafka.ErrCoordinatorLoadInProgress
 	}
-	next := c.idle(q, v)
+	next := c.emptyState(q, v)
 	next.PreviousProducerID, next.ProducerID, next.Epoch = v.ProducerID, id, 0
 	next.LastEpoch = kafka.NoProducerEpoch
 	if q.ProducerID >= 0 {
@@ -88,8 +89,8 @@ func (c *Coordinator) anew(q *kmsg.InitProducerIDRequest, v *record.Value) (*rec
 	return next, kafka.None
 }
 
-// fence aborts an open transaction under an epoch that no client is told. Nothing that its producer
-// still sends is taken from then on.
+// fence aborts an open transaction under an epoch that no client receives, so that the producer's
+// later requests are rejected.
 func (c *Coordinator) fence(v *record.Value) *record.Value {
 	next := *v
 	next.State, next.Updated = record.PrepareAbort, c.moment.Wall

@@ -31,8 +31,8 @@ func TestScripts(t *testing.T) {
 		w := newWorld(t)
 		for c := range commands {
 			w.play(c)
-			c.Printf("%s", &w.story)
-			w.story.Reset()
+			c.Printf("%s", &w.out)
+			w.out.Reset()
 		}
 	})
 }
@@ -46,11 +46,11 @@ func (w *world) play(c *script.Command) {
 	case "version":
 		w.settings.Version = int16(c.Int(0))
 	case "tell":
-		w.tell(c.Rest())
+		w.writeMarkers(c.Rest())
 	case "clean":
 		w.step(w.machine.CleanUp(w.moment()))
 	default:
-		w.ask(request(c))
+		w.send(request(c))
 	}
 }
 
@@ -97,8 +97,8 @@ func request(c *script.Command) kmsg.Request {
 	return nil
 }
 
-// answered is an answer as a story has it.
-func answered(response kmsg.Response) string {
+// formatResponse formats a response for a script.
+func formatResponse(response kmsg.Response) string {
 	name := func(code int16) string { return kafka.ErrorCode(code).String() }
 	switch r := response.(type) {
 	case *kmsg.InitProducerIDResponse:

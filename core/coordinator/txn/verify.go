@@ -17,7 +17,7 @@ func (c *Coordinator) Verify() {
 			"an Empty transaction has no partitions")
 		assert.That(v.NextProducerID == kafka.NoProducerID || v.State.Prepared(),
 			"only a prepared transaction has a next producer ID")
-		assert.That(len(e.untold) == 0 || v.State.Prepared(),
+		assert.That(len(e.pendingMarkers) == 0 || v.State.Prepared(),
 			"only a prepared transaction has pending markers")
 		if v.State == record.Ongoing {
 			open++

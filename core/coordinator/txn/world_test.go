@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// world runs a coordinator as the broker does, and writes down what happens.
+// world runs a coordinator as the broker does, and records its output.
 type world struct {
 	t        rapid.TB
 	machine  *txn.Coordinator
@@ -23,10 +23,10 @@ type world struct {
 	now      kafka.Instant
 	ids      kafka.ProducerID
 	log      []coordinator.Record
-	// ends are the transactions whose partitions are to be told.
+	// ends holds the transactions with markers to write.
 	ends    []txn.End
 	tickets coordinator.Ticket
-	story   strings.Builder
+	out     strings.Builder
 }
 
 func newWorld(t rapid.TB) *world {
@@ -36,14 +36,14 @@ func newWorld(t rapid.TB) *world {
 	return w
 }
 
-func (w *world) say(format string, args ...any) { fmt.Fprintf(&w.story, format+"\n", args...) }
+func (w *world) printf(format string, args ...any) { fmt.Fprintf(&w.out, format+"\n", args...) }
 
 func (w *world) moment() coordinator.Moment {
 	wall := kafka.Timestamp(int64(w.now) / int64(time.Millisecond))
 	return coordinator.Moment{Now: w.now, Wall: wall}
 }
 
-// reload has another coordinator read the log, of which compaction has left what counts.
+// reload loads a new coordinator from the compacted log.
 func (w *world) reload() {
 	last := map[string]int{}
 	for i, r := range w.log {
@@ -72,13 +72,13 @@ func (w *world) reload() {
 	w.step(w.machine.Loaded(w.moment()))
 }
 
-// step takes a decision as the runtime does: what is written is applied, then answers are given.
+// step applies a decision's records and then prints its responses, in the runtime's order.
 func (w *world) step(d coordinator.Decision) {
 	for _, r := range d.Records {
 		w.log = append(w.log, r)
 		one := r.(*record.Transaction)
 		if one.Value == nil {
-			w.say("log:    %s gone", one.ID)
+			w.printf("log:    %s gone", one.ID)
 		} else {
 			v := one.Value
 			text := fmt.Sprintf("%s %v %d/%d", one.ID, v.State, v.ProducerID, v.Epoch)
@@ -88,17 +88,17 @@ func (w *world) step(d coordinator.Decision) {
 			for _, p := range v.Partitions {
 				text += fmt.Sprintf(" %s-%d", p.Topic, p.Partition)
 			}
-			w.say("log:    %s", text)
+			w.printf("log:    %s", text)
 		}
 		w.machine.Apply(r)
 	}
 	for _, a := range d.Answers {
-		w.say("answer: %s", answered(a.Response))
+		w.printf("answer: %s", formatResponse(a.Response))
 	}
 	w.machine.Verify()
 }
 
-func (w *world) ask(q kmsg.Request) {
+func (w *world) send(q kmsg.Request) {
 	w.tickets++
 	d, taken := w.machine.Handle(w.moment(), []coordinator.Request{{Ticket: w.tickets, Body: q}})
 	if taken != 1 || len(d.Answers) != 1 {
@@ -107,7 +107,7 @@ func (w *world) ask(q kmsg.Request) {
 	w.step(d)
 }
 
-// pass lets time pass, with all that comes due.
+// pass advances the clock and fires timeouts.
 func (w *world) pass(d time.Duration) {
 	end := w.now.Plus(d)
 	for w.machine.NextDeadline() <= end {
@@ -117,8 +117,8 @@ func (w *world) pass(d time.Duration) {
 	w.now = end
 }
 
-// tell has partitions get their end markers: some, or all.
-func (w *world) tell(names []string) {
+// writeMarkers writes the markers of the named partitions, or of all if names is empty.
+func (w *world) writeMarkers(names []string) {
 	ends := w.ends
 	w.ends = nil
 	for i := range ends {
@@ -133,7 +133,7 @@ func (w *world) tell(names []string) {
 				left = append(left, p)
 				continue
 			}
-			w.say("marker: %s-%d %s %d/%d", p.Topic, p.Partition, verdict, end.ProducerID, end.Epoch)
+			w.printf("marker: %s-%d %s %d/%d", p.Topic, p.Partition, verdict, end.ProducerID, end.Epoch)
 			w.machine.Told(end, p)
 		}
 		if end.Partitions = left; len(left) > 0 {

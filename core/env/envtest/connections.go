@@ -178,8 +178,8 @@ func manyConnections(s *Scene) {
 	for range 100 {
 		all = append(all, p.dial())
 	}
-	answers := map[env.Conn]string{}
-	p.client.onFrame = func(c env.Conn, payload []byte) { answers[c] += string(payload) }
+	responses := map[env.Conn]string{}
+	p.client.onFrame = func(c env.Conn, payload []byte) { responses[c] += string(payload) }
 	for round := range 3 {
 		for i, c := range all {
 			send(c, fmt.Sprintf("%d.%d", i, round))
@@ -188,7 +188,7 @@ func manyConnections(s *Scene) {
 	p.client.awaitFrames(300)
 	for i, c := range all {
 		want := fmt.Sprintf("%d.0!%d.1!%d.2!", i, i, i)
-		s.That(answers[c] == want, "responses %q, want %q", answers[c], want)
+		s.That(responses[c] == want, "responses %q, want %q", responses[c], want)
 		c.Close()
 	}
 	for _, c := range all {

@@ -11,7 +11,7 @@ import (
 // anyPort selects a free port.
 const anyPort env.Address = "127.0.0.1:0"
 
-// roomy has limits that no case reaches by accident.
+// roomy returns limits that no case reaches by accident.
 func roomy() env.Options {
 	return env.Options{FrameBytesMax: 16 << 20, UnsentBytesMax: 64 << 20}
 }

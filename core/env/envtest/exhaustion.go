@@ -9,9 +9,9 @@ import (
 )
 
 // Exhauster uses up the resources of the world under test. Each method returns a function that
-// gives them back, and after which the disk has noticed that.
+// restores them and returns once the disk has detected that.
 type Exhauster interface {
-	// TakeDescriptors leaves so many descriptors free.
+	// TakeDescriptors leaves only the given number of descriptors free.
 	TakeDescriptors(left int) (restore func())
 	// TakeInodes leaves only the disk's reserve, which is at least 4 and at most 1,000 inodes.
 	TakeInodes() (restore func())

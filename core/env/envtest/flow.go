@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// settle waits long enough for an unwanted event to occur.
+// settle is long enough for an unwanted event to occur.
 const settle = 20 * time.Millisecond
 
 // limitCases test Options and Pause.
@@ -89,7 +89,7 @@ func boundCases() []Case {
 			s.until("everything to leave", func() bool { return p.dialled.Unsent() == 0 })
 			p.done()
 		}),
-		one("unread responses stop request delivery", unreadAnswers),
+		one("unread responses stop request delivery", unreadResponses),
 		one("the send buffer limits data sent to a paused receiver", func(s *Scene) {
 			options := roomy()
 			options.SendBufferBytes = 16 << 10
@@ -228,28 +228,28 @@ func bufferedCases() []Case {
 	}
 }
 
-// unreadAnswers uses a client that sends requests but never reads. Once its unsent responses exceed
-// UnsentBytesMax, no more requests are delivered.
-func unreadAnswers(s *Scene) {
+// unreadResponses uses a client that sends requests but never reads. Once its unsent responses
+// exceed UnsentBytesMax, no more requests are delivered.
+func unreadResponses(s *Scene) {
 	options := roomy()
 	options.UnsentBytesMax = 1 << 20
 	p := s.connect(options)
-	answer := pattern(9, 512<<10)
-	p.server.onFrame = func(c env.Conn, _ []byte) { send(c, answer) }
+	response := pattern(9, 512<<10)
+	p.server.onFrame = func(c env.Conn, _ []byte) { send(c, response) }
 	p.dialled.Pause(true)
-	const questions = 100
-	for range questions {
+	const requests = 100
+	for range requests {
 		send(p.dialled, "question")
 	}
 	s.until("responses to accumulate", func() bool { return p.accepted.Unsent() > 1<<20 })
-	asked := s.settled(func() int { return len(p.server.frames) })
+	delivered := s.settled(func() int { return len(p.server.frames) })
 	s.T.Sleep(settle)
-	s.That(asked < questions, "all requests were delivered although the client does not read")
-	s.That(len(p.server.frames) == asked, "requests are still delivered")
-	s.That(p.accepted.Unsent() <= 1<<20+int64(len(answer))+4, "%d bytes wait", p.accepted.Unsent())
+	s.That(delivered < requests, "all requests were delivered although the client does not read")
+	s.That(len(p.server.frames) == delivered, "requests are still delivered")
+	s.That(p.accepted.Unsent() <= 1<<20+int64(len(response))+4, "%d bytes wait", p.accepted.Unsent())
 	p.dialled.Pause(false)
-	p.client.awaitFrames(questions)
-	s.That(p.client.frames[questions-1] == answer, "the last response is wrong")
+	p.client.awaitFrames(requests)
+	s.That(p.client.frames[requests-1] == response, "the last response is wrong")
 	p.done()
 }
 

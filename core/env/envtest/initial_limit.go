@@ -28,7 +28,7 @@ func initialCases() []Case {
 			p.accepted.Pause(false)
 			p.server.received("login", pattern(1, 2000))
 		}),
-		limited("connections under the initial limit leave room", leaveRoom),
+		limited("connections under the initial limit leave room", evictPartialFrames),
 	}
 }
 
@@ -44,8 +44,8 @@ func limited(name string, body func(s *Scene, p *pair, lift func())) Case {
 	})
 }
 
-// leaveRoom sends more partial frames than fit in BufferedBytesMax.
-func leaveRoom(s *Scene, p *pair, lift func()) {
+// evictPartialFrames sends more partial frames than fit in BufferedBytesMax.
+func evictPartialFrames(s *Scene, p *pair, lift func()) {
 	const stalled, fit = 20, 4
 	lift()
 	for range stalled {

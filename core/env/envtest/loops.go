@@ -114,14 +114,14 @@ func turnCases() []Case {
 				s.T.Yield()
 			}
 		}),
-		one("work on a worker thread", besideTheShard),
+		one("work on a worker thread", workerThread),
 		one("deadlines are taken from a callback's clock", callbackClock),
 	}
 }
 
-// besideTheShard checks that other tasks run during World.Beside, and that the caller then sees the
+// workerThread checks that other tasks run during World.Beside, and that the caller then sees the
 // work's writes.
-func besideTheShard(s *Scene) {
+func workerThread(s *Scene) {
 	turns, over := 0, false
 	s.World.Loop.Spawn("another", func(t *task.Task) {
 		for ; !over; turns++ {

@@ -18,12 +18,12 @@ func overriddenLimits(s *Scene) {
 	remote := string(p.accepted.Remote())
 	hosts := map[string]int{remote[:strings.LastIndexByte(remote, ':')]: 3}
 	s.World.Network.LimitConnections(env.ConnectionLimits{Max: 1, PerHostMax: 1})
-	for _, refusing := range []env.ConnectionOverrides{
+	for _, rejecting := range []env.ConnectionOverrides{
 		{Exempt: []string{"A"}},
 		{Exempt: []string{"B"}, HostMax: hosts},
 		{Exempt: []string{"A"}, HostMax: hosts, ListenerMax: map[string]int{"A": 1}},
 	} {
-		network.OverrideConnectionLimits(refusing)
+		network.OverrideConnectionLimits(rejecting)
 		s.closedOrReset(p.client.awaitEnd(p.dial()))
 	}
 	network.OverrideConnectionLimits(env.ConnectionOverrides{Exempt: []string{"A"}, HostMax: hosts,

@@ -26,8 +26,8 @@ func randomSuite(t *testing.T, h Harness) {
 	})
 }
 
-// sequence runs one random sequence on a disk. All operations are generated first, so thread
-// scheduling cannot affect them.
+// operation is one step of a random sequence on a disk. All operations are generated first, so
+// thread scheduling cannot affect them.
 type operation struct {
 	kind     int
 	file     int

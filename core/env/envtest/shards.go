@@ -198,8 +198,8 @@ func dialsMany(s *Scene) {
 	}
 	p.client.awaitFrames(64)
 	tally := map[string]int{}
-	for _, answer := range p.client.frames {
-		tally[answer]++
+	for _, response := range p.client.frames {
+		tally[response]++
 	}
 	s.That(tally["0"] > 0 && tally["1"] > 0 && tally["2"] > 0 && len(tally) == 3, "%v", tally)
 	for _, c := range all {
@@ -224,8 +224,8 @@ func listensToo(s *Scene) {
 	l.Close()
 }
 
-// ownsFile writes a file, lends it to shard 1, and reads its bytes from a
-// connection to it.
+// ownsFile writes a file, lends it to shard 1, and receives its contents over a connection to that
+// shard.
 func ownsFile(s *Scene) {
 	m := s.mailbox()
 	content := pattern(11, 3<<20)

@@ -7,20 +7,20 @@ import (
 	"odradek/core/order"
 )
 
-// sector is what a device writes in one piece, in bytes.
+// sector is the device's atomic write size, in bytes.
 const sector = 512
 
-// Choose picks one of n outcomes, from 0.
+// Choose returns a number in [0, n).
 type Choose func(n int) int
 
-// Kill is what a killed process leaves: everything that was written. The old
-// disk's handles do not touch the new one.
+// Kill returns the disk as a process kill leaves it, with all writes intact. Handles on d do not
+// affect the new disk.
 func (d *Disk) Kill() *Disk {
 	return &Disk{root: copyDirectory(d.root, nil, map[*inode]*inode{}), Cold: d.Cold}
 }
 
-// PowerLoss is what survives when the page cache is lost; choose decides for
-// every block, length and directory that was not synced.
+// PowerLoss returns the disk as a power loss leaves it. choose decides the outcome of every
+// unsynced block, file length and directory change.
 func (d *Disk) PowerLoss(choose Choose) *Disk {
 	return &Disk{root: copyDirectory(d.root, choose, map[*inode]*inode{}), Cold: d.Cold}
 }
@@ -53,7 +53,8 @@ func copyDirectory(from *directory, choose Choose, seen map[*inode]*inode) *dire
 	return to
 }
 
-// carryChanges keeps what is not durable yet not durable, after a kill.
+// carryChanges copies the directory's sync state, so that unsynced changes stay unsynced after a
+// kill.
 func carryChanges(from, to *directory) {
 	at := func(name string) *node {
 		n, _ := to.entries.Get(name)
@@ -107,7 +108,7 @@ func copyInode(from *inode, choose Choose, seen map[*inode]*inode) *inode {
 	return to
 }
 
-// surviveBlock leaves one block old, makes it new, or tears it.
+// surviveBlock chooses whether a dirty block is old, new or torn.
 func surviveBlock(to, from []byte, start int, choose Choose) {
 	outcome := choose(3)
 	for s := start; s < start+env.BlockSize; s += sector {

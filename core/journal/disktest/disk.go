@@ -14,18 +14,17 @@ import (
 
 // Disk is an env.Disk in memory. Set its hooks before use.
 type Disk struct {
-	// Before, when set, is asked before every operation; an error it returns is
-	// the operation's answer. A write that fails with env.ErrNoSpace leaves its
-	// first half behind.
+	// Before, if set, is called before every operation, which fails if it returns an error. A write
+	// that fails with env.ErrNoSpace still writes its first half.
 	Before func(op Op) error
-	// Cold makes ReadNow answer env.ErrCold for files not prefetched since.
+	// Cold makes ReadNow return env.ErrCold for files that have not been prefetched.
 	Cold bool
 	root *directory
-	// files are the handles that were not closed.
+	// files holds the open handles.
 	files []*file
 }
 
-// Op is one operation, as Before sees it and transcripts print it.
+// Op describes a disk operation, for Before and for transcripts.
 type Op struct {
 	Kind string // create write through sync rename remove mkdir syncdir truncate preallocate writeback
 	Name string
@@ -35,7 +34,7 @@ type Op struct {
 	Length   int64
 }
 
-// String is the operation as one line of a transcript.
+// String formats the operation as a transcript line.
 func (o Op) String() string {
 	switch o.Kind {
 	case "write", "through", "writeback", "reserve":
@@ -48,18 +47,17 @@ func (o Op) String() string {
 	return o.Kind + " " + o.Name
 }
 
-// directory is one directory: its entries as seen, as durable, and the changes
-// between the two in the order they were made.
+// directory holds the visible entries, the durable entries, and the unsynced changes in order.
 type directory struct {
 	entries *order.Map[string, *node]
 	durable *order.Map[string, *node]
 	changes []change
-	// applied is how many changes have become durable.
+	// applied counts the changes that have become durable.
 	applied int
 }
 
-// change sets or, with a nil node, removes one name; a rename within a
-// directory sets one and removes the other in one step.
+// change sets the entry name and removes the entry gone; either may be empty. A rename within a
+// directory does both atomically.
 type change struct {
 	name string
 	node *node
@@ -72,7 +70,7 @@ type node struct {
 	file *inode
 }
 
-// New makes an empty disk.
+// New returns an empty disk.
 func New() *Disk { return &Disk{root: newDirectory()} }
 
 func newDirectory() *directory {
@@ -131,8 +129,7 @@ func (d *Disk) open(name string, n *inode) *file {
 	return f
 }
 
-// Handles are the names of the files that are open, once for each handle, in the order
-// of their opening.
+// Handles returns the file name of each open handle, in the order they were opened.
 func (d *Disk) Handles() []string {
 	var names []string
 	for _, f := range d.files {
@@ -236,7 +233,7 @@ func (d *Disk) SyncDir(t *task.Task, name string) error {
 	}
 	end := n.dir.applied + len(n.dir.changes)
 	t.Yield()
-	pending := max(0, end-n.dir.applied) // another sync may have ended meanwhile
+	pending := max(0, end-n.dir.applied) // another sync may have finished during the yield
 	for _, c := range n.dir.changes[:pending] {
 		applyTo(n.dir.durable, c)
 	}
@@ -267,7 +264,7 @@ func (d *Disk) before(op Op) error {
 	return nil
 }
 
-// parent finds the directory a name is in.
+// parent returns the directory that contains name, and name's last element.
 func (d *Disk) parent(name string) (*directory, string, error) {
 	at := strings.LastIndexByte(name, '/')
 	if at < 0 {
@@ -301,7 +298,7 @@ func (d *Disk) lookup(name string) (*node, error) {
 	return n, nil
 }
 
-// Bytes returns a copy of a file as it is seen now.
+// Bytes returns a copy of a file's current contents.
 func (d *Disk) Bytes(name string) ([]byte, error) {
 	n, err := d.lookup(name)
 	if err != nil {
@@ -310,7 +307,7 @@ func (d *Disk) Bytes(name string) ([]byte, error) {
 	return append([]byte(nil), n.file.cache...), nil
 }
 
-// Damage flips one bit of a file behind its user's back, everywhere.
+// Damage flips one bit of a file, both in the page cache and in stable storage.
 func (d *Disk) Damage(name string, position kafka.Position) error {
 	n, err := d.lookup(name)
 	if err != nil {

@@ -11,16 +11,15 @@ import (
 	"odradek/core/task"
 )
 
-// inode is one file's bytes: as seen, and as they would survive.
+// inode holds a file's contents in the page cache and in stable storage (platter).
 type inode struct {
 	cache   []byte
 	platter []byte
-	// dirty has one element for each block of the cache that the platter may
-	// not have.
+	// dirty marks the cache blocks that may differ from platter.
 	dirty []bool
 	warm  bool
 	pins  int
-	// reserved is up to where a write finds room whatever Before says.
+	// Writes that end at or before reserved succeed even if Before returns env.ErrNoSpace.
 	reserved int64
 }
 
@@ -111,14 +110,14 @@ func (f *file) Sync(t *task.Task) error {
 	if err := f.disk.before(Op{Kind: "sync", Name: f.name}); err != nil {
 		return err
 	}
-	// What is written meanwhile may or may not be in: it stays dirty.
+	// Writes made during the sync stay dirty.
 	snapshot := append([]byte(nil), f.inode.cache...)
 	flushed := f.inode.dirty
 	f.inode.dirty = make([]bool, len(flushed))
 	before := f.inode.platter
 	f.inode.platter = snapshot
 	t.Yield()
-	_ = before // a crash in the wait sees the new bytes: one of the allowed outcomes
+	_ = before // a crash during the yield keeps the new bytes, which is allowed
 	return nil
 }
 
@@ -131,7 +130,7 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	if err := f.disk.before(op); err != nil {
 		return err
 	}
-	f.inode.write(p, position) // dirty while it is under way: any mix may survive
+	f.inode.write(p, position) // dirty while in flight, so a crash can tear it
 	t.Yield()
 	if grow := len(f.inode.cache) - len(f.inode.platter); grow > 0 {
 		f.inode.platter = append(f.inode.platter, make([]byte, grow)...)
@@ -165,7 +164,7 @@ func (f *file) Reserve(position kafka.Position, length int64) error {
 // StartWriteback implements env.File.
 func (f *file) StartWriteback(position kafka.Position, length int64) {
 	op := Op{Kind: "writeback", Name: f.name, Position: int64(position), Length: length}
-	_ = f.disk.before(op) // it cannot fail: only the transcript wants to know
+	_ = f.disk.before(op) // cannot fail; called only for the transcript
 }
 
 // Truncate implements env.File.

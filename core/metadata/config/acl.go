@@ -7,7 +7,7 @@ import (
 	"odradek/core/acl"
 )
 
-// Names of the settings of authorization.
+// Names of the authorization settings.
 const (
 	AuthorizerClass      = "authorizer.class.name"
 	AuthorizerLogChanges = "authorizer.log.changes"
@@ -18,7 +18,7 @@ const (
 // StandardAuthorizer is the value of AuthorizerClass that turns authorization on.
 const StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
-// aclDefinitions are the settings of authorization.
+// aclDefinitions returns the authorization settings.
 func aclDefinitions() []Definition {
 	return []Definition{
 		{Name: AllowIfNoACL, Type: Boolean, Default: "false", Importance: Medium,
@@ -36,33 +36,33 @@ func aclDefinitions() []Definition {
 	}
 }
 
-// Authorization is how a node authorizes requests.
+// Authorization holds a node's authorizer settings.
 type Authorization struct {
 	acl.Settings
 	// LogChanges is authorizer.log.changes.
 	LogChanges bool
 }
 
-// Authorization returns the settings of the authorizer, nil if there is none. They are taken from
-// what the node was started with only: the metadata may hold settings of any name.
+// Authorization returns the authorizer's settings, or nil if there is no authorizer. It reads only
+// the static configuration, because the metadata may hold settings with any name.
 func (l Layers) Authorization() *Authorization {
-	if l.started(AuthorizerClass) == "" {
+	if l.staticValue(AuthorizerClass) == "" {
 		return nil
 	}
-	return &Authorization{LogChanges: l.started(AuthorizerLogChanges) == "true",
-		Settings: acl.Settings{SuperUsers: acl.ParseSuperUsers(l.started(SuperUsers)),
-			AllowIfNoACL: l.started(AllowIfNoACL) == "true"}}
+	return &Authorization{LogChanges: l.staticValue(AuthorizerLogChanges) == "true",
+		Settings: acl.Settings{SuperUsers: acl.ParseSuperUsers(l.staticValue(SuperUsers)),
+			AllowIfNoACL: l.staticValue(AllowIfNoACL) == "true"}}
 }
 
-func (l Layers) started(name string) string {
+func (l Layers) staticValue(name string) string {
 	value, _, _ := Layers{Broker: Nothing{}, AllBrokers: Nothing{}, Static: l.Static}.BrokerValue(name)
 	return value
 }
 
-// checkAuthorization refuses settings that promise a protection which they do not give, or with
-// which a cluster could not start.
+// checkAuthorization rejects settings that appear to protect the cluster but do not, or that would
+// prevent it from starting.
 func (l Layers) checkAuthorization(clustered bool) error {
-	class, users := l.started(AuthorizerClass), acl.ParseSuperUsers(l.started(SuperUsers))
+	class, users := l.staticValue(AuthorizerClass), acl.ParseSuperUsers(l.staticValue(SuperUsers))
 	open, _ := l.Static.Get(AllowIfNoACL)
 	switch {
 	case class != "" && class != StandardAuthorizer:

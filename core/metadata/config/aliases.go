@@ -8,27 +8,27 @@ import (
 // brokerID is the old name of node.id.
 const brokerID = "broker.id"
 
-// IsAlias reports whether Load accepts a name in place of one of Brokers.
+// IsAlias reports whether Load accepts name as an alias of a broker setting.
 func IsAlias(name string) bool { return name == brokerID }
 
-// takeAliases applies the last value of each alias, after all other settings.
-func (s *Static) takeAliases(all []given) (problems []error) {
-	last := map[string]given{}
+// applyAliases applies the last value of each alias, after all other settings.
+func (s *Static) applyAliases(all []rawSetting) (problems []error) {
+	last := map[string]rawSetting{}
 	for _, g := range all {
 		last[g.name] = g
 	}
-	take := func(g given, apply func(value string) error) {
+	take := func(g rawSetting, apply func(value string) error) {
 		if value := strings.TrimSpace(g.value); value != "" {
 			if err := apply(value); err != nil {
 				problems = append(problems, fmt.Errorf("%s: %w", g.place, redact(err, all...)))
 			}
 		}
 	}
-	take(last[brokerID], s.takeBrokerID)
+	take(last[brokerID], s.applyBrokerID)
 	return problems
 }
 
-func (s *Static) takeBrokerID(value string) error {
+func (s *Static) applyBrokerID(value string) error {
 	if value == "-1" { // Kafka's default
 		return nil
 	}

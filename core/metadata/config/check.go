@@ -8,18 +8,18 @@ import (
 	"strings"
 )
 
-// check is what a value must be beyond its type. The zero value allows all. It
-// is data, so that the reference pages can print it.
+// check is a constraint on a value beyond its type. The zero value allows everything. It is plain
+// data so that the reference pages can print it.
 type check struct {
 	kind checkKind
 	limits
-	// allowed are the texts that a string, or an item of a list, may be.
+	// allowed lists the valid values of a string or list item.
 	allowed []string
-	// or is a number that is allowed beside low to high.
+	// or is an additional valid number outside [low, high].
 	or int64
 }
 
-// limits bound a number. Both are inclusive.
+// limits is an inclusive range.
 type limits struct{ low, high int64 }
 
 type checkKind int8
@@ -46,15 +46,15 @@ func withinOr(l limits, or int64) check { return check{kind: betweenOr, limits: 
 
 func either(allowed ...string) check { return check{kind: oneOf, allowed: allowed} }
 
-// eitherAnyCase takes the texts in small and capital letters.
+// eitherAnyCase is like either, but case-insensitive.
 func eitherAnyCase(allowed ...string) check { return check{kind: oneOfAnyCase, allowed: allowed} }
 
 func listOf(allowed ...string) check { return check{kind: itemsOneOf, allowed: allowed} }
 
 func someOf(allowed ...string) check { return check{kind: itemsOneOfNotEmpty, allowed: allowed} }
 
-// Valid says which values a setting may have, for reference pages: empty when
-// its type says it all.
+// Valid describes a setting's valid values for the reference pages. It returns "" if any value of
+// the type is valid.
 func (d *Definition) Valid() string { //sim:unreached it is for the reference pages
 	switch c := d.check; c.kind {
 	case atLeast:
@@ -79,7 +79,7 @@ func (d *Definition) Valid() string { //sim:unreached it is for the reference pa
 	return ""
 }
 
-// test reports, as an *InvalidValue, what is wrong with a canonical value.
+// test validates a canonical value. Its errors are of type *InvalidValue.
 func (c check) test(name string, kind Type, canonical string) error {
 	if kind == List {
 		return c.testList(name, splitList(canonical))
@@ -136,7 +136,7 @@ func (c check) tooSmall(canonical string) string {
 	return ""
 }
 
-// compareNumber compares a canonical number, whole or decimal.
+// compareNumber compares a canonical integer or decimal with an integer.
 func compareNumber(canonical string, with int64) int {
 	if number, err := strconv.ParseInt(canonical, 10, 64); err == nil {
 		return big.NewInt(number).Cmp(big.NewInt(with))
@@ -176,8 +176,8 @@ func (c check) testList(name string, items []string) error {
 	return nil
 }
 
-// testThrottledReplicas allows "*" or a list of partition:broker. An empty item
-// is let through, as Kafka does.
+// testThrottledReplicas accepts "*" or a list of partition:broker. Like Kafka, it accepts empty
+// items.
 func testThrottledReplicas(name string, items []string) error {
 	if slices.Equal(items, []string{"*"}) {
 		return nil

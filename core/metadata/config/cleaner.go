@@ -2,19 +2,18 @@ package config
 
 import "math"
 
-// Cleaner is what a node's settings say of the cleaner of compacted topics, for all of
-// its shards together.
+// Cleaner holds a node's log cleaner settings. The limits apply to all shards together.
 type Cleaner struct {
-	// Enabled: compacted topics are compacted.
+	// Enabled turns log compaction on.
 	Enabled bool
-	// BackoffMs is how long it sleeps when there is nothing to do.
+	// BackoffMs is how long the cleaner sleeps when idle.
 	BackoffMs int64
-	// DedupeBytes is the memory for keys, LoadFactor up to which part it is filled.
+	// DedupeBytes is the memory for the key map, and LoadFactor the fraction of it that may be filled.
 	DedupeBytes int64
 	LoadFactor  Ratio
-	// ReadBytes is how much is read at a time.
+	// ReadBytes is the size of one read.
 	ReadBytes int64
-	// BytesPerSecondMax bounds reads and writes; 0 is no bound.
+	// BytesPerSecondMax limits reads and writes. 0 means unlimited.
 	BytesPerSecondMax int64
 }
 

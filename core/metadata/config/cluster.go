@@ -11,7 +11,7 @@ import (
 	"odradek/core/order"
 )
 
-// Names of the settings of a cluster of several nodes. Source: Kafka 4.3.
+// Names of the settings for multi-node clusters. Source: Kafka 4.3.
 const (
 	BrokerHeartbeatMs     = "broker.heartbeat.interval.ms"
 	BrokerSessionMs       = "broker.session.timeout.ms"
@@ -37,59 +37,56 @@ const SlowSessionMs = 9000
 // rack.
 const RackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
-// Voter is a node that takes part in the quorum, and where its controller listens.
+// Voter is a member of the controller quorum and the address of its controller listener.
 type Voter struct {
 	ID   kafka.BrokerID
 	Host string
 	Port uint16
 }
 
-// Address is host:port, with brackets around an IPv6 address.
+// Address returns host:port, with brackets around an IPv6 address.
 func (v Voter) Address() string { return JoinHostPort(v.Host, v.Port) }
 
-// Cluster is what a node's settings say of the cluster of several nodes that it is part of.
+// Cluster holds the settings of a node in a multi-node cluster.
 type Cluster struct {
 	Roles Roles
-	// Voters are the nodes of the quorum by id, this one among them if it is a controller. Without
-	// any, the metadata log says who votes (KIP-853).
+	// Voters is the static voter set, sorted by ID. It includes this node if it is a controller. If it
+	// is empty, the voter set is in the metadata log (KIP-853).
 	Voters []Voter
-	// Bootstrap is where a node that has no metadata yet finds its cluster, as host:port. Without
-	// any, it begins one.
+	// Bootstrap lists the host:port addresses at which a node without metadata finds its cluster. If
+	// it is empty, the node creates a new cluster.
 	Bootstrap []string
-	// AutoJoin: this node becomes a voter by itself where that makes the quorum stronger.
+	// AutoJoin is set if the node adds itself to the voter set when that improves fault tolerance.
 	AutoJoin bool
-	// Controllers is where other nodes reach this node's controller. It has no address on a node that
-	// is only a broker.
+	// Controllers is the controller listener. It has no address on a broker-only node.
 	Controllers Listener
-	// Brokers is the name of the listener by which brokers fetch from each other; empty on a node that
-	// is only a controller.
+	// Brokers is the name of the inter-broker listener. It is empty on a controller-only node.
 	Brokers string
-	// ControllerLogin and BrokerLogin are how this node logs in at these two listeners of the others;
-	// nil without SASL.
+	// ControllerLogin and BrokerLogin are this node's credentials for other nodes' controller and
+	// inter-broker listeners. They are nil without SASL.
 	ControllerLogin, BrokerLogin *Login
-	// HeartbeatMs is how often a broker tells the controller that it is there, and SessionMs after
-	// how long without that it is taken for gone.
+	// HeartbeatMs is the broker heartbeat interval. A broker that sends no heartbeat for SessionMs is
+	// fenced.
 	HeartbeatMs, SessionMs int64
-	// ElectionMs, FetchMs, BackoffMs and RetryMs are the times of the quorum.
+	// ElectionMs, FetchMs, BackoffMs and RetryMs are the quorum's timeouts and backoffs.
 	ElectionMs, FetchMs, BackoffMs, RetryMs int64
-	// LagMs is how long a follower may be behind before it is out of sync.
+	// LagMs is how long a follower may lag before it leaves the ISR.
 	LagMs int64
-	// FetchWaitMs is how long a follower's fetch may wait, and FetchBytes what it asks of a
-	// partition.
+	// FetchWaitMs is the max wait of a follower's fetch, and FetchBytes its limit per partition.
 	FetchWaitMs int64
 	FetchBytes  int
-	// NearbyReads: a leader sends consumers to a replica in their own rack.
+	// NearbyReads is set if leaders redirect consumers to a replica in the consumer's rack.
 	NearbyReads bool
 }
 
-// Voters are the voters that the settings name, which were checked when they were loaded.
+// Voters returns the static voter set, which Load has already validated.
 func (l Layers) Voters() []Voter {
 	value, _, _ := l.BrokerValue(QuorumVoters)
 	voters, _ := parseVoters(value)
 	return voters
 }
 
-// cluster is nil for a node that is its cluster.
+// cluster returns the cluster settings, or nil for a standalone node.
 func (l Layers) cluster() (*Cluster, error) {
 	if !l.Clustered() {
 		return nil, nil
@@ -141,16 +138,16 @@ func (l Layers) cluster() (*Cluster, error) {
 			return nil, err
 		}
 		c.Brokers = brokers.Name
-		if c.BrokerLogin, err = l.atStart().login(brokers, InterBrokerMechanism); err != nil {
+		if c.BrokerLogin, err = l.staticOnly().login(brokers, InterBrokerMechanism); err != nil {
 			return nil, err
 		}
 	}
-	c.ControllerLogin, err = l.atStart().login(c.Controllers, ControllerMechanism)
+	c.ControllerLogin, err = l.staticOnly().login(c.Controllers, ControllerMechanism)
 	return c, err
 }
 
-// Clustered reports whether the node is part of a cluster of several, or one that others may join:
-// then it has a listener for them, and the voters are not in its settings.
+// Clustered reports whether the node is part of a multi-node cluster or allows others to join. The
+// latter requires a controller listener and no static voter set.
 func (l Layers) Clustered() bool {
 	if roles := l.Roles(); !roles.Broker || !roles.Controller {
 		return true
@@ -168,15 +165,16 @@ func (l Layers) Clustered() bool {
 	})
 }
 
-// StaticVoterCount is how many nodes controller.quorum.voters names. A cluster is expected to get
-// as many brokers, at least.
+// StaticVoterCount returns the number of nodes in controller.quorum.voters. The cluster is expected
+// to have at least as many brokers.
 func (l Layers) StaticVoterCount() int {
 	voters, _, _ := l.BrokerValue(QuorumVoters)
 	return len(splitList(voters))
 }
 
-// controllerNames are the names of listeners for controllers, in capitals. Where nothing says any,
-// CONTROLLER is one, unless somebody has said what is spoken there: then it is for clients.
+// controllerNames returns the upper-case names of the controller listeners. The default is
+// CONTROLLER, unless listener.security.protocol.map is set, in which case that is a client
+// listener.
 func (l Layers) controllerNames() []string {
 	names, _, _ := l.BrokerValue(ControllerListenerNames)
 	if _, from, _ := l.BrokerValue(ListenerProtocolMap); names == "" && from == FromDefault {
@@ -185,10 +183,10 @@ func (l Layers) controllerNames() []string {
 	return splitList(strings.ToUpper(names))
 }
 
-// defaultControllers is the name of the listener for controllers where nothing says another.
+// defaultControllers is the default name of the controller listener.
 const defaultControllers = "CONTROLLER"
 
-// bootstrap reads where other controllers are. This node's own address leads nowhere.
+// bootstrap returns the bootstrap controller addresses other than this node's own.
 func (l Layers) bootstrap(own Listener) ([]string, error) {
 	value, _, _ := l.BrokerValue(QuorumBootstrap)
 	var all []string
@@ -204,7 +202,7 @@ func (l Layers) bootstrap(own Listener) ([]string, error) {
 	return all, nil
 }
 
-// parseVoters reads id@host:port, separated by commas.
+// parseVoters parses a comma-separated list of ID@host:port and sorts it by ID.
 func parseVoters(value string) ([]Voter, error) {
 	var voters []Voter
 	for _, text := range splitList(value) {
@@ -226,7 +224,7 @@ func parseVoters(value string) ([]Voter, error) {
 	return voters, nil
 }
 
-// controllerListener is the one of the listeners that controller.listener.names has first.
+// controllerListener returns the listener named first in controller.listener.names.
 func (l Layers) controllerListener() (Listener, error) {
 	value, _, _ := l.BrokerValue(Listeners)
 	endpoints, err := parseEndpoints(Listeners, value)
@@ -234,7 +232,7 @@ func (l Layers) controllerListener() (Listener, error) {
 		return Listener{}, err
 	}
 	if !l.Roles().Controller {
-		return l.controllersOfOthers(endpoints)
+		return l.remoteControllerListener(endpoints)
 	}
 	names := l.controllerNames()
 	for _, e := range endpoints {
@@ -247,8 +245,9 @@ func (l Layers) controllerListener() (Listener, error) {
 			"=CONTROLLER and add CONTROLLER://host:port to "+Listeners)
 }
 
-// advertiseController says where others reach this node's controller: by advertised.listeners, or
-// where it listens; if that is everywhere, see wildcardControllerHost.
+// advertiseController returns the controller listener with its advertised address: the one in
+// advertised.listeners, or else the bind address. For a wildcard address see
+// wildcardControllerHost.
 func (l Layers) advertiseController(e endpoint) (Listener, error) {
 	c, err := l.listenerAt(e)
 	if err != nil {
@@ -260,11 +259,11 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 		return c, err
 	}
 	for _, a := range advertised {
-		if a.name == e.name && (a.host == "" || !isEverywhere(a.host)) {
+		if a.name == e.name && (a.host == "" || !isWildcard(a.host)) {
 			c.AdvertisedHost, c.AdvertisedPort = a.host, a.port
 		}
 	}
-	if isEverywhere(c.AdvertisedHost) {
+	if isWildcard(c.AdvertisedHost) {
 		clients, err := l.listeners()
 		if err != nil {
 			return c, err
@@ -274,8 +273,8 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 	return c, nil
 }
 
-// brokerListener is the listener that other brokers use: the one that is named for it, or the first
-// with the protocol that is named, or the first one.
+// brokerListener returns the inter-broker listener: the one named by inter.broker.listener.name, or
+// else the first that matches security.inter.broker.protocol, or else the first.
 func (l Layers) brokerListener() (Listener, error) {
 	listeners, err := l.listeners()
 	if err != nil {
@@ -285,8 +284,8 @@ func (l Layers) brokerListener() (Listener, error) {
 	protocol, _, _ := l.BrokerValue(InterBrokerProtocol)
 	name = strings.ToUpper(name)
 	for _, one := range listeners {
-		speaks := protocol == "" || strings.EqualFold(one.Protocol.String(), protocol)
-		if one.Name == name || name == "" && speaks {
+		matches := protocol == "" || strings.EqualFold(one.Protocol.String(), protocol)
+		if one.Name == name || name == "" && matches {
 			return one, nil
 		}
 	}

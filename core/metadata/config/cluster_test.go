@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// What Kafka's files for a node that is broker and controller say is understood.
+// TestCluster loads a Kafka configuration for a combined broker and controller.
 func TestCluster(t *testing.T) {
 	node, warnings := load(t, config.Sources{FileName: "server.properties", File: `
 process.roles=broker,controller
@@ -39,7 +39,7 @@ broker.session.timeout.ms=9000
 		joins bool
 	}{
 		{"", false}, {"controller.listener.names=CONTROLLER", false},
-		{"controller.quorum.bootstrap.servers=a:9093", false}, // as before there were clusters
+		{"controller.quorum.bootstrap.servers=a:9093", false}, // still standalone
 		{"listeners=CONTROLLER://a:9092\nlistener.security.protocol.map=CONTROLLER:PLAINTEXT", false},
 		{"listeners=PLAINTEXT://a:9092,CONTROLLER://a:9093", true},
 		{"listeners=A://a:9092,B://a:9093\ncontroller.listener.names=B\n" +
@@ -55,7 +55,7 @@ broker.session.timeout.ms=9000
 	}
 }
 
-func TestClusterRefusals(t *testing.T) {
+func TestInvalidClusterSettings(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
 		{"controller.quorum.voters=1@a:1,b:1", "expected ID@host:port, for example 1@localhost:9093"},
 		{"controller.quorum.voters=1@a:1,1@b:1", "node 1 is listed twice"},

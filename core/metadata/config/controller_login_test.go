@@ -2,7 +2,7 @@ package config
 
 import "testing"
 
-// A Kafka broker may serve only SCRAM and still use PLAIN with its controllers.
+// A Kafka broker may offer only SCRAM to clients and still use PLAIN with its controllers.
 func TestABrokerNeedNotEnableTheControllerMechanism(t *testing.T) {
 	static, warnings, err := Load(Sources{Flags: []Entry{
 		{Name: ProcessRoles, Value: RoleBroker},

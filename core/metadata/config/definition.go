@@ -23,63 +23,61 @@ const (
 	Password Type = 9
 )
 
-// String is Kafka's name of the type, as its error messages have it.
+// String returns Kafka's name for the type, as used in its error messages.
 func (t Type) String() string {
 	return [...]string{Boolean: "BOOLEAN", String: "STRING", Int: "INT", Short: "SHORT", Long: "LONG",
 		Double: "DOUBLE", List: "LIST", Password: "PASSWORD"}[t]
 }
 
-// Update says how a node's setting may change while the node runs (KIP-226).
+// Update is the dynamic update mode of a node setting (KIP-226).
 type Update int8
 
-// The ways a setting may change. A topic's settings are all ClusterWide.
+// The update modes. All topic settings can change at runtime.
 const (
-	// ReadOnly: only by starting the node anew.
+	// ReadOnly settings change only with a restart.
 	ReadOnly Update = iota
-	// ClusterWide: for one broker, or for all that have no setting of their own.
+	// ClusterWide settings can be changed per broker or as a cluster-wide default.
 	ClusterWide
 )
 
-// Importance is how likely a person is to need the setting, Kafka's high,
-// medium and low.
+// Importance is Kafka's rating of how likely a user is to need a setting.
 type Importance int8
 
-// The importances; reference pages list the high ones first.
+// The importance levels. The reference pages list High first.
 const (
 	High Importance = iota
 	Medium
 	Low
 )
 
-// Definition is everything known about one setting.
+// Definition describes one setting.
 type Definition struct {
 	Name string
 	Type Type
-	// Default is the value when nobody sets one, in canonical form. Unset has
-	// no value at all then: what that means is said in Doc.
+	// Default is the default value in canonical form. If Unset is true there is no default, and Doc
+	// explains what that means.
 	Default string
 	Unset   bool
-	// check is what a value must be beyond its type.
+	// check constrains the value beyond its type.
 	check      check
 	Importance Importance
 	Update     Update
 	Scope      Scope
-	// FixedHere says why the setting is ReadOnly where Kafka's can change while the
-	// node runs, and what to do instead; empty where Kafka's cannot either.
+	// FixedHere explains why a setting that is dynamic in Kafka is ReadOnly here, and what to do
+	// instead. It is empty for other settings.
 	FixedHere string
-	// Synonyms are the settings of a node that stand in for this one when it
-	// is not set, nearest first. A topic's setting has the name it follows and
-	// what stands in for that.
+	// Synonyms lists the node settings that apply if this one is unset, in order of precedence. For a
+	// topic setting, these are its broker-level name and that setting's own synonyms.
 	Synonyms []Synonym
-	// Idle are items of a list that are taken and have no effect; Doc says why.
+	// Idle lists the list items that are accepted but have no effect. Doc explains why.
 	Idle []string
-	// Inert: the setting is checked, kept and shown, and has no effect; Doc says
+	// Inert marks a setting that is validated, stored and described but has no effect. Doc explains
 	// why.
 	Inert bool
 	// Extension marks a topic or group setting that Kafka 4.3 lacks. It is described only if it is set
 	// or requested by name, so that a described configuration can be applied to a Kafka cluster.
 	Extension bool
-	// Doc is one or more sentences for a person.
+	// Doc is the user documentation, in complete sentences.
 	Doc string
 }
 
@@ -92,11 +90,11 @@ func (d *Definition) Listed(own Overrides) bool {
 	return set
 }
 
-// Synonym is another setting that stands in, in its own unit.
+// Synonym is a fallback setting, possibly in a different unit.
 type Synonym struct {
 	Name string
-	// Times converts its value into this setting's unit: hours into
-	// milliseconds, for example.
+	// Times is the factor that converts the synonym's unit to the setting's, such as hours to
+	// milliseconds.
 	Times int64
 }
 
@@ -106,19 +104,17 @@ const (
 	hourMs   = 60 * minuteMs
 )
 
-// Topic returns the definition of a topic's setting; ok is false when there is
-// none of that name.
+// Topic returns the definition of a topic setting, and whether it exists.
 func Topic(name string) (definition *Definition, ok bool) {
 	definition, ok = topicIndex[name]
 	return definition, ok
 }
 
-// Topics returns the definitions of all of a topic's settings, by name. They
-// must not be changed.
+// Topics returns all topic setting definitions, sorted by name. The caller must not modify them.
 func Topics() []Definition { return topicDefinitions[:] }
 
-// Broker returns the definition of a node's setting; ok is false when there is
-// none of that name. The name may have a listener's prefix.
+// Broker returns the definition of a node setting, and whether it exists. The name may have a
+// listener prefix.
 func Broker(name string) (definition *Definition, ok bool) {
 	if definition, ok = brokerIndex[name]; ok {
 		return definition, true
@@ -126,12 +122,12 @@ func Broker(name string) (definition *Definition, ok bool) {
 	return prefixed(name)
 }
 
-// Brokers returns the definitions of all of a node's settings, by name. They
-// must not be changed.
+// Brokers returns all node setting definitions, sorted by name. The caller must not modify them.
 func Brokers() []Definition { return brokerDefinitions }
 
-// General returns Brokers without the settings of security, quotas and roles, which name files and
-// secrets, or keep clients out, and without those of share and streams groups.
+// General returns the core subset of Brokers. Among others, it omits the security, quota and role
+// settings, which name files and secrets or can lock clients out, and those of share and streams
+// groups.
 func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
@@ -142,7 +138,7 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	shareCoordinatorDefinitions(), streamsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions())
 
-// All settings of a node and of a topic are looked up whenever one of them changes.
+// The indexes matter because every change looks up all settings of the node or topic.
 //
 //tidy:allow package-variable read-only tables
 var brokerIndex, topicIndex = indexOf(brokerDefinitions), indexOf(topicDefinitions[:])
@@ -161,7 +157,7 @@ func byName(tables ...[]Definition) []Definition {
 	return all
 }
 
-// find does a binary search: the tables are sorted, which a test proves.
+// find does a binary search. TestTablesAreOrdered checks that the tables are sorted.
 func find(table []Definition, name string) (*Definition, bool) {
 	low, high := 0, len(table)
 	for low < high {

@@ -6,15 +6,14 @@ import (
 	"odradek/internal/base/editdistance"
 )
 
-// Names of the rates at which partitions are copied.
+// Names of the replication throttle rates.
 const (
 	FollowerThrottledRate = "follower.replication.throttled.rate"
 	LeaderThrottledRate   = "leader.replication.throttled.rate"
 )
 
-// dynamicDefinitions are settings of a broker that can only be set while it runs, ordered by
-// name. They are not among Brokers: nobody shows them where they are not set. Source: Kafka,
-// QuotaConfig.
+// dynamicDefinitions lists the dynamic-only broker settings, sorted by name. They are not in
+// Brokers, because they are described only if set. Source: Kafka, QuotaConfig.
 //
 //tidy:allow package-variable a read-only table
 var dynamicDefinitions = [...]Definition{
@@ -34,14 +33,13 @@ var dynamicDefinitions = [...]Definition{
 			" directories."},
 }
 
-// Dynamic returns the definition of a broker's setting that can only be set while it runs; ok
-// is false when there is none of that name. Tools that reassign partitions set them before
-// they begin and remove them at the end.
+// Dynamic returns the definition of a dynamic-only broker setting, and whether it exists.
+// Reassignment tools set these settings at the start and remove them at the end.
 func Dynamic(name string) (definition *Definition, ok bool) {
 	return find(dynamicDefinitions[:], name)
 }
 
-// DynamicNumber is what a setting of Dynamic is for the node.
+// DynamicNumber returns the effective value of a dynamic-only setting.
 func (l Layers) DynamicNumber(name string) int64 {
 	definition, _ := Dynamic(name)
 	for _, overrides := range []Overrides{l.Broker, l.AllBrokers} {
@@ -52,24 +50,23 @@ func (l Layers) DynamicNumber(name string) int64 {
 	return number(definition.Default)
 }
 
-// WhyNotKept is why a name that is neither in Brokers nor Dynamic cannot be set for a broker,
-// or nil. Kafka keeps those that it does not know, since a plug-in may: so are they kept here.
-// Refused is what Kafka knows and this broker does not serve, what belongs to a topic or a
-// group, and what is likely a slip of the finger.
+// WhyNotKept returns an error if a name that is in neither Brokers nor Dynamic cannot be set for a
+// broker. Like Kafka, the broker keeps unknown settings, which a plug-in may use. It rejects
+// unsupported Kafka settings, topic and group settings, and likely typos.
 func WhyNotKept(name string) error {
 	_, unserved := findUnserved(name)
 	_, ofTopic := Topic(name)
 	_, ofGroup := Group(name)
-	if unserved || ofTopic || ofGroup || isSlip(name) {
+	if unserved || ofTopic || ofGroup || isTypo(name) {
 		return WhyNotServed(name)
 	}
 	return nil
 }
 
-// isSlip reports whether a name is nearly that of a setting there is.
-func isSlip(name string) bool {
+// isTypo reports whether a name is very close to that of a supported setting.
+func isTypo(name string) bool {
 	near, ok := Nearest(name, slices.DeleteFunc(servedNames(), func(served string) bool {
-		return max(len(served)-len(name), len(name)-len(served)) > slipEditsMax
+		return max(len(served)-len(name), len(name)-len(served)) > typoEditsMax
 	}))
-	return ok && editdistance.Between(name, near) <= slipEditsMax
+	return ok && editdistance.Between(name, near) <= typoEditsMax
 }

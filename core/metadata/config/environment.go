@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// EnvironmentPrefix begins the names of the environment variables that are
-// settings: ODRADEK_NUM_PARTITIONS is num.partitions.
+// EnvironmentPrefix marks the environment variables that are settings: ODRADEK_NUM_PARTITIONS sets
+// num.partitions.
 const EnvironmentPrefix = "ODRADEK_"
 
-// KafkaEnvironmentPrefix begins the variables by which Apache Kafka's image is
-// configured: KAFKA_NUM_PARTITIONS is num.partitions, two underscores stand for one,
-// three for a dash. The other prefix wins over them.
+// KafkaEnvironmentPrefix marks the variables that configure Apache Kafka's container image:
+// KAFKA_NUM_PARTITIONS sets num.partitions. Two underscores mean an underscore and three a dash.
+// EnvironmentPrefix takes precedence.
 const KafkaEnvironmentPrefix = "KAFKA_"
 
-// kafkaImageVariables are those that begin like settings and are about Java, its
-// logging or the image.
+// kafkaImageVariables lists the KAFKA_ variables that configure Java, its logging or the image
+// rather than the broker.
 //
 //tidy:allow package-variable a read-only table
 var kafkaImageVariables = [...]string{
@@ -26,32 +26,32 @@ var kafkaImageVariables = [...]string{
 	"KAFKA_VERSION",
 }
 
-// fromEnvironment are the settings among environment variables, weakest first.
-func fromEnvironment(variables []string) []given {
-	var kafkas, ours []given
+// fromEnvironment returns the settings among the environment variables, lowest precedence first.
+func fromEnvironment(variables []string) []rawSetting {
+	var kafkas, ours []rawSetting
 	for _, variable := range slices.Sorted(slices.Values(variables)) {
 		name, value, _ := strings.Cut(variable, "=")
 		place := "environment variable " + name
 		if rest, ok := strings.CutPrefix(name, EnvironmentPrefix); ok {
 			setting := strings.ToLower(strings.ReplaceAll(rest, "_", "."))
-			ours = append(ours, given{name: setting, value: value, place: place})
+			ours = append(ours, rawSetting{name: setting, value: value, place: place})
 		}
 		if _, ok := ParseLogLevel(strings.ToUpper(value)); ok && name == "KAFKA_LOG4J_ROOT_LOGLEVEL" {
-			kafkas = append(kafkas, given{name: LoggerLevel, value: strings.ToUpper(value), place: place})
+			kafkas = append(kafkas,
+				rawSetting{name: LoggerLevel, value: strings.ToUpper(value), place: place})
 		}
 		rest, ok := strings.CutPrefix(name, KafkaEnvironmentPrefix)
 		if ok && !slices.Contains(kafkaImageVariables[:], name) {
 			setting := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(rest))
-			kafkas = append(kafkas, given{name: setting, value: value, place: place, optional: true})
+			kafkas = append(kafkas, rawSetting{name: setting, value: value, place: place, optional: true})
 		}
 	}
 	return append(kafkas, ours...)
 }
 
-// passOver is the warning for an optional setting that has no meaning: programs that
-// use Kafka have variables of their own that begin so, and share their environment
-// with the broker.
-func (g given) passOver(err error) (warning string, ok bool) {
+// unknownWarning downgrades the error for an unknown optional setting to a warning. Kafka client
+// applications have KAFKA_ variables of their own and may share the broker's environment.
+func (g rawSetting) unknownWarning(err error) (warning string, ok bool) {
 	if !g.optional || !errors.Is(err, ErrUnknownSetting) {
 		return "", false
 	}

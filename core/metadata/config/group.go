@@ -2,7 +2,7 @@ package config
 
 import "odradek/core/assert"
 
-// Names of a group's own settings. Source: Kafka 4.3, GroupConfig; KIP-848.
+// Names of a consumer group's settings. Source: Kafka 4.3, GroupConfig; KIP-848.
 const (
 	GroupAssignmentIntervalMs = "consumer.assignment.interval.ms"
 	GroupHeartbeatIntervalMs  = "consumer.heartbeat.interval.ms"
@@ -33,17 +33,15 @@ var consumerGroupDefinitions = [...]Definition{
 			" is removed from the group."},
 }
 
-// Group returns the definition of a group's setting; ok is false when there is
-// none of that name.
+// Group returns the definition of a group setting, and whether it exists.
 func Group(name string) (definition *Definition, ok bool) {
 	return find(groupDefinitions, name)
 }
 
-// Groups returns the definitions of all of a group's settings, by name. They
-// must not be changed.
+// Groups returns all group setting definitions, sorted by name. The caller must not modify them.
 func Groups() []Definition { return groupDefinitions }
 
-// WhyNoGroupSetting is the sentence about a name that is none of Groups.
+// WhyNoGroupSetting returns the error message for an unknown group setting.
 func WhyNoGroupSetting(name string) string {
 	return "Unknown group config name: " + name
 }
@@ -57,9 +55,8 @@ type GroupConfig struct {
 	AssignmentIntervalMs int64
 }
 
-// GroupConfig returns the settings of a group as they hold now. What was set for
-// it comes in; use Nothing for a group that set nothing. What lies outside of the
-// node's limits is brought within them, as Kafka does it.
+// GroupConfig returns a consumer group's effective settings, given its overrides or Nothing. As in
+// Kafka, values are clamped to the node's bounds.
 func (l Layers) GroupConfig(group Overrides) GroupConfig {
 	return GroupConfig{
 		SessionTimeoutMs:     l.groupNumber(group, GroupSessionTimeoutMs),
@@ -68,16 +65,16 @@ func (l Layers) GroupConfig(group Overrides) GroupConfig {
 	}
 }
 
-// GroupValue returns a group's setting as it was set, in canonical form. The
-// name must be one of Groups.
+// GroupValue returns a group setting in canonical form, without clamping. The name must be one of
+// Groups.
 func (l Layers) GroupValue(group Overrides, name string) string {
 	definition, known := Group(name)
 	assert.That(known, "the group setting is defined")
 	return l.OwnValue(group, definition)
 }
 
-// CheckGroup checks what was set for a group, one by one and together. The error
-// is an *InvalidValue in Kafka's words. Source: Kafka, GroupConfig.validate.
+// CheckGroup validates a group's overrides, individually and together. The error is an
+// *InvalidValue with Kafka's message. Source: Kafka, GroupConfig.validate.
 func (l Layers) CheckGroup(group Overrides) error {
 	for i := range groupDefinitions {
 		if value, ok := group.Get(groupDefinitions[i].Name); ok {

@@ -7,9 +7,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// TestAGroupFollowsTheNode: its own settings count before the node's, and the
-// node's limits before both.
-func TestAGroupFollowsTheNode(t *testing.T) {
+// A group's overrides take precedence over the node's values, but are clamped to the node's bounds.
+func TestGroupSettingPrecedence(t *testing.T) {
 	layers := config.Layers{Broker: config.Nothing{}, AllBrokers: config.Nothing{},
 		Static: config.Nothing{}}
 	var group config.Overrides = config.Nothing{}
@@ -24,22 +23,21 @@ func TestAGroupFollowsTheNode(t *testing.T) {
 	check("nothing is set", 45000, 5000, 1000)
 	layers.Static = some{"group.consumer.session.timeout.ms": "50000",
 		"group.consumer.heartbeat.interval.ms": "6000"}
-	check("the node is started with", 50000, 6000, 1000)
+	check("static settings", 50000, 6000, 1000)
 	layers.AllBrokers = some{"group.consumer.assignment.interval.ms": "2000"}
-	check("all brokers are told", 50000, 6000, 2000)
+	check("cluster-wide default", 50000, 6000, 2000)
 	layers.Broker = some{"group.consumer.assignment.interval.ms": "3000"}
-	check("the broker is told", 50000, 6000, 3000)
+	check("per-broker override", 50000, 6000, 3000)
 	group = some{"consumer.session.timeout.ms": " +55000 ", "consumer.assignment.interval.ms": "0"}
-	check("the group is told", 55000, 6000, 0)
+	check("group override", 55000, 6000, 0)
 	layers.Static = some{"group.consumer.max.session.timeout.ms": "50000",
 		"group.consumer.min.assignment.interval.ms": "500"}
-	check("the node has other limits since", 50000, 5000, 500)
+	check("changed node limits", 50000, 5000, 500)
 	group = some{"consumer.session.timeout.ms": "nonsense of another version"}
-	check("not understood", 45000, 5000, 3000)
+	check("invalid override", 45000, 5000, 3000)
 }
 
-// TestWhyAGroupHasNoSuchSetting: what Kafka has and what it has not.
-func TestWhyAGroupHasNoSuchSetting(t *testing.T) {
+func TestUnknownGroupSettingMessage(t *testing.T) {
 	for name, want := range map[string]string{
 		"shared":       "Unknown group config name: shared",
 		"retention.ms": "Unknown group config name: retention.ms",

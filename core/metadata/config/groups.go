@@ -8,8 +8,8 @@ import (
 	"odradek/core/batch"
 )
 
-// Names of a node's settings of groups and of the topic that keeps them. Source:
-// Kafka 4.3, GroupCoordinatorConfig.
+// Names of the node settings for groups and __consumer_offsets. Source: Kafka 4.3,
+// GroupCoordinatorConfig.
 const (
 	ConsumerAssignmentIntervalMs    = "group.consumer.assignment.interval.ms"
 	ConsumerAssignors               = "group.consumer.assignors"
@@ -39,7 +39,7 @@ const (
 	OffsetsTopicSegmentBytes        = "offsets.topic.segment.bytes"
 )
 
-// The protocols of groups that group.coordinator.rebalance.protocols names.
+// Values of group.coordinator.rebalance.protocols.
 const (
 	ProtocolClassic  = "classic"
 	ProtocolConsumer = "consumer"
@@ -47,18 +47,18 @@ const (
 	protocolStreams  = "streams"
 )
 
-// The assignors that group.consumer.assignors names.
+// Values of group.consumer.assignors.
 const (
 	AssignorUniform = "uniform"
 	AssignorRange   = "range"
 )
 
-// MigrationPolicy says which way a group with members may go from one protocol
-// to the other while they stay. Empty groups may always. Source: KIP-848.
+// MigrationPolicy is the allowed direction of online migration between the group protocols
+// (KIP-848). An empty group can always change protocol.
 type MigrationPolicy string
 
-// The migration policies, in the letters in which GroupSettings has them; a
-// person may write them in any.
+// The migration policies, in lower case as in GroupSettings. The setting itself is
+// case-insensitive.
 const (
 	MigrateBothWays MigrationPolicy = "bidirectional"
 	MigrateUp       MigrationPolicy = "upgrade"
@@ -74,72 +74,69 @@ func (p MigrationPolicy) AllowsDowngrade() bool {
 	return p == MigrateBothWays || p == MigrateDown
 }
 
-// GroupSettings is a node's settings of groups as they hold now, with the
-// defaults filled in. All times are in milliseconds.
+// GroupSettings holds a node's effective settings for groups. All times are in milliseconds.
 type GroupSettings struct {
-	// ConsumerProtocol: groups of the protocol of KIP-848 are served. Classic ones
-	// always are.
+	// ConsumerProtocol is set if the consumer protocol (KIP-848) is enabled. The classic protocol
+	// always is.
 	ConsumerProtocol bool
 
-	// Of classic groups.
+	// Settings for classic groups.
 
-	// MinSessionTimeoutMs and MaxSessionTimeoutMs bound what a member may ask for,
-	// both inclusive. The first may be above the second: no member is taken then.
+	// MinSessionTimeoutMs and MaxSessionTimeoutMs are inclusive bounds on a member's session timeout.
+	// If the minimum exceeds the maximum, every member is rejected.
 	MinSessionTimeoutMs     int64
 	MaxSessionTimeoutMs     int64
 	InitialRebalanceDelayMs int64
-	// MaxSize is the members that a classic group has at most.
+	// MaxSize limits the members of a classic group.
 	MaxSize int
 
-	// Consumer is what holds for the groups of KIP-848.
+	// Consumer configures consumer-protocol groups.
 	Consumer ConsumerGroupSettings
-	// Offsets is what holds for committed offsets and their topic.
+	// Offsets configures committed offsets and their topic.
 	Offsets OffsetSettings
 }
 
-// ConsumerGroupSettings is what holds for groups of the consumer protocol. A
-// group may have another session time-out, heartbeat and assignment interval of
-// its own.
+// ConsumerGroupSettings configures consumer-protocol groups. A group can override the session
+// timeout and the heartbeat and assignment intervals.
 type ConsumerGroupSettings struct {
-	// MinSessionTimeoutMs <= SessionTimeoutMs <= MaxSessionTimeoutMs.
+	// Invariant: MinSessionTimeoutMs <= SessionTimeoutMs <= MaxSessionTimeoutMs.
 	SessionTimeoutMs    int64
 	MinSessionTimeoutMs int64
 	MaxSessionTimeoutMs int64
-	// MinHeartbeatIntervalMs <= HeartbeatIntervalMs <= MaxHeartbeatIntervalMs, and
+	// Invariant: MinHeartbeatIntervalMs <= HeartbeatIntervalMs <= MaxHeartbeatIntervalMs, and
 	// HeartbeatIntervalMs < SessionTimeoutMs.
 	HeartbeatIntervalMs    int64
 	MinHeartbeatIntervalMs int64
 	MaxHeartbeatIntervalMs int64
-	// AssignmentIntervalMs is the least time between two assignments of a group; 0
-	// makes one for every change. MinAssignmentIntervalMs <= AssignmentIntervalMs
-	// <= MaxAssignmentIntervalMs.
+	// AssignmentIntervalMs is the minimum time between a group's target assignments. 0 computes one
+	// after every change. Invariant: MinAssignmentIntervalMs <= AssignmentIntervalMs <=
+	// MaxAssignmentIntervalMs.
 	AssignmentIntervalMs    int64
 	MinAssignmentIntervalMs int64
 	MaxAssignmentIntervalMs int64
-	// RegexRefreshIntervalMs is after how long a subscription by pattern is matched
-	// with the topics again, though none came or went.
+	// RegexRefreshIntervalMs is the interval at which regex subscriptions are re-evaluated, even if no
+	// topic was created or deleted.
 	RegexRefreshIntervalMs int64
-	// MaxSize is the members that a consumer group has at most.
+	// MaxSize limits the members of a consumer group.
 	MaxSize int
-	// Assignors are the names that members may choose from, each once, the one for
-	// members that choose none first. At least one.
+	// Assignors lists the available assignors without duplicates. It is never empty, and the first is
+	// the default.
 	Assignors       []string
 	MigrationPolicy MigrationPolicy
 }
 
-// OffsetSettings is what holds for committed offsets and for __consumer_offsets.
+// OffsetSettings configures committed offsets and __consumer_offsets.
 type OffsetSettings struct {
-	// MetadataMaxBytes is the longest text that may be committed with an offset.
+	// MetadataMaxBytes limits the metadata string committed with an offset.
 	MetadataMaxBytes int
-	// RetentionMs is for how long an offset is kept that nobody uses, and
-	// RetentionCheckIntervalMs how often that is looked after.
+	// RetentionMs is how long an unused offset is kept, and RetentionCheckIntervalMs the interval
+	// between expiry checks.
 	RetentionMs              int64
 	RetentionCheckIntervalMs int64
-	// CommitTimeoutMs is for how long a write of the coordinator may take before it
-	// is answered with an error.
+	// CommitTimeoutMs is the timeout for a coordinator write.
 	CommitTimeoutMs int64
-	// TopicPartitions and the rest are for the topic's creation: once it exists, its
-	// own size and settings hold.
+	// TopicPartitions, TopicReplicationFactor and TopicSegmentBytes apply only when the topic is
+	// created.
 	TopicPartitions        int32
 	TopicReplicationFactor int16
 	TopicSegmentBytes      int
@@ -147,7 +144,7 @@ type OffsetSettings struct {
 	TopicCompression batch.Codec
 }
 
-// GroupSettings returns the settings of groups as they hold now.
+// GroupSettings returns the current node settings for groups.
 func (l Layers) GroupSettings() GroupSettings {
 	text := func(name string) string { value, _, _ := l.BrokerValue(name); return value }
 	long := func(name string) int64 { return number(text(name)) }
@@ -189,11 +186,11 @@ func (l Layers) GroupSettings() GroupSettings {
 	}
 }
 
-// bounded brings a value within limits. One that was set while the node ran was
-// checked then, and the node may have been started with other limits since.
+// bounded clamps a value. A dynamic value was valid when it was set, but the node may have
+// restarted with different limits since.
 func bounded(value int64, l limits) int64 { return min(max(value, l.low), l.high) }
 
-// checkGroups checks what settings of groups cannot say alone. Source: Kafka,
+// checkGroups validates the constraints between group settings. Source: Kafka,
 // GroupCoordinatorConfig and KafkaConfig.
 func (l Layers) checkGroups() error {
 	if value, _, _ := l.BrokerValue(GroupRebalanceProtocols); !slices.Contains(

@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// TestGroupSettingsAreTyped sets what is not a plain number.
+// TestGroupSettingsAreTyped checks the settings that are not plain numbers.
 func TestGroupSettingsAreTyped(t *testing.T) {
 	node, warnings := load(t, config.Sources{FileName: "f", File: `
 group.coordinator.rebalance.protocols=classic
@@ -38,8 +38,8 @@ func TestMigrationPolicies(t *testing.T) {
 	}
 }
 
-// TestGroupSettingsAgainstKafka starts with settings that Kafka 4.3 refuses to
-// start with, in its words; where they leave the setting out, it stands before them.
+// TestGroupSettingsAgainstKafka loads settings that Kafka 4.3 rejects at startup and expects
+// Kafka's messages. A message that omits the setting gets it as a prefix.
 func TestGroupSettingsAgainstKafka(t *testing.T) {
 	for _, c := range []struct{ settings, want string }{
 		{"group.coordinator.rebalance.protocols=consumer",
@@ -87,16 +87,16 @@ func TestGroupSettingsAgainstKafka(t *testing.T) {
 			t.Errorf("%s:\n got %s\nwant %s", c.settings, got, c.want)
 		}
 	}
-	for _, taken := range []string{"group.min.session.timeout.ms=10\ngroup.max.session.timeout.ms=5",
+	for _, valid := range []string{"group.min.session.timeout.ms=10\ngroup.max.session.timeout.ms=5",
 		"group.consumer.heartbeat.interval.ms=15000", "group.consumer.session.timeout.ms=60000",
 		"group.consumer.assignment.interval.ms=0"} {
-		if _, _, err := config.Load(config.Sources{File: taken}); err != nil {
-			t.Errorf("%s: %v", taken, err)
+		if _, _, err := config.Load(config.Sources{File: valid}); err != nil {
+			t.Errorf("%s: %v", valid, err)
 		}
 	}
 }
 
-func TestWhatHasNoEffectHereIsSaid(t *testing.T) {
+func TestIneffectiveSettingsWarn(t *testing.T) {
 	for setting, want := range map[string]string{
 		"group.coordinator.rebalance.protocols=classic,consumer,share": "line 1: share in" +
 			" group.coordinator.rebalance.protocols has no effect. ",
@@ -114,9 +114,8 @@ func TestWhatHasNoEffectHereIsSaid(t *testing.T) {
 	}
 }
 
-// TestAnIntervalStaysWithinNewLimits: what was set while the node ran may lie
-// outside of what it was started with later.
-func TestAnIntervalStaysWithinNewLimits(t *testing.T) {
+// A dynamic value may be outside the limits with which the node is later restarted.
+func TestIntervalIsClampedToNewLimits(t *testing.T) {
 	layers := config.Layers{Broker: some{"group.consumer.assignment.interval.ms": "14000"},
 		AllBrokers: config.Nothing{}, Static: some{"group.consumer.max.assignment.interval.ms": "3000"}}
 	if got := layers.GroupSettings().Consumer.AssignmentIntervalMs; got != 3000 {

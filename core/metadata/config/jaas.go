@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// LoginModule is one entry of a JAAS configuration, the form in which Kafka is given passwords:
+// LoginModule is one entry of a JAAS configuration, the format in which Kafka takes credentials:
 //
 //	org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";
 type LoginModule struct {
-	// Class is the Java class without its package, as PlainLoginModule.
+	// Class is the Java class name without its package, such as PlainLoginModule.
 	Class   string
 	Options []Entry
 }
 
-// Option returns the value of an option, empty if it is not there.
+// Option returns the value of an option, or "" if it is absent.
 func (m LoginModule) Option(name string) string {
 	for _, option := range slices.Backward(m.Options) {
 		if option.Name == name {

@@ -11,14 +11,15 @@ import (
 // lower case, replaces it for one.
 const jaasServer = "KafkaServer"
 
-// JAASFile is the file that the system property java.security.auth.login.config names. The zero
-// value is no file.
+// JAASFile is the file named by the system property java.security.auth.login.config. The zero value
+// means no file.
 type JAASFile struct {
-	// Name is for messages.
+	// Name is used only in messages.
 	Name, Text string
-	// Err is why it could not be read. As in Java, that matters only to a listener that needs it.
+	// Err is the error from reading the file. As in Java, it matters only if a listener needs the
+	// file.
 	Err error
-	// Properties are the system properties that ${name} in a value stands for.
+	// Properties holds the system properties that replace ${name} in values.
 	Properties map[string]string
 }
 
@@ -76,7 +77,7 @@ func parseJAASFile(text string) (sections []jaasSection, err error) {
 	return sections, err
 }
 
-// modulesOf returns the modules of a section. To Java an empty section is a missing one.
+// modulesOf returns the modules of a section. Java treats an empty section as missing.
 func modulesOf(sections []jaasSection, name string) []jaasModule {
 	for _, section := range sections {
 		if section.name == name {
@@ -103,8 +104,9 @@ func JAASSection(file, name string) (value string, err error) {
 	return text.String(), err
 }
 
-// ExpandProperties replaces ${name} by a Java system property, and ${/} by a slash. ${{text}} and
-// an unclosed ${ stay. It fails if a property is undefined, or if nothing is left of the value.
+// ExpandProperties replaces ${name} with a Java system property and ${/} with a slash. It leaves
+// ${{text}} and an unclosed ${ unchanged. It fails if a property is undefined or a non-empty value
+// expands to nothing.
 func ExpandProperties(value string, properties map[string]string) (string, error) {
 	var out strings.Builder
 	for rest := value; rest != ""; {

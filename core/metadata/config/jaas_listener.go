@@ -8,25 +8,26 @@ import (
 	"unicode/utf8"
 )
 
-// The login modules that are understood.
+// The supported login modules.
 const (
 	plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
 )
 
-// jaasSources is what a node has of JAAS beyond its settings.
+// jaasSources holds a node's JAAS data other than its settings.
 type jaasSources struct {
-	// sections are those of the JAAS file, and err is why there are none.
+	// sections holds the JAAS file's sections, and err the error from loading it.
 	sections []jaasSection
 	err      error
-	// unreadable: err is about opening the file, not about its contents.
+	// unreadable is set if err came from reading the file rather than parsing it.
 	unreadable bool
-	// latin1 has, by setting, how Apache Kafka reads a sasl.jaas.config that is not ASCII.
+	// latin1 maps each non-ASCII sasl.jaas.config setting to its ISO 8859-1 decoding, which Apache
+	// Kafka uses.
 	latin1 map[string]string
 }
 
-// keepLatin1 records the second reading of a setting, or forgets that of the value it overrides.
-func (j *jaasSources) keepLatin1(g given) {
+// keepLatin1 records a setting's ISO 8859-1 decoding, replacing that of any overridden value.
+func (j *jaasSources) keepLatin1(g rawSetting) {
 	delete(j.latin1, g.name)
 	if strings.HasSuffix(g.name, SASLJAAS) && g.latin1 != g.value {
 		if j.latin1 == nil {
@@ -36,10 +37,10 @@ func (j *jaasSources) keepLatin1(g given) {
 	}
 }
 
-// jaasContext is the login modules that apply to one mechanism of one listener.
+// jaasContext holds the login modules for one mechanism of one listener.
 type jaasContext struct {
 	modules []jaasModule
-	// setting is where they come from; empty for the JAAS file.
+	// setting names the modules' source. It is empty for the JAAS file.
 	setting string
 }
 
@@ -50,7 +51,7 @@ func (l Layers) jaasSources() jaasSources {
 	return jaasSources{}
 }
 
-// jaasContext chooses one of these, and never merges them:
+// jaasContext returns the first of these sources that exists, and never merges them:
 //
 //	listener.name.LISTENER.MECHANISM.sasl.jaas.config
 //	section LISTENER.KafkaServer, else KafkaServer, of the JAAS file
@@ -88,8 +89,8 @@ func (l Layers) jaasContext(listener, mechanism string) (c jaasContext, err erro
 	return section, nil
 }
 
-// ofClass returns the modules of one of Kafka's classes. If there are none, the package may differ
-// or be left out.
+// ofClass returns the modules of one of Kafka's classes. The package may be omitted. A different
+// package is accepted only if no module matches exactly.
 func (c jaasContext) ofClass(class string) []jaasModule {
 	exact := slices.ContainsFunc(c.modules, func(m jaasModule) bool { return m.class == class })
 	return slices.DeleteFunc(slices.Clone(c.modules), func(m jaasModule) bool {
@@ -98,8 +99,8 @@ func (c jaasContext) ofClass(class string) []jaasModule {
 	})
 }
 
-// users are the passwords of PLAIN. The first module that names a user wins, and within a module
-// the last option.
+// users returns the PLAIN passwords by user. The first module that names a user wins, and within a
+// module the last option.
 func (c jaasContext) users() map[string]string {
 	passwords := map[string]string{}
 	for _, module := range slices.Backward(c.ofClass(plainModule)) {
@@ -112,8 +113,8 @@ func (c jaasContext) users() map[string]string {
 	return passwords
 }
 
-// credentials are the first user name and password in a module of the class, or else of the other
-// one: in Java all modules fill one subject.
+// credentials returns the first user name and password in a module of the given class, or else of
+// the other supported class. In Java all modules populate one Subject.
 func (c jaasContext) credentials(class string) (user, password string) {
 	for _, m := range slices.Concat(c.ofClass(class), c.ofClass(plainModule), c.ofClass(scramModule)) {
 		module := LoginModule{Options: m.options}
@@ -124,7 +125,7 @@ func (c jaasContext) credentials(class string) (user, password string) {
 	return "", ""
 }
 
-// jaasWarnings are about sections and settings that do not mean what they seem to.
+// jaasWarnings warns about JAAS sections and settings that are ignored, overridden or ambiguous.
 func (s *Static) jaasWarnings() (warnings []string) {
 	node, _ := StaticLayers(s).Node() // Load has checked it
 	listeners := node.Listeners

@@ -45,7 +45,7 @@ func jaasCases(t testing.TB) (cases []jaasCase) {
 	return cases
 }
 
-func TestJAASIsReadAsByKafka(t *testing.T) {
+func TestJAASParsingMatchesKafka(t *testing.T) {
 	properties := map[string]string{"p": "v", "empty": "", "nested": "${p}"}
 	for _, c := range jaasCases(t) {
 		got, err := plainUsers(JAASFile{Text: c.text, Properties: properties})
@@ -82,8 +82,8 @@ func TestJAASPrecedence(t *testing.T) {
 	}
 }
 
-// FuzzJAAS checks that a section means the same after it was printed, and that no text escapes from
-// a comment or a property.
+// FuzzJAAS checks that a section survives printing and reparsing, and that text in a comment or a
+// property is never parsed as syntax.
 func FuzzJAAS(f *testing.F) {
 	for _, c := range jaasCases(f) {
 		f.Add(c.text)

@@ -23,7 +23,7 @@ func jaasTokens(text string) (tokens []jaasToken, err error) {
 		case isJavaSpace(rune(c)):
 		case strings.HasPrefix(text, "/*"):
 			_, rest, _ = strings.Cut(text[2:], "*/")
-		case c == '/': // one slash is enough for Java
+		case c == '/': // in Java a single slash starts a comment
 			_, rest, _ = strings.Cut(text, "\n")
 		case c == '#':
 			err = errors.New("# does not start a comment in JAAS: write //, or quote the value")
@@ -56,8 +56,8 @@ func cutWord(text string) (word, rest string, err error) {
 	if strings.ContainsAny(word, "“”„‘’") {
 		return "", "", errors.New(`replace typographic quotation marks with "`)
 	}
-	// Java drops the line from the slash on. Unless that loses the semicolon, it silently has a
-	// shorter password.
+	// Java ignores the rest of the line after a slash. Unless that drops the semicolon, it silently
+	// truncates the password.
 	if strings.Contains(word, "/") {
 		if next := strings.IndexAny(rest, ";\n"); next < 0 || rest[next] != ';' {
 			return "", "", errors.New("an unquoted value contains a slash: put it in quotation marks")
@@ -66,8 +66,8 @@ func cutWord(text string) (word, rest string, err error) {
 	return word, rest, nil
 }
 
-// cutQuoted takes a quoted string from the front of text. As in Java, the end of the line closes
-// it, and the escapes are those of one letter and octal ones, but not \u.
+// cutQuoted removes a quoted string from the front of text. As in Java, the end of the line closes
+// it, and single-letter and octal escapes are supported, but not \u.
 func cutQuoted(text string) (quoted, rest string, err error) {
 	var out strings.Builder
 	for i := 1; i < len(text); i++ {

@@ -6,30 +6,30 @@ import (
 	"odradek/core/assert"
 )
 
-// Source says where a value comes from, numbered as DescribeConfigs does.
+// Source is the origin of a value, numbered as in DescribeConfigs.
 type Source int8
 
-// The sources, strongest first.
+// The sources, highest precedence first.
 const (
 	FromTopic      Source = 1
 	FromBroker     Source = 2
 	FromAllBrokers Source = 3
 	FromStart      Source = 4
 	FromDefault    Source = 5
-	// FromGroup is what was set for a group itself, the strongest for its settings.
+	// FromGroup is a group's own override, which has the highest precedence for group settings.
 	FromGroup Source = 8
 )
 
-// Overrides are settings that were set somewhere, by name.
+// Overrides is a set of explicitly configured settings.
 type Overrides interface {
-	// Get returns what a setting was set to; ok is false when it was not.
+	// Get returns a setting's value, and whether it is set.
 	Get(name string) (value string, ok bool)
 }
 
 // Nothing is the empty Overrides.
 type Nothing struct{}
 
-// Get finds nothing.
+// Get implements Overrides.
 func (Nothing) Get(string) (string, bool) { return "", false }
 
 // Entry is one setting and its value.
@@ -38,10 +38,10 @@ type Entry struct {
 	Value string
 }
 
-// Static is what a node was started with: by flags, environment and file. Its
-// values are canonical. The zero value has set nothing.
+// Static is a node's startup configuration from flags, environment and file. Its values are
+// canonical. The zero value is empty.
 type Static struct {
-	// entries are in the order of their names, each name once.
+	// entries is sorted by name, without duplicates.
 	entries []Entry
 	// quorum is set by WithQuorum.
 	quorum bool
@@ -52,9 +52,9 @@ type Static struct {
 	provided []string
 }
 
-// Get returns what a setting was set to at the start.
+// Get implements Overrides.
 func (s *Static) Get(name string) (value string, ok bool) {
-	// Faster than a binary search: few are set, and few of those have a name of this length.
+	// A linear scan beats binary search: there are few entries, and most names differ in length.
 	for i := range s.entries {
 		if s.entries[i].Name == name {
 			return s.entries[i].Value, true
@@ -63,33 +63,32 @@ func (s *Static) Get(name string) (value string, ok bool) {
 	return "", false
 }
 
-// Entries returns what was set, by name. It must not be changed.
+// Entries returns the settings sorted by name. The caller must not modify them.
 func (s *Static) Entries() []Entry { return s.entries }
 
-// Layers are the places that set a node's settings, the strongest first. All
-// three must be there; use Nothing for an empty one.
+// Layers holds the sources of a node's settings, highest precedence first. None may be nil; use
+// Nothing for an empty one.
 type Layers struct {
-	// Broker is what was set for this broker while it runs.
+	// Broker holds the dynamic per-broker settings.
 	Broker Overrides
-	// AllBrokers is what was set for every broker that has nothing of its own.
+	// AllBrokers holds the dynamic cluster-wide defaults.
 	AllBrokers Overrides
-	// Static is what the node was started with.
+	// Static holds the startup configuration.
 	Static Overrides
 }
 
-// StaticLayers are those of a node of which nothing was changed since its start.
+// StaticLayers returns the layers of a node without dynamic settings.
 func StaticLayers(static *Static) Layers { return Layers{Nothing{}, Nothing{}, static} }
 
-// Set is a value together with the name and the place that set it.
+// Set is a setting's name, value and source.
 type Set struct {
 	Name   string
 	Value  string
 	Source Source
 }
 
-// Find returns every place that sets one of the names, in the order in which
-// they count: by place, and within a place in the order of names. Defaults come
-// last. A name without a default adds nothing. Source: Kafka, ConfigHelper.
+// Find returns all values of the given settings in order of precedence: by source, then by position
+// in names. Defaults come last, for the names that have one. Source: Kafka, ConfigHelper.
 func (l Layers) Find(names ...string) []Set {
 	var sets []Set
 	places := []struct {
@@ -113,8 +112,8 @@ func (l Layers) Find(names ...string) []Set {
 	return sets
 }
 
-// BrokerValue returns a node's setting as it holds now; ok is false when it has
-// no value. The name must be one of Brokers.
+// BrokerValue returns the effective value of a node setting. ok is false if it has none. The name
+// must be one of Brokers.
 func (l Layers) BrokerValue(name string) (value string, source Source, ok bool) {
 	definition, known := Broker(name)
 	assert.That(known, "the broker setting is defined")
@@ -140,17 +139,16 @@ func (l Layers) brokerText(name string) string {
 
 func (l Layers) brokerNumber(name string) int64 { return number(l.brokerText(name)) }
 
-// TopicValue returns a topic's setting as it holds now, in canonical form. The
-// name must be one of Topics.
+// TopicValue returns the effective value of a topic setting in canonical form. The name must be one
+// of Topics.
 func (l Layers) TopicValue(topic Overrides, name string) string {
 	definition, known := Topic(name)
 	assert.That(known, "the topic setting is defined")
 	return l.OwnValue(topic, definition)
 }
 
-// OwnValue is the value of a setting of a topic or group, in canonical form: what
-// was set for it, or what stands in for that. The definition must be one of
-// Topics or Groups.
+// OwnValue returns a topic or group setting in canonical form: the override, or else a synonym's
+// value, or else the default. The definition must be one of Topics or Groups.
 func (l Layers) OwnValue(own Overrides, definition *Definition) string {
 	if value, ok := own.Get(definition.Name); ok {
 		if canonical, err := definition.Canonical(value); err == nil {
@@ -165,8 +163,8 @@ func (l Layers) OwnValue(own Overrides, definition *Definition) string {
 	return definition.Default
 }
 
-// canonicalIn reads a value and skips one that this version does not
-// understand: it was checked when it was set, by another version then.
+// canonicalIn looks up a value in canonical form. It ignores an invalid one, which another version
+// of the broker must have accepted.
 func canonicalIn(overrides Overrides, definition *Definition) (string, bool) {
 	value, ok := overrides.Get(definition.Name)
 	if _, canonical := overrides.(*Static); canonical || !ok {
@@ -176,8 +174,8 @@ func canonicalIn(overrides Overrides, definition *Definition) (string, bool) {
 	return canonical, err == nil
 }
 
-// convert turns a synonym's value into the unit of the setting it stands in
-// for. Less than nothing is forever in every unit.
+// convert converts a synonym's value to the setting's unit. A negative value means unlimited in
+// every unit.
 func (s Synonym) convert(value string) string {
 	if s.Times == 1 {
 		return value
@@ -189,7 +187,7 @@ func (s Synonym) convert(value string) string {
 	return strconv.FormatInt(number*s.Times, 10)
 }
 
-// number reads a canonical Int or Long.
+// number parses a canonical Int or Long.
 func number(canonical string) int64 {
 	value, err := strconv.ParseInt(canonical, 10, 64)
 	assert.That(err == nil, "a canonical integer parses")

@@ -12,12 +12,12 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// some are overrides for tests.
+// some implements config.Overrides with a map.
 type some map[string]string
 
 func (s some) Get(name string) (string, bool) { value, ok := s[name]; return value, ok }
 
-func TestTheFirstPlaceThatSetsItCounts(t *testing.T) {
+func TestLayerPrecedence(t *testing.T) {
 	topic := some{"retention.ms": "1"}
 	layers := config.Layers{Broker: some{"log.retention.ms": "2"},
 		AllBrokers: some{"log.retention.ms": "3"}, Static: some{"log.retention.hours": "4"}}
@@ -42,7 +42,7 @@ func TestTheFirstPlaceThatSetsItCounts(t *testing.T) {
 	}
 }
 
-func TestFindTellsEveryPlace(t *testing.T) {
+func TestFindReturnsAllSources(t *testing.T) {
 	layers := config.Layers{Broker: some{"log.retention.ms": "2"}, AllBrokers: config.Nothing{},
 		Static: some{"log.retention.hours": "4", "log.retention.ms": "5"}}
 	want := []config.Set{
@@ -73,8 +73,8 @@ func TestTypedValues(t *testing.T) {
 	}
 }
 
-// TestBrokerValuesAgainstKafka compares the settings that a running broker can
-// be given. Kafka answers INVALID_REQUEST with the same sentences.
+// TestBrokerValuesAgainstKafka compares the validation of dynamic broker settings with Kafka's,
+// which returns the same messages with INVALID_REQUEST.
 func TestBrokerValuesAgainstKafka(t *testing.T) {
 	file, err := os.Open("testdata/broker-values.txt")
 	if err != nil {
@@ -118,10 +118,9 @@ func TestBrokerValuesAgainstKafka(t *testing.T) {
 	}
 }
 
-// isKnownBrokerDifference: numbers are written without an exponent here; there
-// is no remote storage that could conflict, no feature of eligible leader
-// replicas that forbids a broker its own min.insync.replicas; and no connections
-// at all is refused in a sentence of our own.
+// isKnownBrokerDifference reports whether Odradek deliberately differs. It formats numbers without
+// an exponent, has no remote storage to conflict with, does not let the ELR feature forbid a
+// per-broker min.insync.replicas, and rejects max.connections=0 with its own message.
 func isKnownBrokerDifference(name, want string) bool {
 	return name == "log.cleaner.min.cleanable.ratio" && strings.Contains(want, "no more") ||
 		strings.Contains(want, "ConfigException") || strings.Contains(want, "ELR") ||

@@ -7,30 +7,28 @@ import (
 	"strings"
 )
 
-// Listener is one place where a node listens, and what it tells clients.
+// Listener is a listener's bind address, advertised address and security protocol.
 type Listener struct {
-	// Name is in capitals. Names are unique.
+	// Name is upper-case and unique.
 	Name string
-	// Host is empty for every address of the machine. Port is 0 for any free
-	// one.
+	// Host is empty for all interfaces. Port is 0 for any free port.
 	Host string
 	Port uint16
-	// AdvertisedHost is what clients are to connect to. It is empty when the
-	// node listens at every address and advertised.listeners is not set: then
-	// the address by which a client came is right for that client. In a cluster, see
-	// Layers.WildcardHost.
+	// AdvertisedHost is the host that clients connect to. It is empty for a wildcard listener without
+	// advertised.listeners, and each client then gets the address that it connected to. For clusters,
+	// see Layers.WildcardHost.
 	AdvertisedHost string
-	// AdvertisedPort is 0 when it is the port that is really listened at.
+	// AdvertisedPort is 0 to advertise the port actually bound.
 	AdvertisedPort uint16
 	Protocol       Protocol
-	// SASL is nil unless the protocol has it.
+	// SASL is nil unless the protocol uses SASL.
 	SASL *SASL
 }
 
-// Address is host:port, with brackets around an IPv6 address.
+// Address returns host:port, with brackets around an IPv6 address.
 func (l Listener) Address() string { return JoinHostPort(l.Host, l.Port) }
 
-// JoinHostPort is host:port, with brackets around an IPv6 address.
+// JoinHostPort returns host:port, with brackets around an IPv6 address.
 func JoinHostPort(host string, port uint16) string {
 	if strings.Contains(host, ":") {
 		host = "[" + host + "]"
@@ -45,7 +43,7 @@ type endpoint struct {
 	port uint16
 }
 
-// parseEndpoint reads one NAME://host:port.
+// parseEndpoint parses NAME://host:port.
 func parseEndpoint(setting, text string) (endpoint, error) {
 	wrong := func(problem string) (endpoint, error) {
 		return endpoint{}, invalid(setting, text, problem)
@@ -77,7 +75,7 @@ func parseEndpoint(setting, text string) (endpoint, error) {
 	return endpoint{strings.ToUpper(name), host, uint16(port)}, nil
 }
 
-// parseEndpoints reads a list of them with different names.
+// parseEndpoints parses a list of endpoints with unique names.
 func parseEndpoints(setting, value string) ([]endpoint, error) {
 	var endpoints []endpoint
 	for _, text := range splitList(value) {
@@ -96,10 +94,10 @@ func parseEndpoints(setting, value string) ([]endpoint, error) {
 	return endpoints, nil
 }
 
-// isEverywhere reports whether a host stands for every address of the machine.
-func isEverywhere(host string) bool { return strings.Trim(host, "0.:") == "" }
+// isWildcard reports whether a host means all interfaces.
+func isWildcard(host string) bool { return strings.Trim(host, "0.:") == "" }
 
-// listeners puts together listeners, advertised.listeners and the protocol map.
+// listeners builds the client listeners from listeners, advertised.listeners and the protocol map.
 func (l Layers) listeners() ([]Listener, error) {
 	value, _, _ := l.BrokerValue(Listeners)
 	endpoints, err := parseEndpoints(Listeners, value)
@@ -134,21 +132,21 @@ func (l Layers) listeners() ([]Listener, error) {
 	return result, l.advertise(result)
 }
 
-// listenerAt makes the listener of an endpoint, advertised where it listens.
+// listenerAt returns the listener for an endpoint, advertising its bind address.
 func (l Layers) listenerAt(e endpoint) (Listener, error) {
 	protocol, err := l.protocolOf(e.name)
 	listener := Listener{Name: e.name, Host: e.host, Port: e.port, AdvertisedHost: e.host,
 		AdvertisedPort: e.port, Protocol: protocol}
-	if isEverywhere(e.host) {
+	if isWildcard(e.host) {
 		listener.Host, listener.AdvertisedHost = "", ""
 	}
 	if protocol.SASL() {
-		listener.SASL, err = l.atStart().sasl(e.name)
+		listener.SASL, err = l.staticOnly().sasl(e.name)
 	}
 	return listener, err
 }
 
-// advertise fills in advertised.listeners.
+// advertise applies advertised.listeners.
 func (l Layers) advertise(listeners []Listener) error {
 	value, _, _ := l.BrokerValue(AdvertisedListeners)
 	endpoints, err := parseEndpoints(AdvertisedListeners, value)
@@ -165,7 +163,7 @@ func (l Layers) advertise(listeners []Listener) error {
 			return invalid(AdvertisedListeners, value,
 				e.name+" is not one of the "+Listeners+": add it there, or remove it here")
 		}
-		if e.host != "" && isEverywhere(e.host) {
+		if e.host != "" && isWildcard(e.host) {
 			return invalid(AdvertisedListeners, value, fmt.Sprintf(
 				"clients cannot connect to %q: use a host name or address that they can reach", e.host))
 		}

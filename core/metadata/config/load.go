@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Sources are the places a node's settings come from when it starts.
+// Sources holds the inputs of a node's static configuration.
 type Sources struct {
 	// FileName is for messages only; File is the text of the properties file,
 	// empty when there is none.
 	FileName string
 	File     string
-	// Environment holds NAME=value; those without one of the prefixes are passed over.
+	// Environment holds NAME=value pairs. Variables without a known prefix are ignored.
 	Environment []string
-	// Flags are the settings given on the command line, in their order.
+	// Flags holds the command-line settings in order.
 	Flags []Entry
 	// JAAS has the login modules of listeners whose settings have none.
 	JAAS JAASFile
@@ -26,12 +26,11 @@ type Sources struct {
 	FlagPrefix string
 }
 
-// Load puts together what a node is started with. Flags win over environment
-// variables, these over the file; of two in the same place the later one wins.
+// Load builds a node's static configuration. Flags override environment variables, which override
+// the file. Within one source the last value wins.
 //
-// The warnings are sentences about settings that are Kafka's, are taken, and
-// have no effect here. The error joins one sentence for each setting that
-// cannot be taken, each saying what to write instead.
+// The warnings describe Kafka settings that are accepted but have no effect here. The error joins
+// one message per rejected setting, each with a remedy.
 func Load(sources Sources) (static *Static, warnings []string, err error) {
 	given, err := sources.gather()
 	if err == nil {
@@ -44,8 +43,8 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 	static.jaas.sections, static.jaas.err = sources.JAAS.serverSections()
 	var problems []error
 	for _, g := range given {
-		warning, problem := static.take(g)
-		if passed, ok := g.passOver(problem); ok {
+		warning, problem := static.apply(g)
+		if passed, ok := g.unknownWarning(problem); ok {
 			warning, problem = passed, nil
 		}
 		if problem != nil {
@@ -55,13 +54,13 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 			warnings = append(warnings, g.place+": "+warning)
 		}
 	}
-	problems = append(problems, static.takeAliases(given)...)
+	problems = append(problems, static.applyAliases(given)...)
 	if len(problems) == 0 {
 		if _, err := StaticLayers(static).Node(); err != nil {
 			problems = append(problems, redact(err, given...))
 		}
 		if err := CheckBroker(StaticLayers(static)); err != nil {
-			problems = append(problems, redact(named(err), given...))
+			problems = append(problems, redact(withSettingName(err), given...))
 		}
 	}
 	if len(problems) > 0 {
@@ -76,8 +75,8 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 	return static, append(warnings, static.strayPrefixes()...), nil
 }
 
-// named puts the setting before an error in Kafka's words that leaves it out.
-func named(err error) error {
+// withSettingName prefixes the setting to a Kafka error message that omits it.
+func withSettingName(err error) error {
 	var invalid *InvalidValue
 	if !errors.As(err, &invalid) || strings.Contains(err.Error(), invalid.Name) {
 		return err
@@ -85,22 +84,22 @@ func named(err error) error {
 	return fmt.Errorf("%s=%s: %w", invalid.Name, invalid.Value, err)
 }
 
-// given is a setting and where a person wrote it.
-type given struct {
+// rawSetting is an unvalidated setting and the place where the user wrote it.
+type rawSetting struct {
 	name  string
 	value string
 	place string
-	// latin1 is the value as Apache Kafka reads it; empty where it has no such source.
+	// latin1 is the value as Apache Kafka would decode it. It is empty for sources that Kafka lacks.
 	latin1 string
-	// unresolved is what was written, if the value came from a config provider.
+	// unresolved is the original text, if the value came from a config provider.
 	unresolved string
-	// optional: a name that means nothing is passed over with a warning.
+	// optional is set if an unknown name causes only a warning.
 	optional bool
 }
 
-// gather returns what was given, weakest first.
-func (s Sources) gather() ([]given, error) {
-	var all []given
+// gather returns the settings from all sources, lowest precedence first.
+func (s Sources) gather() ([]rawSetting, error) {
+	var all []rawSetting
 	properties, err := ParseProperties(s.File)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.FileName, err)
@@ -108,7 +107,7 @@ func (s Sources) gather() ([]given, error) {
 	asJava, _ := parseLines(Latin1(s.File)) // the same lines: the syntax is all ASCII
 	for i, p := range properties {
 		place := fmt.Sprintf("%s line %d", s.FileName, p.Line)
-		all = append(all, given{name: p.Key, value: p.Value, latin1: asJava[i].Value, place: place})
+		all = append(all, rawSetting{name: p.Key, value: p.Value, latin1: asJava[i].Value, place: place})
 	}
 	for _, g := range fromEnvironment(s.Environment) {
 		if g.optional { // Kafka's image writes its variables to a properties file
@@ -118,16 +117,16 @@ func (s Sources) gather() ([]given, error) {
 	}
 	for _, flag := range s.Flags {
 		place := cmp.Or(s.FlagPrefix, "flag --") + flag.Name
-		all = append(all, given{name: flag.Name, value: flag.Value, place: place})
+		all = append(all, rawSetting{name: flag.Name, value: flag.Value, place: place})
 	}
 	return all, nil
 }
 
-// take sets one setting. Either a warning or an error may come back.
-func (s *Static) take(g given) (warning string, err error) {
+// apply validates and stores one setting. It may return a warning or an error.
+func (s *Static) apply(g rawSetting) (warning string, err error) {
 	definition, known := Broker(g.name)
 	if !known {
-		return takeUnserved(g)
+		return checkUnserved(g)
 	}
 	canonical, err := definition.Canonical(g.value)
 	if err != nil && strings.TrimSpace(g.value) == "" && isTLSSetting(g.name) {
@@ -162,7 +161,7 @@ func (s *Static) set(name, value string) {
 	}
 }
 
-// CheckBroker checks what one setting of a node cannot say alone. Source:
+// CheckBroker runs the checks on node settings that their definitions cannot express. Source:
 // Kafka, KafkaConfig.validateValues.
 func CheckBroker(l Layers) error {
 	hosts, err := l.HostLimits()

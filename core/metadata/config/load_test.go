@@ -24,7 +24,7 @@ func load(t *testing.T, sources config.Sources) (config.Node, []string) {
 	return node, warnings
 }
 
-func TestDefaultsNeedNothing(t *testing.T) {
+func TestDefaults(t *testing.T) {
 	node, warnings := load(t, config.Sources{})
 	want := config.Node{NodeID: 1, LogDir: "odradek-data", FlushDurable: true,
 		LogDirs: []string{"odradek-data"}, LogDirFailureTimeoutMs: 30000, LogDirStallTimeoutMs: 8000,
@@ -80,9 +80,9 @@ func TestFlagsWinOverEnvironmentOverFile(t *testing.T) {
 	}
 }
 
-// TestAStockFileWorks takes what Kafka ships as config/server.properties: it may
-// warn, but must not refuse.
-func TestAStockFileWorks(t *testing.T) {
+// TestStockKafkaFileLoads loads Kafka's config/server.properties. It may cause warnings but no
+// error.
+func TestStockKafkaFileLoads(t *testing.T) {
 	node, warnings := load(t, config.Sources{FileName: "server.properties", File: `
 process.roles=broker,controller
 node.id=1
@@ -127,8 +127,8 @@ log.retention.check.interval.ms=300000
 	}
 }
 
-// TestRefusals: each says where, what and what to write instead.
-func TestRefusals(t *testing.T) {
+// Each error names the place, the problem and the remedy.
+func TestRejectedSettings(t *testing.T) {
 	for _, c := range []struct {
 		setting, value, want string
 	}{
@@ -178,7 +178,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestEveryProblemIsTold(t *testing.T) {
+func TestAllProblemsAreReported(t *testing.T) {
 	_, _, err := config.Load(config.Sources{FileName: "f", File: "num.partitions=x\nnonsense=1\n",
 		Environment: []string{"ODRADEK_SHARDS=-1"}})
 	want := `f line 1: Invalid value x for configuration num.partitions: Not a number of type INT
@@ -209,9 +209,9 @@ func TestHarmlessValuesOfUnservedSettings(t *testing.T) {
 	}
 }
 
-// TestKafkasNamesAreAllKnown goes through every setting that a Kafka 4.3 broker
-// has: each is served, taken with a warning, or refused with a reason.
-func TestKafkasNamesAreAllKnown(t *testing.T) {
+// TestAllKafkaSettingsAreKnown checks that every Kafka 4.3 broker setting is supported, accepted
+// with a warning, or rejected with a reason.
+func TestAllKafkaSettingsAreKnown(t *testing.T) {
 	for _, name := range kafkasNames(t) {
 		if _, served := config.Broker(name); served {
 			continue
@@ -222,7 +222,7 @@ func TestKafkasNamesAreAllKnown(t *testing.T) {
 	}
 }
 
-// What the node says of the cleaner is brought into bounds, as Kafka bounds none of it.
+// Cleaner settings are clamped rather than rejected, because Kafka does not bound them.
 func TestCleanerSettings(t *testing.T) {
 	rates := map[string]int64{"1e3": 1000, "12345678.9": 12345678, "0": 1, "-5": 1,
 		"1.7976931348623157E308": 0, "9.3e18": 0}

@@ -64,7 +64,7 @@ func (l Layers) logDirs() (metadata string, data []string, err error) {
 	if metadata = strings.TrimSpace(metadata); metadata == "" {
 		metadata = data[0]
 	}
-	if !l.Roles().Broker { // a controller has no other log
+	if !l.Roles().Broker { // a controller-only node has no other logs
 		return metadata, []string{metadata}, nil
 	}
 	for i, dir := range data {

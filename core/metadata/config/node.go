@@ -2,17 +2,16 @@ package config
 
 import "math"
 
-// Values of a node's own settings.
+// Values of flush.policy.
 const (
-	// FlushDurable: nothing is acknowledged before it is on disk.
+	// FlushDurable acknowledges a write only after it is on disk.
 	FlushDurable = "durable"
-	// FlushBackground: what is acknowledged reaches the disk a little later, as
-	// with Apache Kafka.
+	// FlushBackground acknowledges a write before it reaches the disk, as Apache Kafka does.
 	FlushBackground = "background"
 )
 
-// Names of those of a node's settings that the program asks for by name.
-// Source: Kafka 4.3, except FlushPolicy, MetricsListener and Shards, which are ours.
+// Names of the node settings that the code refers to. Source: Kafka 4.3, except for Odradek's
+// FlushPolicy, MetricsListener and Shards.
 const (
 	AdvertisedListeners     = "advertised.listeners"
 	AutoCreateTopicsEnable  = "auto.create.topics.enable"
@@ -50,12 +49,12 @@ const (
 	SocketSendBuffer        = "socket.send.buffer.bytes"
 )
 
-// shardsMax bounds the loops of a node: more than any machine has cores.
+// shardsMax limits a node's event loops. It exceeds any machine's core count.
 const shardsMax = 1024
 
-// Bounds of the partitions of __consumer_offsets and __transaction_state: the
-// records that make them, the topic and its three or five settings are written together,
-// and the controller writes at most 10,000 records together.
+// Limits on the partitions of __consumer_offsets and __transaction_state. The records for the
+// topic, its three or five settings and its partitions are written atomically, and the controller
+// allows at most 10,000 records in one write.
 const (
 	offsetsTopicPartitionsMax     = 10_000 - 4
 	transactionTopicPartitionsMax = 10_000 - 6

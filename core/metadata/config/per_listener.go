@@ -2,36 +2,36 @@ package config
 
 import "strings"
 
-// Scope says whether listeners may have values of their own for a node's setting.
+// Scope specifies whether a node setting can be overridden per listener.
 type Scope int8
 
 // The scopes. Source: KIP-103, KIP-226.
 const (
-	// PerNode: one value for the node.
+	// PerNode settings have one value for the node.
 	PerNode Scope = iota
-	// PerListener: listener.name.LISTENER.SETTING wins over SETTING.
+	// PerListener settings can be overridden by listener.name.LISTENER.SETTING.
 	PerListener
-	// PerMechanism: listener.name.LISTENER.MECHANISM.SETTING wins over both.
+	// PerMechanism settings can be overridden further by listener.name.LISTENER.MECHANISM.SETTING.
 	PerMechanism
 )
 
 const listenerPrefix = "listener.name."
 
-// ListenerSetting is the name of a setting for one listener.
+// ListenerSetting returns the name of a setting with a listener's prefix.
 func ListenerSetting(listener, name string) string {
 	return listenerPrefix + strings.ToLower(listener) + "." + name
 }
 
-// MechanismSetting is the name of a setting for one SASL mechanism of one listener.
+// MechanismSetting returns the name of a setting for one SASL mechanism of one listener.
 func MechanismSetting(listener, mechanism, name string) string {
 	return ListenerSetting(listener, strings.ToLower(mechanism)+"."+name)
 }
 
-// IsListenerSetting reports whether a name has the prefix of a listener.
+// IsListenerSetting reports whether a name has a listener prefix.
 func IsListenerSetting(name string) bool { return strings.HasPrefix(name, listenerPrefix) }
 
-// ListenerValue is a listener's own value of a setting, or else the node's; empty if there is
-// neither. The setting's scope must not be PerNode.
+// ListenerValue returns a listener's override of a setting, or else the node's value, or else "".
+// The setting's scope must not be PerNode.
 func (l Layers) ListenerValue(listener, name string) string {
 	value, _, ok := l.BrokerValue(ListenerSetting(listener, name))
 	if !ok {
@@ -40,7 +40,7 @@ func (l Layers) ListenerValue(listener, name string) string {
 	return value
 }
 
-// mechanismValue is ListenerValue for a setting whose scope is PerMechanism.
+// mechanismValue is like ListenerValue for a PerMechanism setting.
 func (l Layers) mechanismValue(listener, mechanism, name string) string {
 	if value, _, ok := l.BrokerValue(MechanismSetting(listener, mechanism, name)); ok {
 		return value
@@ -48,8 +48,8 @@ func (l Layers) mechanismValue(listener, mechanism, name string) string {
 	return l.ListenerValue(listener, name)
 }
 
-// prefixed returns the definition of a setting whose name has a listener's prefix. It has no
-// default: the setting without the prefix stands in for it.
+// prefixed returns the definition of a setting with a listener prefix. It has no default, because
+// the unprefixed setting is the fallback.
 func prefixed(name string) (*Definition, bool) {
 	_, base, ok := cutPrefix(name)
 	if !ok {
@@ -75,8 +75,8 @@ func cutPrefix(name string) (owner string, base *Definition, ok bool) {
 	return "", nil, false
 }
 
-// strayPrefixes are warnings about settings for listeners or mechanisms that the node does not
-// have: a mistyped prefix would otherwise leave a listener less protected without a word.
+// strayPrefixes warns about settings for listeners or mechanisms that the node does not have. A
+// mistyped prefix would otherwise silently weaken a listener's security.
 func (s *Static) strayPrefixes() (warnings []string) {
 	value, _, _ := StaticLayers(s).BrokerValue(Listeners)
 	endpoints, _ := parseEndpoints(Listeners, value) // Load has checked them

@@ -7,19 +7,19 @@ import (
 	"strings"
 )
 
-// PrincipalRules map the subject of a certificate to a user's name. The first rule whose pattern
+// PrincipalRules map the subject of a certificate to a user name. The first rule whose pattern
 // matches the whole subject decides. Source: KIP-371.
 //
 //	RULE:^CN=(.*?),OU=services$/$1/L, DEFAULT
 type PrincipalRules []principalRule
 
-// principalRule without a pattern is DEFAULT.
+// principalRule is one mapping rule. A nil pattern means DEFAULT.
 type principalRule struct {
 	pattern *regexp.Regexp
-	// whole matches what pattern matches from end to end; emptyAtEnd a character behind which
-	// pattern matches the empty text.
+	// whole is pattern anchored at both ends. emptyAtEnd matches a single character after which
+	// pattern matches the empty string.
 	whole, emptyAtEnd *regexp.Regexp
-	// template is the replacement as regexp.Expand takes it.
+	// template is the replacement in regexp.Expand syntax.
 	template string
 	// letterCase is "L", "U" or empty.
 	letterCase string
@@ -73,8 +73,8 @@ func (r *principalRule) compile(pattern, replacement string) (err error) {
 	return err
 }
 
-// numberedGroup translates a $ before digits: as many of them count as name a group. If none do,
-// all is literal.
+// numberedGroup translates a $ followed by digits. The longest prefix that names a group is the
+// reference. If there is none, the text is literal.
 func (r *principalRule) numberedGroup(digits string) string {
 	group, used := 0, 0
 	for ; used < len(digits); used++ {
@@ -90,7 +90,7 @@ func (r *principalRule) numberedGroup(digits string) string {
 	return fmt.Sprintf("${%d}%s", group, digits[used:])
 }
 
-// Name is the user's name for a subject in the form of RFC 2253; ok is false if no rule matches.
+// Name returns the user name for an RFC 2253 subject. ok is false if no rule matches.
 func (rules PrincipalRules) Name(subject string) (name string, ok bool) {
 	for _, r := range rules {
 		if r.pattern == nil {
@@ -105,8 +105,8 @@ func (rules PrincipalRules) Name(subject string) (name string, ok bool) {
 
 func (r *principalRule) apply(subject string) string {
 	name := r.pattern.ReplaceAllString(subject, r.template)
-	// Java also replaces an empty match behind one that reaches the end: RULE:.*/a/ gives aa. ACLs
-	// that were written under Kafka have that name.
+	// Java also replaces the empty match after one that reaches the end, so RULE:.*/a/ yields aa. ACLs
+	// written for Kafka rely on that name.
 	matches := r.pattern.FindAllStringIndex(subject, -1)
 	if last := matches[len(matches)-1]; last[0] < last[1] && last[1] == len(subject) &&
 		r.emptyAtEnd.MatchString(subject[len(subject)-1:]) {

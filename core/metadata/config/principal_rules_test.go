@@ -2,7 +2,7 @@ package config
 
 import "testing"
 
-// mapped are rules, a subject, and the name that Apache Kafka 4.3 makes of it.
+// mapped returns test cases: rules, a subject, and the name that Apache Kafka 4.3 derives.
 func mapped() [][3]string {
 	return [][3]string{
 		{`DEFAULT`, `CN=a,O=b`, `CN=a,O=b`},
@@ -28,7 +28,7 @@ func TestPrincipalRulesMapAsKafkaDoes(t *testing.T) {
 	}
 }
 
-func TestBadPrincipalRulesAreRefused(t *testing.T) {
+func TestBadPrincipalRulesAreRejected(t *testing.T) {
 	for _, text := range []string{"default", "RULE:a/b", "RULE:(/b/", "RULE:a/b/X", "RULE:a/$/",
 		"RULE:a/${n}/", "DEFAULT DEFAULT", "RULE:(?!a)/b/", "RULE:a)|(b/c/"} {
 		if _, err := ParsePrincipalRules(text); err == nil {

@@ -11,19 +11,18 @@ import (
 type Property struct {
 	Key   string
 	Value string
-	// Line is where it begins, from 1.
+	// Line is the 1-based line on which the property starts.
 	Line int
 }
 
-// propertiesBytesMax bounds a properties file: far more than all settings with
-// their documentation, far less than a log that was given by mistake.
+// propertiesBytesMax limits a properties file. It is ample for all settings with their
+// documentation, but rejects a log file passed by mistake.
 const propertiesBytesMax = 1 << 20
 
-// ParseProperties reads text in Java's properties format: a key and a value on
-// each line, separated by '=', ':' or spaces; '#' and '!' begin comments; a
-// backslash at a line's end continues it, and before a character takes its
-// meaning away or makes \t \n \r \f \uXXXX of it. The same key may come twice;
-// all are returned, in order. Source: java.util.Properties.
+// ParseProperties parses the java.util.Properties format. Each line has a key and a value separated
+// by '=', ':' or spaces. '#' and '!' start comments. A trailing backslash continues the line.
+// Elsewhere a backslash escapes the next character or forms \t, \n, \r, \f or \uXXXX. Duplicate
+// keys are all returned, in order.
 func ParseProperties(text string) ([]Property, error) {
 	if len(text) > propertiesBytesMax {
 		return nil, fmt.Errorf("the properties file has %d bytes; the limit is %d",
@@ -41,12 +40,12 @@ func parseLines(text string) (properties []Property, err error) {
 		}
 		first := at
 		var logical strings.Builder
-		for endsOpen(line) && at+1 < len(lines) {
+		for hasContinuation(line) && at+1 < len(lines) {
 			logical.WriteString(line[:len(line)-1])
 			at++
 			line = trimBlanks(lines[at])
 		}
-		logical.WriteString(strings.TrimSuffix(line, openEnd(line)))
+		logical.WriteString(strings.TrimSuffix(line, danglingBackslash(line)))
 		property, err := parseProperty(logical.String())
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", first+1, err)
@@ -62,26 +61,25 @@ func splitLines(text string) []string {
 	return strings.Split(strings.ReplaceAll(text, "\r", "\n"), "\n")
 }
 
-// trimBlanks takes the blanks off a line's front; those at its end belong to
-// the value.
+// trimBlanks removes leading blanks. Trailing blanks are part of the value.
 func trimBlanks(line string) string { return strings.TrimLeft(line, " \t\f") }
 
-// endsOpen reports whether a line ends in an odd number of backslashes, so that
-// the next line continues it.
-func endsOpen(line string) bool {
+// hasContinuation reports whether a line ends in an odd number of backslashes, so that the next
+// line continues it.
+func hasContinuation(line string) bool {
 	backslashes := len(line) - len(strings.TrimRight(line, `\`))
 	return backslashes%2 == 1
 }
 
-// openEnd is the backslash that a last line ends in with nothing to follow.
-func openEnd(line string) string {
-	if endsOpen(line) {
+// danglingBackslash returns the continuation backslash of a line that has no next line, or "".
+func danglingBackslash(line string) string {
+	if hasContinuation(line) {
 		return `\`
 	}
 	return ""
 }
 
-// parseProperty cuts a logical line into key and value.
+// parseProperty splits a logical line into key and value.
 func parseProperty(line string) (Property, error) {
 	end := len(line)
 	for i := 0; i < len(line); i++ {
@@ -104,7 +102,7 @@ func parseProperty(line string) (Property, error) {
 	return Property{Key: key, Value: value}, err
 }
 
-// unescape replaces what begins with a backslash.
+// unescape decodes backslash escapes.
 func unescape(text string) (string, error) {
 	if !strings.Contains(text, `\`) {
 		return text, nil
@@ -138,8 +136,7 @@ func unescape(text string) (string, error) {
 	return out.String(), nil
 }
 
-// writeUnits writes the run of \uXXXX that just ended: two of them may be one
-// character.
+// writeUnits flushes a run of \uXXXX escapes, which may contain surrogate pairs.
 func writeUnits(out *strings.Builder, units *[]uint16) {
 	out.WriteString(string(utf16.Decode(*units)))
 	*units = (*units)[:0]

@@ -13,8 +13,8 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// TestPropertiesAgainstJava reads a file full of corners and compares with what
-// java.util.Properties made of it.
+// TestPropertiesAgainstJava parses a file of edge cases and compares the result with that of
+// java.util.Properties.
 func TestPropertiesAgainstJava(t *testing.T) {
 	raw, err := os.ReadFile("testdata/java.properties")
 	if err != nil {
@@ -37,7 +37,7 @@ func TestPropertiesAgainstJava(t *testing.T) {
 	}
 }
 
-func TestPropertiesKnowTheirLines(t *testing.T) {
+func TestPropertyLineNumbers(t *testing.T) {
 	properties, err := config.ParseProperties("# one\na=1\n\nb=\\\n 2\nc=3")
 	if err != nil {
 		t.Fatal(err)
@@ -63,9 +63,8 @@ func TestBadProperties(t *testing.T) {
 	}
 }
 
-// TestAnyTextIsReadOrRefused: no text makes the parser panic, and every key
-// stands on a line of the file.
-func TestAnyTextIsReadOrRefused(t *testing.T) {
+// No input makes the parser panic, and every property's line number is within the file.
+func TestParsePropertiesOnArbitraryText(t *testing.T) {
 	pieces := rapid.SampledFrom([]string{"a", "=", ":", " ", "\\", "\n", "\r", "\t", "#", "u0041",
 		"ä"})
 	rapid.Check(t, func(t *rapid.T) {

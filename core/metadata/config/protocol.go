@@ -18,19 +18,19 @@ const (
 
 func protocolNames() []string { return []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"} }
 
-// ParseProtocol reads Kafka's name of a protocol, in any case.
+// ParseProtocol parses Kafka's name for a protocol, ignoring case.
 func ParseProtocol(name string) (protocol Protocol, ok bool) {
 	at := slices.Index(protocolNames(), strings.ToUpper(strings.TrimSpace(name)))
 	return Protocol(max(at, 0)), at >= 0
 }
 
-// String is Kafka's name of the protocol.
+// String returns Kafka's name for the protocol.
 func (p Protocol) String() string { return protocolNames()[p] }
 
 // TLS reports whether connections are encrypted.
 func (p Protocol) TLS() bool { return p == SSL || p == SASLSSL }
 
-// SASL reports whether clients log in.
+// SASL reports whether clients authenticate with SASL.
 func (p Protocol) SASL() bool { return p == SASLPlaintext || p == SASLSSL }
 
 // protocolOf looks a listener up in listener.security.protocol.map.
@@ -52,17 +52,17 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 		}
 		return protocol, nil
 	}
-	if from == FromDefault && slices.Contains(l.controllerNames(), name) && !l.namesSecurity() {
-		return Plaintext, nil // as in Kafka, where nobody has written a map
+	if from == FromDefault && slices.Contains(l.controllerNames(), name) && !l.hasSecureListener() {
+		return Plaintext, nil // as in Kafka, if the map is not set
 	}
 	return 0, invalid(ListenerProtocolMap, value, "no security protocol is defined for listener "+name+
 		": add "+
 		name+":PLAINTEXT")
 }
 
-// namesSecurity reports whether a listener is named after a protocol with TLS or SASL. The
-// listener for controllers is then not left open by default.
-func (l Layers) namesSecurity() bool {
+// hasSecureListener reports whether a listener is named after a protocol with TLS or SASL. If so,
+// the controller listener does not default to PLAINTEXT.
+func (l Layers) hasSecureListener() bool {
 	value, _, _ := l.BrokerValue(Listeners)
 	return slices.ContainsFunc(splitList(value), func(one string) bool {
 		name, _, _ := strings.Cut(one, "://")
@@ -71,8 +71,7 @@ func (l Layers) namesSecurity() bool {
 	})
 }
 
-// Listener returns the listener of a name, for clients or for controllers; the zero Listener if
-// the node has none of that name.
+// Listener returns the named client or controller listener, or the zero Listener if there is none.
 func (n *Node) Listener(name string) Listener {
 	for _, l := range n.AllListeners() {
 		if l.Name == name {
@@ -82,7 +81,7 @@ func (n *Node) Listener(name string) Listener {
 	return Listener{}
 }
 
-// AllListeners are those for clients, and the one for controllers if there is one.
+// AllListeners returns the client listeners and the controller listener, if any.
 func (n *Node) AllListeners() []Listener {
 	if n.Cluster == nil {
 		return n.Listeners

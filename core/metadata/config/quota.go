@@ -1,6 +1,6 @@
 package config
 
-// Names of the settings of quotas.
+// Names of the quota settings.
 const (
 	QuotaWindowNum               = "quota.window.num"
 	QuotaWindowSeconds           = "quota.window.size.seconds"
@@ -9,7 +9,6 @@ const (
 	MaxConnectionCreationRate    = "max.connection.creation.rate"
 )
 
-// quotaDefinitions are the settings of quotas.
 func quotaDefinitions() []Definition {
 	return []Definition{
 		{Name: QuotaWindowNum, Type: Int, Default: "11", Importance: Low, check: least(1),
@@ -31,7 +30,7 @@ func quotaDefinitions() []Definition {
 	}
 }
 
-// Integer is a node's setting that is a whole number; ok is false if it has no value.
+// Integer returns the value of an integer node setting. ok is false if it has none.
 func (l Layers) Integer(name string) (value int64, ok bool) {
 	text, _, ok := l.BrokerValue(name)
 	if !ok {

@@ -2,17 +2,17 @@ package config
 
 import "math"
 
-// Range is which values a setting may have, for who draws them or tries their limits.
+// Range describes a setting's valid values, for random generators and boundary tests.
 type Range struct {
-	// Low and High bound a number, both inclusive; a Double's are whole.
+	// Low and High are inclusive bounds on a number. They are integers even for a Double.
 	Low, High int64
-	// Or is a number that is allowed beside them; Low if there is none.
+	// Or is an additional valid number, or Low if there is none.
 	Or int64
-	// Texts are what a String, or an item of a List, may be; empty if that is not a choice.
+	// Texts lists the valid values of a String or List item. It is empty for free text.
 	Texts []string
 }
 
-// Range returns which values the setting may have.
+// Range returns the setting's valid values.
 func (d *Definition) Range() Range {
 	r := Range{Low: math.MinInt64, High: math.MaxInt64, Texts: d.check.allowed}
 	if bits := d.Type.bits(); bits < 64 {

@@ -8,8 +8,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// TestRangeIsWhatIsAllowed: the limits of a topic's numbers are allowed, and what is beyond is not.
-func TestRangeIsWhatIsAllowed(t *testing.T) {
+// The bounds of each numeric topic setting are accepted, and values beyond them are rejected.
+func TestRangeMatchesValidation(t *testing.T) {
 	numbers := 0
 	for _, d := range config.Topics() {
 		r := d.Range()

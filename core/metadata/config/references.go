@@ -21,8 +21,8 @@ func providerDefinitions() []Definition {
 
 // Resolver is a set of config providers. Package diskio/providers implements it.
 type Resolver interface {
-	// Resolve replaces the references to its providers in a value, and leaves others as they are. Its
-	// errors contain nothing that was resolved.
+	// Resolve replaces the references to its providers in a value, and leaves other references
+	// unchanged. Its errors never contain resolved values.
 	Resolve(value string) (string, error)
 }
 
@@ -50,7 +50,7 @@ func ReplaceReferences(value string, replace func(Reference) string) string {
 	}
 }
 
-// refersTo reports whether a value has references to providers in a list, and to others.
+// refersTo reports whether a value refers to providers in the list, and to providers outside it.
 func refersTo(providers, value string) (declared, undeclared bool) {
 	ReplaceReferences(value, func(r Reference) string {
 		listed := slices.Contains(splitList(providers), r.Provider)
@@ -60,8 +60,9 @@ func refersTo(providers, value string) (declared, undeclared bool) {
 	return declared, undeclared
 }
 
-// resolve replaces the references in the settings that take effect, and drops the providers' own.
-func (s Sources) resolve(all []given) (resolved []given, warnings []string, err error) {
+// resolve replaces the references in the effective settings, and drops the config.providers.*
+// settings.
+func (s Sources) resolve(all []rawSetting) (resolved []rawSetting, warnings []string, err error) {
 	final := map[string]string{}
 	for _, g := range all {
 		final[g.name] = g.value
@@ -91,7 +92,7 @@ func (s Sources) resolve(all []given) (resolved []given, warnings []string, err 
 			if g.value, err = resolver.Resolve(g.value); err != nil {
 				problems = append(problems, fmt.Errorf("%s: %s: %w", g.place, g.name, err))
 			}
-			g.latin1, _ = resolver.Resolve(g.latin1) // on failure there is no second reading
+			g.latin1, _ = resolver.Resolve(g.latin1) // on failure there is no Latin-1 value
 		}
 		resolved = append(resolved, g)
 	}
@@ -101,7 +102,7 @@ func (s Sources) resolve(all []given) (resolved []given, warnings []string, err 
 // redact removes resolved values from an error: a reference in the wrong setting may resolve to a
 // secret. Errors quote parts of values, in any case, so it works word by word. They never quote
 // settings of type Password.
-func redact(err error, all ...given) error {
+func redact(err error, all ...rawSetting) error {
 	if err == nil {
 		return nil
 	}
@@ -133,9 +134,9 @@ func redact(err error, all ...given) error {
 	return errors.New(out.String() + " (*** hides a value from a config provider)")
 }
 
-// Sensitive reports whether the value of a node's setting must not be shown: a password, or free
-// text from a config provider. Numbers, fixed choices and what other responses publish are no
-// secrets, and clients depend on them.
+// Sensitive reports whether a node setting's value must be hidden: a password, or free text from a
+// config provider. Numbers, fixed choices and values that other responses expose are not secret,
+// and clients depend on them.
 func (s *Static) Sensitive(d *Definition) bool {
 	switch d.Name {
 	case BrokerRack, Listeners, AdvertisedListeners, LogDirs, LogDir, MetadataLogDir, QuorumVoters:

@@ -8,17 +8,17 @@ import (
 	"odradek/core/kafka"
 )
 
-// ProcessRoles says what a node is, by a list of the roles below.
+// The process.roles setting and its values.
 const (
 	ProcessRoles   = "process.roles"
 	RoleBroker     = "broker"
 	RoleController = "controller"
 )
 
-// Roles are what a node of a cluster is: at least one of them.
+// Roles holds a node's roles. At least one is set.
 type Roles struct {
-	// Broker: it has partitions, and listeners for clients. Controller: it has a listener for other
-	// nodes, and may vote in the quorum. Either keeps a copy of the metadata.
+	// A Broker hosts partitions and has client listeners. A Controller has a controller listener and
+	// may vote in the quorum. Both replicate the metadata.
 	Broker, Controller bool
 }
 
@@ -29,13 +29,13 @@ func roleDefinitions() []Definition {
 			" the metadata quorum. A node with only one role must be part of a cluster."}}
 }
 
-// Roles are the node's.
+// Roles returns the node's roles.
 func (l Layers) Roles() Roles {
 	value, _, _ := l.BrokerValue(ProcessRoles)
 	return Roles{strings.Contains(value, RoleBroker), strings.Contains(value, RoleController)}
 }
 
-// checkVoters refuses a list of voters that does not fit the node's roles.
+// checkVoters rejects a voter set that conflicts with the node's roles.
 func checkVoters(roles Roles, self kafka.BrokerID, voters []Voter, value string) error {
 	votes := slices.ContainsFunc(voters, func(v Voter) bool { return v.ID == self })
 	switch {
@@ -50,9 +50,9 @@ func checkVoters(roles Roles, self kafka.BrokerID, voters []Voter, value string)
 	return nil
 }
 
-// controllersOfOthers is the listener for controllers as a node knows it that is only a broker, and
-// has none: its name, and what is spoken there.
-func (l Layers) controllersOfOthers(own []endpoint) (Listener, error) {
+// remoteControllerListener returns the name and security settings of the controller listener for a
+// broker-only node, which connects to it but does not open it.
+func (l Layers) remoteControllerListener(own []endpoint) (Listener, error) {
 	names := l.controllerNames()
 	if len(names) == 0 {
 		return Listener{}, invalid(ControllerListenerNames, "", "a broker-only node requires the name"+

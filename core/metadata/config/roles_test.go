@@ -9,7 +9,7 @@ import (
 
 func TestRoles(t *testing.T) {
 	const voters = "controller.quorum.voters=1@a:9093 "
-	for settings, refusal := range map[string]string{
+	for settings, wantErr := range map[string]string{
 		"process.roles=controller listeners=CONTROLLER://a:9093 " + voters: "",
 		"process.roles=controller listeners=CONTROLLER://:9093":            "",
 		"process.roles=broker node.id=2 " + voters:                         "",
@@ -29,9 +29,9 @@ func TestRoles(t *testing.T) {
 			flags = append(flags, config.Entry{Name: name, Value: value})
 		}
 		static, _, err := config.Load(config.Sources{Flags: flags})
-		if refusal != "" || err != nil {
-			if refusal == "" || err == nil || !strings.Contains(err.Error(), refusal) {
-				t.Errorf("%s: %v, want %q", settings, err, refusal)
+		if wantErr != "" || err != nil {
+			if wantErr == "" || err == nil || !strings.Contains(err.Error(), wantErr) {
+				t.Errorf("%s: %v, want %q", settings, err, wantErr)
 			}
 			continue
 		}

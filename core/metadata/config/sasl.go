@@ -2,7 +2,7 @@ package config
 
 import "slices"
 
-// The SASL mechanisms that are served.
+// The supported SASL mechanisms.
 const (
 	MechanismPlain       = "PLAIN"
 	MechanismSCRAM256    = "SCRAM-SHA-256"
@@ -10,15 +10,15 @@ const (
 	MechanismOAuthBearer = "OAUTHBEARER"
 )
 
-// mechanismKerberos is Kafka's default, and is not served.
+// mechanismKerberos is Kafka's default. It is not supported.
 const mechanismKerberos = "GSSAPI"
 
-// Mechanisms lists the SASL mechanisms that are served.
+// Mechanisms returns the supported SASL mechanisms.
 func Mechanisms() []string {
 	return []string{MechanismPlain, MechanismSCRAM256, MechanismSCRAM512, MechanismOAuthBearer}
 }
 
-// Names of the settings of authentication. Source: Kafka 4.3.
+// Names of the authentication settings. Source: Kafka 4.3.
 const (
 	FailedLoginDelayMs   = "connection.failed.authentication.delay.ms"
 	MaxReauthMs          = "connections.max.reauth.ms"
@@ -39,7 +39,7 @@ const (
 	TokenSecret          = "delegation.token.secret.key"
 )
 
-// oauthValidator is the class by which Kafka is told to verify signatures of bearer tokens.
+// oauthValidator is the Kafka callback handler class that verifies bearer token signatures.
 const oauthValidator = "org.apache.kafka.common.security.oauthbearer." +
 	"OAuthBearerValidatorCallbackHandler"
 

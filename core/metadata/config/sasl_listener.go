@@ -7,26 +7,26 @@ import (
 	"strings"
 )
 
-// SASL says how the clients of one listener log in.
+// SASL holds the authentication settings of one listener.
 type SASL struct {
-	// Mechanisms are those that are enabled, at least one.
+	// Mechanisms lists the enabled mechanisms. It is never empty.
 	Mechanisms []string
-	// SessionMs is, by mechanism, how long a login holds at most; 0 or less for no limit.
+	// SessionMs is the maximum session lifetime per mechanism. 0 or less means unlimited.
 	SessionMs map[string]int64
-	// Passwords are those of the users of PLAIN.
+	// Passwords maps PLAIN users to their passwords.
 	Passwords map[string]string
-	// Latin1Passwords are accepted too: the same users as Apache Kafka reads them from a properties
-	// file. Nil unless that differs.
+	// Latin1Passwords holds the same users as Apache Kafka would decode them from a properties file.
+	// They are accepted too. It is nil if the decodings agree.
 	Latin1Passwords map[string]string
 	// OAuth is nil unless OAUTHBEARER is enabled.
 	OAuth *OAuth
-	// TokenSecret is empty where there are no delegation tokens.
+	// TokenSecret is empty if delegation tokens are disabled.
 	TokenSecret     string
 	ReceiveBytesMax int
 	FailureDelayMs  int64
 }
 
-// OAuth says which bearer tokens are taken.
+// OAuth holds the settings for validating bearer tokens.
 type OAuth struct {
 	KeysURL       string
 	KeysRefreshMs int64
@@ -36,12 +36,12 @@ type OAuth struct {
 	ClockSkewMs   int64
 }
 
-// Login is how a node logs in at a listener of the others.
+// Login holds the credentials with which a node authenticates to other nodes.
 type Login struct{ Mechanism, User, Password string }
 
-// atStart leaves out what was set while nodes ran. A directory of Apache Kafka's may have such
-// settings of SASL, and they must not let anybody in whom this node's own settings do not.
-func (l Layers) atStart() Layers { return Layers{Nothing{}, Nothing{}, l.Static} }
+// staticOnly drops the dynamic settings. A data directory from Apache Kafka may contain dynamic
+// SASL settings, which must not admit users that the static configuration does not.
+func (l Layers) staticOnly() Layers { return Layers{Nothing{}, Nothing{}, l.Static} }
 
 // sasl reads the settings of a listener with SASL.
 func (l Layers) sasl(listener string) (*SASL, error) {
@@ -81,15 +81,15 @@ func (l Layers) onlyConnectsTo(listener string) bool {
 	return !l.Roles().Controller && slices.Contains(l.controllerNames(), listener)
 }
 
-// passwords returns the users of PLAIN, in both readings.
+// passwords returns the PLAIN users, decoded as UTF-8 and as ISO 8859-1.
 func (l Layers) passwords(listener string) (users, latin1 map[string]string, err error) {
 	context, err := l.jaasContext(listener, MechanismPlain)
 	if err != nil {
 		return nil, nil, err
 	}
 	users = context.users()
-	// A section of the JAAS file may be meant for the listener's other mechanisms, and a node that is
-	// only a broker is only a client of the controller listener.
+	// A section of the JAAS file may be meant for the listener's other mechanisms, and a broker-only
+	// node is just a client of the controller listener.
 	optional := context.setting == "" && l.ListenerValue(listener, SASLMechanisms) != MechanismPlain ||
 		l.onlyConnectsTo(listener)
 	if len(users) == 0 && !optional {
@@ -116,8 +116,8 @@ func (l Layers) oauth(listener string) (*OAuth, error) {
 		SubjectClaim: text(OAuthSubjectClaim), ClockSkewMs: 1000 * number(text(OAuthClockSkew))}, nil
 }
 
-// login reads how this node logs in at the other nodes' listeners of a name; nil without SASL.
-// setting is the one that names the mechanism.
+// login returns this node's credentials for a listener on other nodes, or nil without SASL. setting
+// names the setting that selects the mechanism.
 func (l Layers) login(listener Listener, setting string) (*Login, error) {
 	if listener.SASL == nil {
 		return nil, nil

@@ -23,7 +23,7 @@ func TestParseJAAS(t *testing.T) {
 	}
 }
 
-func TestTheNearestPrefixCounts(t *testing.T) {
+func TestMostSpecificPrefixWins(t *testing.T) {
 	static, warnings, err := Load(Sources{File: `listeners=A.B://:1,C://:2
 		listener.security.protocol.map=A.B:SASL_PLAINTEXT,C:SASL_PLAINTEXT
 		connections.max.reauth.ms=1
@@ -40,7 +40,7 @@ func TestTheNearestPrefixCounts(t *testing.T) {
 	}
 }
 
-func TestSASLThatCannotWorkIsRefused(t *testing.T) {
+func TestInvalidSASLSettingsAreRejected(t *testing.T) {
 	const cluster = "listeners=SASL_PLAINTEXT://:1,CONTROLLER://:2\n"
 	const protocols = "controller.listener.names=CONTROLLER\n" +
 		"listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n"

@@ -1,8 +1,8 @@
 package config
 
-// WithQuorum returns the settings with a quorum for a node that is the only entry of
-// controller.quorum.voters, so that other brokers can connect to it. Without this such a node is
-// standalone. An error says what the settings lack for a cluster.
+// WithQuorum returns a copy of the settings that enables the quorum on a node that is the only
+// entry of controller.quorum.voters, so that other brokers can connect to it. Such a node is
+// otherwise standalone. An error names the cluster settings that are missing.
 func (s *Static) WithQuorum() (*Static, Node, error) {
 	next := *s
 	next.quorum = true

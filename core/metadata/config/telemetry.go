@@ -1,6 +1,6 @@
 package config
 
-// Names of the settings of client telemetry: two of a node, three of a subscription (KIP-714).
+// Names of the client telemetry settings (KIP-714): two for a node and three for a subscription.
 const (
 	TelemetryEnable   = "telemetry.enable"
 	TelemetryMaxBytes = "telemetry.max.bytes"
@@ -10,7 +10,7 @@ const (
 	SubscriptionMetrics  = "metrics"
 )
 
-// FromSubscription is the Source of what was set for a subscription to client metrics.
+// FromSubscription is the Source of a client metrics subscription's own settings.
 const FromSubscription Source = 7
 
 func telemetryDefinitions() []Definition {
@@ -24,7 +24,7 @@ func telemetryDefinitions() []Definition {
 	}
 }
 
-// Subscriptions returns the definitions of the settings of a subscription, by name.
+// Subscriptions returns the subscription setting definitions, sorted by name.
 func Subscriptions() []Definition {
 	return []Definition{
 		{Name: SubscriptionInterval, Type: Int, Default: "300000",

@@ -9,15 +9,15 @@ import (
 	"unicode/utf8"
 )
 
-// Byte-order marks, with which editors say how a file is encoded.
+// Byte-order marks, which identify a file's encoding.
 const (
 	MarkUTF8         = "\xef\xbb\xbf"
 	MarkLittleEndian = "\xff\xfe"
 	MarkBigEndian    = "\xfe\xff"
 )
 
-// DecodeText gives a file's text, with \n at each line's end and without a byte-order mark.
-// Bytes of an encoding that no mark tells stay as they are: they can be part of a path.
+// DecodeText returns a file's text with \n line endings and no byte-order mark. Bytes in an
+// unidentified encoding are kept unchanged, because they may be part of a path.
 func DecodeText(raw []byte) (string, error) {
 	text, marked := string(raw), true
 	switch {
@@ -45,7 +45,7 @@ func DecodeText(raw []byte) (string, error) {
 	return text, nil
 }
 
-// decodeUTF16 reads characters of two bytes; half a one at the end is broken.
+// decodeUTF16 decodes UTF-16. A trailing odd byte becomes utf8.RuneError.
 func decodeUTF16(raw []byte, order binary.ByteOrder) string {
 	units := make([]uint16, 0, len(raw)/2+1)
 	for ; len(raw) > 1; raw = raw[2:] {
@@ -57,5 +57,5 @@ func decodeUTF16(raw []byte, order binary.ByteOrder) string {
 	return string(utf16.Decode(units))
 }
 
-// lineAt is the number of the line that a byte of a text is in.
+// lineAt returns the 1-based line number of a byte offset.
 func lineAt(text string, at int) int { return 1 + strings.Count(text[:at], "\n") }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Names of the settings of TLS.
+// Names of the TLS settings.
 const (
 	SSLAllowDNChanges         = "ssl.allow.dn.changes"
 	SSLAllowSANChanges        = "ssl.allow.san.changes"
@@ -26,7 +26,6 @@ const (
 	SSLTruststorePassword     = "ssl.truststore.password"
 )
 
-// tlsDefinitions are the settings of TLS.
 func tlsDefinitions() []Definition {
 	all := slices.Concat(keystoreDefinitions(), handshakeDefinitions())
 	for i := range all {
@@ -35,7 +34,7 @@ func tlsDefinitions() []Definition {
 	return all
 }
 
-// keystoreDefinitions can change while the node runs.
+// keystoreDefinitions returns the keystore and truststore settings, which are all dynamic.
 func keystoreDefinitions() []Definition {
 	const detected = "The store format: JKS, PKCS12 or PEM. Optional, because the format is" +
 		" detected from the contents."
@@ -107,7 +106,7 @@ func handshakeDefinitions() []Definition {
 	}
 }
 
-// TLS is the ssl.* settings of a listener or a client. Empty is not set.
+// TLS holds the ssl.* settings of a listener or a client. Empty fields are unset.
 type TLS struct {
 	// Keystore, KeyFile and Truststore are paths; the inline fields have PEM text instead.
 	Keystore, KeyFile, Truststore       string
@@ -118,13 +117,13 @@ type TLS struct {
 	ClientAuth string
 	// Protocols and CipherSuites are separated by commas.
 	Protocols, CipherSuites string
-	// AnyHost: a server's certificate need not name the host that was dialled.
+	// AnyHost disables host name verification of the server's certificate.
 	AnyHost bool
 
 	AllowSubjectChanges, AllowNameChanges bool
 }
 
-// ReadTLS collects the settings from where value finds them, defaults included.
+// ReadTLS collects the settings by calling value, which must also supply the defaults.
 func ReadTLS(value func(name string) string) TLS { //sim:unreached it has no certificates
 	return TLS{
 		Keystore: value(SSLKeystoreLocation), KeystorePassword: value(SSLKeystorePassword),
@@ -158,7 +157,7 @@ func (l Layers) PrincipalRules(listener string) (PrincipalRules, error) {
 	return rules, nil
 }
 
-// TLSListeners are the names of the node's listeners with TLS, also of that for controllers.
+// TLSListeners returns the names of the node's TLS listeners, including the controller listener.
 func (n *Node) TLSListeners() (names []string) {
 	for _, l := range n.Listeners {
 		if l.Protocol.TLS() {
@@ -179,8 +178,8 @@ func isTLSSetting(name string) bool {
 	return strings.HasPrefix(name, "ssl.")
 }
 
-// CheckTLSChange refuses to set one of ssl.* while a node runs, unless it is for one listener of
-// one broker: only that broker can check its files. Source: Kafka, DynamicBrokerConfig.
+// CheckTLSChange rejects a dynamic ssl.* change unless it is for one listener of one broker,
+// because only that broker can check its files. Source: Kafka, DynamicBrokerConfig.
 func CheckTLSChange(name string, allBrokers bool) error {
 	problem := ""
 	switch {
@@ -197,7 +196,7 @@ func CheckTLSChange(name string, allBrokers bool) error {
 	return fmt.Errorf("%s: [%s]", problem, name)
 }
 
-// tlsWarnings are about settings that promise a protection which no listener has.
+// tlsWarnings warns about TLS settings that do not protect any listener as intended.
 func (s *Static) tlsWarnings() (warnings []string) {
 	l := StaticLayers(s)
 	node, _ := l.Node() // Load has checked it

@@ -1,6 +1,6 @@
 package config
 
-// Values of settings that the rest of the program compares with.
+// Values of topic settings that other packages refer to.
 const (
 	// CompressionProducer keeps batches as their producer compressed them.
 	CompressionProducer = "producer"
@@ -10,9 +10,9 @@ const (
 	// each key.
 	CleanupDelete  = "delete"
 	CleanupCompact = "compact"
-	// CreateTime: records keep the time their producer gave them.
+	// CreateTime keeps the producer's timestamps.
 	CreateTime = "CreateTime"
-	// LogAppendTime: records get the time at which they were appended.
+	// LogAppendTime replaces them with the time of the append.
 	LogAppendTime = "LogAppendTime"
 )
 
@@ -54,14 +54,14 @@ const (
 	UncleanLeaderElection       = "unclean.leader.election.enable"
 )
 
-// longMax is Kafka's way to say "never" or "without bound".
+// longMax is Kafka's value for "never" or "unlimited".
 const longMax = "9223372036854775807"
 
-// follows is the common case: one synonym in the same unit.
+// follows returns a single synonym in the same unit, which is the common case.
 func follows(name string) []Synonym { return []Synonym{{name, 1}} }
 
-// topicDefinitions is ordered by name. The rows of settings that wait for a part
-// of the broker which is not there yet are Inert and say so.
+// topicDefinitions is ordered by name. Settings for features that the broker lacks are Inert, as
+// their Doc explains.
 //
 //tidy:allow package-variable a read-only table
 var topicDefinitions = [...]Definition{

@@ -23,9 +23,9 @@ func TestTablesAreOrdered(t *testing.T) {
 	}
 }
 
-// TestDefinitionsHold checks every row: its default is legal and canonical, it
-// can be found, its synonyms exist, and it is explained.
-func TestDefinitionsHold(t *testing.T) {
+// TestDefinitionsAreValid checks that every setting has a valid canonical default, can be looked
+// up, has existing synonyms and is documented.
+func TestDefinitionsAreValid(t *testing.T) {
 	check := func(d config.Definition) {
 		if d.Unset {
 			if d.Default != "" {
@@ -80,8 +80,7 @@ func TestDefinitionsHold(t *testing.T) {
 	}
 }
 
-// TestTopicValuesAgainstKafka asks for every value that Kafka was asked for and
-// compares the answers.
+// TestTopicValuesAgainstKafka validates each recorded value and compares the result with Kafka's.
 func TestTopicValuesAgainstKafka(t *testing.T) {
 	raw, err := os.ReadFile("testdata/topic-values.txt")
 	if err != nil {
@@ -125,15 +124,15 @@ func TestTopicValuesAgainstKafka(t *testing.T) {
 	}
 }
 
-// isKnownDifference: remote storage is refused by the controller, not by the
-// type; and a double beyond 2^63 is written without an exponent in our message.
+// isKnownDifference reports whether Odradek deliberately differs. The controller rather than the
+// definition rejects remote storage, and messages show a double above 2^63 without an exponent.
 func isKnownDifference(name, value, want string) bool {
 	return name == config.RemoteStorageEnable && strings.Contains(want, "Tiered Storage") ||
 		name == config.MinCleanableDirtyRatio && strings.Contains(want, "Value must be no more") &&
 			strings.ContainsAny(strings.Fields(want)[3], "E")
 }
 
-func TestValidValuesForPeople(t *testing.T) {
+func TestValidValueDescriptions(t *testing.T) {
 	for name, want := range map[string]string{
 		"compression.type":                      "one of uncompressed, zstd, lz4, snappy, gzip, producer",
 		"compression.gzip.level":                "1 to 9, or -1",
@@ -149,8 +148,8 @@ func TestValidValuesForPeople(t *testing.T) {
 	}
 }
 
-// TestListsHaveEachItemOnce compares with what Kafka 4.3 makes of the same texts.
-func TestListsHaveEachItemOnce(t *testing.T) {
+// TestListsAreDeduplicated compares canonical lists with those of Kafka 4.3.
+func TestListsAreDeduplicated(t *testing.T) {
 	const refused = "refused"
 	for _, c := range []struct{ setting, value, want string }{
 		{"log.cleanup.policy", "compact,compact", "compact"},

@@ -7,10 +7,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// TopicConfig is a topic's settings as they hold now, with the node's and the
-// defaults filled in. What is Inert is not here.
+// TopicConfig holds a topic's effective settings. Inert settings are omitted.
 type TopicConfig struct {
-	// CleanupDelete and CleanupCompact are the two halves of cleanup.policy.
+	// CleanupDelete and CleanupCompact are the items of cleanup.policy.
 	CleanupDelete  bool
 	CleanupCompact bool
 	// Compression is CompressionProducer, CompressionNone or a codec's name.
@@ -21,7 +20,7 @@ type TopicConfig struct {
 	DeleteRetentionMs  int64
 	FileDeleteDelayMs  int64
 	IndexIntervalBytes int
-	// MinCompactionLagMs <= MaxCompactionLagMs.
+	// Invariant: MinCompactionLagMs <= MaxCompactionLagMs.
 	MinCompactionLagMs     int64
 	MaxCompactionLagMs     int64
 	MinCleanableDirtyRatio Ratio
@@ -29,10 +28,10 @@ type TopicConfig struct {
 	// TimestampAfterMaxMs and TimestampBeforeMaxMs bound a record's CreateTime.
 	TimestampAfterMaxMs  int64
 	TimestampBeforeMaxMs int64
-	// LogAppendTime: records get the broker's time.
+	// LogAppendTime is set if the broker assigns the timestamps.
 	LogAppendTime     bool
 	MinInsyncReplicas int
-	// RetentionBytes and RetentionMs are -1 for no bound.
+	// RetentionBytes and RetentionMs are -1 for unlimited.
 	RetentionBytes        int64
 	RetentionMs           int64
 	SegmentBytes          int
@@ -40,26 +39,25 @@ type TopicConfig struct {
 	SegmentJitterMs       int64
 	SegmentMs             int64
 	UncleanLeaderElection bool
-	// Throttled are the replicas that are copied at a bounded rate.
+	// Throttled lists the replicas with throttled replication.
 	Throttled Throttled
 	// DeadLetterEnabled is set if share groups may write dead letters to the topic.
 	DeadLetterEnabled bool
 }
 
-// Throttled names replicas: for the brokers that copy them, and for those that they copy from.
+// Throttled lists the replicas that are throttled on the follower side and on the leader side.
 type Throttled struct{ Follower, Leader ReplicaList }
 
 // ReplicaList is * for all replicas of a topic, or a list of partition:broker.
 type ReplicaList string
 
-// Has reports whether a replica is among them.
+// Has reports whether the list includes a replica.
 func (l ReplicaList) Has(partition kafka.Partition, broker kafka.BrokerID) bool {
 	return l == "*" || l != "" && slices.Contains(splitList(string(l)),
 		fmt.Sprintf("%d:%d", partition, broker))
 }
 
-// TopicConfig returns the settings of a topic. What was set for it comes in;
-// use Nothing for a topic that set nothing.
+// TopicConfig returns a topic's effective settings, given its overrides or Nothing.
 func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 	text := func(name string) string { return l.TopicValue(topic, name) }
 	long := func(name string) int64 { return number(text(name)) }
@@ -96,29 +94,28 @@ func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 	}
 }
 
-// Node is a node's settings as they hold now, with the defaults filled in. What
-// only stands in for a topic's setting is in TopicConfig.
+// Node holds a node's effective settings. Defaults for topic settings are in TopicConfig instead.
 type Node struct {
 	NodeID kafka.BrokerID
 	// Rack is nil when the node has none.
 	Rack *string
-	// Listeners are where it listens, for clients, in the order they were given: at least one, or none
-	// on a node that is only a controller.
+	// Listeners holds the client listeners in configured order. It is empty only on a controller-only
+	// node.
 	Listeners []Listener
 	// LogDir is the directory of the metadata log: metadata.log.dir, or else the first of LogDirs.
 	LogDir string
-	// LogDirs are the directories of the partitions. If LogDir is one of them, the strings are equal.
-	// A node that is only a controller has just LogDir.
+	// LogDirs holds the partition directories. If LogDir is one of them, the strings are equal. A
+	// controller-only node has just LogDir.
 	LogDirs                []string
 	LogDirFailureTimeoutMs int64
 	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.
 	RequireInitializedDirs bool
 	LogDirStallTimeoutMs   int64
-	// Shards is 0 for as many as there are cores.
+	// Shards is 0 for one shard per CPU.
 	Shards int
-	// MetricsListener is host:port, "" for nowhere.
+	// MetricsListener is host:port, or "" if disabled.
 	MetricsListener string
-	// FlushDurable: nothing is acknowledged before it is on disk.
+	// FlushDurable is set if writes are acknowledged only after they are on disk.
 	FlushDurable bool
 
 	AutoCreateTopics         bool
@@ -133,7 +130,7 @@ type Node struct {
 	QueuedMaxRequestBytes int64
 	MaxConnections        int
 	MaxConnectionsPerIP   int
-	// ConnectionsMaxIdleMs is -1 for no bound.
+	// ConnectionsMaxIdleMs is -1 for unlimited.
 	ConnectionsMaxIdleMs     int64
 	FetchMaxBytes            int
 	FetchSessionCacheSlots   int
@@ -142,24 +139,21 @@ type Node struct {
 	RetentionCheckIntervalMs int64
 	MetadataSnapshotBytes    int64
 
-	// Cluster is nil for a node that is its cluster.
+	// Cluster is nil for a standalone node.
 	Cluster *Cluster
 	// Authorization is nil for a node without an authorizer.
 	Authorization *Authorization
-	// Groups is what holds for groups and committed offsets.
+	// Groups configures groups and committed offsets.
 	Groups GroupSettings
 	// Share and Streams configure share groups and streams groups.
-	Share   ShareSettings
-	Streams StreamsSettings
-	// Transactions is what holds for transactions.
+	Share        ShareSettings
+	Streams      StreamsSettings
 	Transactions TransactionSettings
-	// Cleaner is what holds for the cleaner of compacted topics.
-	Cleaner Cleaner
+	Cleaner      Cleaner
 }
 
-// Node returns the node's settings. Those that cannot be read together, like
-// the listeners, were checked by Load: an error means that the layers did not
-// come from it.
+// Node returns the node's effective settings. It fails if they are inconsistent, which cannot
+// happen for layers that Load has validated.
 func (l Layers) Node() (Node, error) {
 	text := func(name string) string {
 		value, _, _ := l.BrokerValue(name)

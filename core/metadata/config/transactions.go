@@ -1,6 +1,6 @@
 package config
 
-// Names of a node's settings of transactions and of the topic that keeps them. Source: Kafka 4.3,
+// Names of the node settings for transactions and __transaction_state. Source: Kafka 4.3,
 // TransactionStateManagerConfig and TransactionLogConfig.
 const (
 	TransactionCleanupIntervalMs = "transaction.remove.expired.transaction.cleanup.interval.ms"
@@ -13,24 +13,25 @@ const (
 	TransactionalIDExpirationMs  = "transactional.id.expiration.ms"
 )
 
-// TransactionSettings is what holds for transactions and for __transaction_state. All times are in
+// TransactionSettings configures transactions and __transaction_state. All times are in
 // milliseconds.
 type TransactionSettings struct {
-	// MaxTimeoutMs is the longest time that a producer may ask for.
+	// MaxTimeoutMs is the longest transaction timeout that a producer may request.
 	MaxTimeoutMs int64
-	// IDExpirationMs is for how long a transactional id is kept that nobody uses, and
-	// CleanupIntervalMs how often that is looked after.
+	// IDExpirationMs is how long an unused transactional ID is kept, and CleanupIntervalMs the
+	// interval between expiry checks.
 	IDExpirationMs    int64
 	CleanupIntervalMs int64
-	// Verification: a partition asks whether it is in a transaction whose client said so before.
+	// Verification is set if a leader checks with the coordinator that the producer has added the
+	// partition to its transaction.
 	Verification bool
-	// TopicPartitions and the rest are for the topic's creation.
+	// TopicPartitions and the following fields apply when the topic is created.
 	TopicPartitions   int32
 	TopicMinISR       int32
 	TopicSegmentBytes int
 }
 
-// TransactionSettings returns the settings of transactions as they hold now.
+// TransactionSettings returns the current node settings for transactions.
 func (l Layers) TransactionSettings() TransactionSettings {
 	text := func(name string) string { value, _, _ := l.BrokerValue(name); return value }
 	long := func(name string) int64 { return number(text(name)) }

@@ -7,33 +7,31 @@ import (
 	"strings"
 )
 
-// ErrUnknownSetting is wrapped by the error for a name that means nothing.
+// ErrUnknownSetting is wrapped by the error for an unknown setting name.
 var ErrUnknownSetting = errors.New("unknown setting")
 
-// ErrNotServed is wrapped by the error for a setting of Kafka's that would have
-// to change what the node does and cannot.
+// ErrNotServed is wrapped by the error for an unsupported Kafka setting that cannot safely be
+// ignored.
 var ErrNotServed = errors.New("unsupported setting")
 
-// unserved is a setting of Kafka's that a node here does not have. It may end
-// in a dot, for all that begin so.
+// unserved is an unsupported Kafka setting. A name that ends in a dot is a prefix.
 type unserved struct {
 	name string
-	// refused: to go on without it would not be what the person asked for.
-	// Otherwise it is taken with a warning.
-	refused bool
-	// guessed: Kafka has no other settings with this prefix, so in a shared environment the name is
-	// likely another program's.
+	// rejected is set if ignoring the setting would defeat the user's intent. Otherwise it is accepted
+	// with a warning.
+	rejected bool
+	// guessed marks a prefix under which Kafka has no further settings. In a shared environment, such
+	// a name probably belongs to another program.
 	guessed bool
-	// harmless lists values that are never refused: they ask for what is so anyway.
-	// The empty one asks for nothing.
+	// harmless lists the values that are accepted because they match the actual behaviour. The empty
+	// value is always accepted.
 	harmless string
-	// reason ends the sentence "name ...".
+	// reason completes the sentence "name ...".
 	reason string
 }
 
-// findUnserved returns the row for a name; ok is false when Kafka has no such
-// setting either, as far as this table knows. A name that a row only covers by
-// its beginning is rather a slip of the finger if a served one is close.
+// findUnserved returns the row for a name. ok is false if the table does not know it as a Kafka
+// setting. A name that matches only a prefix counts as a typo if it is close to a supported name.
 func findUnserved(name string) (row unserved, ok bool) {
 	for _, row := range unservedSettings {
 		if row.name == name {
@@ -48,7 +46,7 @@ func findUnserved(name string) (row unserved, ok bool) {
 		}
 		for _, row := range unservedSettings {
 			if strings.HasPrefix(row.name, "sasl.") && strings.HasSuffix(row.name, ".") &&
-				!row.refused && strings.Contains(rest, "."+row.name) {
+				!row.rejected && strings.Contains(rest, "."+row.name) {
 				return row, true
 			}
 		}
@@ -61,7 +59,7 @@ func findUnserved(name string) (row unserved, ok bool) {
 		return unserved{reason: "is a group setting: use `odradek configs alter group`"},
 			strings.HasPrefix(name, "share.")
 	}
-	if !strings.Contains(name, "share.") && !strings.Contains(name, "streams.") && isSlip(name) {
+	if !strings.Contains(name, "share.") && !strings.Contains(name, "streams.") && isTypo(name) {
 		return unserved{}, false
 	}
 	for _, row := range unservedSettings {
@@ -72,8 +70,8 @@ func findUnserved(name string) (row unserved, ok bool) {
 	return unserved{}, false
 }
 
-// slipEditsMax is how far from a served name a slip of the finger leads.
-const slipEditsMax = 2
+// typoEditsMax is the largest edit distance from a supported name that counts as a typo.
+const typoEditsMax = 2
 
 func servedNames() []string {
 	names := make([]string, len(brokerDefinitions))
@@ -83,11 +81,11 @@ func servedNames() []string {
 	return names
 }
 
-// takeUnserved answers for a name that is none of Brokers.
-func takeUnserved(g given) (warning string, err error) {
+// checkUnserved returns the warning or error for a setting that is not in Brokers.
+func checkUnserved(g rawSetting) (warning string, err error) {
 	name, value := g.name, strings.TrimSpace(g.value)
 	row, ok := findUnserved(name)
-	if reason := whyForeign(name); reason != "" && !g.optional {
+	if reason := foreignReason(name); reason != "" && !g.optional {
 		row, ok = unserved{reason: reason}, true
 	}
 	switch {
@@ -95,7 +93,7 @@ func takeUnserved(g given) (warning string, err error) {
 		return "", nil
 	case !ok, g.optional && row.guessed:
 		return "", unknownSetting(name)
-	case !row.refused:
+	case !row.rejected:
 		return name + " has no effect: it " + row.reason, nil
 	case value == "", slices.Contains(splitList(row.harmless), value):
 		return "", nil
@@ -103,8 +101,8 @@ func takeUnserved(g given) (warning string, err error) {
 	return "", fmt.Errorf("%w: %s %s", ErrNotServed, name, row.reason)
 }
 
-// WhyNotServed is the error for a name that is none of Brokers: that it is not
-// served and why, or what could have been meant.
+// WhyNotServed returns the error for a name that is not in Brokers. It gives the reason that the
+// setting is unsupported, or suggests another name.
 func WhyNotServed(name string) error {
 	if row, ok := findUnserved(name); ok {
 		return fmt.Errorf("%w: %s %s", ErrNotServed, name, row.reason)
@@ -112,7 +110,7 @@ func WhyNotServed(name string) error {
 	return unknownSetting(name)
 }
 
-// unknownSetting says what could have been meant.
+// unknownSetting returns the error for an unknown name, with a suggestion if possible.
 func unknownSetting(name string) error {
 	if topic, ok := Topic(name); ok {
 		if len(topic.Synonyms) > 0 {

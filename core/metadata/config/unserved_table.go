@@ -30,12 +30,12 @@ const kafkaSecurity = "org.apache.kafka.common.security."
 //tidy:allow package-variable a read-only table
 var unservedSettings = [...]unserved{
 	// Load handles these two itself; the rows are for dynamic changes.
-	{name: brokerID, refused: true, reason: "is node.id's old name, and is read only at startup"},
-	{name: Providers + ".", refused: true, reason: "is read only at startup"},
+	{name: brokerID, rejected: true, reason: "is node.id's old name, and is read only at startup"},
+	{name: Providers + ".", rejected: true, reason: "is read only at startup"},
 
 	{name: "broker.id.generation.enable", reason: removed + ": --join chooses a free node.id"},
-	{name: "zookeeper.connect", refused: true, reason: noZooKeeper},
-	{name: "zookeeper.metadata.migration.enable", harmless: "false", refused: true,
+	{name: "zookeeper.connect", rejected: true, reason: noZooKeeper},
+	{name: "zookeeper.metadata.migration.enable", harmless: "false", rejected: true,
 		reason: noZooKeeper},
 	{name: "zookeeper.", reason: noZooKeeper},
 
@@ -80,7 +80,7 @@ var unservedSettings = [...]unserved{
 
 	{name: "num.replica.alter.log.dirs.threads", reason: noThreads},
 	{name: "alter.log.dirs.", reason: "is fixed: the throttle of moves has a window of 1 second"},
-	{name: "cordoned.log.dirs", refused: true,
+	{name: "cordoned.log.dirs", rejected: true,
 		reason: "is not supported: `odradek cluster drain` moves the replicas off a node"},
 
 	{name: "num.network.threads", reason: noThreads},
@@ -121,44 +121,44 @@ var unservedSettings = [...]unserved{
 		reason: "is not needed: producer IDs expire during the log retention check"},
 	{name: "add.partitions.to.txn.",
 		reason: "is not needed: a producer's request waits for its previous transaction to complete"},
-	{name: "unstable.", harmless: "false", refused: true, reason: unfinished},
+	{name: "unstable.", harmless: "false", rejected: true, reason: unfinished},
 	{name: "log.cleaner.threads", reason: "is fixed: each shard has one log cleaner"},
 	{name: "log.flush.", reason: noFlushing},
 	{name: "log.initial.task.delay.ms",
 		reason: "is not needed: background tasks have no initial delay"},
 	{name: "log.message.format.version", reason: "is obsolete: only message format v2 is supported"},
-	{name: "log.message.timestamp.difference.max.ms", refused: true,
+	{name: "log.message.timestamp.difference.max.ms", rejected: true,
 		reason: "is obsolete: use log.message.timestamp.before.max.ms and" +
 			" log.message.timestamp.after.max.ms"},
 	{name: "inter.broker.protocol.version", reason: "is obsolete: metadata.version replaces it"},
-	{name: "remote.log.storage.system.enable", harmless: "false", refused: true, reason: noRemote},
+	{name: "remote.log.storage.system.enable", harmless: "false", rejected: true, reason: noRemote},
 	{name: "remote.", reason: noRemote},
 	{name: "quota.", reason: noQuotas},
-	{name: "client.quota.callback.class", refused: true, reason: noPlugins},
-	{name: "create.topic.policy.class.name", refused: true, reason: noPlugins},
-	{name: "alter.config.policy.class.name", refused: true, reason: noPlugins},
+	{name: "client.quota.callback.class", rejected: true, reason: noPlugins},
+	{name: "create.topic.policy.class.name", rejected: true, reason: noPlugins},
+	{name: "alter.config.policy.class.name", rejected: true, reason: noPlugins},
 	{name: "metric.reporters", reason: noMetrics},
 	{name: "metrics.", reason: noMetrics},
 	{name: "kafka.metrics.", reason: noMetrics},
 	{name: "auto.include.jmx.reporter", reason: noMetrics},
 	{name: "telemetry.", reason: noTelemetry},
 
-	// Security: what could make a listener stricter is refused, never ignored.
-	{name: "ssl.provider", harmless: "SunJSSE", refused: true, reason: noPlugins},
+	// Security: a setting that could make a listener stricter is rejected, never ignored.
+	{name: "ssl.provider", harmless: "SunJSSE", rejected: true, reason: noPlugins},
 	{name: "ssl.engine.factory.class", harmless: kafkaSecurity + "ssl.DefaultSslEngineFactory",
-		refused: true, reason: noPlugins},
-	{name: "ssl.client.authentication", harmless: "none,NONE", refused: true,
+		rejected: true, reason: noPlugins},
+	{name: "ssl.client.authentication", harmless: "none,NONE", rejected: true,
 		reason: "is not a broker setting: use " + SSLClientAuth},
-	{name: "ssl.", refused: true, guessed: true,
+	{name: "ssl.", rejected: true, guessed: true,
 		reason: "is not a known TLS setting: `odradek serve --settings` lists them"},
-	{name: "security.providers", refused: true, reason: noPlugins},
+	{name: "security.providers", rejected: true, reason: noPlugins},
 	{name: "sasl.mechanism", reason: ofClients + ": see " + SASLMechanisms},
 	{name: "sasl.kerberos.", reason: "configures Kerberos, which is not supported"},
 	{name: "sasl.oauthbearer.scope.claim.name",
 		reason: "is not needed: scopes are not used for authorization"},
 	{name: "sasl.oauthbearer.jwks.endpoint.retry.",
 		reason: "is not needed: a failed JWKS load is retried within a minute"},
-	{name: "sasl.oauthbearer.jwt.validator.class", refused: true, reason: noPlugins,
+	{name: "sasl.oauthbearer.jwt.validator.class", rejected: true, reason: noPlugins,
 		harmless: kafkaSecurity + "oauthbearer.DefaultJwtValidator," +
 			kafkaSecurity + "oauthbearer.BrokerJwtValidator"},
 	{name: "sasl.oauthbearer.jwt.retriever.class", reason: noOAuth},
@@ -166,25 +166,25 @@ var unservedSettings = [...]unserved{
 	{name: "sasl.oauthbearer.client.", reason: noOAuth},
 	{name: "sasl.oauthbearer.scope", reason: noOAuth},
 	{name: "sasl.oauthbearer.token.endpoint.url", reason: noOAuth},
-	{name: "sasl.client.callback.handler.class", refused: true, reason: noPlugins},
-	{name: "sasl.login.callback.handler.class", refused: true, reason: noPlugins,
+	{name: "sasl.client.callback.handler.class", rejected: true, reason: noPlugins},
+	{name: "sasl.login.callback.handler.class", rejected: true, reason: noPlugins,
 		harmless: kafkaSecurity + "oauthbearer.OAuthBearerLoginCallbackHandler"},
-	{name: "sasl.login.class", refused: true, reason: noPlugins},
+	{name: "sasl.login.class", rejected: true, reason: noPlugins},
 	{name: "sasl.login.", reason: noOAuth},
-	{name: "sasl.", refused: true, guessed: true, reason: noSuchName},
-	{name: listenerPrefix, refused: true, reason: "cannot be set per listener"},
+	{name: "sasl.", rejected: true, guessed: true, reason: noSuchName},
+	{name: listenerPrefix, rejected: true, reason: "cannot be set per listener"},
 	{name: "delegation.token.expiry.check.interval.ms",
 		reason: "is not needed: expired tokens are rejected, and removed when new ones are created"},
-	{name: "delegation.token.", refused: true,
+	{name: "delegation.token.", rejected: true,
 		reason: "is obsolete: use delegation.token.secret.key"},
-	{name: "principal.builder.class", refused: true,
+	{name: "principal.builder.class", rejected: true,
 		harmless: kafkaSecurity + "authenticator.DefaultKafkaPrincipalBuilder",
 		reason:   noPlugins + ", and use " + SSLPrincipalRules},
 }
 
-// whyForeign is the reason to ignore a name that is common in brokers' files, though Apache Kafka
-// does not know it either; empty for other names.
-func whyForeign(name string) string {
+// foreignReason returns the reason to ignore a name that is common in broker configuration files
+// although Apache Kafka does not know it either. It returns "" for other names.
+func foreignReason(name string) string {
 	switch name {
 	case "security.protocol", "bootstrap.servers", "client.id", "max.request.size",
 		"max.partition.fetch.bytes":

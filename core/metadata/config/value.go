@@ -11,19 +11,18 @@ import (
 	"odradek/core/assert"
 )
 
-// InvalidValue is the error for a value that a setting cannot have. It reads as
-// Kafka's.
+// InvalidValue is the error for an invalid setting value. Its message matches Kafka's.
 type InvalidValue struct {
-	// Name is the setting, Value what was given for it.
+	// Name is the setting, and Value the rejected value.
 	Name  string
 	Value string
-	// Problem says what is wrong and what would be right.
+	// Problem describes what is wrong and what is expected.
 	Problem string
-	// Whole makes Problem the whole sentence.
+	// Whole is set if Problem is the entire message.
 	Whole bool
 }
 
-// Error is a sentence for the person who set the value.
+// Error returns the message for the user.
 func (e *InvalidValue) Error() string {
 	if e.Whole {
 		return e.Problem
@@ -31,9 +30,8 @@ func (e *InvalidValue) Error() string {
 	return fmt.Sprintf("Invalid value %s for configuration %s: %s", e.Value, e.Name, e.Problem)
 }
 
-// Canonical checks a value and returns the one way to write it: without spaces
-// around it, a boolean in lower case, a number without a plus sign, each item of a
-// list once. The error is an *InvalidValue.
+// Canonical validates a value and returns its canonical form: trimmed, with booleans in lower case,
+// numbers without a plus sign and lists without duplicates. The error is an *InvalidValue.
 func (d *Definition) Canonical(value string) (string, error) {
 	trimmed := strings.TrimFunc(value, isJavaSpace)
 	canonical, problem := d.parse(trimmed)
@@ -46,11 +44,10 @@ func (d *Definition) Canonical(value string) (string, error) {
 	return canonical, nil
 }
 
-// isJavaSpace is what String.trim of Java cuts off.
+// isJavaSpace reports whether Java's String.trim removes r.
 func isJavaSpace(r rune) bool { return r <= ' ' }
 
-// parse reads a value as the setting's type. The problem is empty when it can
-// be read.
+// parse parses a value as the setting's type. problem is empty on success.
 func (d *Definition) parse(trimmed string) (canonical, problem string) {
 	switch d.Type {
 	case Boolean:
@@ -73,15 +70,15 @@ func (d *Definition) parse(trimmed string) (canonical, problem string) {
 		return formatDecimal(number), ""
 	case List:
 		items := splitList(trimmed)
-		if d.check.kind != throttledReplicas { // Kafka's own list, and kept as it is written
-			items = eachOnce(items)
+		if d.check.kind != throttledReplicas { // Kafka keeps duplicates in these lists
+			items = dedupe(items)
 		}
 		return strings.Join(items, ","), ""
 	}
 	return trimmed, ""
 }
 
-// bits is how wide a whole number of the type is.
+// bits returns the width of an integer type.
 func (t Type) bits() int {
 	switch t {
 	case Short:
@@ -92,8 +89,7 @@ func (t Type) bits() int {
 	return 64
 }
 
-// splitList cuts a list at its commas and drops the spaces around them. The
-// empty text is the empty list.
+// splitList splits a list at commas and trims the items. The empty string is the empty list.
 func splitList(text string) []string {
 	if text == "" {
 		return nil
@@ -105,8 +101,8 @@ func splitList(text string) []string {
 	return items
 }
 
-// ChangedItems cuts what is to be added to a list, or taken away from it, into items. Spaces
-// are part of them, and empty items at the end are none: Kafka cuts by Java's String.split.
+// ChangedItems splits the value of an APPEND or SUBTRACT operation. Like Java's String.split, which
+// Kafka uses, it keeps spaces and drops trailing empty items.
 func ChangedItems(text string) []string {
 	items := strings.Split(text, ",")
 	for len(items) > 0 && text != "" && items[len(items)-1] == "" {
@@ -115,9 +111,9 @@ func ChangedItems(text string) []string {
 	return items
 }
 
-// eachOnce drops what comes again, but for empty items, which are to be refused. Source:
-// Kafka, ConfigDef, since KIP-1161.
-func eachOnce(items []string) []string {
+// dedupe removes duplicates. It keeps empty items, which validation rejects later. Source: Kafka,
+// ConfigDef, since KIP-1161.
+func dedupe(items []string) []string {
 	var once []string
 	for _, item := range items {
 		if item == "" || !slices.Contains(once, item) {
@@ -127,12 +123,11 @@ func eachOnce(items []string) []string {
 	return once
 }
 
-// decimalBytesMax bounds a decimal number, digits and exponent: enough for any
-// that a double can tell apart from its neighbours.
+// decimalBytesMax limits the length of a decimal, including its exponent. It is enough to represent
+// any double.
 const decimalBytesMax = 24
 
-// parseDecimal reads a decimal number exactly: the deterministic half has no
-// floating point.
+// parseDecimal parses a decimal exactly, because the deterministic core may not use floating point.
 func parseDecimal(text string) (*big.Rat, bool) {
 	mantissa, exponent, _ := strings.Cut(strings.ToLower(text), "e")
 	digits := strings.TrimLeft(mantissa, "+-")
@@ -144,8 +139,8 @@ func parseDecimal(text string) (*big.Rat, bool) {
 	return new(big.Rat).SetString(text)
 }
 
-// formatDecimal writes a number with as many decimals as it needs, at least one
-// and at most 9, or from ten million on with an exponent, as Java does.
+// formatDecimal formats a number with 1 to 9 decimal places, as needed. As in Java, it uses an
+// exponent from 10^7 on.
 func formatDecimal(number *big.Rat) string {
 	text := strings.TrimRight(number.FloatString(9), "0")
 	sign := ""
@@ -162,9 +157,9 @@ func formatDecimal(number *big.Rat) string {
 }
 
 const (
-	// wholeDigitsMax is how many digits before the point are written without an exponent.
+	// wholeDigitsMax is the most integer digits written without an exponent.
 	wholeDigitsMax = 7
-	// doubleDigits is how many digits tell a double from its neighbours.
+	// doubleDigits is the number of significant digits that identify a double.
 	doubleDigits = 17
 )
 
@@ -178,15 +173,15 @@ func orZero(digits string) string {
 // Ratio is a number between 0 and 1, in millionths.
 type Ratio int64
 
-// ratioOf reads a canonical decimal; one that is not a ratio becomes the nearest one.
+// ratioOf parses a canonical decimal and clamps it to [0, 1].
 func ratioOf(canonical string) Ratio {
 	return Ratio(min(max(wholeOf(canonical, 1_000_000), 0), 1_000_000))
 }
 
-// wholeOf is a canonical decimal times a number, without its fraction; one that is too
-// large or too small becomes the nearest int64.
+// wholeOf multiplies a canonical decimal by times and truncates the result, saturating at the
+// limits of int64.
 func wholeOf(canonical string, times int64) int64 {
-	// Most are short, as 0.5, and need no large numbers.
+	// Fast path: most values, such as 0.5, need no big numbers.
 	whole, fraction, _ := strings.Cut(canonical, ".")
 	if digits, err := strconv.ParseInt(whole+fraction, 10, 32); err == nil && times <= math.MaxInt32 {
 		scaled := digits * times

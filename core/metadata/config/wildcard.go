@@ -6,20 +6,21 @@ import (
 	"odradek/core/kafka"
 )
 
-// WithMachineHost returns the settings with a source for the machine's own name or address. It is
-// called, on any thread, only for wildcard listeners in a cluster whose host no setting gives.
+// WithMachineHost returns a copy of the settings that calls host for the machine's name or address.
+// host may be called on any thread, and only for wildcard listeners in a cluster whose host is not
+// configured.
 func (s *Static) WithMachineHost(host func() string) *Static {
 	with := *s
 	with.machineHost = host
 	return &with
 }
 
-// ownHost is this node's host in controller.quorum.voters, or else the configured host, or else the
-// machine's. It is empty if none is known.
+// ownHost returns this node's host in controller.quorum.voters, or else the configured host, or
+// else the machine's. It returns "" if none is known.
 func (l Layers) ownHost(configured string) string {
 	id, _, _ := l.BrokerValue(NodeID)
 	for _, v := range l.Voters() {
-		if v.ID == kafka.BrokerID(number(id)) && !isEverywhere(v.Host) {
+		if v.ID == kafka.BrokerID(number(id)) && !isWildcard(v.Host) {
 			return v.Host
 		}
 	}
@@ -29,7 +30,7 @@ func (l Layers) ownHost(configured string) string {
 	return configured
 }
 
-// wildcardControllerHost is the advertised host of a controller listener that has none.
+// wildcardControllerHost returns the host to advertise for a wildcard controller listener.
 func (l Layers) wildcardControllerHost(clients []Listener) string {
 	configured := ""
 	if len(clients) > 0 {
@@ -38,9 +39,9 @@ func (l Layers) wildcardControllerHost(clients []Listener) string {
 	return cmp.Or(l.ownHost(configured), "localhost")
 }
 
-// WildcardHost is the host that a member of a cluster registers for a Listener without an
-// AdvertisedHost: that of its controller, or the machine's. It is empty if that is localhost. Then
-// all nodes share a machine, and the address by which a client came is right for each of them.
+// WildcardHost returns the host that a cluster member registers for a Listener without an
+// AdvertisedHost: its controller's host, or else the machine's. It returns "" for localhost. All
+// nodes then share a machine, so the address that a client connected to works for each of them.
 func (l Layers) WildcardHost(c *Cluster) string {
 	host := l.ownHost(c.Controllers.AdvertisedHost)
 	if host == "localhost" || host == "127.0.0.1" || host == "::1" {

@@ -5,8 +5,8 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// AccessControlEntryRecord allows or denies something to a principal. What its numbers mean is
-// in Kafka's ResourceType, PatternType, AclOperation and AclPermissionType. Source: KIP-801.
+// AccessControlEntryRecord creates an ACL. Its numeric fields use Kafka's ResourceType,
+// PatternType, AclOperation and AclPermissionType. Source: KIP-801.
 type AccessControlEntryRecord struct {
 	ID             UUID
 	ResourceType   int8
@@ -36,7 +36,7 @@ func (r *AccessControlEntryRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// RemoveAccessControlEntryRecord removes the entry of an id.
+// RemoveAccessControlEntryRecord removes the ACL with an ID.
 type RemoveAccessControlEntryRecord struct {
 	ID UUID
 }
@@ -52,7 +52,7 @@ func (r *RemoveAccessControlEntryRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// UserScramCredentialRecord is what a user's password is checked with. Source: KIP-900.
+// UserScramCredentialRecord stores a user's SCRAM credential. Source: KIP-900.
 type UserScramCredentialRecord struct {
 	Name string
 	// Mechanism is 1 for SCRAM-SHA-256, 2 for SCRAM-SHA-512.
@@ -97,8 +97,7 @@ func (r *RemoveUserScramCredentialRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// DelegationTokenRecord makes or renews a token with which others act for its owner. Source:
-// KIP-48, KIP-900.
+// DelegationTokenRecord creates or renews a delegation token. Source: KIP-48, KIP-900.
 type DelegationTokenRecord struct {
 	Owner               string
 	Requester           string
@@ -142,21 +141,21 @@ func (r *RemoveDelegationTokenRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// ClientQuotaRecord sets a bound on what some clients may take, or removes it. Source: KIP-546.
+// ClientQuotaRecord sets or removes a client quota. Source: KIP-546.
 type ClientQuotaRecord struct {
-	// Entity says which clients, as user and client-id.
+	// Entity selects the clients, for example by user and client-id.
 	Entity []QuotaEntity
-	// Name is that of the bound, as producer_byte_rate.
+	// Name is the quota key, such as producer_byte_rate.
 	Name string
-	// Value is a float64 in the bits of IEEE 754: nothing here computes with it.
+	// Value holds the IEEE 754 bits of a float64, so that no floating-point arithmetic is needed.
 	Value  int64
 	Remove bool
 }
 
-// QuotaEntity is a kind of client and a name.
+// QuotaEntity is an entity type and a name.
 type QuotaEntity struct {
 	Type string
-	// Name is nil for those who have no bound of their own.
+	// Name is nil for the default entity.
 	Name *string
 }
 

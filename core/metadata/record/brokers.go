@@ -5,7 +5,7 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// SecurityProtocol says how a listener speaks, as Kafka numbers it.
+// SecurityProtocol is a listener's security protocol, numbered as in Kafka.
 type SecurityProtocol int16
 
 // The security protocols.
@@ -16,9 +16,9 @@ const (
 	SASLSSL       SecurityProtocol = 3
 )
 
-// Endpoint is where a node can be reached: one of its listeners, as advertised.
+// Endpoint is one advertised listener of a node.
 type Endpoint struct {
-	// Name is the listener's.
+	// Name is the listener name.
 	Name     string
 	Host     string
 	Port     uint16
@@ -33,14 +33,14 @@ func (e *Endpoint) fields(c *schema.Coder) {
 	c.Tags()
 }
 
-// endpointBytesMin is an endpoint with an empty name and host.
+// endpointBytesMin is the encoded size of an endpoint with an empty name and host.
 const endpointBytesMin = 1 + 1 + 2 + 2 + 1
 
 func endpoints(c *schema.Coder, values *[]Endpoint) {
 	schema.Array(c, values, endpointBytesMin, func(c *schema.Coder, e *Endpoint) { e.fields(c) })
 }
 
-// Feature is a range of levels that a node can work with.
+// Feature is the range of a feature's levels that a node supports.
 type Feature struct {
 	Name string
 	Min  int16
@@ -54,34 +54,32 @@ func (f *Feature) fields(c *schema.Coder) {
 	c.Tags()
 }
 
-// featureBytesMin is a feature with an empty name.
+// featureBytesMin is the encoded size of a feature with an empty name.
 const featureBytesMin = 1 + 2 + 2 + 1
 
 func features(c *schema.Coder, values *[]Feature) {
 	schema.Array(c, values, featureBytesMin, func(c *schema.Coder, f *Feature) { f.fields(c) })
 }
 
-// RegisterBrokerRecord makes a broker known, under an epoch that is the offset
-// of this record. A later one for the same id replaces it. Source: KIP-631.
+// RegisterBrokerRecord registers a broker, and replaces any earlier registration of its ID. The
+// broker epoch is the record's offset. Source: KIP-631.
 type RegisterBrokerRecord struct {
 	BrokerID kafka.BrokerID
-	// IsMigratingZkBroker is of the past (version 2); it is kept so that old
-	// logs can be read.
+	// IsMigratingZkBroker is obsolete, and kept so that old logs can be read (version 2).
 	IsMigratingZkBroker bool
-	// IncarnationID is new with each start of the broker.
+	// IncarnationID changes each time the broker starts.
 	IncarnationID UUID
 	BrokerEpoch   kafka.BrokerEpoch
 	Endpoints     []Endpoint
 	Features      []Feature
 	// Rack is nil when the broker has none.
 	Rack *string
-	// Fenced: the broker may not lead or be in sync yet.
+	// Fenced is set while the broker may not lead or join an ISR.
 	Fenced               bool
 	InControlledShutdown bool
 	// LogDirs are the ids of the broker's log directories (version 3).
 	LogDirs []UUID
-	// CordonedLogDirs take no new partitions (version 4, KIP-1066). Nil: the
-	// broker said nothing of it.
+	// CordonedLogDirs accept no new partitions (version 4, KIP-1066). Nil means not reported.
 	CordonedLogDirs []UUID
 }
 
@@ -116,7 +114,7 @@ func (r *RegisterBrokerRecord) fields(c *schema.Coder, version int16) {
 	c.Tags(optional...)
 }
 
-// UnregisterBrokerRecord forgets a broker.
+// UnregisterBrokerRecord removes a broker's registration.
 type UnregisterBrokerRecord struct {
 	BrokerID    kafka.BrokerID
 	BrokerEpoch kafka.BrokerEpoch
@@ -132,8 +130,8 @@ func (r *UnregisterBrokerRecord) fields(c *schema.Coder, _ int16) {
 	brokerAndEpoch(c, &r.BrokerID, &r.BrokerEpoch)
 }
 
-// FenceBrokerRecord is the old form of a BrokerRegistrationChangeRecord that
-// fences; it is read, never written.
+// FenceBrokerRecord is the legacy record that fences a broker. It is read but never written; see
+// BrokerRegistrationChangeRecord.
 type FenceBrokerRecord struct {
 	BrokerID    kafka.BrokerID
 	BrokerEpoch kafka.BrokerEpoch
@@ -149,8 +147,8 @@ func (r *FenceBrokerRecord) fields(c *schema.Coder, _ int16) {
 	brokerAndEpoch(c, &r.BrokerID, &r.BrokerEpoch)
 }
 
-// UnfenceBrokerRecord is the old form of a BrokerRegistrationChangeRecord that
-// lifts a fence; it is read, never written.
+// UnfenceBrokerRecord is the legacy record that unfences a broker. It is read but never written;
+// see BrokerRegistrationChangeRecord.
 type UnfenceBrokerRecord struct {
 	BrokerID    kafka.BrokerID
 	BrokerEpoch kafka.BrokerEpoch
@@ -172,10 +170,10 @@ func brokerAndEpoch(c *schema.Coder, id *kafka.BrokerID, epoch *kafka.BrokerEpoc
 	c.Tags()
 }
 
-// Change is how a BrokerRegistrationChangeRecord alters a yes or no.
+// Change is an update to a boolean in a BrokerRegistrationChangeRecord.
 type Change int8
 
-// The changes. In a record, Kafka writes them as these numbers.
+// The changes, numbered as in Kafka's records.
 const (
 	Clear     Change = -1
 	Unchanged Change = 0
@@ -187,8 +185,7 @@ type BrokerRegistrationChangeRecord struct {
 	BrokerID    kafka.BrokerID
 	BrokerEpoch kafka.BrokerEpoch
 	Fenced      Change
-	// InControlledShutdown can only be Set, until the next registration
-	// (version 1).
+	// InControlledShutdown can be set, but only a new registration clears it (version 1).
 	InControlledShutdown Change
 	// LogDirs replaces the log directories when it is not empty (version 2).
 	LogDirs []UUID
@@ -199,7 +196,7 @@ type BrokerRegistrationChangeRecord struct {
 // Key is KeyBrokerRegistrationChange.
 func (r *BrokerRegistrationChangeRecord) Key() Key { return KeyBrokerRegistrationChange }
 
-// Version is the oldest one that has all of the fields that change something.
+// Version returns the lowest version that has all the changed fields.
 func (r *BrokerRegistrationChangeRecord) Version() int16 {
 	switch {
 	case r.CordonedLogDirs != nil:
@@ -232,11 +229,11 @@ func (r *BrokerRegistrationChangeRecord) fields(c *schema.Coder, version int16) 
 	c.Tags(optional...)
 }
 
-// RegisterControllerRecord makes a controller known. Source: KIP-919.
+// RegisterControllerRecord registers a controller. Source: KIP-919.
 type RegisterControllerRecord struct {
 	ControllerID  kafka.BrokerID
 	IncarnationID UUID
-	// ZkMigrationReady is of the past.
+	// ZkMigrationReady is obsolete.
 	ZkMigrationReady bool
 	Endpoints        []Endpoint
 	Features         []Feature

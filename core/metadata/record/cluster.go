@@ -24,7 +24,7 @@ func (r *FeatureLevelRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// ResourceType is what a configuration belongs to, as Kafka numbers it.
+// ResourceType is the type of a configuration resource, numbered as in Kafka.
 type ResourceType int8
 
 // The resources that can have a configuration.
@@ -39,8 +39,7 @@ const (
 // ConfigRecord sets one key of a resource's configuration, or removes it.
 type ConfigRecord struct {
 	ResourceType ResourceType
-	// ResourceName is the topic's name or the broker's id as digits; empty is
-	// the default of all brokers.
+	// ResourceName is the topic name or the decimal broker ID. For brokers, "" is the cluster default.
 	ResourceName string
 	Name         string
 	// Value is nil to remove the key.
@@ -61,12 +60,12 @@ func (r *ConfigRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// ProducerIDsRecord gives a broker the block of producer ids that ends before
+// ProducerIDsRecord allocates to a broker the block of producer IDs that ends before
 // NextProducerID. Source: KIP-730.
 type ProducerIDsRecord struct {
 	BrokerID    kafka.BrokerID
 	BrokerEpoch kafka.BrokerEpoch
-	// NextProducerID is the first id that nobody has yet.
+	// NextProducerID is the first unallocated ID.
 	NextProducerID kafka.ProducerID
 }
 
@@ -83,8 +82,7 @@ func (r *ProducerIDsRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// NoOpRecord changes nothing; a quiet controller proves with it that it lives.
-// Source: KIP-835.
+// NoOpRecord changes nothing. An idle controller appends it to show liveness. Source: KIP-835.
 type NoOpRecord struct{}
 
 // Key is KeyNoOp.
@@ -95,8 +93,8 @@ func (r *NoOpRecord) Version() int16 { return 0 }
 
 func (r *NoOpRecord) fields(c *schema.Coder, _ int16) { c.Tags() }
 
-// ZkMigrationStateRecord is of the past: clusters that were made before Kafka
-// 4.0 have one at the head of their logs. It is read, never written.
+// ZkMigrationStateRecord is obsolete. Clusters created before Kafka 4.0 have one at the start of
+// their logs. It is read but never written.
 type ZkMigrationStateRecord struct {
 	State int8
 }
@@ -112,10 +110,10 @@ func (r *ZkMigrationStateRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// BeginTransactionRecord begins a run of records that take effect together,
-// at the EndTransactionRecord, or not at all. Source: KIP-868.
+// BeginTransactionRecord starts a sequence of records that take effect atomically at the
+// EndTransactionRecord. Source: KIP-868.
 type BeginTransactionRecord struct {
-	// Name is for people. Nil: none.
+	// Name is an optional description.
 	Name *string
 }
 
@@ -129,7 +127,7 @@ func (r *BeginTransactionRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags(schema.Tag(0, r.Name != nil, &r.Name, (*schema.Coder).NullableText))
 }
 
-// EndTransactionRecord makes a transaction's records take effect.
+// EndTransactionRecord commits a transaction.
 type EndTransactionRecord struct{}
 
 // Key is KeyEndTransaction.
@@ -140,9 +138,9 @@ func (r *EndTransactionRecord) Version() int16 { return 0 }
 
 func (r *EndTransactionRecord) fields(c *schema.Coder, _ int16) { c.Tags() }
 
-// AbortTransactionRecord takes a transaction's records back.
+// AbortTransactionRecord discards a transaction's records.
 type AbortTransactionRecord struct {
-	// Reason is for people. Nil: none.
+	// Reason is an optional description.
 	Reason *string
 }
 

@@ -8,9 +8,8 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// Control records stand in control batches and speak of the log itself, not of
-// the cluster. Their key is two numbers, their value a message that begins with
-// its own version and is not framed:
+// Control records are stored in control batches and describe the log rather than the cluster. The
+// key is two integers. The value is an unframed message that starts with its version:
 //
 //	key    +-------------+----------+
 //	       | version = 0 | type     |   16 bits each
@@ -21,8 +20,8 @@ import (
 //
 // Source: KIP-595, KIP-630, KIP-853.
 
-// ControlType says which kind of control record it is. Types 0 and 1 end
-// transactions of producers and never stand in the metadata log.
+// ControlType is the type of a control record. Types 0 and 1 are transaction markers, which never
+// appear in the metadata log.
 type ControlType int16
 
 // The control records of the metadata log.
@@ -37,9 +36,9 @@ const (
 // Control is the value of a control record: a pointer to one of the structs
 // below.
 type Control interface {
-	// Type says which kind of control record it is.
+	// Type returns the record's type.
 	Type() ControlType
-	// Version is the version that is written.
+	// Version returns the version to write.
 	Version() int16
 	fields(c *schema.Coder, version int16)
 }
@@ -106,7 +105,7 @@ func newControl(kind ControlType) (control Control, maxVersion int16) {
 // LeaderChange is the first record of each leader of the quorum.
 type LeaderChange struct {
 	LeaderID kafka.BrokerID
-	// Voters are all of the quorum, GrantingVoters those who elected the leader.
+	// Voters is the whole voter set, and GrantingVoters the voters that elected the leader.
 	Voters         []Voter
 	GrantingVoters []Voter
 }
@@ -114,15 +113,15 @@ type LeaderChange struct {
 // Voter is a member of the quorum.
 type Voter struct {
 	ID kafka.BrokerID
-	// DirectoryID is the id of the voter's metadata directory: zero when the
-	// quorum is a static one (LeaderChange version 1, KIP-853).
+	// DirectoryID is the ID of the voter's metadata directory, or zero in a static quorum
+	// (LeaderChange version 1, KIP-853).
 	DirectoryID UUID
 }
 
 // Type is ControlLeaderChange.
 func (r *LeaderChange) Type() ControlType { return ControlLeaderChange }
 
-// Version is 1 when a voter has a directory id, else 0, as kraft.version says.
+// Version is 1 if a voter has a directory ID, as with kraft.version 1, and otherwise 0.
 func (r *LeaderChange) Version() int16 {
 	for _, voter := range r.Voters {
 		if voter.DirectoryID != (UUID{}) {
@@ -148,8 +147,7 @@ func (r *LeaderChange) fields(c *schema.Coder, version int16) {
 
 // SnapshotHeader is the first record of a snapshot.
 type SnapshotHeader struct {
-	// LastContainedLogTimestamp is the append time of the last record that the
-	// snapshot stands for.
+	// LastContainedLogTimestamp is the append time of the last log record in the snapshot.
 	LastContainedLogTimestamp kafka.Timestamp
 }
 
@@ -164,8 +162,7 @@ func (r *SnapshotHeader) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// SnapshotFooter is the last record of a snapshot: without it, the snapshot is
-// not whole.
+// SnapshotFooter is the last record of a snapshot. A snapshot without it is incomplete.
 type SnapshotFooter struct{}
 
 // Type is ControlSnapshotFooter.
@@ -197,12 +194,12 @@ type Voters struct {
 	Voters []VoterNode
 }
 
-// VoterNode is a member of a dynamic quorum and where it can be reached.
+// VoterNode is a member of a dynamic quorum, with its endpoints.
 type VoterNode struct {
 	Voter
-	// Endpoints are by listener; their Protocol is not written.
+	// Endpoints has one entry per listener. Their Protocol is not encoded.
 	Endpoints []Endpoint
-	// KRaftMin and KRaftMax are the levels of kraft.version it can work with.
+	// KRaftMin and KRaftMax are the supported range of kraft.version.
 	KRaftMin int16
 	KRaftMax int16
 }

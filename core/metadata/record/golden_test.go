@@ -10,8 +10,8 @@ import (
 	"odradek/internal/base/script"
 )
 
-// TestKafkasBytes reads records that Apache Kafka 4.3 wrote, prints what they
-// say beside their bytes, and writes the same bytes again.
+// TestKafkasBytes decodes records that Apache Kafka 4.3 wrote, compares their contents with the
+// golden file, and checks that they encode to the same bytes.
 func TestKafkasBytes(t *testing.T) {
 	format := script.Format{Indent: "  "}
 	script.Run(t, "testdata/kafka-4.3.txt", format, func(t *testing.T, commands script.Commands) {
@@ -37,8 +37,8 @@ func unhex(t *testing.T, text string) []byte {
 	return raw
 }
 
-// reencode proves that the bytes survive, and returns what they say. Kafka may
-// have chosen a newer version than we would, which the third byte tells.
+// reencode checks that a record round-trips, and returns its contents as text. It uses the version
+// in the third byte, because Kafka may have chosen a newer one than Odradek would.
 func reencode(t *testing.T, text string) string {
 	t.Helper()
 	raw := unhex(t, text)
@@ -50,7 +50,7 @@ func reencode(t *testing.T, text string) string {
 	if hex.EncodeToString(again) != text {
 		t.Errorf("%s\n read %s\nwrote %x", entry.Key(), text, again)
 	}
-	return fmt.Sprintf("%s v%d %s", entry.Key(), raw[2], say(t, entry))
+	return fmt.Sprintf("%s v%d %s", entry.Key(), raw[2], toJSON(t, entry))
 }
 
 func reencodeControl(t *testing.T, key, value string) string {
@@ -65,10 +65,10 @@ func reencodeControl(t *testing.T, key, value string) string {
 	if got := hex.EncodeToString(record.AppendControl(nil, control)); got != value {
 		t.Errorf("value %s, wrote %s", value, got)
 	}
-	return fmt.Sprintf("control %d v%d %s", control.Type(), control.Version(), say(t, control))
+	return fmt.Sprintf("control %d v%d %s", control.Type(), control.Version(), toJSON(t, control))
 }
 
-func say(t *testing.T, value any) string {
+func toJSON(t *testing.T, value any) string {
 	t.Helper()
 	text, err := json.Marshal(value)
 	if err != nil {

@@ -2,10 +2,9 @@ package record
 
 import "odradek/core/assert"
 
-// VersionAt is the version in which a record is written in a cluster whose metadata.version is
-// finalized at a level: an older Kafka knows no newer one, and a newer Kafka refuses metadata that
-// it could not write in an older version. What that lacks is left out. Source: Kafka's
-// MetadataVersion.
+// VersionAt returns the version in which to write a record at a metadata.version level. An older
+// Kafka cannot read a newer version, and a newer Kafka rejects metadata that it could not write at
+// that level. Fields that the version lacks are omitted. Source: Kafka's MetadataVersion.
 func VersionAt(entry Record, level int16) int16 {
 	version := entry.Version()
 	for _, limit := range levels {
@@ -16,7 +15,7 @@ func VersionAt(entry Record, level int16) int16 {
 	return version
 }
 
-// At returns the record as it is read again when it was written at a level of metadata.version.
+// At returns the record as it would be read back after being written at a metadata.version level.
 func At(entry Record, level int16) Record {
 	if version := VersionAt(entry, level); version < entry.Version() {
 		read, err := Parse(AppendVersion(nil, entry, version))
@@ -26,8 +25,7 @@ func At(entry Record, level int16) Record {
 	return entry
 }
 
-// levels say since which level of metadata.version a kind has a version; of a kind, the newest
-// comes first.
+// levels lists the metadata.version that introduced each record version, newest first for each key.
 //
 //tidy:allow package-variable a read-only table
 var levels = [...]struct {

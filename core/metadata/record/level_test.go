@@ -30,8 +30,8 @@ func TestVersionsFollowTheMetadataVersion(t *testing.T) {
 	}
 }
 
-// What is applied before it is written is what is read afterwards.
-func TestARecordOfALevelIsWhatIsReadAgain(t *testing.T) {
+// A record that is applied before it is written equals the record that is read back.
+func TestAtMatchesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entry, level := drawRecord(t), rapid.Int16Range(7, 30).Draw(t, "level")
 		read, err := record.Parse(record.AppendVersion(nil, entry, record.VersionAt(entry, level)))

@@ -16,7 +16,7 @@ import (
 
 var segment = flag.String("segment", "", "write our records into this file, for Kafka's dump tool")
 
-// ours is one record of each kind, with every field set.
+// ours returns one record of each kind, with every field set.
 func ours() []record.Record {
 	id := kafka.TopicID{1, 2, 3, 4, 5, 6, 0x47, 8, 0x89, 10, 11, 12, 13, 14, 15, 16}
 	dir, rack, name, value := record.UUID{15: 7}, "r1", "a name", "1000"
@@ -78,10 +78,10 @@ func ours() []record.Record {
 	}
 }
 
-// TestKafkaReadsOurs holds our bytes to those that Kafka's dump tool was given;
-// below each stands what it made of them. To do it again: -segment a file called
-// 00000000000000000000.log, dump that with --cluster-metadata-decoder, and put
-// the payloads under the bytes.
+// TestKafkaReadsOurs compares our encoding with testdata/ours.txt, where each record is followed by
+// the output of Kafka's dump tool. To regenerate it, pass -segment a file named
+// 00000000000000000000.log, dump that with --cluster-metadata-decoder, and put each payload under
+// its bytes.
 func TestKafkaReadsOurs(t *testing.T) {
 	b := batch.NewBuilder()
 	var lines []string

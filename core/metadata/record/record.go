@@ -9,10 +9,10 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// Key is a record's api key: which kind of record it is.
+// Key is a record's API key, which identifies its type.
 type Key int16
 
-// The keys of the records that this package knows, as Kafka numbers them.
+// The keys of the supported records, numbered as in Kafka.
 const (
 	KeyRegisterBroker            Key = 0
 	KeyUnregisterBroker          Key = 1
@@ -45,36 +45,33 @@ const (
 // Record is one record of the metadata log: a pointer to one of the structs of
 // this package.
 type Record interface {
-	// Key says which kind of record it is.
+	// Key returns the record's type.
 	Key() Key
-	// Version is the version that is written: the one a Kafka 4.3 controller
-	// chooses for these contents.
+	// Version returns the version that a Kafka 4.3 controller would write for these contents.
 	Version() int16
-	// fields reads or writes the record's fields in their order.
+	// fields encodes or decodes the record's fields in order.
 	fields(c *schema.Coder, version int16)
 }
 
-// Errors of Parse. They are wrapped with the place and the kind of record.
+// The errors of Parse, which wraps them with details of the record.
 var (
-	// ErrMalformed: the bytes are not a record.
+	// ErrMalformed means that the bytes are not a valid record.
 	ErrMalformed = errors.New("malformed metadata record")
-	// ErrUnknownRecord: a whole record of a kind or version this package does
-	// not know. Whoever meets one must stop: skipping it would be to disagree
-	// with the rest of the cluster.
+	// ErrUnknownRecord means that a record has an unsupported type or version. The reader must stop:
+	// skipping the record would make its metadata diverge from the rest of the cluster.
 	ErrUnknownRecord = errors.New("unknown metadata record type or version")
 )
 
 // frameVersion is the version of the frame around every record.
 const frameVersion = 1
 
-// Append appends the record's value, as it stands in a batch, to dst.
+// Append appends the encoded record value to dst.
 func Append(dst []byte, record Record) []byte {
 	return AppendVersion(dst, record, record.Version())
 }
 
-// AppendVersion appends the record in a given version: for tests, and for a
-// metadata.version that is older than this program. Fields which the version
-// lacks are left out.
+// AppendVersion is like Append, for a given version. It omits the fields that the version lacks. It
+// is used for an older metadata.version, and in tests.
 func AppendVersion(dst []byte, record Record, version int16) []byte {
 	assert.That(version >= 0 && version <= maxVersion(record.Key()),
 		"the record version is supported")
@@ -113,7 +110,7 @@ func Parse(value []byte) (Record, error) {
 	return record, nil
 }
 
-// newRecord returns an empty record of the kind, nil when there is none.
+// newRecord returns an empty record for a key, or nil if the key is unknown.
 func newRecord(key uint64) Record {
 	if key > uint64(KeyClearELR) {
 		return nil
@@ -126,7 +123,7 @@ func newRecord(key uint64) Record {
 	return nil
 }
 
-// maxVersion is the newest version of a kind's schema.
+// maxVersion returns the latest schema version for a key.
 func maxVersion(key Key) int16 {
 	for _, kind := range kinds {
 		if kind.key == key {
@@ -136,7 +133,7 @@ func maxVersion(key Key) int16 {
 	return -1
 }
 
-// String is Kafka's name of the kind, as its dump tool prints it.
+// String returns the record type's name, as Kafka's dump tool prints it.
 func (k Key) String() string {
 	for _, kind := range kinds {
 		if kind.key == k {

@@ -19,7 +19,7 @@ func brokers() *rapid.Generator[[]kafka.BrokerID] {
 	}), 0, 4)
 }
 
-// optional is a list of brokers, or nil for unchanged.
+// optional generates a list of brokers, or nil for unchanged.
 func optional() *rapid.Generator[[]kafka.BrokerID] {
 	return rapid.Custom(func(t *rapid.T) []kafka.BrokerID {
 		if rapid.Bool().Draw(t, "nil") {
@@ -51,7 +51,7 @@ func topicID(t *rapid.T) kafka.TopicID {
 	return id
 }
 
-// drawRecord draws any record with anything in it.
+// drawRecord generates a record of any type with arbitrary contents.
 func drawRecord(t *rapid.T) record.Record {
 	epoch := kafka.BrokerEpoch(rapid.Int64().Draw(t, "epoch"))
 	id := kafka.BrokerID(rapid.Int32().Draw(t, "broker"))
@@ -105,7 +105,7 @@ func drawRecord(t *rapid.T) record.Record {
 		&record.EndTransactionRecord{}}).Draw(t, "record")
 }
 
-// drawAccess draws a record about who may do what, and how much of it.
+// drawAccess generates an ACL, credential, token or quota record.
 func drawAccess(t *rapid.T) record.Record {
 	number, name := rapid.Int8().Draw(t, "number"), text().Draw(t, "name")
 	time := kafka.Timestamp(rapid.Int64().Draw(t, "time"))
@@ -162,15 +162,14 @@ func drawBroker(t *rapid.T, id kafka.BrokerID, epoch kafka.BrokerEpoch) record.R
 		CordonedLogDirs: uuids().Draw(t, "cordoned")}
 }
 
-// sameBytes compares records by what they write: an empty list that may not be
-// null is the same as none.
+// sameBytes compares records by their encoding, in which a non-nullable empty list equals nil.
 func sameBytes(t *rapid.T, a, b record.Record) {
 	if diff := cmp.Diff(record.Append(nil, a), record.Append(nil, b)); diff != "" {
 		t.Fatalf("%#v\n%#v\n%s", a, b, diff)
 	}
 }
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entry := drawRecord(t)
 		written := record.Append([]byte("before"), entry)
@@ -185,9 +184,8 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	})
 }
 
-// TestDamagedBytesAreRefusedOrRead cuts and changes records: whatever comes of
-// it is a record or an error, never a panic, and never much memory.
-func TestDamagedBytesAreRefusedOrRead(t *testing.T) {
+// Parsing a truncated or corrupt record returns a record or an error, and never panics.
+func TestCorruptBytesAreRejectedOrParsed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		written := record.Append(nil, drawRecord(t))
 		cut := written[:rapid.IntRange(0, len(written)-1).Draw(t, "cut")]
@@ -240,7 +238,7 @@ func TestBadRecords(t *testing.T) {
 		"trailing bytes":       {[]byte{1, 20, 0, 0, 0}, malformed},
 		"a null name":          {append([]byte{1, 2, 0, 0}, zeros...), malformed},
 		"4 G of replicas":      {huge, malformed},
-		"tags that go back":    {[]byte{1, 20, 0, 2, 5, 0, 4, 0}, malformed},
+		"tags out of order":    {[]byte{1, 20, 0, 2, 5, 0, 4, 0}, malformed},
 		"4 G of tags":          {[]byte{1, 20, 0, 0xff, 0xff, 0xff, 0xff, 0x0f}, malformed},
 	} {
 		if _, err := record.Parse(c.value); !errors.Is(err, c.want) {

@@ -5,7 +5,7 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// TopicRecord makes a topic, without partitions.
+// TopicRecord creates a topic without partitions.
 type TopicRecord struct {
 	Name    string
 	TopicID kafka.TopicID
@@ -39,21 +39,20 @@ func (r *RemoveTopicRecord) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// LeaderRecoveryState says whether a partition's leader was elected cleanly.
-// Source: KIP-704.
+// LeaderRecoveryState records whether a partition's leader was elected cleanly. Source: KIP-704.
 type LeaderRecoveryState int8
 
-// The states of recovery.
+// The recovery states.
 const (
-	// Recovered: the leader has everything that was ever committed.
+	// Recovered means that the leader was elected cleanly, or has finished recovering.
 	Recovered LeaderRecoveryState = 0
-	// Recovering: an unclean leader that still repairs its state.
+	// Recovering means that the leader is still recovering from an unclean election.
 	Recovering LeaderRecoveryState = 1
 	// RecoveryUnchanged is the default of a PartitionChangeRecord.
 	RecoveryUnchanged LeaderRecoveryState = -1
 )
 
-// PartitionRecord makes a partition, or replaces all that is known of it.
+// PartitionRecord creates a partition, or replaces its whole state.
 type PartitionRecord struct {
 	PartitionID      kafka.Partition
 	TopicID          kafka.TopicID
@@ -66,11 +65,10 @@ type PartitionRecord struct {
 	RecoveryState  LeaderRecoveryState
 	LeaderEpoch    kafka.LeaderEpoch
 	PartitionEpoch kafka.PartitionEpoch
-	// Directories holds for each replica the log directory it lives in
-	// (version 1, KIP-858).
+	// Directories holds each replica's log directory (version 1, KIP-858).
 	Directories []UUID
-	// ELR are the eligible leader replicas and LastKnownELR who was last in
-	// sync (version 2, KIP-966). Nil: none.
+	// ELR and LastKnownELR are the eligible leader replicas and the last known ones (version 2,
+	// KIP-966). Nil means none.
 	ELR          []kafka.BrokerID
 	LastKnownELR []kafka.BrokerID
 }
@@ -78,8 +76,8 @@ type PartitionRecord struct {
 // Key is KeyPartition.
 func (r *PartitionRecord) Key() Key { return KeyPartition }
 
-// Version is 2 with eligible leader replicas and 1 without: they are a feature
-// of their own, which a cluster may not have finalized.
+// Version is 2 if the record has an ELR, and otherwise 1, because a cluster may not have enabled
+// the ELR feature.
 func (r *PartitionRecord) Version() int16 {
 	if r.ELR != nil || r.LastKnownELR != nil {
 		return 2
@@ -111,7 +109,7 @@ func (r *PartitionRecord) fields(c *schema.Coder, version int16) {
 	c.Tags(optional...)
 }
 
-// brokers is an array of broker ids that is not null.
+// brokers encodes or decodes a non-nullable array of broker IDs.
 func brokers(c *schema.Coder, ids *[]kafka.BrokerID) {
 	schema.Array(c, ids, 4, schema.Int32)
 }
@@ -123,9 +121,9 @@ func brokersOrNull(c *schema.Coder, ids *[]kafka.BrokerID) {
 // LeaderUnchanged is the default leader of a PartitionChangeRecord.
 const LeaderUnchanged kafka.BrokerID = -2
 
-// PartitionChangeRecord changes a partition. What is nil stays as it was. The
-// partition epoch rises by one; the leader epoch does when a leader is given.
-// Make one with NewPartitionChange: the zero value would elect broker 0.
+// PartitionChangeRecord changes a partition. Nil fields are unchanged. It increments the partition
+// epoch, and also the leader epoch if it names a leader. Create one with NewPartitionChange,
+// because the zero value would elect broker 0.
 type PartitionChangeRecord struct {
 	PartitionID kafka.Partition
 	TopicID     kafka.TopicID
@@ -188,8 +186,8 @@ func (r *PartitionChangeRecord) fields(c *schema.Coder, version int16) {
 	c.Tags(optional...)
 }
 
-// ClearELRRecord forgets the eligible leader replicas of one topic, or of all
-// when the name is empty. Source: KIP-966.
+// ClearELRRecord clears the ELR of one topic, or of all topics if the name is empty. Source:
+// KIP-966.
 type ClearELRRecord struct {
 	TopicName string
 }

@@ -1,7 +1,7 @@
 package schema
 
-// Array is an array that is not null, whose elements take at least elementMin bytes each: what
-// a length that was made up is measured by. An empty one is read as nil.
+// Array reads or writes a non-null array. elementMin is the minimum encoded size of an element,
+// used to reject impossible lengths. An empty array is read as nil.
 func Array[T any](c *Coder, values *[]T, elementMin int, element func(*Coder, *T)) {
 	if c.writing {
 		putArray(c, *values, element)
@@ -16,7 +16,7 @@ func Array[T any](c *Coder, values *[]T, elementMin int, element func(*Coder, *T
 	}
 }
 
-// NullableArray is an Array, or null, which is nil. An empty one is never nil.
+// NullableArray is like Array, but nil means null, and an empty array is read as non-nil.
 func NullableArray[T any](c *Coder, values *[]T, elementMin int, element func(*Coder, *T)) {
 	if c.writing {
 		if *values == nil {
@@ -48,5 +48,5 @@ func putArray[T any](c *Coder, values []T, element func(*Coder, *T)) {
 	}
 }
 
-// Texts is an Array of Text.
+// Texts reads or writes a non-null array of strings.
 func (c *Coder) Texts(values *[]string) { Array(c, values, 1, (*Coder).Text) }

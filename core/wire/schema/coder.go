@@ -9,7 +9,7 @@ import (
 	"odradek/core/wire"
 )
 
-// Why bytes are not a record.
+// Decoding errors.
 var (
 	errShort  = errors.New("truncated field")
 	errVarint = errors.New("varint too long")
@@ -18,13 +18,12 @@ var (
 	errBool   = errors.New("a boolean is neither 0 nor 1")
 )
 
-// Coder walks through fields, reading them from bytes or appending them to bytes. Its methods
-// take the place where the value lives. After the first error of a read the others do nothing,
-// so that a function which walks through fields needs no branches.
+// Coder reads or writes a sequence of fields. Its methods take a pointer to each value. A read
+// error is sticky, so the caller can process all fields and check Err once at the end.
 type Coder struct {
-	// Compact chooses the encoding of lengths, and whether structures end with tagged fields.
+	// Compact selects compact lengths and tagged fields (KIP-482).
 	Compact bool
-	// bytes is what is still to be read, or all that was written.
+	// bytes holds the unread input or the output so far.
 	bytes   []byte
 	writing bool
 	err     error
@@ -36,13 +35,13 @@ func Reader(bytes []byte) Coder { return Coder{bytes: bytes} }
 // Writer returns a Coder that appends fields to dst.
 func Writer(dst []byte) Coder { return Coder{bytes: dst, writing: true} }
 
-// Writing reports whether fields are written: a reader may have to set defaults first.
+// Writing reports whether c is a writer. When reading, a record may need to set defaults first.
 func (c *Coder) Writing() bool { return c.writing }
 
-// Bytes is what is still to be read, or dst with all that was appended.
+// Bytes returns a reader's unread input, or a writer's dst with the output appended.
 func (c *Coder) Bytes() []byte { return c.bytes }
 
-// Err is the first error of a read.
+// Err returns the first read error.
 func (c *Coder) Err() error { return c.err }
 
 func (c *Coder) fail(err error) {
@@ -52,7 +51,7 @@ func (c *Coder) fail(err error) {
 	c.bytes = nil
 }
 
-// take cuts n bytes off what is to be read.
+// take consumes n bytes of input.
 func (c *Coder) take(n int) []byte {
 	if c.err != nil || n < 0 || len(c.bytes) < n {
 		c.fail(errShort)
@@ -83,7 +82,7 @@ func (c *Coder) Uvarint() uint64 {
 
 func (c *Coder) putUvarint(value int) { c.bytes = binary.AppendUvarint(c.bytes, uint64(value)) }
 
-// Bool is a byte, 0 or 1.
+// Bool reads or writes a boolean as one byte, 0 or 1.
 func (c *Coder) Bool(value *bool) {
 	var raw int8
 	if *value {
@@ -96,7 +95,7 @@ func (c *Coder) Bool(value *bool) {
 	*value = raw == 1
 }
 
-// Int8 is an integer of 8 bits.
+// Int8 reads or writes an 8-bit integer.
 func Int8[T ~int8](c *Coder, value *T) {
 	if c.writing {
 		c.bytes = append(c.bytes, byte(*value))
@@ -105,7 +104,7 @@ func Int8[T ~int8](c *Coder, value *T) {
 	}
 }
 
-// Int16 is an integer of 16 bits.
+// Int16 reads or writes a 16-bit integer.
 func Int16[T ~int16 | ~uint16](c *Coder, value *T) {
 	if c.writing {
 		c.bytes = binary.BigEndian.AppendUint16(c.bytes, uint16(*value))
@@ -114,7 +113,7 @@ func Int16[T ~int16 | ~uint16](c *Coder, value *T) {
 	}
 }
 
-// Int32 is an integer of 32 bits.
+// Int32 reads or writes a 32-bit integer.
 func Int32[T ~int32](c *Coder, value *T) {
 	if c.writing {
 		c.bytes = binary.BigEndian.AppendUint32(c.bytes, uint32(*value))
@@ -123,7 +122,7 @@ func Int32[T ~int32](c *Coder, value *T) {
 	}
 }
 
-// Int64 is an integer of 64 bits.
+// Int64 reads or writes a 64-bit integer.
 func Int64[T ~int64](c *Coder, value *T) {
 	if c.writing {
 		c.bytes = binary.BigEndian.AppendUint64(c.bytes, uint64(*value))
@@ -132,7 +131,7 @@ func Int64[T ~int64](c *Coder, value *T) {
 	}
 }
 
-// UUID is 16 bytes as they are.
+// UUID reads or writes 16 raw bytes.
 func UUID[T ~[16]byte](c *Coder, value *T) {
 	if c.writing {
 		raw := [16]byte(*value)
@@ -142,10 +141,10 @@ func UUID[T ~[16]byte](c *Coder, value *T) {
 	}
 }
 
-// null is the length of what is null.
+// null is the length that denotes a null value.
 const null = -1
 
-// textLength reads the length of a string; null is null.
+// textLength reads the length of a string, which may be null.
 func (c *Coder) textLength() int {
 	if c.Compact {
 		return int(c.Uvarint()) - 1
@@ -165,7 +164,7 @@ func (c *Coder) putTextLength(length int) {
 	Int16(c, &raw)
 }
 
-// length reads the length of bytes or of an array; null is null.
+// length reads the length of a byte string or an array, which may be null.
 func (c *Coder) length() int {
 	if c.Compact {
 		return int(c.Uvarint()) - 1
@@ -184,8 +183,8 @@ func (c *Coder) putLength(length int) {
 	Int32(c, &raw)
 }
 
-// Text is a string that is not null, of at most wire.TextBytesMax bytes: whoever makes a record
-// of what a client sent checks first.
+// Text reads or writes a non-null string of at most wire.TextBytesMax bytes. Writing a longer one
+// fails an assertion, so callers must check client input first.
 func (c *Coder) Text(value *string) {
 	pointer := value
 	c.NullableText(&pointer)
@@ -196,8 +195,8 @@ func (c *Coder) Text(value *string) {
 	*value = *pointer
 }
 
-// NullableText is a Text or null. One that is not UTF-8 is read as package wire reads it in a
-// request, and as Kafka does, so that whoever wrote it finds it again.
+// NullableText is like Text, but nil means null. As in Kafka, invalid UTF-8 is decoded the same way
+// as in a request (wire.DecodeText), so a stored name still matches the client's.
 func (c *Coder) NullableText(value **string) {
 	if c.writing {
 		if *value == nil {
@@ -221,7 +220,7 @@ func (c *Coder) NullableText(value **string) {
 	*value = &text
 }
 
-// Blob is bytes that are not null.
+// Blob reads or writes a non-null byte string.
 func (c *Coder) Blob(value *[]byte) {
 	if c.writing {
 		c.putLength(len(*value))

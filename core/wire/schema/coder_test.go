@@ -72,8 +72,8 @@ func read(bytes []byte, compact bool) (*message, error) {
 	return m, c.Err()
 }
 
-// TestWhatIsWrittenIsRead, in both encodings, and no part of it is enough.
-func TestWhatIsWrittenIsRead(t *testing.T) {
+// A message round-trips in both encodings, and fails to decode if it is truncated.
+func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := rapid.Make[message]().Draw(t, "message")
 		compact := rapid.Bool().Draw(t, "compact")
@@ -104,7 +104,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	})
 }
 
-// TestBytes are those of Kafka's protocol guide.
+// The encoding matches Kafka's protocol guide.
 func TestBytes(t *testing.T) {
 	m := &message{Bool: true, Port: 9092, Text: "ab", Texts: []string{"c"}, Hint: 1}
 	head := "\x01\x00\x23\x84" + strings.Repeat("\x00", 4+8+16)
@@ -120,9 +120,8 @@ func TestBytes(t *testing.T) {
 	}
 }
 
-// TestTagsThatAreNot: a record with other tags than it may have is none, but for those that are
-// not known.
-func TestTagsThatAreNot(t *testing.T) {
+// Malformed tagged fields are rejected, and unknown ones are skipped.
+func TestTaggedFieldValidation(t *testing.T) {
 	plain := string(write(&message{}, true))
 	plain = plain[:len(plain)-1]
 	for _, c := range []struct {

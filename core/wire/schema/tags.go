@@ -9,20 +9,21 @@ import (
 
 var errTags = errors.New("tags are out of order, or a tagged field has the wrong length")
 
-// Tagged is an optional field, made by Tag.
+// Tagged is an optional field, created by Tag.
 type Tagged struct {
 	tag     int
 	present bool
 	field   func(*Coder)
 }
 
-// Tag is a field that is written when it is present, which it is unless it has its default.
+// Tag returns a tagged field that is written only if present is true. Pass false if the value is
+// the default.
 func Tag[T any](tag int, present bool, value *T, field func(*Coder, *T)) Tagged {
 	return Tagged{tag, present, func(c *Coder) { field(c, value) }}
 }
 
-// Tags ends a structure; in the classic encoding it does nothing. The fields are given in the
-// order of their tags. Tags that are not among them are skipped when read, as KIP-482 asks.
+// Tags reads or writes the tagged fields that end a structure, and does nothing in the classic
+// encoding. fields must be in ascending tag order. Unknown tags are skipped, as KIP-482 requires.
 func (c *Coder) Tags(fields ...Tagged) {
 	switch {
 	case !c.Compact:
@@ -48,7 +49,7 @@ func (c *Coder) putTags(fields []Tagged) {
 		c.putUvarint(f.tag)
 		from := len(c.bytes)
 		f.field(c)
-		var length [binary.MaxVarintLen32]byte // it goes before what it is the length of
+		var length [binary.MaxVarintLen32]byte // inserted before the field, now that its size is known
 		n := binary.PutUvarint(length[:], uint64(len(c.bytes)-from))
 		c.bytes = slices.Insert(c.bytes, from, length[:n]...)
 	}
@@ -77,8 +78,8 @@ func (c *Coder) readTags(fields []Tagged) {
 	}
 }
 
-// NullableStruct is a structure in a tagged field that may be null, which is nil. It begins with
-// an unsigned varint that says whether it is there, 1 or 0.
+// NullableStruct reads or writes a nullable structure in a tagged field; nil means null. It starts
+// with a uvarint: 1 if the structure is present, and 0 for null.
 func NullableStruct[T any](c *Coder, value **T, fields func(*Coder, *T)) {
 	switch {
 	case c.writing && *value == nil:

@@ -15,10 +15,9 @@ import (
 
 func topicID(n int) kafka.TopicID { return kafka.TopicID{0: 1, 14: byte(n >> 8), 15: byte(n)} }
 
-// group draws topics and members, some of them static; alike: of one subscription. The
-// targets are what a group may have come to: of other subscriptions, of topics that are
-// gone, even of partitions that are not there, but no partition twice.
-func group(t *rapid.T, alike bool) assign.Spec {
+// group generates random topics and members, some of them static. Current targets may include
+// unsubscribed topics, deleted topics and nonexistent partitions, but no partition twice.
+func group(t *rapid.T, homogeneous bool) assign.Spec {
 	var spec assign.Spec
 	for n := range rapid.IntRange(0, 6).Draw(t, "topics") {
 		partitions := rapid.IntRange(1, 9).Draw(t, "partitions")
@@ -30,7 +29,7 @@ func group(t *rapid.T, alike bool) assign.Spec {
 			m.InstanceID = fmt.Sprintf("i%02d", rapid.IntRange(0, 3).Draw(t, "instance")*10+n)
 		}
 		for _, topic := range spec.Topics {
-			if alike || rapid.Bool().Draw(t, "subscribed") {
+			if homogeneous || rapid.Bool().Draw(t, "subscribed") {
 				m.Topics = append(m.Topics, topic.ID)
 			}
 		}
@@ -56,8 +55,8 @@ func group(t *rapid.T, alike bool) assign.Spec {
 	return spec
 }
 
-// checkLegal is G-LegalTarget: every partition has one owner, who is a subscriber, and
-// nothing else is given.
+// checkLegal checks G-LegalTarget: every partition has exactly one owner, which subscribes to its
+// topic, and nothing else is assigned.
 func checkLegal(t *rapid.T, spec assign.Spec, sets []assign.Set) {
 	t.Helper()
 	if len(sets) != len(spec.Members) {
@@ -108,7 +107,7 @@ func kept(spec assign.Spec, sets []assign.Set) (count int) {
 	return count
 }
 
-// retarget makes the new targets the present ones.
+// retarget returns spec with sets as the current targets.
 func retarget(spec assign.Spec, sets []assign.Set) assign.Spec {
 	spec.Members = slices.Clone(spec.Members)
 	for m := range spec.Members {
@@ -117,7 +116,7 @@ func retarget(spec assign.Spec, sets []assign.Set) assign.Spec {
 	return spec
 }
 
-func TestUniformOfOneSubscription(t *testing.T) {
+func TestUniformHomogeneous(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, true)
 		sets := assign.Uniform(spec)
@@ -127,9 +126,8 @@ func TestUniformOfOneSubscription(t *testing.T) {
 			total += topic.Partitions
 		}
 		quota, more := total/len(sets), total%len(sets)
-		// The most that could have stayed: everybody's up to the quota, and one more for as
-		// many as may have it.
-		could := 0
+		// The most partitions that could stay: each member's up to its quota, plus the extras.
+		keepable := 0
 		for m, set := range sets {
 			if set.Len() != quota && set.Len() != quota+1 {
 				t.Fatalf("%d partitions where the quota is %d", set.Len(), quota)
@@ -142,21 +140,21 @@ func TestUniformOfOneSubscription(t *testing.T) {
 					}
 				}
 			}
-			could += min(held, quota)
+			keepable += min(held, quota)
 			if held > quota && more > 0 {
-				could++
+				keepable++
 				more--
 			}
 		}
-		if kept(spec, sets) != could {
-			t.Fatalf("%d partitions stayed, %d could have", kept(spec, sets), could)
+		if kept(spec, sets) != keepable {
+			t.Fatalf("%d partitions stayed, %d could have", kept(spec, sets), keepable)
 		}
 	})
 }
 
-// Who is subscribed to what others are not: single moves cannot make it more even, and
-// what is even stays as it is.
-func TestUniformOfManySubscriptions(t *testing.T) {
+// With different subscriptions, no single move improves the balance, and a balanced assignment
+// stays unchanged.
+func TestUniformHeterogeneous(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, false)
 		sets := assign.Uniform(spec)
@@ -206,7 +204,7 @@ func TestRange(t *testing.T) {
 	})
 }
 
-// Topics of equal size are cut at the same places if all members are subscribed to both.
+// Equally sized topics get the same ranges if all members subscribe to them.
 func TestRangeCopartitions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, true)
@@ -226,8 +224,8 @@ func TestRangeCopartitions(t *testing.T) {
 	})
 }
 
-// A static member that comes back under a new id has the range it had.
-func TestRangeGoesByInstance(t *testing.T) {
+// A static member that rejoins with a new member ID keeps its range.
+func TestRangeOrdersByInstanceID(t *testing.T) {
 	spec := assign.Spec{Topics: []assign.Topic{{ID: topicID(1), Partitions: 4}}}
 	for _, m := range []assign.Member{{ID: "a", InstanceID: "two"}, {ID: "b"},
 		{ID: "c", InstanceID: "one"}} {
@@ -250,9 +248,9 @@ func TestNamed(t *testing.T) {
 	}
 }
 
-// big is 1,000 members and 10,000 partitions of 100 topics, one member of which is new;
-// unlike: every second member lacks one topic.
-func big(unlike bool) assign.Spec {
+// big returns 1,000 members, one of them new, and 100 topics of 100 partitions. If mixed is set,
+// every second member omits one topic.
+func big(mixed bool) assign.Spec {
 	var spec assign.Spec
 	var all []kafka.TopicID
 	for n := range 100 {
@@ -261,7 +259,7 @@ func big(unlike bool) assign.Spec {
 	}
 	for n := range 1000 {
 		m := assign.Member{ID: fmt.Sprintf("m%04d", n), Topics: all}
-		if unlike && n%2 == 1 {
+		if mixed && n%2 == 1 {
 			m.Topics = slices.Delete(slices.Clone(all), n%100, n%100+1)
 		}
 		spec.Members = append(spec.Members, m)
@@ -276,9 +274,9 @@ func big(unlike bool) assign.Spec {
 func BenchmarkAssign(b *testing.B) {
 	for name, assignor := range map[string]assign.Assignor{
 		assign.UniformName: assign.Uniform, assign.RangeName: assign.Range} {
-		for _, unlike := range []bool{false, true} {
-			b.Run(fmt.Sprintf("%s/unlike=%v", name, unlike), func(b *testing.B) {
-				spec := big(unlike)
+		for _, mixed := range []bool{false, true} {
+			b.Run(fmt.Sprintf("%s/unlike=%v", name, mixed), func(b *testing.B) {
+				spec := big(mixed)
 				for b.Loop() {
 					assignor(spec)
 				}

@@ -1,6 +1,6 @@
 package assign
 
-// Len is the number of partitions.
+// Len returns the number of partitions.
 func (s Set) Len() int {
 	count := 0
 	for _, t := range s {

@@ -7,25 +7,24 @@ import (
 	"odradek/core/kafka"
 )
 
-// nobody owns a partition that is to be given away.
-const nobody = -1
+// unassigned marks a partition without an owner.
+const unassigned = -1
 
-// owners is an assignment in the making: who shall have each partition.
+// owners is an assignment under construction.
 type owners struct {
 	spec *Spec
-	// of has, topic by topic and partition by partition, the index of the member or
-	// nobody.
+	// of[topic][partition] is the owner's member index, or unassigned.
 	of [][]int32
-	// counts is how many partitions each member has in of.
+	// counts is the number of partitions per member in of.
 	counts []int
 }
 
-// present makes owners of what the members have for a target, without what they are not
-// subscribed to, what does not exist, and what another member before them has too.
-func present(spec *Spec) *owners {
+// currentOwners builds owners from the members' current targets. It skips unsubscribed topics,
+// nonexistent partitions, and partitions that an earlier member already owns.
+func currentOwners(spec *Spec) *owners {
 	o := &owners{spec: spec, counts: make([]int, len(spec.Members))}
 	for _, t := range spec.Topics {
-		o.of = append(o.of, slices.Repeat([]int32{nobody}, t.Partitions))
+		o.of = append(o.of, slices.Repeat([]int32{unassigned}, t.Partitions))
 	}
 	for m := range spec.Members {
 		member := &spec.Members[m]
@@ -37,8 +36,8 @@ func present(spec *Spec) *owners {
 			t, known := spec.topicIndex(held.Topic)
 			assert.That(known, "every subscribed topic is in the spec")
 			for _, p := range held.Partitions {
-				if p >= 0 && int(p) < len(o.of[t]) && o.of[t][p] == nobody {
-					o.give(t, int(p), m)
+				if p >= 0 && int(p) < len(o.of[t]) && o.of[t][p] == unassigned {
+					o.assign(t, int(p), m)
 				}
 			}
 		}
@@ -46,28 +45,27 @@ func present(spec *Spec) *owners {
 	return o
 }
 
-// give gives a partition that is nobody's.
-func (o *owners) give(topic, partition, member int) {
-	assert.That(o.of[topic][partition] == nobody, "a partition is assigned to only one member")
+// assign gives an unassigned partition to a member.
+func (o *owners) assign(topic, partition, member int) {
+	assert.That(o.of[topic][partition] == unassigned, "a partition is assigned to only one member")
 	o.of[topic][partition] = int32(member)
 	o.counts[member]++
 }
 
-// take takes a partition from its owner.
-func (o *owners) take(topic, partition int) {
+// unassign takes a partition from its owner.
+func (o *owners) unassign(topic, partition int) {
 	owner := o.of[topic][partition]
-	assert.That(owner != nobody, "a partition being unassigned has an owner")
-	o.of[topic][partition] = nobody
+	assert.That(owner != unassigned, "a partition being unassigned has an owner")
+	o.of[topic][partition] = unassigned
 	o.counts[owner]--
 }
 
-// sets makes a target of each member's partitions. Members whose target stays as it is
-// keep the set they have.
+// sets returns each member's target. An unchanged target reuses the existing Set.
 func (o *owners) sets() []Set {
 	sets := make([]Set, len(o.spec.Members))
 	for t, partitions := range o.of {
 		for p, owner := range partitions {
-			if owner != nobody {
+			if owner != unassigned {
 				sets[owner] = sets[owner].add(o.spec.Topics[t].ID, kafka.Partition(p))
 			}
 		}

@@ -7,13 +7,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// Range cuts every topic into ranges, one for each subscriber, whose sizes differ by no
-// more than one: the first ones get the larger. Members of one subscription thereby get
-// the same partition numbers of all topics that are equally large (co-partitioning).
+// Range splits each topic into one range per subscriber. Sizes differ by at most one, with the
+// larger ranges first. Members with the same subscription thus get the same partition numbers of
+// equally sized topics (co-partitioning).
 //
-// It goes by the order of members: static ones first, by instance id, then the others by
-// member id. It does not look at what they have; a static member that comes back under a
-// new member id has its old place.
+// Static members come first, ordered by instance ID, then the others by member ID. Current targets
+// are ignored, but a static member that rejoins with a new member ID keeps its position.
 //
 // Source: KIP-848; Kafka, RangeAssignor.
 func Range(spec Spec) []Set {
@@ -34,7 +33,7 @@ func Range(spec Spec) []Set {
 			if !known {
 				continue
 			}
-			start, end := cut(spec.Topics[t].Partitions, subscribers[t], served[t])
+			start, end := nthRange(spec.Topics[t].Partitions, subscribers[t], served[t])
 			served[t]++
 			if start < end {
 				sets[m] = append(sets[m], TopicPartitions{id, interval(start, end)})
@@ -47,7 +46,7 @@ func Range(spec Spec) []Set {
 	return sets
 }
 
-// rangeOrder is the indices of the members in the order in which they get their ranges.
+// rangeOrder returns the member indices in the order in which ranges are assigned.
 func (s *Spec) rangeOrder() []int {
 	order := make([]int, len(s.Members))
 	for m := range order {
@@ -63,8 +62,8 @@ func (s *Spec) rangeOrder() []int {
 	return order
 }
 
-// cut returns the nth of the ranges [start, end) that total is cut into.
-func cut(total, ranges, nth int) (start, end int) {
+// nthRange splits total partitions into ranges and returns the nth as [start, end).
+func nthRange(total, ranges, nth int) (start, end int) {
 	size, larger := total/ranges, total%ranges
 	start = nth*size + min(nth, larger)
 	end = start + size

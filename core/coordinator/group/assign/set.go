@@ -8,19 +8,17 @@ import (
 	"odradek/core/order"
 )
 
-// Set is a set of partitions: topics in the order of their ids, none twice and none
-// without a partition, the partitions of each ascending, none twice. The empty set is
-// nil. A Set is not changed once it is made; sets may share memory.
+// Set is an immutable set of partitions. Topics are sorted by ID and partitions ascend, both
+// without duplicates, and every topic has a partition. The empty set is nil. Sets may share memory.
 type Set []TopicPartitions
 
-// TopicPartitions are some partitions of one topic, ascending.
+// TopicPartitions lists partitions of one topic in ascending order.
 type TopicPartitions struct {
 	Topic      kafka.TopicID
 	Partitions []kafka.Partition
 }
 
-// MakeSet makes a set of partitions that are in no order and may be named twice. It does
-// not keep the slice.
+// MakeSet builds a Set from unsorted input that may have duplicates. It does not retain the slice.
 func MakeSet(topics []TopicPartitions) Set {
 	var set Set
 	for _, t := range topics {
@@ -68,7 +66,7 @@ func (s Set) Equal(other Set) bool {
 	})
 }
 
-// add appends a partition that comes after all that are in the set.
+// add appends a partition, which must sort after all those in the set.
 func (s Set) add(topic kafka.TopicID, partition kafka.Partition) Set {
 	last := len(s) - 1
 	if last >= 0 && s[last].Topic == topic {

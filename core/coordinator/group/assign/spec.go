@@ -7,45 +7,43 @@ import (
 	"odradek/core/kafka"
 )
 
-// Spec is what an assignor is asked.
+// Spec is the input of an assignor.
 type Spec struct {
-	// Topics are all topics that a member is subscribed to, in the order of their ids.
+	// Topics lists all subscribed topics, sorted by ID.
 	Topics []Topic
-	// Members are the group's members, in the order of their ids.
+	// Members is sorted by member ID.
 	Members []Member
 }
 
-// Topic is a topic that exists.
+// Topic is an existing topic.
 type Topic struct {
 	ID kafka.TopicID
-	// Partitions is how many it has.
+	// Partitions is the partition count.
 	Partitions int
 }
 
-// Member is a member, what it wants and what it is to have at present.
+// Member is a member with its subscription and current target.
 type Member struct {
 	ID string
-	// InstanceID is a static member's, else empty.
+	// InstanceID is empty unless the member is static.
 	InstanceID string
-	// Topics are the existing topics it is subscribed to, in the order of their ids, each
-	// once. All are in the Spec's.
+	// Topics lists the subscribed topics that exist, sorted and without duplicates. All are in
+	// Spec.Topics.
 	Topics []kafka.TopicID
-	// Target is its present target, which may name what it is no longer subscribed to and
-	// topics that are gone.
+	// Target is the current target. It may include unsubscribed and deleted topics.
 	Target Set
 }
 
-// Assignor gives every member its new target: as many sets as there are members, in
-// their order.
+// Assignor returns the new target of each member, in the order of Spec.Members.
 type Assignor func(Spec) []Set
 
-// Names of the assignors, as group.consumer.assignors and serverAssignor have them.
+// Assignor names, as used in group.consumer.assignors and serverAssignor.
 const (
 	UniformName = "uniform"
 	RangeName   = "range"
 )
 
-// Named returns the assignor of a name; ok is false when there is none.
+// Named returns the assignor with the given name, if there is one.
 func Named(name string) (assignor Assignor, ok bool) {
 	switch name {
 	case UniformName:
@@ -56,7 +54,7 @@ func Named(name string) (assignor Assignor, ok bool) {
 	return nil, false
 }
 
-// check asserts what the assignors rely on.
+// check asserts that topics and members are sorted.
 func (s *Spec) check() {
 	assert.That(slices.IsSortedFunc(s.Topics, func(a, b Topic) int { return a.ID.Compare(b.ID) }),
 		"the topics of a group are sorted")
@@ -65,14 +63,14 @@ func (s *Spec) check() {
 	}
 }
 
-// homogeneous reports whether all members have one subscription.
+// homogeneous reports whether all members have the same subscription.
 func (s *Spec) homogeneous() bool {
 	for i := 1; i < len(s.Members); i++ {
 		a, b := s.Members[0].Topics, s.Members[i].Topics
 		if len(a) != len(b) {
 			return false
 		}
-		// Members who named the same topics often share the slice.
+		// Members with the same subscription often share the slice.
 		if len(a) > 0 && &a[0] != &b[0] && !slices.Equal(a, b) {
 			return false
 		}
@@ -80,7 +78,7 @@ func (s *Spec) homogeneous() bool {
 	return true
 }
 
-// topicIndex returns the place of a topic in Topics.
+// topicIndex returns a topic's index in Topics.
 func (s *Spec) topicIndex(id kafka.TopicID) (index int, found bool) {
 	return slices.BinarySearchFunc(s.Topics, id, func(t Topic, id kafka.TopicID) int {
 		return t.ID.Compare(id)

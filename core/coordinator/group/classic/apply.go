@@ -8,14 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Apply notes what is in the log of the group. A group that is live has become that
-// already, when it decided to write it: what changes here is what it would be loaded as.
+// Apply stores the group's latest record. A live group already changed its state when it wrote the
+// record, so only the persistent copy changes here.
 func (g *Group) Apply(value *record.GroupMetadataValue) { g.stored = value }
 
-// Begin makes a group that was loaded what its last record says, and lets the sessions
-// of its members begin: they have as long to be heard of as if they had just been. It is
-// rebalanced if it was about to be when it was taken over, and if it has more members than it
-// may: then the last to come are turned away.
+// Begin restores a loaded group from its last record and starts a full session for each member. It
+// triggers a rebalance if TakeOver recorded that one was due, or if the group exceeds
+// group.max.size. In that case the last members to rejoin are rejected.
 func (g *Group) Begin(s *Step) {
 	value := g.stored
 	if value == nil {
@@ -24,7 +23,7 @@ func (g *Group) Begin(s *Step) {
 	g.generation, g.protocolType, g.protocol = value.Generation, value.ProtocolType, value.Protocol
 	g.currentStateTimestamp = value.CurrentStateTimestamp
 	for i := range value.Members {
-		g.load(value, &value.Members[i])
+		g.loadMember(value, &value.Members[i])
 	}
 	g.previous, g.state = Dead, Empty
 	if len(g.members) > 0 {
@@ -33,19 +32,19 @@ func (g *Group) Begin(s *Step) {
 			g.leaderID = *value.Leader
 		}
 	}
-	g.subscribe()
+	g.updateSubscribedTopics()
 	for _, m := range g.members {
-		g.prolong(s, m)
+		g.resetSession(s, m)
 	}
-	unsettled := g.state == Stable && value.CurrentStateTimestamp == kafka.NoTimestamp
-	if unsettled || len(g.members) > int(s.Settings.GroupMaxSize) {
+	needsRebalance := g.state == Stable && value.CurrentStateTimestamp == kafka.NoTimestamp
+	if needsRebalance || len(g.members) > int(s.Settings.GroupMaxSize) {
 		g.prepareRebalance(s, "coordinator loaded")
 	}
 }
 
-// load makes a member of what was written of it. A record may have been written by
-// anything: what would break an invariant is passed over.
-func (g *Group) load(value *record.GroupMetadataValue, r *record.GroupMember) {
+// loadMember restores a member from its record. Another implementation may have written it, so a
+// member that would violate an invariant is skipped.
+func (g *Group) loadMember(value *record.GroupMetadataValue, r *record.GroupMember) {
 	if g.byID[r.MemberID] != nil || r.MemberID == "" || value.Protocol == nil {
 		return
 	}
@@ -59,22 +58,22 @@ func (g *Group) load(value *record.GroupMetadataValue, r *record.GroupMember) {
 		protocols:  []record.ClassicProtocol{{Name: *value.Protocol, Metadata: r.Subscription}},
 		assignment: r.Assignment, session: timer.Timer{Group: g.id, Member: r.MemberID},
 	}
-	// Brokers before 0.10.1 did not note it.
+	// Brokers before 0.10.1 did not store a rebalance timeout.
 	if m.rebalanceTimeoutMs == -1 {
 		m.rebalanceTimeoutMs = m.sessionTimeoutMs
 	}
 	g.add(m)
 }
 
-// Tombstone is the record by which the group is gone.
+// Tombstone returns the record that deletes the group.
 func (g *Group) Tombstone() record.Record { return &record.GroupMetadata{Group: g.id} }
 
-// Retire stops the group's timers: it is gone, or another takes its place. Nobody waits
-// in a group that may be deleted.
-func (g *Group) Retire() { g.stopAll() }
+// Retire stops the timers of a group that is deleted or replaced. Such a group has no pending
+// requests.
+func (g *Group) Retire() { g.stopTimers() }
 
-// Describe fills in what DescribeGroups tells of a group. What members subscribe to is
-// only told of a settled group: before, they may not have the same protocol.
+// Describe fills in a DescribeGroups result. Member metadata is included only in Stable, because
+// members may not yet share a protocol in other states.
 func (g *Group) Describe(into *kmsg.DescribeGroupsResponseGroup) {
 	into.State, into.ProtocolType = g.state.String(), g.protocolType
 	if g.state == Stable {

@@ -4,24 +4,22 @@ import (
 	"odradek/core/coordinator/group/timer"
 )
 
-// Expired is told of a timer that came due, of this group or of one that had its name
-// before.
+// Expired handles a timer. It ignores timers of an earlier group with the same ID.
 func (g *Group) Expired(s *Step, t *timer.Timer) {
 	if t.Member != "" {
-		g.sessionDue(s, t)
+		g.onSessionTimeout(s, t)
 		return
 	}
 	switch t {
 	case &g.join:
-		g.joinDue(s)
+		g.onJoinTimeout(s)
 	case &g.sync:
-		g.syncDue(s)
+		g.onSyncTimeout(s)
 	}
 }
 
-// sessionDue removes a member that has not been heard of, or an id that was not joined
-// with.
-func (g *Group) sessionDue(s *Step, t *timer.Timer) {
+// onSessionTimeout removes an expired member or pending member ID.
+func (g *Group) onSessionTimeout(s *Step, t *timer.Timer) {
 	if p, ok := g.pending.Get(t.Member); ok && t == &p.session {
 		s.Decision.Volatile = true
 		g.dropPending(t.Member)
@@ -34,8 +32,8 @@ func (g *Group) sessionDue(s *Step, t *timer.Timer) {
 	if m == nil || t != &m.session {
 		return
 	}
-	// A member that waits for us sends no heartbeats, and need not: it is heard of when
-	// it has been answered. A new one that has waited too long is not there any more.
+	// A member cannot heartbeat while its request is pending, and its session restarts with the
+	// response. A new member still expires, after newMemberJoinTimeoutMs.
 	if !m.isNew && (m.join != nil || m.sync != nil) {
 		return
 	}
@@ -50,12 +48,12 @@ func (g *Group) sessionDue(s *Step, t *timer.Timer) {
 	}
 }
 
-// syncDue removes the members that have not asked for their assignment: they may have
-// gone with partitions assigned to them.
-func (g *Group) syncDue(s *Step) {
-	if g.owingSync == 0 || g.state != CompletingRebalance && g.state != Stable {
+// onSyncTimeout removes the members that have not sent SyncGroup, because their partitions may
+// otherwise have no consumer.
+func (g *Group) onSyncTimeout(s *Step) {
+	if g.awaitingSync == 0 || g.state != CompletingRebalance && g.state != Stable {
 		return
 	}
-	g.removeWhere(s, func(m *member) bool { return m.owesSync })
+	g.removeWhere(s, func(m *member) bool { return m.syncPending })
 	g.prepareRebalance(s, "SyncGroup timeout")
 }

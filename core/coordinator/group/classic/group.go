@@ -12,59 +12,57 @@ import (
 	"odradek/core/order"
 )
 
-// ProtocolType is the protocol type of consumers: the one whose metadata the
-// coordinator reads, to know which topics are subscribed to.
+// ProtocolType is the protocol type of consumers. The coordinator parses member metadata only for
+// this type, to learn the subscribed topics.
 const ProtocolType = "consumer"
 
-// Group is a group of the classic protocol. See New.
+// Group is a classic group. Create one with New.
 type Group struct {
 	id     string
 	timers *timer.Queue
 
-	// stored is what the last record says, nil when there is none: a group that has only
-	// committed offsets (Kafka calls it simple), or one that is about to be written.
-	// Only Apply changes it.
+	// stored is the last record, and changes only in Apply. It is nil for a group that has only
+	// committed offsets (a simple group, in Kafka) or is not written yet.
 	stored *record.GroupMetadataValue
 
 	state    State
 	previous State
-	// currentStateTimestamp is when the group came into its state, or NoTimestamp if that
-	// was not noted. The offsets of an empty group expire by it.
+	// currentStateTimestamp is the time of the last transition, or NoTimestamp if unknown. An empty
+	// group's offset retention starts then.
 	currentStateTimestamp kafka.Timestamp
 	generation            kafka.Generation
 	// protocolType is empty until the first member joins; it outlives the members.
 	protocolType string
-	// protocol is nil when no generation with members was begun.
+	// protocol is the selected protocol, or nil if the generation has no members.
 	protocol *string
-	// leaderID is the member that divides. Invariant: it is empty when there is no
-	// member, and else the id of one.
+	// leaderID is the member that computes the assignment. Invariant: it is a member's ID, or empty if
+	// there are no members.
 	leaderID string
 
-	// members are in the order in which they joined. Invariant: byID, static, supported,
-	// awaitingJoin and owingSync agree with it.
+	// members is in join order. Invariant: byID, static, supported, awaitingJoin and awaitingSync are
+	// consistent with it.
 	members []*member
 	byID    map[string]*member
-	// static holds the member id of each instance id.
+	// static maps instance IDs to member IDs.
 	static map[string]string
 	// supported counts the members that support a protocol.
 	supported    map[string]int
 	awaitingJoin int
-	owingSync    int
+	awaitingSync int
 	pending      *order.Map[string, *pendingMember]
 
-	// subscribed are the topics of all members, sorted, while subscribedKnown: the
-	// protocol is that of consumers and every subscription could be read.
+	// subscribed is the sorted union of the members' topics. It is valid if subscribedKnown, which
+	// requires the consumer protocol type and parsable subscriptions.
 	subscribed      []string
 	subscribedKnown bool
 
-	// join ends PreparingRebalance, sync the members that do not ask for their
-	// assignment.
+	// join and sync are the timeouts of the join and sync phases.
 	join, sync timer.Timer
-	// delay is of the rebalance of a group that was empty.
+	// delay applies to the first rebalance of an empty group.
 	delay initialDelay
 }
 
-// New makes a group that has no members and was never written.
+// New returns an empty group that has no record yet.
 func New(id string, timers *timer.Queue, now kafka.Timestamp) *Group {
 	return &Group{
 		id: id, timers: timers, currentStateTimestamp: now, previous: Dead,
@@ -74,15 +72,15 @@ func New(id string, timers *timer.Queue, now kafka.Timestamp) *Group {
 	}
 }
 
-// State is the group's state.
+// State returns the group's state.
 func (g *Group) State() State { return g.state }
 
-// ProtocolType is "consumer", "connect" or the like; empty when no member ever joined.
+// ProtocolType returns "consumer", "connect" or similar, or "" if no member has ever joined.
 func (g *Group) ProtocolType() string { return g.protocolType }
 
-// protocolTypeNow is the protocol type as an answer holds it: one that stays the same
-// when the group's changes before the answer is sent.
-func (g *Group) protocolTypeNow() *string {
+// copyProtocolType returns a copy for use in a response, because the group's protocol type may
+// change before the response is sent.
+func (g *Group) copyProtocolType() *string {
 	protocolType := g.protocolType
 	return &protocolType
 }
@@ -96,8 +94,7 @@ func (g *Group) Stored() iter.Seq[record.Record] {
 	}
 }
 
-// Idle reports whether the group holds nothing but what is written: no member, and no
-// member id that was given out.
+// Idle reports whether the group has no members and no pending member IDs.
 func (g *Group) Idle() bool { return g.state == Empty && g.pending.Len() == 0 }
 
 // transition moves the group to another state.
@@ -106,7 +103,7 @@ func (g *Group) transition(to State, now kafka.Timestamp) {
 	g.previous, g.state, g.currentStateTimestamp = g.state, to, now
 }
 
-// add takes a member into the group.
+// add adds a member. The first member becomes the leader.
 func (g *Group) add(m *member) {
 	assert.That(g.byID[m.memberID] == nil, "a member is added once")
 	g.members = append(g.members, m)
@@ -117,7 +114,7 @@ func (g *Group) add(m *member) {
 	g.dropPending(m.memberID)
 }
 
-// index counts a member.
+// index adds a member to the lookup maps and counters.
 func (g *Group) index(m *member) {
 	g.byID[m.memberID] = m
 	if m.isStatic() {
@@ -127,8 +124,8 @@ func (g *Group) index(m *member) {
 	if m.join != nil {
 		g.awaitingJoin++
 	}
-	if m.owesSync {
-		g.owingSync++
+	if m.syncPending {
+		g.awaitingSync++
 	}
 	for _, p := range m.protocols {
 		g.supported[p.Name]++
@@ -144,8 +141,8 @@ func (g *Group) unindex(m *member) {
 	if m.join != nil {
 		g.awaitingJoin--
 	}
-	if m.owesSync {
-		g.owingSync--
+	if m.syncPending {
+		g.awaitingSync--
 	}
 	for _, p := range m.protocols {
 		if g.supported[p.Name]--; g.supported[p.Name] == 0 {
@@ -154,28 +151,28 @@ func (g *Group) unindex(m *member) {
 	}
 }
 
-// remove takes out the member, or the id that was given out.
+// remove removes a member or a pending member ID.
 func (g *Group) remove(s *Step, memberID string) {
 	g.dropPending(memberID)
-	if gone := g.byID[memberID]; gone != nil {
-		g.removeWhere(s, func(m *member) bool { return m == gone })
+	if removed := g.byID[memberID]; removed != nil {
+		g.removeWhere(s, func(m *member) bool { return m == removed })
 	}
 }
 
-// removeWhere takes out members, with their timers. A request of theirs that waits is
-// told that there is no such member, so that a client that is still there joins anew.
-// If the leader is among them, the member that was there longest becomes the leader.
-func (g *Group) removeWhere(s *Step, gone func(*member) bool) (count int) {
+// removeWhere removes the matching members and stops their timers. Their pending requests fail with
+// UNKNOWN_MEMBER_ID, so that live clients rejoin. If the leader is removed, the oldest remaining
+// member replaces it.
+func (g *Group) removeWhere(s *Step, matches func(*member) bool) (count int) {
 	before := len(g.members)
 	g.members = slices.DeleteFunc(g.members, func(m *member) bool {
-		if !gone(m) {
+		if !matches(m) {
 			return false
 		}
 		if m.join != nil {
-			s.refuseJoin(*m.join, "", kafka.ErrUnknownMemberID)
+			s.failJoin(*m.join, "", kafka.ErrUnknownMemberID)
 		}
 		if m.sync != nil {
-			s.refuseSync(*m.sync, kafka.ErrUnknownMemberID)
+			s.failSync(*m.sync, kafka.ErrUnknownMemberID)
 		}
 		g.timers.Stop(&m.session)
 		g.unindex(m)
@@ -197,7 +194,7 @@ func (g *Group) dropPending(memberID string) {
 	}
 }
 
-// setJoin notes that a member's JoinGroup waits (or, nil, that it no longer does).
+// setJoin sets a member's pending JoinGroup, or clears it if w is nil.
 func (g *Group) setJoin(m *member, w *waiter) {
 	if m.join != nil {
 		g.awaitingJoin--
@@ -208,30 +205,30 @@ func (g *Group) setJoin(m *member, w *waiter) {
 	m.join = w
 }
 
-// setOwesSync notes whether a member has yet to send its SyncGroup.
-func (g *Group) setOwesSync(m *member, owes bool) {
-	if m.owesSync {
-		g.owingSync--
+// setSyncPending records whether a member has yet to send its SyncGroup.
+func (g *Group) setSyncPending(m *member, pending bool) {
+	if m.syncPending {
+		g.awaitingSync--
 	}
-	if owes {
-		g.owingSync++
+	if pending {
+		g.awaitingSync++
 	}
-	m.owesSync = owes
+	m.syncPending = pending
 }
 
-// setProtocols replaces what a member supports.
+// setProtocols replaces a member's supported protocols.
 func (g *Group) setProtocols(m *member, protocols []record.ClassicProtocol) {
 	g.unindex(m)
 	m.protocols = protocols
 	g.index(m)
 }
 
-// allJoined reports whether nobody is waited for in PreparingRebalance.
+// allJoined reports whether every member has rejoined and no member ID is pending.
 func (g *Group) allJoined() bool {
 	return len(g.members) == g.awaitingJoin && g.pending.Len() == 0
 }
 
-// rebalanceTimeoutMs is the longest that a member may take to join.
+// rebalanceTimeoutMs returns the largest rebalance timeout of any member.
 func (g *Group) rebalanceTimeoutMs() int32 {
 	longest := int32(0)
 	for _, m := range g.members {
@@ -240,8 +237,7 @@ func (g *Group) rebalanceTimeoutMs() int32 {
 	return longest
 }
 
-// validate tells whether a request is from who it says it is from: the member is known,
-// and is who has its instance id.
+// validate checks that the member exists and, if an instance ID is given, currently holds it.
 func (g *Group) validate(memberID string, groupInstanceID *string) kafka.ErrorCode {
 	if groupInstanceID != nil {
 		switch existing := g.static[*groupInstanceID]; existing {
@@ -258,13 +254,12 @@ func (g *Group) validate(memberID string, groupInstanceID *string) kafka.ErrorCo
 	return kafka.None
 }
 
-// prolong lets a member's session begin again.
-func (g *Group) prolong(s *Step, m *member) {
+// resetSession restarts a member's session timer.
+func (g *Group) resetSession(s *Step, m *member) {
 	g.timers.Start(&m.session, s.after(m.sessionTimeoutMs))
 }
 
-// stopAll stops every timer of the group.
-func (g *Group) stopAll() {
+func (g *Group) stopTimers() {
 	g.timers.Stop(&g.join)
 	g.timers.Stop(&g.sync)
 	for _, m := range g.members {

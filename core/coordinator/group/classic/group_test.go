@@ -12,19 +12,18 @@ import (
 	"odradek/core/kafka"
 )
 
-// counting is a random that counts.
+// counting is an env.Random that returns consecutive numbers.
 type counting struct{ n uint64 }
 
 func (c *counting) Uint64() uint64         { c.n++; return c.n }
 func (c *counting) Fork(string) env.Random { return c }
 
-// TestIDsWithoutEnd asks for ids and joins with none: at the limit there are no more,
-// until the sessions of the others are over.
-func TestIDsWithoutEnd(t *testing.T) {
+// Once the limit of pending member IDs is reached, no more are issued until some expire.
+func TestPendingMemberLimit(t *testing.T) {
 	timers := timer.NewQueue()
 	g := New("g", timers, 0)
 	random := &counting{}
-	ask := func(now kafka.Instant) kafka.ErrorCode {
+	join := func(now kafka.Instant) kafka.ErrorCode {
 		q := kmsg.NewPtrJoinGroupRequest()
 		q.Version, q.Group, q.ProtocolType, q.SessionTimeoutMillis = 9, "g", "consumer", 6000
 		q.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range"}}
@@ -37,20 +36,20 @@ func TestIDsWithoutEnd(t *testing.T) {
 		return kafka.ErrorCode(s.Decision.Answers[0].Response.(*kmsg.JoinGroupResponse).ErrorCode)
 	}
 	for range pendingMembersMax {
-		if code := ask(0); code != kafka.ErrMemberIDRequired {
+		if code := join(0); code != kafka.ErrMemberIDRequired {
 			t.Fatalf("%d ids were given out: %v", g.pending.Len(), code)
 		}
 	}
-	if code := ask(1); code != kafka.ErrGroupMaxSizeReached {
+	if code := join(1); code != kafka.ErrGroupMaxSizeReached {
 		t.Errorf("one more: %v", code)
 	}
-	if code := ask(kafka.Instant(6e9)); code != kafka.ErrMemberIDRequired || g.pending.Len() != 1 {
+	if code := join(kafka.Instant(6e9)); code != kafka.ErrMemberIDRequired || g.pending.Len() != 1 {
 		t.Errorf("after a session %d ids are given out: %v", g.pending.Len(), code)
 	}
 	g.Verify("g")
 }
 
-// TestOldRecord begins with what a broker before 0.10.1 wrote, which knew one time-out.
+// TestOldRecord loads a record from a broker before 0.10.1, which has no rebalance timeout.
 func TestOldRecord(t *testing.T) {
 	protocol := "range"
 	g := New("g", timer.NewQueue(), kafka.NoTimestamp)

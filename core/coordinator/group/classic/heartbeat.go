@@ -7,8 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Heartbeat handles a Heartbeat of any version: the member is there, and is told if it
-// has to join. While the leader divides it has not: it knows the generation already.
+// Heartbeat handles a Heartbeat of any version. It extends the session and returns
+// REBALANCE_IN_PROGRESS if the member must rejoin. In CompletingRebalance it succeeds, because the
+// member is already in the new generation.
 func (g *Group) Heartbeat(s *Step, q *kmsg.HeartbeatRequest) kafka.ErrorCode {
 	if code := g.validate(q.MemberID, q.InstanceID); code != kafka.None {
 		return code
@@ -18,7 +19,7 @@ func (g *Group) Heartbeat(s *Step, q *kmsg.HeartbeatRequest) kafka.ErrorCode {
 	}
 	assert.That(g.state != Empty, "a group with a known member is not Empty")
 	s.Decision.Volatile = true
-	g.prolong(s, g.byID[q.MemberID])
+	g.resetSession(s, g.byID[q.MemberID])
 	if g.state == PreparingRebalance {
 		return kafka.ErrRebalanceInProgress
 	}

@@ -10,21 +10,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Join handles a JoinGroup of any version. The caller has checked what does not depend
-// on the group: its id, the bounds of the session time-out, and that no protocol is named
-// twice.
+// Join handles a JoinGroup of any version. The caller has validated the group ID and the session
+// timeout, and removed duplicate protocols.
 //
-// Since version 4 a member without an id is told one first and joins with it in a
-// second step, so that a client which never sees its answers does not leave members
-// behind (KIP-394). Reasons (version 8, KIP-800) are for the reader of a log; there is
-// none here.
+// From version 4, a new member first receives a member ID and then rejoins with it, so that a
+// client that never sees its responses does not leak members (KIP-394). The join reason (version 8,
+// KIP-800) is informational and is ignored.
 func (g *Group) Join(s *Step, q *kmsg.JoinGroupRequest) {
 	w := waiter{s.Ticket, q.Version}
 	s.Decision.Volatile = true
 	switch {
-	case !g.accepts(s, q.MemberID):
+	case !g.hasCapacity(s, q.MemberID):
 		g.remove(s, q.MemberID)
-		s.refuseJoin(w, "", kafka.ErrGroupMaxSizeReached)
+		s.failJoin(w, "", kafka.ErrGroupMaxSizeReached)
 	case q.MemberID == "":
 		g.joinNew(s, q)
 	default:
@@ -32,9 +30,9 @@ func (g *Group) Join(s *Step, q *kmsg.JoinGroupRequest) {
 	}
 }
 
-// accepts reports whether there is room. While a group prepares, those that have joined
-// count: when the limit was lowered, the last to come back are turned away.
-func (g *Group) accepts(s *Step, memberID string) bool {
+// hasCapacity reports whether the member fits within group.max.size. In PreparingRebalance only
+// rejoined members count, so after the limit is lowered the last to rejoin are rejected.
+func (g *Group) hasCapacity(s *Step, memberID string) bool {
 	m := g.byID[memberID]
 	switch g.state {
 	case PreparingRebalance:
@@ -45,11 +43,11 @@ func (g *Group) accepts(s *Step, memberID string) bool {
 	return true
 }
 
-// joinNew handles the JoinGroup of a member without an id.
+// joinNew handles a JoinGroup without a member ID.
 func (g *Group) joinNew(s *Step, q *kmsg.JoinGroupRequest) {
 	w := waiter{s.Ticket, q.Version}
 	if !g.supports(q.ProtocolType, q.Protocols) {
-		s.refuseJoin(w, "", kafka.ErrInconsistentGroupProtocol)
+		s.failJoin(w, "", kafka.ErrInconsistentGroupProtocol)
 		return
 	}
 	if q.InstanceID != nil {
@@ -67,16 +65,16 @@ func (g *Group) joinNew(s *Step, q *kmsg.JoinGroupRequest) {
 		return
 	}
 	if g.pending.Len() >= pendingMembersMax {
-		s.refuseJoin(w, "", kafka.ErrGroupMaxSizeReached)
+		s.failJoin(w, "", kafka.ErrGroupMaxSizeReached)
 		return
 	}
 	p := &pendingMember{timer.Timer{Group: g.id, Member: newID}}
 	g.pending.Put(newID, p)
 	g.timers.Start(&p.session, s.after(q.SessionTimeoutMillis))
-	s.refuseJoin(w, newID, kafka.ErrMemberIDRequired)
+	s.failJoin(w, newID, kafka.ErrMemberIDRequired)
 }
 
-// newMemberID makes an id that nobody else has: a name, and a random UUID.
+// newMemberID returns name followed by a random UUID.
 func newMemberID(s *Step, name string) string {
 	high, low := s.Random.Uint64(), s.Random.Uint64()
 	high = high&^0xf000 | 0x4000
@@ -85,62 +83,61 @@ func newMemberID(s *Step, name string) string {
 		low>>48, low&(1<<48-1))
 }
 
-// MemberIDSuffixBytes is by how much a member's id is longer than its client's or its
-// instance's.
+// MemberIDSuffixBytes is the length that a member ID adds to the client ID or instance ID.
 const MemberIDSuffixBytes = 37
 
-// joinKnown handles the JoinGroup of a member with an id.
+// joinKnown handles a JoinGroup with a member ID.
 func (g *Group) joinKnown(s *Step, q *kmsg.JoinGroupRequest) {
 	w := waiter{s.Ticket, q.Version}
 	if !g.supports(q.ProtocolType, q.Protocols) {
-		s.refuseJoin(w, q.MemberID, kafka.ErrInconsistentGroupProtocol)
+		s.failJoin(w, q.MemberID, kafka.ErrInconsistentGroupProtocol)
 		return
 	}
 	if g.pending.Has(q.MemberID) {
 		if q.InstanceID != nil {
-			// A static member is never told an id to join with. Kafka stumbles over one.
-			s.refuseJoin(w, "", kafka.ErrUnknownServerError)
+			// Static members never get a pending member ID. Kafka also fails on this.
+			s.failJoin(w, "", kafka.ErrUnknownServerError)
 			return
 		}
 		g.addAndRebalance(s, q, q.MemberID)
 		return
 	}
 	if code := g.validate(q.MemberID, q.InstanceID); code != kafka.None {
-		s.refuseJoin(w, q.MemberID, code)
+		s.failJoin(w, q.MemberID, code)
 		return
 	}
 	g.rejoin(s, q, g.byID[q.MemberID])
 }
 
-// rejoin handles the JoinGroup of a member of the group. One that has nothing new to say
-// is told of the generation that it is in: its answer was lost. In a Stable group the
-// leader always begins a rebalance: it may have seen topics change.
+// rejoin handles a JoinGroup from an existing member. With unchanged metadata it presumably lost
+// the response, and gets the current generation again. In Stable the leader always triggers a
+// rebalance, because it may have seen topic changes.
 func (g *Group) rejoin(s *Step, q *kmsg.JoinGroupRequest, m *member) {
 	protocols := protocolsOf(q)
 	leader := g.leaderID == m.memberID
 	unchanged := m.matches(protocols)
 	if g.state == CompletingRebalance && unchanged || g.state == Stable && unchanged && !leader {
-		s.answerJoin(waiter{s.Ticket, q.Version}, g.joinResponse(m.memberID, leader))
+		s.respondJoin(waiter{s.Ticket, q.Version}, g.joinResponse(m.memberID, leader))
 		return
 	}
 	g.update(s, q, m, protocols)
 	g.rebalance(s, "member rejoined")
 }
 
-// update notes what a member says in its JoinGroup, and that it waits.
+// update stores a member's protocols and timeouts, and its pending JoinGroup.
 func (g *Group) update(s *Step, q *kmsg.JoinGroupRequest, m *member,
 	protocols []record.ClassicProtocol) {
 	g.setProtocols(m, protocols)
 	m.rebalanceTimeoutMs, m.sessionTimeoutMs = timeoutsOf(q)
 	if m.join != nil {
-		// The member has asked again, on another connection most likely. Kafka leaves the
-		// first request without an answer; this one makes whoever still waits ask anew.
-		s.refuseJoin(*m.join, m.memberID, kafka.ErrRebalanceInProgress)
+		// The member retried, probably on another connection. Kafka never responds to the first request.
+		// Fail it, so that a client still waiting for it retries.
+		s.failJoin(*m.join, m.memberID, kafka.ErrRebalanceInProgress)
 	}
 	g.setJoin(m, &waiter{s.Ticket, q.Version})
 }
 
-// timeoutsOf are the time-outs of a JoinGroup, in milliseconds. Version 0 has only one.
+// timeoutsOf returns a JoinGroup's timeouts in milliseconds. Version 0 uses one for both.
 func timeoutsOf(q *kmsg.JoinGroupRequest) (rebalance, session int32) {
 	if q.Version == 0 {
 		return q.SessionTimeoutMillis, q.SessionTimeoutMillis
@@ -148,7 +145,7 @@ func timeoutsOf(q *kmsg.JoinGroupRequest) (rebalance, session int32) {
 	return q.RebalanceTimeoutMillis, q.SessionTimeoutMillis
 }
 
-// addAndRebalance takes in a new member, which waits.
+// addAndRebalance adds a member with a pending JoinGroup and triggers a rebalance.
 func (g *Group) addAndRebalance(s *Step, q *kmsg.JoinGroupRequest, memberID string) {
 	rebalance, session := timeoutsOf(q)
 	m := &member{
@@ -169,22 +166,22 @@ func (g *Group) addAndRebalance(s *Step, q *kmsg.JoinGroupRequest, memberID stri
 	g.rebalance(s, "member joined")
 }
 
-// joinResponse tells a member of the present generation; the leader is told of all
-// members, to divide.
+// joinResponse builds a response for the current generation. The leader needs withMembers to
+// compute the assignment.
 func (g *Group) joinResponse(memberID string, withMembers bool) kmsg.JoinGroupResponse {
-	answer := kmsg.NewJoinGroupResponse()
-	answer.Generation = int32(g.generation)
-	answer.ProtocolType, answer.Protocol = g.protocolTypeNow(), g.protocol
-	answer.LeaderID, answer.MemberID = g.leaderID, memberID
-	answer.Members = []kmsg.JoinGroupResponseMember{}
+	response := kmsg.NewJoinGroupResponse()
+	response.Generation = int32(g.generation)
+	response.ProtocolType, response.Protocol = g.copyProtocolType(), g.protocol
+	response.LeaderID, response.MemberID = g.leaderID, memberID
+	response.Members = []kmsg.JoinGroupResponseMember{}
 	if !withMembers {
-		return answer
+		return response
 	}
 	for _, m := range g.members {
 		member := kmsg.NewJoinGroupResponseMember()
 		member.MemberID, member.InstanceID = m.memberID, m.groupInstanceID
 		member.ProtocolMetadata = m.metadata(*g.protocol)
-		answer.Members = append(answer.Members, member)
+		response.Members = append(response.Members, member)
 	}
-	return answer
+	return response
 }

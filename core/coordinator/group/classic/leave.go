@@ -6,9 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Leave handles the members of a LeaveGroup and returns one code for each. A member is
-// named by its id, or, by an administrator who removes a static member, by its instance
-// id alone.
+// Leave handles a LeaveGroup and returns one error code per member. An administrator can remove a
+// static member by its instance ID alone.
 func (g *Group) Leave(s *Step, members []kmsg.LeaveGroupRequestMember) []kafka.ErrorCode {
 	codes := make([]kafka.ErrorCode, len(members))
 	left := false

@@ -17,24 +17,23 @@ type member struct {
 	clientID, clientHost string
 	rebalanceTimeoutMs   int32
 	sessionTimeoutMs     int32
-	// protocols are those it supports, the one it likes best first, no name twice.
+	// protocols is in order of preference, without duplicate names.
 	protocols  []record.ClassicProtocol
 	assignment []byte
-	// join and sync are its requests that wait; at most one of them is set.
+	// join and sync are the pending requests. At most one is set.
 	join, sync *waiter
-	// isNew is true until the first generation the member is in: it has no id yet to
-	// send heartbeats with, so waiting does not excuse it.
+	// isNew is true until the member's first generation starts. A new member cannot heartbeat yet, and
+	// expires even while its JoinGroup is pending.
 	isNew bool
-	// owesSync is true from the beginning of a generation until the member has sent its
-	// SyncGroup.
-	owesSync bool
-	// session ends the member when it comes due.
+	// syncPending is true from the start of a generation until the member sends SyncGroup.
+	syncPending bool
+	// session removes the member when it fires.
 	session timer.Timer
 }
 
 func (m *member) isStatic() bool { return m.groupInstanceID != nil }
 
-// metadata is what the member has to say for a protocol that it supports.
+// metadata returns the member's metadata for a protocol that it supports.
 func (m *member) metadata(protocol string) []byte {
 	i := slices.IndexFunc(m.protocols, func(p record.ClassicProtocol) bool {
 		return p.Name == protocol
@@ -43,15 +42,15 @@ func (m *member) metadata(protocol string) []byte {
 	return m.protocols[i].Metadata
 }
 
-// matches reports whether the member supports just these protocols, in this order, with
-// this metadata.
+// matches reports whether the member supports exactly these protocols, in this order, with this
+// metadata.
 func (m *member) matches(protocols []record.ClassicProtocol) bool {
 	return slices.EqualFunc(m.protocols, protocols, func(a, b record.ClassicProtocol) bool {
 		return a.Name == b.Name && bytes.Equal(a.Metadata, b.Metadata)
 	})
 }
 
-// record is the member as it is written.
+// record returns the member's persistent form.
 func (m *member) record(protocol string) record.GroupMember {
 	return record.GroupMember{
 		MemberID: m.memberID, GroupInstanceID: m.groupInstanceID,
@@ -61,7 +60,7 @@ func (m *member) record(protocol string) record.GroupMember {
 	}
 }
 
-// pendingMember is a member id that was given out, to be joined with.
+// pendingMember is a member ID that was issued but not yet used to join (KIP-394).
 type pendingMember struct {
 	session timer.Timer
 }

@@ -7,13 +7,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// MayCommit tells whether a commit is from somebody who may, and lets the session of a
-// member that may begin again.
+// MayCommit validates an offset commit. A member's valid commit also extends its session.
 //
-// Whoever names no member and no generation assigns partitions to itself, or is a tool:
-// it may while the group is empty. A member may in its own generation, except while the
-// leader divides: then it is asked to come again. A transactional commit (KIP-447) is
-// from a producer that may not know of members, and is not asked for the state.
+// A client without a member ID and generation, such as a tool or a consumer with manual assignment,
+// can commit while the group is empty. A member can commit in the current generation, except in
+// CompletingRebalance. A transactional commit (KIP-447) needs no member ID and is allowed in any
+// state.
 func (g *Group) MayCommit(s *Step, c offset.Committer) kafka.ErrorCode {
 	generation := kafka.Generation(c.GenerationOrEpoch)
 	if generation < 0 && g.state == Empty {
@@ -36,13 +35,13 @@ func (g *Group) MayCommit(s *Step, c offset.Committer) kafka.ErrorCode {
 	case CompletingRebalance:
 		return kafka.ErrRebalanceInProgress
 	case Stable, PreparingRebalance:
-		g.prolong(s, g.byID[c.MemberID])
+		g.resetSession(s, g.byID[c.MemberID])
 	}
 	return kafka.None
 }
 
-// MayDeleteOffsets tells whether offsets of the group may be deleted one by one: of
-// consumers we know which topics are in use.
+// MayDeleteOffsets checks that the group allows OffsetDelete. A non-empty group must consist of
+// consumers, because only their subscriptions are known.
 func (g *Group) MayDeleteOffsets() kafka.ErrorCode {
 	if g.state != Empty && g.protocolType != ProtocolType {
 		return kafka.ErrNonEmptyGroup
@@ -50,7 +49,7 @@ func (g *Group) MayDeleteOffsets() kafka.ErrorCode {
 	return kafka.None
 }
 
-// MayDelete tells whether the group may be deleted.
+// MayDelete checks that the group can be deleted.
 func (g *Group) MayDelete() kafka.ErrorCode {
 	if g.state != Empty {
 		return kafka.ErrNonEmptyGroup
@@ -58,8 +57,8 @@ func (g *Group) MayDelete() kafka.ErrorCode {
 	return kafka.None
 }
 
-// SubscribedTo reports whether a member reads the topic, or may: when the subscriptions
-// of consumers are not known, it is any topic.
+// SubscribedTo reports whether a member subscribes to the topic. Consumers with unknown
+// subscriptions count as subscribed to every topic.
 func (g *Group) SubscribedTo(topic string) bool {
 	if !g.subscribedKnown {
 		return g.protocolType == ProtocolType
@@ -68,13 +67,11 @@ func (g *Group) SubscribedTo(topic string) bool {
 	return found
 }
 
-// Expiry says from when on the retention of the group's offsets counts; ok is false
-// while none of them expires. Source: KIP-211.
-//
-//   - Nobody has ever joined: each from when it was committed.
-//   - The group is empty: from when it became empty.
-//   - Its consumers are settled: each from when it was committed, if nobody is
-//     subscribed to its topic.
+// Expiry returns the start of the offsets' retention period (KIP-211). ok is false if no offset can
+// expire at present. Retention starts:
+//   - at each commit, if no member has ever joined;
+//   - when the group became empty, if it is Empty;
+//   - at each commit, for unsubscribed topics of a Stable group of consumers.
 func (g *Group) Expiry() (from offset.Expiry, ok bool) {
 	switch {
 	case g.protocolType == "":

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// protocolsOf copies what a JoinGroup supports: its bytes are the connection's.
+// protocolsOf copies a JoinGroup's protocols, whose bytes alias the connection's buffer.
 func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
 	protocols := make([]record.ClassicProtocol, 0, len(q.Protocols))
 	for _, p := range q.Protocols {
@@ -20,22 +20,22 @@ func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
 	return protocols
 }
 
-// distinct leaves out protocols whose name has come before: a member supports each once.
+// distinct drops protocols with duplicate names.
 func distinct(protocols []record.ClassicProtocol) []record.ClassicProtocol {
 	seen := make(map[string]bool, len(protocols))
-	var left []record.ClassicProtocol
+	var unique []record.ClassicProtocol
 	for _, p := range protocols {
 		if !seen[p.Name] {
 			seen[p.Name] = true
-			left = append(left, p)
+			unique = append(unique, p)
 		}
 	}
-	return left
+	return unique
 }
 
-// supports reports whether a member of a protocol type, which supports these protocols,
-// can be in the group: one of them is supported by all. To an empty group any can come
-// that names a type and a protocol. Source: KIP-559.
+// supports reports whether a member with this protocol type and these protocols can join. One
+// protocol must be supported by all members. An empty group accepts any non-empty type and list.
+// Source: KIP-559.
 func (g *Group) supports(protocolType string, protocols []kmsg.JoinGroupRequestProtocol) bool {
 	if g.state == Empty {
 		return protocolType != "" && len(protocols) > 0
@@ -48,9 +48,8 @@ func (g *Group) supports(protocolType string, protocols []kmsg.JoinGroupRequestP
 	})
 }
 
-// selectProtocol lets every member vote for the one it likes best of those that all
-// support, and returns the one with the most votes, of several the one that was voted
-// for first.
+// selectProtocol returns the protocol with the most votes. Each member votes for its favourite
+// among the protocols that all support. A tie goes to the protocol that was voted for first.
 func (g *Group) selectProtocol() string {
 	assert.That(len(g.members) > 0, "a group selecting a protocol has members")
 	votes := map[string]int{}
@@ -74,9 +73,8 @@ func (g *Group) selectProtocol() string {
 	return best
 }
 
-// subscribe finds out which topics the group is subscribed to, after its members or its
-// protocol have changed.
-func (g *Group) subscribe() {
+// updateSubscribedTopics recomputes subscribed after the members or the protocol change.
+func (g *Group) updateSubscribedTopics() {
 	g.subscribed, g.subscribedKnown = nil, false
 	if g.protocolType != ProtocolType {
 		return
@@ -106,8 +104,8 @@ func (g *Group) subscribe() {
 	g.subscribedKnown = true
 }
 
-// subscriptionTopics reads the topics of a consumer's subscription. What is behind the user data is
-// not looked at: every version begins like version 0, which has to be whole.
+// subscriptionTopics parses the topics of a consumer subscription. Every version starts with the
+// fields of version 0, which must be complete. Later fields are ignored.
 //
 //	+---------+-------+--------+-------+-----+--------+-----------+
 //	| version | count | length | topic | ... | length | user data |

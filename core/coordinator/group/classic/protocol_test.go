@@ -10,8 +10,8 @@ import (
 	"odradek/core/env"
 )
 
-// TestSubscriptionTopics reads what another implementation wrote, in every version, and
-// cut anywhere.
+// TestSubscriptionTopics parses kmsg's encoding of every version, whole and truncated at every
+// length.
 func TestSubscriptionTopics(t *testing.T) {
 	for version := int16(0); version <= 3; version++ {
 		for _, topics := range [][]string{{}, {"t"}, {"orders", "payments", ""}} {
@@ -32,7 +32,7 @@ func TestSubscriptionTopics(t *testing.T) {
 	}
 }
 
-func TestNotSubscriptions(t *testing.T) {
+func TestMalformedSubscriptions(t *testing.T) {
 	for _, raw := range []string{"", "\x00\x01\x00\x00\x00", "\x00\x01\xff\xff\xff\xff",
 		"\x00\x01\x7f\xff\xff\xff",
 		"\x00\x01\x00\x00\x00\x01\xff\xff", "\x00\x01\x00\x00\x00\x01\x00\x02t"} {
@@ -42,7 +42,7 @@ func TestNotSubscriptions(t *testing.T) {
 	}
 }
 
-// FuzzSubscriptionTopics: a client may send anything as its metadata.
+// A client can send arbitrary bytes as its metadata.
 func FuzzSubscriptionTopics(f *testing.F) {
 	q := kmsg.NewConsumerMemberMetadata()
 	q.Topics = []string{"t", "u"}
@@ -62,13 +62,13 @@ func FuzzSubscriptionTopics(f *testing.F) {
 	})
 }
 
-// allOnes is a random with as many bits set as there can be.
+// allOnes is an env.Random with all bits set.
 type allOnes struct{}
 
 func (allOnes) Uint64() uint64         { return 1<<64 - 1 }
 func (allOnes) Fork(string) env.Random { return allOnes{} }
 
-// TestNewMemberID: the id is a name and a UUID of version 4, variant 1, whatever the bits.
+// A member ID is the name plus a UUID of version 4, variant 1, for any random bits.
 func TestNewMemberID(t *testing.T) {
 	s := &Step{Random: allOnes{}, Decision: &coordinator.Decision{}}
 	id := newMemberID(s, "name")

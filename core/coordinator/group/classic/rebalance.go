@@ -7,20 +7,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// initialDelay is the wait of a group that was empty for its members: most come at once
-// when an application is started, and each that came later would cost a rebalance.
+// initialDelay postpones the first rebalance of an empty group. An application's members usually
+// start together, and each late one would cost another rebalance.
 type initialDelay struct {
-	// running is true while the join timer stands for the delay.
+	// running is true while the join timer measures the delay.
 	running bool
-	// extended is true when a member has come since the timer was started.
+	// extended is true if a member has joined since the timer started.
 	extended bool
-	// delayMs is what the timer was started with, remainingMs what may be added to it:
-	// together no more than the members' rebalance time-out.
+	// delayMs is the current timer duration, and remainingMs the most that extensions can add.
+	// Together they stay within the rebalance timeout.
 	delayMs, remainingMs int32
 }
 
-// rebalance begins a rebalance; if one has begun, it ends if this was the last member
-// it waited for.
+// rebalance starts a rebalance or, during one, completes the join phase if all members have joined.
 func (g *Group) rebalance(s *Step, cause string) {
 	if g.state == PreparingRebalance {
 		g.maybeCompleteJoin(s)
@@ -29,8 +28,8 @@ func (g *Group) rebalance(s *Step, cause string) {
 	g.prepareRebalance(s, cause)
 }
 
-// prepareRebalance asks all members to join. Those that wait for their assignment are
-// told at once, the others by their next heartbeat.
+// prepareRebalance starts the join phase. Pending SyncGroups fail at once, and the other members
+// learn of it from their next heartbeat.
 func (g *Group) prepareRebalance(s *Step, cause string) {
 	s.Log.Info("group rebalance started", "group", g.id, "generation", g.generation,
 		"cause", cause, "client_id", s.From.ID)
@@ -39,13 +38,13 @@ func (g *Group) prepareRebalance(s *Step, cause string) {
 		for _, m := range g.members {
 			m.assignment = nil
 			if m.sync != nil {
-				s.refuseSync(*m.sync, kafka.ErrRebalanceInProgress)
+				s.failSync(*m.sync, kafka.ErrRebalanceInProgress)
 				m.sync = nil
-				g.prolong(s, m)
+				g.resetSession(s, m)
 			}
 		}
 	}
-	g.clearOwedSync()
+	g.clearPendingSync()
 	if g.state == Empty {
 		delay := s.Settings.GroupInitialRebalanceDelayMs
 		g.delay = initialDelay{running: true, delayMs: delay,
@@ -62,27 +61,28 @@ func (g *Group) prepareRebalance(s *Step, cause string) {
 	g.timers.Start(&g.join, s.after(g.rebalanceTimeoutMs()))
 }
 
-// clearOwedSync forgets who has to send its SyncGroup.
-func (g *Group) clearOwedSync() {
+// clearPendingSync stops waiting for SyncGroup requests.
+func (g *Group) clearPendingSync() {
 	g.timers.Stop(&g.sync)
-	if g.owingSync == 0 {
+	if g.awaitingSync == 0 {
 		return
 	}
 	for _, m := range g.members {
-		g.setOwesSync(m, false)
+		g.setSyncPending(m, false)
 	}
 }
 
-// maybeCompleteJoin ends the wait for members when all have joined. A group that was
-// empty waits for its delay in any case.
+// maybeCompleteJoin completes the join phase if all members have joined. A group that was empty
+// always waits out its initial delay.
 func (g *Group) maybeCompleteJoin(s *Step) {
 	if g.state == PreparingRebalance && g.previous != Empty && g.allJoined() {
 		g.completeJoin(s)
 	}
 }
 
-// joinDue is what the end of the join timer comes to.
-func (g *Group) joinDue(s *Step) {
+// onJoinTimeout extends the initial delay if a member joined during it, and otherwise completes the
+// join phase.
+func (g *Group) onJoinTimeout(s *Step) {
 	if g.delay.running && g.delay.extended && g.delay.remainingMs > 0 {
 		d := &g.delay
 		delay := min(s.Settings.GroupInitialRebalanceDelayMs, d.remainingMs)
@@ -93,13 +93,12 @@ func (g *Group) joinDue(s *Step) {
 	g.completeJoin(s)
 }
 
-// absentPauseMsMin is how long a group at least waits for static members none of whom has
-// come, whatever their own time-outs say.
-const absentPauseMsMin = 1000
+// rejoinWaitMsMin is the minimum wait when all members are static and none has rejoined.
+const rejoinWaitMsMin = 1000
 
-// completeJoin ends the wait for members. Those that have not joined are out, except
-// static ones, which may be about to come back. Whoever is there makes the next
-// generation; if nobody is, the group is empty.
+// completeJoin ends the join phase and starts the next generation. It removes members that have not
+// rejoined, except static ones, which may be restarting. With no members left, the group becomes
+// Empty.
 func (g *Group) completeJoin(s *Step) {
 	assert.That(g.state == PreparingRebalance, "the join phase ends in PreparingRebalance")
 	s.Decision.Volatile = true
@@ -107,10 +106,9 @@ func (g *Group) completeJoin(s *Step) {
 	g.delay = initialDelay{}
 	g.removeWhere(s, func(m *member) bool { return m.join == nil && !m.isStatic() })
 	if len(g.members) > 0 && !g.electJoinedLeader() {
-		// Only static members are left, and none of them has come. They get as long again,
-		// unless their sessions end first; and not just no time, which would be over again
-		// and again within one turn.
-		g.timers.Start(&g.join, s.after(max(g.rebalanceTimeoutMs(), absentPauseMsMin)))
+		// Only static members remain, and none has rejoined. Wait another rebalance timeout. The minimum
+		// keeps a zero timeout from firing repeatedly in one turn.
+		g.timers.Start(&g.join, s.after(max(g.rebalanceTimeoutMs(), rejoinWaitMsMin)))
 		return
 	}
 	g.generation++
@@ -118,35 +116,36 @@ func (g *Group) completeJoin(s *Step) {
 		"members", len(g.members))
 	if len(g.members) == 0 {
 		g.protocol = nil
-		g.subscribe()
+		g.updateSubscribedTopics()
 		g.transition(Empty, s.Wall)
 		s.Decision.Write(g.record())
 		return
 	}
 	protocol := g.selectProtocol()
 	g.protocol = &protocol
-	g.subscribe()
+	g.updateSubscribedTopics()
 	g.transition(CompletingRebalance, s.Wall)
 	for _, m := range g.members {
-		g.tell(s, m)
+		g.sendJoinResponse(s, m)
 	}
 	g.timers.Start(&g.sync, s.after(g.rebalanceTimeoutMs()))
 	s.Trace.Event("group-generation", g.id, int64(g.generation), int64(len(g.members)))
 }
 
-// tell answers a member's JoinGroup with the generation that has begun.
-func (g *Group) tell(s *Step, m *member) {
+// sendJoinResponse completes a member's pending JoinGroup, if any, and starts waiting for its
+// SyncGroup.
+func (g *Group) sendJoinResponse(s *Step, m *member) {
 	if m.join != nil {
-		s.answerJoin(*m.join, g.joinResponse(m.memberID, m.memberID == g.leaderID))
+		s.respondJoin(*m.join, g.joinResponse(m.memberID, m.memberID == g.leaderID))
 		g.setJoin(m, nil)
 	}
-	g.prolong(s, m)
+	g.resetSession(s, m)
 	m.isNew = false
-	g.setOwesSync(m, true)
+	g.setSyncPending(m, true)
 }
 
-// electJoinedLeader makes sure that the leader is one who has joined, and reports
-// whether anybody has.
+// electJoinedLeader makes sure that the leader is a member that has rejoined. It returns false if
+// there is none.
 func (g *Group) electJoinedLeader() bool {
 	if g.byID[g.leaderID].join != nil {
 		return true
@@ -160,10 +159,10 @@ func (g *Group) electJoinedLeader() bool {
 	return false
 }
 
-// syncResponse is a member's assignment.
+// syncResponse builds a response with the member's assignment.
 func (g *Group) syncResponse(m *member) kmsg.SyncGroupResponse {
-	answer := kmsg.NewSyncGroupResponse()
-	answer.ProtocolType, answer.Protocol = g.protocolTypeNow(), g.protocol
-	answer.MemberAssignment = m.assignment
-	return answer
+	response := kmsg.NewSyncGroupResponse()
+	response.ProtocolType, response.Protocol = g.copyProtocolType(), g.protocol
+	response.MemberAssignment = m.assignment
+	return response
 }

@@ -1,19 +1,19 @@
 package classic
 
-// Settings are the broker's settings that the protocol knows, under Kafka's names.
+// Settings holds the broker settings of the classic protocol, named as in Kafka.
 type Settings struct {
-	// GroupMinSessionTimeoutMs and GroupMaxSessionTimeoutMs bound what a member may ask
-	// for, both inclusive (group.min.session.timeout.ms, group.max.session.timeout.ms).
+	// GroupMinSessionTimeoutMs and GroupMaxSessionTimeoutMs are the inclusive bounds of a member's
+	// session timeout (group.min.session.timeout.ms, group.max.session.timeout.ms).
 	GroupMinSessionTimeoutMs int32
 	GroupMaxSessionTimeoutMs int32
 	// GroupInitialRebalanceDelayMs is how long a group that was empty waits for further
 	// members after the first (group.initial.rebalance.delay.ms).
 	GroupInitialRebalanceDelayMs int32
-	// GroupMaxSize is the most members of a group (group.max.size).
+	// GroupMaxSize limits the number of members (group.max.size).
 	GroupMaxSize int32
 }
 
-// DefaultSettings are those of Kafka.
+// DefaultSettings returns Kafka's defaults.
 func DefaultSettings() Settings { //sim:unreached tests alone take these
 	return Settings{
 		GroupMinSessionTimeoutMs:     6000,
@@ -24,13 +24,11 @@ func DefaultSettings() Settings { //sim:unreached tests alone take these
 }
 
 const (
-	// newMemberJoinTimeoutMs is how long the first JoinGroup of a member may wait: it has
-	// no member id to send heartbeats with, and a client that has gone away meanwhile is
-	// not noticed. Source: Kafka, five minutes.
+	// newMemberJoinTimeoutMs limits how long a member's first JoinGroup can be pending. The member
+	// cannot heartbeat yet, so a crash would otherwise go unnoticed. Kafka uses the same value.
 	newMemberJoinTimeoutMs = 5 * 60 * 1000
-	// pendingMembersMax is the most member ids of a group that were given out and not
-	// joined with yet. Each lives for a session; a client that asks for ids without end
-	// must not fill the memory. A group of a thousand members that all start at once
-	// has a thousand.
+	// pendingMembersMax limits a group's pending member IDs. Each lives for a session timeout, so a
+	// client that keeps requesting IDs could otherwise exhaust memory. Normal use needs at most one
+	// per member.
 	pendingMembersMax = 100_000
 )

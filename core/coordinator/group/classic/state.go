@@ -1,24 +1,23 @@
 package classic
 
-// State is where a group is between two rebalances.
+// State is the state of a classic group.
 type State int8
 
-// The states, under Kafka's names.
+// Group states, named as in Kafka.
 const (
-	// Empty: there is no member. There may be committed offsets.
+	// Empty means that the group has no members. It may have committed offsets.
 	Empty State = iota
-	// PreparingRebalance: members are asked to join, those that have wait.
+	// PreparingRebalance means that the group is waiting for its members to rejoin.
 	PreparingRebalance
-	// CompletingRebalance: all that joined know the generation, and wait for the leader
-	// to divide the partitions.
+	// CompletingRebalance means that the members are waiting for the leader's assignment.
 	CompletingRebalance
-	// Stable: every member can have its assignment.
+	// Stable means that every member's assignment is available.
 	Stable
-	// Dead: there is no such group. It is only said, no group is in it.
+	// Dead is reported for a group that does not exist. No Group enters this state.
 	Dead
 )
 
-// String is Kafka's name of the state, as DescribeGroups gives it.
+// String returns the state name reported by DescribeGroups.
 func (s State) String() string {
 	switch s {
 	case Empty:
@@ -33,7 +32,7 @@ func (s State) String() string {
 	return "Dead"
 }
 
-// mayFollow is the table of transitions.
+// mayFollow reports whether the transition from previous to s is valid.
 func (s State) mayFollow(previous State) bool {
 	switch s {
 	case Empty:

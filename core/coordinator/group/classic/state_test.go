@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestTransitions says the whole table.
+// TestTransitions lists every valid transition.
 func TestTransitions(t *testing.T) {
 	var got []string
 	for from := Empty; from <= Dead; from++ {

@@ -9,37 +9,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// replaceStatic handles the JoinGroup, without a member id, of a static member that the
-// group knows under another: the client was started again. It takes the place of the
-// old one, whose requests are fenced from now on. If the group is Stable and its
-// protocol stays what it is, nobody else needs to know. Source: KIP-345.
+// replaceStatic handles a restarted static member, which joins with a known instance ID and no
+// member ID. It replaces the old member, whose requests are then fenced. There is no rebalance if
+// the group is Stable and its protocol is unchanged. Source: KIP-345.
 func (g *Group) replaceStatic(s *Step, q *kmsg.JoinGroupRequest, old *member, newID string) {
 	assert.That(g.state != Empty, "an empty group has no static member")
 	oldLeader := g.leaderID
-	m := g.succeed(s, old, newID)
+	m := g.replaceMember(s, old, newID)
 	g.update(s, q, m, protocolsOf(q))
-	g.prolong(s, m)
+	g.resetSession(s, m)
 	if g.state == Stable && g.selectProtocol() == *g.protocol {
 		if replaced := g.record(); s.fits(replaced) {
 			g.writeReplaced(s, replaced, m, oldLeader)
 			return
 		}
-		// What it brings is too large to be written: its leader is to divide anew, and that is
-		// refused if it is too large still.
+		// The new metadata is too large to write. Rebalance instead; the leader's assignment is rejected
+		// if the record is still too large.
 	}
-	// In CompletingRebalance, too: the leader may already divide among members of which one
-	// no longer is.
+	// Rebalance in CompletingRebalance too, because the leader may be computing an assignment for the
+	// old member ID.
 	g.rebalance(s, "static member replaced")
 }
 
-// succeed gives a member's place to one with another id.
-func (g *Group) succeed(s *Step, old *member, newID string) *member {
+// replaceMember replaces old with a copy under newID, and fences its pending requests.
+func (g *Group) replaceMember(s *Step, old *member, newID string) *member {
 	if old.join != nil {
-		s.refuseJoin(*old.join, old.memberID, kafka.ErrFencedInstanceID)
+		s.failJoin(*old.join, old.memberID, kafka.ErrFencedInstanceID)
 		g.setJoin(old, nil)
 	}
 	if old.sync != nil {
-		s.refuseSync(*old.sync, kafka.ErrFencedInstanceID)
+		s.failSync(*old.sync, kafka.ErrFencedInstanceID)
 	}
 	g.timers.Stop(&old.session)
 	m := &member{
@@ -62,26 +61,26 @@ func (g *Group) succeed(s *Step, old *member, newID string) *member {
 	return m
 }
 
-// writeReplaced writes the generation, with the member's new id, and answers the member,
-// which goes on with the old one's assignment. If it leads, it is told not to divide:
-// since version 9 in so many words (KIP-814), before by another leader's id.
+// writeReplaced writes the generation with the new member ID and responds to the member, which
+// keeps its assignment. A leader must not compute a new one, so it gets SkipAssignment from version
+// 9 (KIP-814), and the old leader ID before that.
 func (g *Group) writeReplaced(s *Step, replaced record.Record, m *member, oldLeader string) {
 	s.Decision.Write(replaced)
 	w := *m.join
 	g.setJoin(m, nil)
 	if w.version < 9 {
-		answer := g.joinResponse(m.memberID, false)
-		answer.LeaderID = oldLeader
-		s.answerJoin(w, answer)
+		response := g.joinResponse(m.memberID, false)
+		response.LeaderID = oldLeader
+		s.respondJoin(w, response)
 		return
 	}
-	leads := g.leaderID == m.memberID
-	answer := g.joinResponse(m.memberID, leads)
-	answer.SkipAssignment = leads
-	s.answerJoin(w, answer)
+	isLeader := g.leaderID == m.memberID
+	response := g.joinResponse(m.memberID, isLeader)
+	response.SkipAssignment = isLeader
+	s.respondJoin(w, response)
 }
 
-// record is the present generation, with what each member is assigned.
+// record returns the record of the current generation, including the assignments.
 func (g *Group) record() record.Record {
 	value := &record.GroupMetadataValue{
 		ProtocolType: g.protocolType, Generation: g.generation, Protocol: g.protocol,
@@ -97,9 +96,8 @@ func (g *Group) record() record.Record {
 	return &record.GroupMetadata{Group: g.id, Value: value}
 }
 
-// WriteEmpty writes that there is a group without a member, which has never had a
-// generation. Kafka does so for every group that a JoinGroup makes, whatever becomes of
-// the member.
+// WriteEmpty writes the record of a new, empty group. Kafka does so for every group that a
+// JoinGroup creates, even if the join fails.
 func (g *Group) WriteEmpty(s *Step) {
 	s.Decision.Write(&record.GroupMetadata{Group: g.id,
 		Value: &record.GroupMetadataValue{CurrentStateTimestamp: g.currentStateTimestamp}})

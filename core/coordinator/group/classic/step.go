@@ -11,63 +11,63 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Step is what a step of a group may use, and what it has come to so far.
+// Step holds the inputs of one operation on a group and the decision built so far.
 type Step struct {
 	coordinator.Moment
-	// From and Ticket are of the request, if it is one.
+	// From and Ticket identify the request, if there is one.
 	From     coordinator.Client
 	Ticket   coordinator.Ticket
 	Settings Settings
 	Random   env.Random
 	Trace    env.Trace
 	Log      env.Log
-	// Fits reports whether records can be written in one batch; nil: any can.
+	// Fits reports whether the records fit in one batch. Nil means no limit.
 	Fits func(...record.Record) bool
-	// Decision is added to.
+	// Decision collects the step's records and responses.
 	Decision *coordinator.Decision
 }
 
-// after is the instant some milliseconds from now.
+// after returns the instant ms milliseconds from now.
 func (s *Step) after(ms int32) kafka.Instant {
 	return s.Now.Plus(time.Duration(ms) * time.Millisecond)
 }
 
-// fits reports whether a record can be written.
+// fits reports whether r fits in a batch.
 func (s *Step) fits(r record.Record) bool { return s.Fits == nil || s.Fits(r) }
 
-// waiter is a request that waits for its answer.
+// waiter is a pending request.
 type waiter struct {
 	ticket  coordinator.Ticket
 	version int16
 }
 
-// answerJoin answers a JoinGroup.
-func (s *Step) answerJoin(w waiter, answer kmsg.JoinGroupResponse) {
-	answer.Version = w.version
-	// Before version 7 "no protocol" was the empty string, and the other way round
-	// since: kmsg does the former.
-	if w.version >= 7 && answer.Protocol != nil && *answer.Protocol == "" {
-		answer.Protocol = nil
+// respondJoin responds to a JoinGroup.
+func (s *Step) respondJoin(w waiter, response kmsg.JoinGroupResponse) {
+	response.Version = w.version
+	// "No protocol" is null from version 7, and the empty string before that. kmsg handles the older
+	// case.
+	if w.version >= 7 && response.Protocol != nil && *response.Protocol == "" {
+		response.Protocol = nil
 	}
-	s.Decision.Answer(w.ticket, &answer)
+	s.Decision.Answer(w.ticket, &response)
 }
 
-// refuseJoin answers a JoinGroup with an error.
-func (s *Step) refuseJoin(w waiter, memberID string, code kafka.ErrorCode) {
-	answer := kmsg.NewJoinGroupResponse()
-	answer.MemberID, answer.ErrorCode = memberID, int16(code)
-	s.answerJoin(w, answer)
+// failJoin responds to a JoinGroup with an error.
+func (s *Step) failJoin(w waiter, memberID string, code kafka.ErrorCode) {
+	response := kmsg.NewJoinGroupResponse()
+	response.MemberID, response.ErrorCode = memberID, int16(code)
+	s.respondJoin(w, response)
 }
 
-// answerSync answers a SyncGroup.
-func (s *Step) answerSync(w waiter, answer kmsg.SyncGroupResponse) {
-	answer.Version = w.version
-	s.Decision.Answer(w.ticket, &answer)
+// respondSync responds to a SyncGroup.
+func (s *Step) respondSync(w waiter, response kmsg.SyncGroupResponse) {
+	response.Version = w.version
+	s.Decision.Answer(w.ticket, &response)
 }
 
-// refuseSync answers a SyncGroup with an error.
-func (s *Step) refuseSync(w waiter, code kafka.ErrorCode) {
-	answer := kmsg.NewSyncGroupResponse()
-	answer.ErrorCode, answer.MemberAssignment = int16(code), []byte{}
-	s.answerSync(w, answer)
+// failSync responds to a SyncGroup with an error.
+func (s *Step) failSync(w waiter, code kafka.ErrorCode) {
+	response := kmsg.NewSyncGroupResponse()
+	response.ErrorCode, response.MemberAssignment = int16(code), []byte{}
+	s.respondSync(w, response)
 }

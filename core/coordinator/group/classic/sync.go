@@ -7,40 +7,39 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Sync handles a SyncGroup of any version: a member asks for its assignment, and the
-// leader brings those of all.
+// Sync handles a SyncGroup of any version. Each member requests its assignment, and the leader's
+// request carries all assignments.
 func (g *Group) Sync(s *Step, q *kmsg.SyncGroupRequest) {
 	w := waiter{s.Ticket, q.Version}
 	if code := g.validateSync(q); code != kafka.None {
-		s.refuseSync(w, code)
+		s.failSync(w, code)
 		return
 	}
 	m := g.byID[q.MemberID]
 	switch g.state {
 	case PreparingRebalance:
-		s.refuseSync(w, kafka.ErrRebalanceInProgress)
+		s.failSync(w, kafka.ErrRebalanceInProgress)
 	case CompletingRebalance:
 		s.Decision.Volatile = true
 		if m.sync != nil {
-			// The member has asked again, on another connection most likely.
-			s.refuseSync(*m.sync, kafka.ErrRebalanceInProgress)
+			// The member retried, probably on another connection.
+			s.failSync(*m.sync, kafka.ErrRebalanceInProgress)
 		}
 		m.sync = &w
-		g.synced(m)
+		g.markSynced(m)
 		if g.leaderID == m.memberID {
 			g.assign(s, q)
 		}
 	case Stable:
 		s.Decision.Volatile = true
-		g.synced(m)
-		s.answerSync(w, g.syncResponse(m))
+		g.markSynced(m)
+		s.respondSync(w, g.syncResponse(m))
 	default:
 		assert.Unreachable("a group with a known member is not Empty")
 	}
 }
 
-// validateSync checks who asks, for which generation, and, since version 5, that it
-// means the same protocol (KIP-559).
+// validateSync checks the member, the generation and, from version 5, the protocol (KIP-559).
 func (g *Group) validateSync(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
 	if code := g.validate(q.MemberID, q.InstanceID); code != kafka.None {
 		return code
@@ -57,18 +56,17 @@ func (g *Group) validateSync(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
 	return kafka.None
 }
 
-// synced notes that a member has sent its SyncGroup.
-func (g *Group) synced(m *member) {
-	g.setOwesSync(m, false)
-	if g.owingSync == 0 {
+// markSynced records that a member has sent its SyncGroup.
+func (g *Group) markSynced(m *member) {
+	g.setSyncPending(m, false)
+	if g.awaitingSync == 0 {
 		g.timers.Stop(&g.sync)
 	}
 }
 
-// assign takes what the leader has divided, writes the generation, and gives every
-// member that waits its part. A member the leader has forgotten gets nothing, and who
-// is not a member is passed over. Of a member that comes twice the last counts. What is too
-// large to be written is refused.
+// assign stores the leader's assignment, writes the generation and completes the pending
+// SyncGroups. Omitted members get an empty assignment, unknown members are ignored, and the last of
+// duplicate entries wins. An assignment that is too large to write is rejected.
 func (g *Group) assign(s *Step, q *kmsg.SyncGroupRequest) {
 	assignments := make(map[string][]byte, len(q.GroupAssignment))
 	for i := range q.GroupAssignment {
@@ -76,36 +74,35 @@ func (g *Group) assign(s *Step, q *kmsg.SyncGroupRequest) {
 		assignments[a.MemberID] = a.MemberAssignment
 	}
 	for _, m := range g.members {
-		// A copy, as the bytes are the connection's; and never nil, which kmsg writes as
-		// null.
+		// Copy the bytes, which alias the connection's buffer. Avoid nil, which kmsg encodes as null.
 		m.assignment = append([]byte{}, assignments[m.memberID]...)
 	}
-	divided := g.record()
-	if !s.fits(divided) {
-		g.refuseDivision(s)
+	metadata := g.record()
+	if !s.fits(metadata) {
+		g.rejectAssignment(s)
 		return
 	}
-	s.Decision.Write(divided)
+	s.Decision.Write(metadata)
 	for _, m := range g.members {
 		if m.sync == nil {
 			continue
 		}
-		s.answerSync(*m.sync, g.syncResponse(m))
+		s.respondSync(*m.sync, g.syncResponse(m))
 		m.sync = nil
-		// A session that ended while the member waited was let pass: it begins again.
-		g.prolong(s, m)
+		// The session timer may have fired, and been ignored, while the request was pending.
+		g.resetSession(s, m)
 	}
 	g.transition(Stable, s.Wall)
 }
 
-// refuseDivision fails the members that wait for their part, and begins another rebalance:
-// what the next leader brings may be smaller. Source: Kafka, which finds out when it appends.
-func (g *Group) refuseDivision(s *Step) {
+// rejectAssignment fails the pending SyncGroups and starts another rebalance, whose assignment may
+// be smaller. Kafka does the same when its append fails.
+func (g *Group) rejectAssignment(s *Step) {
 	for _, m := range g.members {
 		if m.sync != nil {
-			s.refuseSync(*m.sync, kafka.ErrUnknownServerError)
+			s.failSync(*m.sync, kafka.ErrUnknownServerError)
 			m.sync = nil
-			g.prolong(s, m)
+			g.resetSession(s, m)
 		}
 	}
 	g.prepareRebalance(s, "assignment could not be stored")

@@ -9,8 +9,8 @@ import (
 	"odradek/core/order"
 )
 
-// Verify asserts what must hold of a group between any two steps. It looks at every
-// member, and is for tests and the simulator.
+// Verify asserts the invariants that hold between steps. It scans every member, and is for tests
+// and the simulator.
 func (g *Group) Verify(id string) {
 	assert.That(g.id == id, "a group is stored under its own ID")
 	assert.That((g.state == Empty) == (len(g.members) == 0) || g.state == PreparingRebalance,
@@ -20,7 +20,7 @@ func (g *Group) Verify(id string) {
 	assert.That(g.leaderID == "" && len(g.members) == 0 || g.byID[g.leaderID] != nil,
 		"the leader is a member")
 	assert.That(g.state != PreparingRebalance || g.join.Set(), "the join phase has a timeout")
-	assert.That(g.owingSync == 0 || g.sync.Set(), "the sync phase has a timeout")
+	assert.That(g.awaitingSync == 0 || g.sync.Set(), "the sync phase has a timeout")
 	if g.state == Stable || g.state == CompletingRebalance {
 		assert.That(g.protocol != nil && g.supported[*g.protocol] == len(g.members),
 			"the protocol is supported by every member")
@@ -51,14 +51,14 @@ func (g *Group) verifyMembers() {
 func sameName(a, b record.ClassicProtocol) bool { return a.Name == b.Name }
 
 func (g *Group) verifyCounts() {
-	joining, owing, static := 0, 0, 0
+	joining, syncing, static := 0, 0, 0
 	supported := map[string]int{}
 	for _, m := range g.members {
 		if m.join != nil {
 			joining++
 		}
-		if m.owesSync {
-			owing++
+		if m.syncPending {
+			syncing++
 		}
 		if m.isStatic() {
 			static++
@@ -70,7 +70,7 @@ func (g *Group) verifyCounts() {
 	}
 	assert.That(len(supported) == len(g.supported), "protocol counts have no stale entries")
 	assert.That(joining == g.awaitingJoin, "awaitingJoin matches the members")
-	assert.That(owing == g.owingSync, "owingSync matches the members")
+	assert.That(syncing == g.awaitingSync, "awaitingSync matches the members")
 	assert.That(len(g.byID) == len(g.members) && len(g.static) == static,
 		"the member indexes have no stale entries")
 }

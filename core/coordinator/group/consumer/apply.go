@@ -6,15 +6,14 @@ import (
 	"odradek/core/coordinator/group/record"
 )
 
-// Apply takes a record of this group in: the only change of what the group is. It is for
-// the kinds of KIP-848 and takes them in any order; a tombstone of what is not there
-// changes nothing.
+// Apply applies a consumer group record, and is the only way to change persistent state. Records
+// may arrive in any order. A tombstone for an unknown key has no effect.
 func (g *Group) Apply(r record.Record) {
 	switch r := r.(type) {
 	case *record.ConsumerGroupMetadata:
 		g.applyEpoch(r.Value)
 	case *record.ConsumerGroupPartitionMetadata:
-		g.facts.partitionMetadata = r.Value
+		g.extra.partitionMetadata = r.Value
 	case *record.ConsumerGroupMemberMetadata:
 		g.applyMetadata(r.MemberID, r.Value)
 	case *record.ConsumerGroupTargetAssignmentMetadata:
@@ -31,8 +30,8 @@ func (g *Group) Apply(r record.Record) {
 }
 
 func (g *Group) applyEpoch(value *record.ConsumerGroupMetadataValue) {
-	g.unsettled = false
-	g.facts.epoch = value != nil
+	g.needsRebalance = false
+	g.extra.epoch = value != nil
 	if value == nil {
 		value = &record.ConsumerGroupMetadataValue{Epoch: initialEpoch}
 	}
@@ -40,7 +39,7 @@ func (g *Group) applyEpoch(value *record.ConsumerGroupMetadataValue) {
 }
 
 func (g *Group) applyAssignmentEpoch(value *record.ConsumerGroupTargetAssignmentMetadataValue) {
-	g.facts.assignment = value != nil
+	g.extra.assignment = value != nil
 	if value == nil {
 		value = &record.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: initialEpoch}
 	}
@@ -59,7 +58,7 @@ func (g *Group) applyTarget(id string, value *record.ConsumerGroupTargetAssignme
 	g.targets.Put(id, assign.MakeSet(topics))
 }
 
-// applyMetadata takes in what a member has told. With it the member begins, and ends.
+// applyMetadata applies a member's metadata record, which creates, updates or removes the member.
 func (g *Group) applyMetadata(id string, value *record.ConsumerGroupMemberMetadataValue) {
 	old, known := g.members.Get(id)
 	if value == nil {
@@ -69,7 +68,7 @@ func (g *Group) applyMetadata(id string, value *record.ConsumerGroupMemberMetada
 		g.counts.removeMember(old)
 		g.members.Delete(id)
 		if old.hasCurrent() {
-			g.facts.strays.Put(id, old.bare())
+			g.extra.orphans.Put(id, old.withoutMetadata())
 		}
 		return
 	}
@@ -77,9 +76,9 @@ func (g *Group) applyMetadata(id string, value *record.ConsumerGroupMemberMetada
 	if known {
 		g.counts.removeMember(old)
 		*next = *old
-	} else if stray, found := g.facts.strays.Get(id); found {
-		*next = *stray
-		g.facts.strays.Delete(id)
+	} else if orphan, found := g.extra.orphans.Get(id); found {
+		*next = *orphan
+		g.extra.orphans.Delete(id)
 	}
 	next.metadata = *value
 	next.SubscribedTopicNames = sortedNames(value.SubscribedTopicNames)
@@ -87,12 +86,12 @@ func (g *Group) applyMetadata(id string, value *record.ConsumerGroupMemberMetada
 	g.counts.addMember(next)
 }
 
-// applyCurrent takes in what a member has.
+// applyCurrent applies a member's current assignment.
 func (g *Group) applyCurrent(id string,
 	value *record.ConsumerGroupCurrentMemberAssignmentValue) {
 	old, isMember := g.members.Get(id)
 	if !isMember {
-		old, _ = g.facts.strays.Get(id)
+		old, _ = g.extra.orphans.Get(id)
 	}
 	next := newMember(id)
 	if old != nil {
@@ -110,9 +109,9 @@ func (g *Group) applyCurrent(id string,
 	case isMember:
 		g.members.Put(id, next)
 	case value == nil:
-		g.facts.strays.Delete(id)
+		g.extra.orphans.Delete(id)
 	default:
-		g.facts.strays.Put(id, next)
+		g.extra.orphans.Put(id, next)
 	}
 }
 
@@ -130,7 +129,7 @@ func (g *Group) applyRegex(regex string, value *record.ConsumerGroupRegularExpre
 	g.counts.addRegex(resolved.Topics)
 }
 
-// memberState reads a state as a record has it.
+// memberState decodes the state in a record.
 func memberState(value int8) MemberState {
 	switch s := MemberState(value); s {
 	case Stable, UnrevokedPartitions, UnreleasedPartitions:
@@ -139,14 +138,14 @@ func memberState(value int8) MemberState {
 	return UnknownState
 }
 
-// hasCurrent reports whether a record says what the member has.
+// hasCurrent reports whether the member has a current assignment record.
 func (m *member) hasCurrent() bool {
 	fresh := newMember(m.id)
 	return !m.sameCurrent(fresh)
 }
 
-// bare is the member without what it has told of itself.
-func (m *member) bare() *member {
+// withoutMetadata returns a copy of the member with default metadata.
+func (m *member) withoutMetadata() *member {
 	bare := *m
 	bare.metadata = newMember(m.id).metadata
 	return &bare

@@ -12,16 +12,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// twoStepJoin is the version of JoinGroup from which a member without an id is told one
-// first (KIP-394).
-const twoStepJoin = 4
+// twoStepJoinVersion is the first JoinGroup version in which a new member must obtain a member ID
+// before joining (KIP-394).
+const twoStepJoinVersion = 4
 
-// Join answers a JoinGroup to a group that has members: a classic member joins, or joins
-// anew because its heartbeat was answered REBALANCE_IN_PROGRESS. It waits for nobody: it
-// is told its epoch as a generation, and comes for its assignment with SyncGroup.
+// Join handles a JoinGroup for a non-empty group, from a classic member that is new or received
+// REBALANCE_IN_PROGRESS. It responds at once, with the member epoch as the generation. The member
+// then fetches its assignment with SyncGroup.
 //
-// If it takes the place of the last member of the consumer protocol, as a static member
-// may, the group is downgraded; the Downgrade then is not nil.
+// If a static member replaces the last consumer-protocol member, the group is downgraded and the
+// Downgrade is not nil.
 //
 // Source: KIP-848, "Supporting Upgrade"; Kafka, classicGroupJoinToConsumerGroup.
 func (g *Group) Join(c *Call, t coordinator.Ticket, q *kmsg.JoinGroupRequest) (coordinator.Decision,
@@ -34,7 +34,8 @@ func (g *Group) Join(c *Call, t coordinator.Ticket, q *kmsg.JoinGroupRequest) (c
 	response := q.ResponseKind().(*kmsg.JoinGroupResponse)
 	response.Generation = -1
 	code := g.checkJoin(c, q, id)
-	if code == kafka.None && q.MemberID == "" && q.InstanceID == nil && q.Version >= twoStepJoin {
+	if code == kafka.None && q.MemberID == "" && q.InstanceID == nil &&
+		q.Version >= twoStepJoinVersion {
 		response.MemberID, code = id, kafka.ErrMemberIDRequired
 	}
 	if code == kafka.None {
@@ -43,19 +44,19 @@ func (g *Group) Join(c *Call, t coordinator.Ticket, q *kmsg.JoinGroupRequest) (c
 	response.ErrorCode = int16(code)
 	var d coordinator.Decision
 	if code == kafka.None {
-		d = s.decided()
+		d = s.decision()
 		d.Volatile = true
 	}
 	d.Answer(t, response)
 	return d, s.downgrade
 }
 
-// checkJoin refuses classic members whom the group cannot take.
+// checkJoin checks that the group can accept a classic member.
 func (g *Group) checkJoin(c *Call, q *kmsg.JoinGroupRequest, id string) kafka.ErrorCode {
 	if c.Settings.MigrationPolicy == MigrationDisabled {
 		return kafka.ErrInconsistentGroupProtocol
 	}
-	if f := g.full(c.Settings.MaxSize, id, q.InstanceID); f != nil {
+	if f := g.checkCapacity(c.Settings.MaxSize, id, q.InstanceID); f != nil {
 		return f.code
 	}
 	if !g.supportsClassic(q) {
@@ -64,8 +65,8 @@ func (g *Group) checkJoin(c *Call, q *kmsg.JoinGroupRequest, id string) kafka.Er
 	return kafka.None
 }
 
-// supportsClassic reports whether a member supports a protocol that all classic members
-// support: a downgrade must find one.
+// supportsClassic reports whether the joining member shares a protocol with all classic members, as
+// a downgrade requires.
 func (g *Group) supportsClassic(q *kmsg.JoinGroupRequest) bool {
 	if q.ProtocolType != ClassicProtocolType {
 		return false
@@ -78,7 +79,7 @@ func (g *Group) supportsClassic(q *kmsg.JoinGroupRequest) bool {
 	return false
 }
 
-// joinClassic lets a classic member join under an id, and fills in its answer.
+// joinClassic adds or updates a classic member and fills in the response.
 func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 	response *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	subscription, ok := subscriptionOf(q.Protocols[0].Metadata)
@@ -90,22 +91,22 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 		return code
 	}
 	downgrades := s.g.downgradesFor(&s.Settings, q.InstanceID)
-	updated := known.toldByJoin(s.Call, q, &subscription)
+	updated := known.withJoin(s.Call, q, &subscription)
 	p, f := s.changeMember(known, updated)
 	if f != nil {
 		return f.code
 	}
-	held := heldBy(&subscription, s.Topics)
+	held := reportedOwned(&subscription, s.Topics)
 	if downgrades {
-		// Who has another subscription brings about a rebalance anyhow.
+		// A changed subscription triggers a rebalance in any case.
 		stale := s.g.assignmentEpoch < p.epoch
 		if !stale {
 			p.targetEpoch, p.target = s.g.assignmentEpoch, s.g.targetOf(updated)
 			updated = s.reconcile(updated, p, held)
 		}
-		s.becomeClassic(nil, updated, stale || !s.g.classicHaveTargets())
+		s.convertToClassic(nil, updated, stale || !s.g.classicHaveTargets())
 	} else {
-		s.retarget(known, updated, &p)
+		s.updateTarget(known, updated, &p)
 		updated = s.reconcile(updated, p, held)
 		s.g.timers.stop(timerJoin, id)
 		s.g.startClassicSession(s.Call, updated)
@@ -117,8 +118,8 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 	return kafka.None
 }
 
-// admitClassic returns the member that a JoinGroup is by. One without an id takes the
-// place of the member that has its instance id, whatever that is doing.
+// admitClassic returns the member that sent a JoinGroup. A static member without a member ID
+// replaces the holder of its instance ID, even if that has not left.
 func (s *step) admitClassic(q *kmsg.JoinGroupRequest, id string) (*member, kafka.ErrorCode) {
 	if q.InstanceID == nil {
 		m, _ := s.g.find(id)
@@ -140,8 +141,8 @@ func (s *step) admitClassic(q *kmsg.JoinGroupRequest, id string) (*member, kafka
 	return s.replace(existing, id), kafka.None
 }
 
-// toldByJoin is the member with what its JoinGroup tells of it.
-func (m *member) toldByJoin(c *Call, q *kmsg.JoinGroupRequest,
+// withJoin returns a copy of the member with the metadata from its JoinGroup.
+func (m *member) withJoin(c *Call, q *kmsg.JoinGroupRequest,
 	subscription *kmsg.ConsumerMemberMetadata) *member {
 	next := *m
 	if q.InstanceID != nil {
@@ -150,7 +151,7 @@ func (m *member) toldByJoin(c *Call, q *kmsg.JoinGroupRequest,
 	if rack := subscription.Rack; rack != nil && *rack != "" {
 		next.RackID = rack
 	}
-	// Version 0 has one time-out for both.
+	// Version 0 uses the session timeout for both.
 	rebalance := q.RebalanceTimeoutMillis
 	if q.Version == 0 {
 		rebalance = q.SessionTimeoutMillis
@@ -167,8 +168,8 @@ func (m *member) toldByJoin(c *Call, q *kmsg.JoinGroupRequest,
 	return &next
 }
 
-// protocolsOf copies what a JoinGroup supports: its bytes are the connection's. Of a name
-// that comes twice the first counts.
+// protocolsOf copies a JoinGroup's protocols, whose bytes alias the connection's buffer. The first
+// of duplicate names wins.
 func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
 	var protocols []record.ClassicProtocol
 	for _, p := range q.Protocols {
@@ -182,8 +183,7 @@ func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
 	return protocols
 }
 
-// startClassicSession begins a classic member's session anew: it has chosen for itself
-// how long that is.
+// startClassicSession restarts a classic member's session, using the member's own timeout.
 func (g *Group) startClassicSession(c *Call, m *member) {
 	timeout := time.Duration(m.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond
 	g.timers.start(timerSession, m.id, c.Moment.Now.Plus(timeout), 0)

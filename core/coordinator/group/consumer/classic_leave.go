@@ -7,32 +7,32 @@ import (
 	"odradek/core/kafka"
 )
 
-// Leave makes members leave by a LeaveGroup: classic ones, or any whom an administrator
-// names. It returns a code for each. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
+// Leave handles a LeaveGroup from classic members, or from an administrator removing any member. It
+// returns one code per member. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
 func (g *Group) Leave(c *Call, leaving []kmsg.LeaveGroupRequestMember) ([]kafka.ErrorCode,
 	coordinator.Decision, *Downgrade) {
 	codes := make([]kafka.ErrorCode, len(leaving))
-	var gone []*member
-	for i, who := range leaving {
-		m, f := g.find(who.MemberID)
-		if who.InstanceID != nil {
-			m = g.staticMember(*who.InstanceID)
-			id := who.MemberID
-			// An administrator names the instance alone.
+	var removed []*member
+	for i, identity := range leaving {
+		m, f := g.find(identity.MemberID)
+		if identity.InstanceID != nil {
+			m = g.staticMember(*identity.InstanceID)
+			id := identity.MemberID
+			// An administrator sends only the instance ID.
 			if id == "" && m != nil {
 				id = m.id
 			}
-			f = m.checkInstance(id, *who.InstanceID)
+			f = m.checkInstance(id, *identity.InstanceID)
 		}
 		if f != nil {
 			codes[i] = f.code
 			continue
 		}
-		gone = append(gone, m)
+		removed = append(removed, m)
 	}
-	if len(gone) == 0 {
+	if len(removed) == 0 {
 		return codes, coordinator.Decision{}, nil
 	}
-	d, downgrade := g.fence(c, distinct(gone))
+	d, downgrade := g.fence(c, distinct(removed))
 	return codes, d, downgrade
 }

@@ -12,15 +12,15 @@ import (
 	"odradek/core/wire"
 )
 
-// ClassicProtocolType is the protocol type of consumers in the classic protocol: only its
-// members can be in a consumer group, since only theirs says what they are subscribed to.
+// ClassicProtocolType is the protocol type of classic consumers. Only they can be in a consumer
+// group, because only their metadata has a subscription.
 const ClassicProtocolType = "consumer"
 
-// classicVersionMax is the newest version of what consumers tell each other in the
-// classic protocol. Later ones begin like it. Source: Kafka, ConsumerProtocol.
+// classicVersionMax is the latest known version of the embedded consumer protocol. Later versions
+// only append fields. Source: Kafka, ConsumerProtocol.
 const classicVersionMax = 3
 
-// subscriptionOf reads what a classic member is subscribed to.
+// subscriptionOf parses a classic member's subscription.
 func subscriptionOf(raw []byte) (subscription kmsg.ConsumerMemberMetadata, ok bool) {
 	if len(raw) < 2 || int16(binary.BigEndian.Uint16(raw)) < 0 {
 		return subscription, false
@@ -30,39 +30,38 @@ func subscriptionOf(raw []byte) (subscription kmsg.ConsumerMemberMetadata, ok bo
 		return subscription, false
 	}
 	for i, topic := range subscription.Topics {
-		subscription.Topics[i] = decoded(topic)
+		subscription.Topics[i] = validText(topic)
 	}
 	if subscription.Rack != nil {
-		*subscription.Rack = decoded(*subscription.Rack)
+		*subscription.Rack = validText(*subscription.Rack)
 	}
 	return subscription, true
 }
 
-// decoded is a string of what members tell each other, read as one of a request. Names that
-// are only looked up need it not: no topic is called so.
-func decoded(text string) string {
+// validText repairs invalid UTF-8 in an embedded string, as package wire does for requests. Names
+// that are only looked up can skip it, because they match no topic either way.
+func validText(text string) string {
 	if utf8.ValidString(text) {
 		return text
 	}
 	return string(wire.DecodeText([]byte(text)))
 }
 
-// heldBy is what a classic member says that it has: since version 1 of its subscription
-// (KIP-429); before, it has given up everything when it joins. Topics that there are not
-// are left out.
-func heldBy(subscription *kmsg.ConsumerMemberMetadata, topics Topics) *reported {
+// reportedOwned returns the partitions that a classic member reports as owned, omitting unknown
+// topics. Before subscription version 1 (KIP-429), members revoke everything before joining.
+func reportedOwned(subscription *kmsg.ConsumerMemberMetadata, topics Topics) *reported {
 	var held []assign.TopicPartitions
 	for _, t := range subscription.OwnedPartitions {
 		if id, found := topics.TopicID(t.Topic); found {
-			held = append(held, assign.TopicPartitions{Topic: id, Partitions: typed(t.Partitions)})
+			held = append(held, assign.TopicPartitions{Topic: id, Partitions: toPartitions(t.Partitions)})
 		}
 	}
 	return &reported{assign.MakeSet(held)}
 }
 
-// assignmentOf reads what a classic member was assigned by its leader; nothing at all if
-// there is nothing. Topics that there are not are left out. userData is set when an
-// assignor has added something of its own, which would be lost.
+// assignmentOf parses the assignment from a classic leader, omitting unknown topics. Empty input is
+// an empty assignment. userData reports whether the assignor added custom data, which an upgrade
+// would lose.
 func assignmentOf(raw []byte, topics Topics) (set assign.Set, userData, ok bool) {
 	if len(raw) == 0 {
 		return nil, false, true
@@ -77,14 +76,13 @@ func assignmentOf(raw []byte, topics Topics) (set assign.Set, userData, ok bool)
 	var held []assign.TopicPartitions
 	for _, t := range assignment.Topics {
 		if id, found := topics.TopicID(t.Topic); found {
-			held = append(held, assign.TopicPartitions{Topic: id, Partitions: typed(t.Partitions)})
+			held = append(held, assign.TopicPartitions{Topic: id, Partitions: toPartitions(t.Partitions)})
 		}
 	}
 	return assign.MakeSet(held), len(assignment.UserData) > 0, true
 }
 
-// assignmentBytes writes what a classic member is assigned, in the version that its
-// subscription is of.
+// assignmentBytes encodes a classic member's assignment in the version of its subscription.
 func assignmentBytes(set assign.Set, subscription []byte, topics Topics) []byte {
 	assignment := kmsg.NewConsumerMemberAssignment()
 	if len(subscription) >= 2 {
@@ -103,7 +101,7 @@ func assignmentBytes(set assign.Set, subscription []byte, topics Topics) []byte 
 	return assignment.AppendTo(nil)
 }
 
-func typed(plain []int32) []kafka.Partition {
+func toPartitions(plain []int32) []kafka.Partition {
 	partitions := make([]kafka.Partition, len(plain))
 	for i, p := range plain {
 		partitions[i] = kafka.Partition(p)
@@ -111,7 +109,7 @@ func typed(plain []int32) []kafka.Partition {
 	return partitions
 }
 
-// protocol is what a classic member likes best, and what it said for it.
+// protocol returns a classic member's preferred protocol, with its metadata.
 func (m *member) protocol() record.ClassicProtocol {
 	if !m.classic() || len(m.ClassicMemberMetadata.SupportedProtocols) == 0 {
 		return record.ClassicProtocol{}

@@ -7,11 +7,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// Sync answers a SyncGroup of a classic member: what it has at its epoch. Whatever the
-// request says of assignments is not looked at, the broker divides.
+// Sync handles a classic member's SyncGroup and responds with its current assignment. Assignments
+// in the request are ignored, because the coordinator computes them.
 //
-// Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION,
-// INCONSISTENT_GROUP_PROTOCOL, REBALANCE_IN_PROGRESS.
+// Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION, INCONSISTENT_GROUP_PROTOCOL,
+// REBALANCE_IN_PROGRESS.
 func (g *Group) Sync(c *Call, t coordinator.Ticket, q *kmsg.SyncGroupRequest) coordinator.Decision {
 	response := q.ResponseKind().(*kmsg.SyncGroupResponse)
 	response.MemberAssignment = []byte{}
@@ -19,7 +19,7 @@ func (g *Group) Sync(c *Call, t coordinator.Ticket, q *kmsg.SyncGroupRequest) co
 	if code == kafka.None {
 		code = m.checkProtocol(q)
 	}
-	// A member that has yet to give up something has joined: it finishes that first.
+	// A member with partitions to revoke has just joined, and must finish that rebalance first.
 	if code == kafka.None && g.assignmentEpoch > m.epoch && m.state != UnrevokedPartitions {
 		g.waitForJoin(c, m)
 		code = kafka.ErrRebalanceInProgress
@@ -36,7 +36,7 @@ func (g *Group) Sync(c *Call, t coordinator.Ticket, q *kmsg.SyncGroupRequest) co
 	return d
 }
 
-// checkProtocol refuses a SyncGroup that is of another protocol than the member was told.
+// checkProtocol checks that a SyncGroup names the protocol from the JoinGroup response.
 func (m *member) checkProtocol(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
 	if q.ProtocolType != nil && *q.ProtocolType != ClassicProtocolType ||
 		q.Protocol != nil && *q.Protocol != m.protocol().Name {
@@ -45,19 +45,18 @@ func (m *member) checkProtocol(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
 	return kafka.None
 }
 
-// ClassicHeartbeat answers a Heartbeat of a classic member. It is to join anew when there
-// are new targets, when it has to give up something, and when it can be given something
-// that it waits for: all three it is told in a join.
+// ClassicHeartbeat handles a classic member's Heartbeat. The member must rejoin if there is a new
+// target assignment, if it has partitions to revoke, or if those it is waiting for have been
+// released.
 //
-// Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION,
-// REBALANCE_IN_PROGRESS.
+// Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS.
 func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,
 	q *kmsg.HeartbeatRequest) coordinator.Decision {
 	m, code := g.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	if code == kafka.None {
 		g.startClassicSession(c, m)
 		if m.epoch < g.assignmentEpoch || m.state == UnrevokedPartitions ||
-			m.state == UnreleasedPartitions && !g.waits(m) {
+			m.state == UnreleasedPartitions && !g.hasUnreleased(m) {
 			g.waitForJoin(c, m)
 			code = kafka.ErrRebalanceInProgress
 		}
@@ -69,7 +68,7 @@ func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,
 	return d
 }
 
-// classicMember returns the classic member that a request is by.
+// classicMember looks up and validates the classic member that sent a request.
 func (g *Group) classicMember(id string, instance *string, generation int32) (*member,
 	kafka.ErrorCode) {
 	m, f := g.find(id)
@@ -88,8 +87,8 @@ func (g *Group) classicMember(id string, instance *string, generation int32) (*m
 	return m, kafka.None
 }
 
-// waits reports whether all that a member has yet to get is still somebody else's.
-func (g *Group) waits(m *member) bool {
+// hasUnreleased reports whether any partition that the member has yet to acquire is still owned.
+func (g *Group) hasUnreleased(m *member) bool {
 	for _, t := range g.target(m.id) {
 		for _, p := range t.Partitions {
 			if !m.assigned.has(t.Topic, p) && !g.counts.free(t.Topic, p) {
@@ -100,7 +99,7 @@ func (g *Group) waits(m *member) bool {
 	return false
 }
 
-// waitForJoin begins the time a classic member has to join anew.
+// waitForJoin starts a classic member's rejoin timeout, unless it is already running.
 func (g *Group) waitForJoin(c *Call, m *member) {
 	g.timers.startIfAbsent(timerJoin, m.id, c.Moment.Now.Plus(m.rebalanceTimeout()))
 }

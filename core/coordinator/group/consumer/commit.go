@@ -2,33 +2,32 @@ package consumer
 
 import "odradek/core/kafka"
 
-// consumerCommitVersion is the version of OffsetCommit from which members of the consumer
-// protocol may use it: earlier ones speak of generations.
+// consumerCommitVersion is the first OffsetCommit version that carries a member epoch, which
+// consumer-protocol members need.
 const consumerCommitVersion = 9
 
-// CommitCheck says of each partition of an OffsetCommit whether the member may commit it.
+// CommitCheck validates the individual partitions of an OffsetCommit.
 type CommitCheck struct {
 	// m is the member, nil if all partitions may be committed.
 	m     *member
 	epoch kafka.MemberEpoch
 }
 
-// Committer is who commits, as its request says.
+// Committer identifies the sender of an offset commit.
 type Committer struct {
 	MemberID string
-	// Epoch is the member epoch or, of a classic member, the generation; -1: none.
+	// Epoch is the member epoch, a classic member's generation, or -1 for none.
 	Epoch kafka.MemberEpoch
-	// Version is the request's. It does not matter to a Transactional one.
+	// Version is the request version. It is ignored if Transactional is set.
 	Version       int16
 	Transactional bool
 }
 
-// CheckCommit says whether a member may commit at all, and if so returns what says it of
-// each partition.
+// CheckCommit validates the committer and returns the check to run on each partition.
 //
-// Without an epoch anybody may if there are no members (an administrator who resets
-// offsets). A member with its epoch may commit anything; with an older one it may commit
-// what it was assigned no later than that, since its commit may have been under way
+// An empty group accepts commits without an epoch, such as an administrator's offset reset. A
+// member at its current epoch can commit any partition. With an older epoch it can commit the
+// partitions that it has owned since that epoch, because the request may have been in flight
 // (KIP-1251). Errors: UNKNOWN_MEMBER_ID, UNSUPPORTED_VERSION, STALE_MEMBER_EPOCH, and
 // ILLEGAL_GENERATION for a classic member.
 func (g *Group) CheckCommit(by Committer) (CommitCheck, kafka.ErrorCode) {
@@ -49,8 +48,7 @@ func (g *Group) CheckCommit(by Committer) (CommitCheck, kafka.ErrorCode) {
 	return CommitCheck{m, by.Epoch}, kafka.None
 }
 
-// Partition says whether a partition may be committed. topic is zero if there is no such
-// topic.
+// Partition checks that a partition may be committed. topic is zero for an unknown topic.
 func (c CommitCheck) Partition(topic kafka.TopicID, partition kafka.Partition) kafka.ErrorCode {
 	if c.m == nil {
 		return kafka.None
@@ -65,9 +63,8 @@ func (c CommitCheck) Partition(topic kafka.TopicID, partition kafka.Partition) k
 	return kafka.None
 }
 
-// CheckFetch says whether a member may fetch offsets: with its epoch, or as nobody, with
-// neither an id nor an epoch. Errors: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH,
-// ILLEGAL_GENERATION.
+// CheckFetch validates an OffsetFetch, which must have a member's current epoch, or neither a
+// member ID nor an epoch. Errors: UNKNOWN_MEMBER_ID, STALE_MEMBER_EPOCH, ILLEGAL_GENERATION.
 func (g *Group) CheckFetch(memberID *string, epoch kafka.MemberEpoch) kafka.ErrorCode {
 	if memberID == nil && epoch < 0 {
 		return kafka.None
@@ -82,7 +79,7 @@ func (g *Group) CheckFetch(memberID *string, epoch kafka.MemberEpoch) kafka.Erro
 	return kafka.None
 }
 
-// stale is the error for an epoch that is not the member's.
+// stale returns the error for an epoch mismatch.
 func (m *member) stale() kafka.ErrorCode {
 	if m.classic() {
 		return kafka.ErrIllegalGeneration

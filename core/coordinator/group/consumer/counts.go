@@ -8,28 +8,26 @@ import (
 	"odradek/core/order"
 )
 
-// counts are what could be found by looking at all members, kept so that no request has
-// to.
+// counts holds aggregates over the members, so that requests need not scan them.
 type counts struct {
-	// names are the topics that the group is subscribed to.
+	// names counts the subscriptions to each topic.
 	names *order.Map[string, nameCount]
-	// regexes is how many members have each regular expression.
+	// regexes counts the members that use each regular expression.
 	regexes *order.Map[string, int]
-	// assignors is how many members ask for each assignor.
+	// assignors counts the members that request each assignor.
 	assignors *order.Map[string, int]
-	// instances are the members with an instance id, by that id. It is never ranged over.
+	// instances maps instance IDs to member IDs. It is never ranged over.
 	instances map[string]string
-	// held is how many members have a partition, assigned or pending revocation. It is
-	// never ranged over. Invariant: 1, once all of a log is applied (G-SingleOwner).
-	held map[kafka.TopicPartition]int
-	// classic is how many members speak the classic protocol.
+	// owners counts the members that own each partition, as assigned or pending revocation. It is
+	// never ranged over. Invariant: every count is 1 once the log is fully applied (G-SingleOwner).
+	owners map[kafka.TopicPartition]int
+	// classic is the number of classic members.
 	classic int
-	// protocols is how many of them support each assignor of the classic protocol. It is
-	// never ranged over.
+	// protocols counts the classic members that support each protocol. It is never ranged over.
 	protocols map[string]int
 }
 
-// nameCount is by how many a topic is subscribed to.
+// nameCount is the number of members and regular expressions that subscribe to a topic.
 type nameCount struct{ members, regexes int }
 
 func newCounts() counts {
@@ -38,46 +36,46 @@ func newCounts() counts {
 		regexes:   order.NewMap[string, int](cmp.Compare[string]),
 		assignors: order.NewMap[string, int](cmp.Compare[string]),
 		instances: map[string]string{},
-		held:      map[kafka.TopicPartition]int{},
+		owners:    map[kafka.TopicPartition]int{},
 		protocols: map[string]int{},
 	}
 }
 
-// addMember counts what a member has told.
+// addMember counts a member's metadata.
 func (c *counts) addMember(m *member) { c.count(m, 1) }
 
-// removeMember takes back what addMember counted.
+// removeMember undoes addMember.
 func (c *counts) removeMember(m *member) { c.count(m, -1) }
 
-func (c *counts) count(m *member, by int) {
+func (c *counts) count(m *member, delta int) {
 	for _, name := range m.SubscribedTopicNames {
-		c.countName(name, nameCount{members: by})
+		c.countName(name, nameCount{members: delta})
 	}
 	if m.regex() != "" {
-		countText(c.regexes, m.regex(), by)
+		countText(c.regexes, m.regex(), delta)
 	}
 	if m.ServerAssignor != nil {
-		countText(c.assignors, *m.ServerAssignor, by)
+		countText(c.assignors, *m.ServerAssignor, delta)
 	}
 	if m.static() {
-		// A static member that is replaced is there twice for a moment: the later one holds.
-		if by > 0 {
+		// During a replacement two members briefly share the instance ID. The later one wins.
+		if delta > 0 {
 			c.instances[*m.InstanceID] = m.id
 		} else if c.instances[*m.InstanceID] == m.id {
 			delete(c.instances, *m.InstanceID)
 		}
 	}
 	if m.classic() {
-		c.classic += by
+		c.classic += delta
 		for _, protocol := range m.ClassicMemberMetadata.SupportedProtocols {
-			c.protocols[protocol.Name] += by
+			c.protocols[protocol.Name] += delta
 		}
 	}
 }
 
-func countText(m *order.Map[string, int], key string, by int) {
+func countText(m *order.Map[string, int], key string, delta int) {
 	count, _ := m.Get(key)
-	count += by
+	count += delta
 	assert.That(count >= 0, "a count is never negative")
 	if count == 0 {
 		m.Delete(key)
@@ -86,10 +84,10 @@ func countText(m *order.Map[string, int], key string, by int) {
 	m.Put(key, count)
 }
 
-func (c *counts) countName(name string, by nameCount) {
+func (c *counts) countName(name string, delta nameCount) {
 	count, _ := c.names.Get(name)
-	count.members += by.members
-	count.regexes += by.regexes
+	count.members += delta.members
+	count.regexes += delta.regexes
 	assert.That(count.members >= 0 && count.regexes >= 0,
 		"subscription counts are never negative")
 	if count == (nameCount{}) {
@@ -111,28 +109,28 @@ func (c *counts) subtractRegex(topics []string) {
 	}
 }
 
-// hold counts the partitions a member has.
+// hold counts a member's owned partitions.
 func (c *counts) hold(m *member) { c.countHeld(m, 1) }
 
-// release takes back what hold counted.
+// release undoes hold.
 func (c *counts) release(m *member) { c.countHeld(m, -1) }
 
-func (c *counts) countHeld(m *member, by int) {
+func (c *counts) countHeld(m *member, delta int) {
 	for _, o := range [2]owned{m.assigned, m.revoking} {
 		for _, t := range o {
 			for _, p := range t.Partitions {
 				at := kafka.TopicPartition{Topic: t.TopicID, Partition: p}
-				c.held[at] += by
-				assert.That(c.held[at] >= 0, "only an owned partition is released")
-				if c.held[at] == 0 {
-					delete(c.held, at)
+				c.owners[at] += delta
+				assert.That(c.owners[at] >= 0, "only an owned partition is released")
+				if c.owners[at] == 0 {
+					delete(c.owners, at)
 				}
 			}
 		}
 	}
 }
 
-// free reports whether no member has a partition.
+// free reports whether a partition has no owner.
 func (c *counts) free(topic kafka.TopicID, partition kafka.Partition) bool {
-	return c.held[kafka.TopicPartition{Topic: topic, Partition: partition}] == 0
+	return c.owners[kafka.TopicPartition{Topic: topic, Partition: partition}] == 0
 }

@@ -8,23 +8,23 @@ import (
 	"odradek/core/coordinator/group/assign"
 )
 
-// Describe fills in a group of a ConsumerGroupDescribe. Topics that are gone are left
-// out. Source: Kafka, ConsumerGroup.asDescribedGroup.
+// Describe returns the group's ConsumerGroupDescribe result, omitting deleted topics. Source:
+// Kafka, ConsumerGroup.asDescribedGroup.
 func (g *Group) Describe(c *Call) kmsg.ConsumerGroupDescribeResponseGroup {
 	d := kmsg.NewConsumerGroupDescribeResponseGroup()
 	d.Group = g.id
 	d.State = string(g.State())
 	d.Epoch = int32(g.epoch)
 	d.AssignmentEpoch = int32(g.assignmentEpoch)
-	nobody := newMember("")
-	d.AssignorName = g.assignorAfter(&c.Settings, nobody, nobody)
+	blank := newMember("")
+	d.AssignorName = g.assignorAfter(&c.Settings, blank, blank)
 	for id, m := range g.members.Entries() {
 		d.Members = append(d.Members, m.describe(g.target(id), c.Topics))
 	}
 	return d
 }
 
-// memberTypeClassic and memberTypeConsumer say which protocol a member speaks (version 1).
+// Values of MemberType (version 1).
 const (
 	memberTypeClassic  = 0
 	memberTypeConsumer = 1
@@ -40,7 +40,7 @@ func (m *member) describe(target assign.Set,
 	d.ClientID, d.ClientHost = m.ClientID, m.ClientHost
 	d.SubscribedTopics = slices.Clone(m.SubscribedTopicNames)
 	d.SubscribedTopicRegex = m.SubscribedTopicRegex
-	// The member is responsible for what it has yet to give up.
+	// The member still owns the partitions pending revocation.
 	held := slices.Concat(m.assigned.set(), m.revoking.set())
 	d.Assignment.TopicPartitions = describeSet(assign.MakeSet(held), topics)
 	d.TargetAssignment.TopicPartitions = describeSet(target, topics)

@@ -5,34 +5,33 @@ import (
 	"odradek/core/kafka"
 )
 
-// Downgrade is a group that goes on as a classic one. Its tombstones are among the records
-// of the step; the caller adds the classic group's, whose Members are these.
+// Downgrade describes the classic group that replaces a consumer group. The step's records delete
+// the consumer group, and the caller adds the classic group's record.
 type Downgrade struct {
-	// Generation is the one that the classic group begins with: the group epoch.
+	// Generation is the classic group's first generation, which is the group epoch.
 	Generation kafka.Generation
 	Members    []ClassicMember
-	// Rebalance is set when the members have to join anew: what they have is not what
-	// they shall have.
+	// Rebalance is set if the members must rejoin because the group is not reconciled.
 	Rebalance bool
 }
 
-// ClassicMember is a member on its way between a classic and a consumer group.
+// ClassicMember describes a member during an upgrade or downgrade.
 type ClassicMember struct {
 	MemberID             string
 	InstanceID           *string
 	ClientID, ClientHost string
 	RebalanceTimeoutMs   int32
 	SessionTimeoutMs     int32
-	// Protocols are those that it supports, the one it likes best first.
+	// Protocols lists the supported protocols in order of preference.
 	Protocols []record.ClassicProtocol
-	// Assignment is what it has, as the consumer's assignors write it.
+	// Assignment is encoded in the embedded consumer protocol.
 	Assignment []byte
 }
 
-// downgradesWithout reports whether the group becomes a classic one when some members go.
-func (g *Group) downgradesWithout(s *Settings, gone []*member) bool {
-	classic, size := g.counts.classic, g.members.Len()-len(gone)
-	for _, m := range gone {
+// downgradesWithout reports whether removing these members downgrades the group.
+func (g *Group) downgradesWithout(s *Settings, removed []*member) bool {
+	classic, size := g.counts.classic, g.members.Len()-len(removed)
+	for _, m := range removed {
 		if m.classic() {
 			classic--
 		}
@@ -40,8 +39,8 @@ func (g *Group) downgradesWithout(s *Settings, gone []*member) bool {
 	return classic == size && size > 0 && s.MigrationPolicy.Downgrade() && size <= s.ClassicMaxSize
 }
 
-// downgradesFor reports whether the group becomes a classic one when a classic member
-// takes the place of the one that has an instance id.
+// downgradesFor reports whether the group is downgraded when a classic member takes over the
+// instance ID.
 func (g *Group) downgradesFor(s *Settings, instance *string) bool {
 	if instance == nil {
 		return false
@@ -51,8 +50,8 @@ func (g *Group) downgradesFor(s *Settings, instance *string) bool {
 		s.MigrationPolicy.Downgrade() && g.members.Len() <= s.ClassicMaxSize
 }
 
-// classicHaveTargets reports whether every classic member has what it shall have. A classic group
-// takes that for granted, and would never tell one that has not. Kafka does not look.
+// classicHaveTargets reports whether every classic member has reached its target. A Stable classic
+// group assumes so, and would never notify a member that has not. Kafka omits this check.
 func (g *Group) classicHaveTargets() bool {
 	for _, m := range g.members.Entries() {
 		if m.classic() && (m.epoch < g.assignmentEpoch || m.state != Stable) {
@@ -62,22 +61,21 @@ func (g *Group) classicHaveTargets() bool {
 	return true
 }
 
-// becomeClassic writes that there is no consumer group of that id any more, and nothing else
-// of this step: its members are handed over as they are after it. joining takes the place
-// of the one that has its instance id.
-func (s *step) becomeClassic(gone []*member, joining *member, rebalance bool) {
+// convertToClassic replaces the step's records with the group's tombstones, and puts the remaining
+// members in s.downgrade. joining, if not nil, replaces the holder of its instance ID.
+func (s *step) convertToClassic(removed []*member, joining *member, rebalance bool) {
 	down := &Downgrade{Generation: kafka.Generation(s.g.epoch), Rebalance: rebalance}
 	left := map[string]bool{}
-	for _, m := range gone {
+	for _, m := range removed {
 		left[m.id] = true
 	}
 	add := func(m *member, targetOf string) {
-		handed := ClassicMember{MemberID: m.id, InstanceID: m.InstanceID, ClientID: m.ClientID,
+		converted := ClassicMember{MemberID: m.id, InstanceID: m.InstanceID, ClientID: m.ClientID,
 			ClientHost: m.ClientHost, RebalanceTimeoutMs: m.RebalanceTimeoutMs,
 			SessionTimeoutMs: m.ClassicMemberMetadata.SessionTimeoutMs,
 			Protocols:        m.ClassicMemberMetadata.SupportedProtocols}
-		handed.Assignment = assignmentBytes(s.g.target(targetOf), m.protocol().Metadata, s.Topics)
-		down.Members = append(down.Members, handed)
+		converted.Assignment = assignmentBytes(s.g.target(targetOf), m.protocol().Metadata, s.Topics)
+		down.Members = append(down.Members, converted)
 	}
 	replaced := ""
 	if joining != nil {
@@ -95,15 +93,15 @@ func (s *step) becomeClassic(gone []*member, joining *member, rebalance bool) {
 	s.downgrade = down
 }
 
-// Tombstones are the records by which the group is gone, its offsets aside.
-// Source: Kafka, ConsumerGroup.createGroupTombstoneRecords.
+// Tombstones returns the records that delete the group, but not its offsets. Source: Kafka,
+// ConsumerGroup.createGroupTombstoneRecords.
 func (g *Group) Tombstones() []record.Record {
 	var records []record.Record
 	for id := range g.members.Entries() {
 		records = append(records,
 			&record.ConsumerGroupCurrentMemberAssignment{GroupID: g.id, MemberID: id})
 	}
-	for id := range g.facts.strays.Entries() {
+	for id := range g.extra.orphans.Entries() {
 		records = append(records,
 			&record.ConsumerGroupCurrentMemberAssignment{GroupID: g.id, MemberID: id})
 	}

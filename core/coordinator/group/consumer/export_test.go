@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Size is the number of members.
+// Size returns the number of members.
 func (g *Group) Size() int { return g.members.Len() }
 
-// Internals is what of the group's records no answer tells, in words.
+// Internals dumps the persistent state that responses do not expose.
 func (g *Group) Internals() string {
 	var out strings.Builder
-	fmt.Fprintln(&out, g.metadataHash, g.assignmentTimestamp, g.facts.epoch, g.facts.assignment,
-		g.facts.partitionMetadata, g.facts.strays.Len(), g.counts.classic, g.counts.held)
+	fmt.Fprintln(&out, g.metadataHash, g.assignmentTimestamp, g.extra.epoch, g.extra.assignment,
+		g.extra.partitionMetadata, g.extra.orphans.Len(), g.counts.classic, g.counts.owners)
 	for id, m := range g.members.Entries() {
 		fmt.Fprintln(&out, id, m.previousEpoch, m.state, m.assigned, m.revoking, m.RebalanceTimeoutMs)
 	}

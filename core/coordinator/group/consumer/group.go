@@ -11,61 +11,59 @@ import (
 	"odradek/core/order"
 )
 
-// Group is one group. What its records say is changed by Apply alone; the time-outs are
-// beside.
+// Group is a consumer group. Its persistent state changes only in Apply. Its timers are not
+// persisted.
 type Group struct {
 	id string
-	// epoch is the group epoch. A group begins with 1.
+	// epoch is the group epoch, starting at 1.
 	epoch kafka.MemberEpoch
-	// metadataHash is what the subscribed topics were like at that epoch.
+	// metadataHash is the hash of the subscribed topics at that epoch.
 	metadataHash int64
 	// assignmentEpoch is the group epoch that the targets were computed for. Invariant:
 	// assignmentEpoch <= epoch.
 	assignmentEpoch kafka.MemberEpoch
-	// assignmentTimestamp is when they were; 0 is not known.
+	// assignmentTimestamp is when the targets were computed, or 0 if unknown.
 	assignmentTimestamp kafka.Timestamp
-	// members are those whose metadata is known.
+	// members holds the members that have a metadata record.
 	members *order.Map[string, *member]
-	// targets are what members shall have, by their ids. A target may be there before its
-	// member, while a log is read.
+	// targets maps member IDs to target assignments. During replay a target may precede its member.
 	targets *order.Map[string, assign.Set]
-	// regexes are the regular expressions that are resolved.
+	// regexes holds the resolved regular expressions.
 	regexes *order.Map[string, *record.ConsumerGroupRegularExpressionValue]
 
-	// unsettled is set when the group was made of a classic one in the middle of a rebalance:
-	// the next step raises the epoch, which Apply then notes.
-	unsettled bool
+	// needsRebalance makes the next step raise the group epoch, after an upgrade with an incomplete
+	// assignment. Applying the new epoch clears it.
+	needsRebalance bool
 
-	facts  facts
+	extra  extraRecords
 	counts counts
 	timers timers
-	// refresh is when topics were looked at.
+	// refresh tracks the last check of the topic metadata.
 	refresh refresh
-	// resolving is the resolution of regular expressions that is under way, or nil.
+	// resolving is the regular expression resolution in progress, or nil.
 	resolving *resolution
-	// resolveFor has the rights of the client that made the next resolution due.
+	// resolveFor is the topic filter of the client that triggered the next resolution.
 	resolveFor coordinator.TopicFilter
 }
 
-// facts are what records have said that makes no member and no target, but is there and
-// has a tombstone to come.
-type facts struct {
-	// epoch and assignment are set when there is a record of the group epoch, of the
-	// assignment epoch.
+// extraRecords tracks records that have no member or target to represent them, but still need a
+// tombstone.
+type extraRecords struct {
+	// epoch and assignment are set if the group epoch and the assignment epoch have a record.
 	epoch, assignment bool
-	// partitionMetadata is of the kind of record that was given up in Kafka 4.1, nil when
-	// there is none. Its tombstone is written with the next group epoch.
+	// partitionMetadata is the record type that Kafka 4.1 dropped, or nil. The next check of the topic
+	// metadata deletes it.
 	partitionMetadata *record.ConsumerGroupPartitionMetadataValue
-	// strays are what members have whose metadata is not known (yet), by their ids: while
-	// a log is read, one record of a member comes before the other.
-	strays *order.Map[string, *member]
+	// orphans holds, by member ID, current assignments without a metadata record. During replay either
+	// record can come first.
+	orphans *order.Map[string, *member]
 }
 
-// initialEpoch is what a group and its assignment begin with: the first member that is
-// subscribed to something has a group of epoch 2. Source: Kafka, ModernGroup.
+// initialEpoch is the first group and assignment epoch. The first subscription raises it to 2.
+// Source: Kafka, ModernGroup.
 const initialEpoch kafka.MemberEpoch = 1
 
-// New makes a group of which no record is known: it does not exist yet.
+// New returns a group without records, for which Exists is false.
 func New(id string) *Group {
 	return &Group{
 		id: id, epoch: initialEpoch, assignmentEpoch: initialEpoch,
@@ -73,20 +71,20 @@ func New(id string) *Group {
 		targets: order.NewMap[string, assign.Set](cmp.Compare[string]),
 		regexes: order.NewMap[string, *record.ConsumerGroupRegularExpressionValue](
 			cmp.Compare[string]),
-		facts:  facts{strays: order.NewMap[string, *member](cmp.Compare[string])},
+		extra:  extraRecords{orphans: order.NewMap[string, *member](cmp.Compare[string])},
 		counts: newCounts(),
 		timers: newTimers(),
 	}
 }
 
-// Call is who asks for a step, when, and what the node knows at that moment.
+// Call is the context of one operation: the time, the client and the broker's current state.
 type Call struct {
 	Moment coordinator.Moment
 	Client coordinator.Client
-	// Settings are the group's: see Settings.For.
+	// Settings includes the group's overrides. See Settings.For.
 	Settings Settings
 	Topics   Topics
-	// Hashes are the caller's, of these Topics and earlier ones.
+	// Hashes is the caller's cache, which outlives Topics.
 	Hashes *TopicHashes
 	Random env.Random
 	// Log may be nil. It is a pointer so that Call is comparable.
@@ -100,21 +98,20 @@ func (c *Call) log() env.Log {
 	return *c.Log
 }
 
-// Exists reports whether any record says something of the group. One that does not exist
-// may be forgotten unless it has time-outs.
+// Exists reports whether the group has any record. If not, it can be dropped unless it has timers.
 func (g *Group) Exists() bool {
-	return g.facts.epoch || g.facts.assignment || g.facts.partitionMetadata != nil ||
-		g.members.Len() > 0 || g.facts.strays.Len() > 0 || g.targets.Len() > 0 || g.regexes.Len() > 0
+	return g.extra.epoch || g.extra.assignment || g.extra.partitionMetadata != nil ||
+		g.members.Len() > 0 || g.extra.orphans.Len() > 0 || g.targets.Len() > 0 || g.regexes.Len() > 0
 }
 
-// ID is the group's id.
+// ID returns the group ID.
 func (g *Group) ID() string { return g.id }
 
-// Empty reports whether the group has no members: it may be deleted, become a classic
-// group, and have its offsets reset.
+// Empty reports whether the group has no members. An empty group can be deleted, become classic, or
+// have its offsets reset.
 func (g *Group) Empty() bool { return g.members.Len() == 0 }
 
-// GroupState is the state of a group as a whole, by Kafka's name.
+// GroupState is the state of a group, named as in Kafka.
 type GroupState string
 
 // The states of a consumer group.
@@ -125,7 +122,7 @@ const (
 	GroupStable      GroupState = "Stable"
 )
 
-// State is the group's state. It looks at all members.
+// State returns the group's state. It scans all members.
 func (g *Group) State() GroupState {
 	if g.Empty() {
 		return GroupEmpty
@@ -141,11 +138,11 @@ func (g *Group) State() GroupState {
 	return GroupStable
 }
 
-// Subscribed reports whether a member is subscribed to a topic, by its name or by a
-// regular expression: such a topic's offsets do not expire.
+// Subscribed reports whether a member subscribes to a topic, by name or regular expression. Offsets
+// of subscribed topics do not expire.
 func (g *Group) Subscribed(topic string) bool { return g.counts.names.Has(topic) }
 
-// staticMember returns the member with an instance id, nil when there is none.
+// staticMember returns the member with the instance ID, or nil.
 func (g *Group) staticMember(instance string) *member {
 	id, found := g.counts.instances[instance]
 	if !found {
@@ -155,7 +152,7 @@ func (g *Group) staticMember(instance string) *member {
 	return m
 }
 
-// target is what a member shall have.
+// target returns a member's target assignment.
 func (g *Group) target(memberID string) assign.Set {
 	set, _ := g.targets.Get(memberID)
 	return set

@@ -5,10 +5,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// TopicHashes remembers what single topics hash to, for all groups of a coordinator: a
-// topic of many partitions with racks takes a tenth of a millisecond, and every member
-// that joins has all of its group's looked at. It forgets all when a topic changes. The
-// zero value is usable.
+// TopicHashes caches topic hashes for all groups of a coordinator. Hashing a large topic with racks
+// takes 0.1 ms, and every join hashes all of the group's topics. Any topic change clears the cache.
+// The zero value is ready to use.
 type TopicHashes struct {
 	version int64
 	// byID is never ranged over.

@@ -11,35 +11,33 @@ import (
 	"odradek/core/kafka"
 )
 
-// step is one decision in the making: what the group shall become, beside what it is.
+// step collects the records of one operation. The group does not reflect them until Apply.
 type step struct {
 	*Call
 	g       *Group
 	records []record.Record
-	// downgrade is set when the group becomes a classic one by the step.
+	// downgrade is set if the step downgrades the group.
 	downgrade *Downgrade
-	// gone are members whom nobody shall wait for any more.
-	gone []string
+	// removed lists the members whose timers must be stopped.
+	removed []string
 }
 
-// decided is what the step comes to when it was not refused. If members go it is volatile:
-// should the records not be written, they are still there, but nobody waits for them.
-func (s *step) decided() coordinator.Decision {
-	for _, id := range s.gone {
-		s.g.timers.forget(id)
+// decision finishes a successful step. Removing members makes it Volatile: if the write failed,
+// they would remain without timers.
+func (s *step) decision() coordinator.Decision {
+	for _, id := range s.removed {
+		s.g.timers.stopAll(id)
 	}
-	return coordinator.Decision{Records: s.records, Volatile: len(s.gone) > 0}
+	return coordinator.Decision{Records: s.records, Volatile: len(s.removed) > 0}
 }
 
 func (s *step) write(records ...record.Record) { s.records = append(s.records, records...) }
 
-// Heartbeat answers a ConsumerGroupHeartbeat: by it a member joins, tells what it wants
-// and what it has, is told what it shall have, and leaves. That it was heard of is in no
-// record; the rest is.
+// Heartbeat handles a ConsumerGroupHeartbeat. A member uses it to join, report its subscription and
+// owned partitions, receive its assignment, and leave. Everything except the timers is persisted.
 //
-// The group may be one that does not exist yet: a member with epoch 0 creates it. If it
-// leaves, and only classic members are left, the Downgrade is not nil.
-// Source: KIP-848, "Heartbeat Processing".
+// A member with epoch 0 creates the group if it does not exist. If a member leaves and only classic
+// members remain, the Downgrade is not nil. Source: KIP-848, "Heartbeat Processing".
 func (g *Group) Heartbeat(c *Call, t coordinator.Ticket,
 	q *kmsg.ConsumerGroupHeartbeatRequest) (coordinator.Decision, *Downgrade) {
 	s := &step{Call: c, g: g}
@@ -47,12 +45,12 @@ func (g *Group) Heartbeat(c *Call, t coordinator.Ticket,
 	if f != nil {
 		return RefuseHeartbeat(t, q, f.code, f.message), nil
 	}
-	d := s.decided()
+	d := s.decision()
 	d.Answer(t, response)
 	return d, s.downgrade
 }
 
-// RefuseHeartbeat answers a ConsumerGroupHeartbeat with an error.
+// RefuseHeartbeat responds to a ConsumerGroupHeartbeat with an error.
 func RefuseHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest,
 	code kafka.ErrorCode, message string) coordinator.Decision {
 	response := q.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
@@ -65,10 +63,10 @@ func RefuseHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest
 	return d
 }
 
-// ValidateHeartbeat checks what can be checked without looking at the group, and answers
-// if the request is refused. It goes before the group is looked for.
+// ValidateHeartbeat performs the checks that need no group state, and responds if one fails. Call
+// it before looking up the group.
 func ValidateHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatRequest,
-	s *Settings) (refused bool, d coordinator.Decision) {
+	s *Settings) (rejected bool, d coordinator.Decision) {
 	if f := validate(q, s); f != nil {
 		return true, RefuseHeartbeat(t, q, f.code, f.message)
 	}
@@ -76,29 +74,29 @@ func ValidateHeartbeat(t coordinator.Ticket, q *kmsg.ConsumerGroupHeartbeatReque
 }
 
 func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
-	*kmsg.ConsumerGroupHeartbeatResponse, *fault) {
+	*kmsg.ConsumerGroupHeartbeatResponse, *rejection) {
 	switch kafka.MemberEpoch(q.MemberEpoch) {
 	case kafka.LeaveEpoch, kafka.StaticLeaveEpoch:
 		return s.leave(q)
 	}
 	joins := kafka.MemberEpoch(q.MemberEpoch) == kafka.JoinEpoch
 	if !s.g.Exists() && !joins {
-		return nil, refuse(kafka.ErrGroupIDNotFound, "Consumer group %s not found.", q.Group)
+		return nil, reject(kafka.ErrGroupIDNotFound, "Consumer group %s not found.", q.Group)
 	}
 	known, f := s.admit(q, joins)
 	if f != nil {
 		return nil, f
 	}
-	updated := known.told(s.Call, q)
+	updated := known.withHeartbeat(s.Call, q)
 	plan, f := s.changeMember(known, updated)
 	if f != nil {
 		return nil, f
 	}
 	held := ownedTopics(q.Topics)
-	if f := updated.refuseUnknown(held); f != nil {
+	if f := updated.checkKnownState(held); f != nil {
 		return nil, f
 	}
-	s.retarget(known, updated, &plan)
+	s.updateTarget(known, updated, &plan)
 	updated = s.reconcile(updated, plan, held)
 	s.g.startSession(s.Call, updated.id)
 	s.watchRevocation(updated)
@@ -107,8 +105,8 @@ func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
 	response.MemberID = &updated.id
 	response.MemberEpoch = int32(updated.epoch)
 	response.HeartbeatIntervalMillis = int32(s.Settings.HeartbeatInterval.Milliseconds())
-	// The assignment is told to who joins, to who sends all it knows (after an answer was
-	// lost), and when it is another than before.
+	// Send the assignment on a join, on a full request (which follows a lost response), and when it
+	// has changed.
 	full := q.RebalanceTimeoutMillis != -1 && q.Topics != nil &&
 		(q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil)
 	if joins || full || !known.assigned.equal(updated.assigned) {
@@ -117,8 +115,8 @@ func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
 	return response, nil
 }
 
-// told is the member with what its request tells of it.
-func (m *member) told(c *Call, q *kmsg.ConsumerGroupHeartbeatRequest) *member {
+// withHeartbeat returns a copy of the member with the metadata from its heartbeat.
+func (m *member) withHeartbeat(c *Call, q *kmsg.ConsumerGroupHeartbeatRequest) *member {
 	next := *m
 	update := func(field **string, value *string) {
 		if value != nil {
@@ -140,43 +138,42 @@ func (m *member) told(c *Call, q *kmsg.ConsumerGroupHeartbeatRequest) *member {
 	return &next
 }
 
-// plan is what a step comes to before the member is reconciled.
+// plan is the input for reconciling a member.
 type plan struct {
 	// epoch is the group epoch after the step.
 	epoch kafka.MemberEpoch
-	// resubscribed is set when the member wants other topics than before: it has to give
-	// up at once what it no longer wants.
+	// resubscribed is set if the member's subscription changed. It must then revoke unsubscribed
+	// topics at once.
 	resubscribed bool
-	// targetEpoch and target are the assignment epoch after the step and what the member
-	// shall have by it.
+	// targetEpoch and target are the assignment epoch and the member's target after the step.
 	targetEpoch kafka.MemberEpoch
 	target      assign.Set
 }
 
-// changeMember writes what the member has told if it is new, and raises the group epoch
-// if that changes what there is to divide.
-func (s *step) changeMember(known, updated *member) (p plan, f *fault) {
-	renamed := false
+// changeMember writes the member's metadata if it changed, and raises the group epoch if the
+// subscriptions or their topics changed.
+func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
+	namesChanged := false
 	if !known.sameMetadata(updated) {
 		s.write(updated.metadataRecord(s.g.id))
-		renamed = !slices.Equal(known.SubscribedTopicNames, updated.SubscribedTopicNames)
+		namesChanged = !slices.Equal(known.SubscribedTopicNames, updated.SubscribedTopicNames)
 	}
 	regex, f := s.changeRegex(known, updated)
 	if f != nil {
 		return p, f
 	}
-	// A regular expression that is yet to be resolved raises the epoch only then.
-	bump := renamed || regex == regexResolved || s.g.unsettled
+	// An unresolved regular expression raises the epoch only once it is resolved.
+	bump := namesChanged || regex == regexResolved || s.g.needsRebalance
 	p.epoch = s.g.epoch
 	if bump || s.g.refresh.due(s.g, s.Topics) {
 		p.epoch = s.changeSubscription(bump, known, updated)
 	}
-	p.resubscribed = renamed || regex != regexSame
+	p.resubscribed = namesChanged || regex != regexSame
 	return p, nil
 }
 
-// watchRevocation begins the time for giving up partitions when the member is told to,
-// and ends it when it is done.
+// watchRevocation starts the rebalance timeout when the member must revoke partitions, and stops it
+// when the member has done so.
 func (s *step) watchRevocation(updated *member) {
 	before, known := s.g.members.Get(updated.id)
 	if known && before.sameCurrent(updated) {
@@ -189,7 +186,7 @@ func (s *step) watchRevocation(updated *member) {
 	}
 }
 
-// assignment is what a member has, as it is told.
+// assignment converts owned partitions to their response form.
 func assignment(o owned) *kmsg.ConsumerGroupHeartbeatResponseAssignment {
 	a := kmsg.NewConsumerGroupHeartbeatResponseAssignment()
 	for _, t := range o {

@@ -8,25 +8,24 @@ import (
 	"odradek/core/kafka"
 )
 
-// MemberState is how a member stands to its target assignment. The values are those of
-// the records. Source: Kafka, MemberState.
+// MemberState is a member's reconciliation state. The values are persisted. Source: Kafka,
+// MemberState.
 type MemberState int8
 
 // The states of a member.
 const (
-	// Stable: it has all it shall have at its epoch.
+	// Stable means that the member owns its whole target for its epoch.
 	Stable MemberState = 0
-	// UnrevokedPartitions: it has yet to give up some, and stays at its epoch until then.
+	// UnrevokedPartitions means that the member must revoke partitions before its epoch advances.
 	UnrevokedPartitions MemberState = 1
-	// UnreleasedPartitions: it is at the assignment epoch, but others have yet to give up
-	// some of what it shall have.
+	// UnreleasedPartitions means that the member is at the assignment epoch, but others still own part
+	// of its target.
 	UnreleasedPartitions MemberState = 2
-	// UnknownState is a state that only a newer broker knows. Such a member has to begin
-	// anew.
+	// UnknownState stands for a state written by a newer broker. The member must rejoin.
 	UnknownState MemberState = 127
 )
 
-// String is Kafka's name of the state.
+// String returns Kafka's name for the state.
 func (s MemberState) String() string { //sim:unreached only tests print a state
 	switch s {
 	case Stable:
@@ -39,58 +38,58 @@ func (s MemberState) String() string { //sim:unreached only tests print a state
 	return "UNKNOWN"
 }
 
-// metadata is what a member has told of itself. Its SubscribedTopicNames are sorted, each
-// once.
+// metadata is a member's self-reported metadata. SubscribedTopicNames is sorted and has no
+// duplicates.
 type metadata = record.ConsumerGroupMemberMetadataValue
 
-// member is one member of a group. It is a value: a changed one is another.
+// member is an immutable member of a group. Changes make a copy.
 type member struct {
 	id string
 	metadata
-	// epoch is the member's. previousEpoch is what it was before: the member may still
-	// use it if it never saw the answer by which it rose.
+	// epoch is the member epoch. The member may still send previousEpoch if the response with the new
+	// epoch was lost.
 	epoch, previousEpoch kafka.MemberEpoch
 	state                MemberState
-	// assigned is what the member is told to have. revoking is what it had and has not
-	// said yet that it gave up. Invariant: they have nothing in common.
+	// assigned is the member's current assignment, and revoking the partitions whose revocation it has
+	// not yet acknowledged. Invariant: they are disjoint.
 	assigned, revoking owned
 }
 
-// newMember is a member of which nothing is known.
+// newMember returns a member with default metadata and no assignment.
 func newMember(id string) *member {
 	none := ""
 	return &member{id: id, previousEpoch: -1,
 		metadata: metadata{RebalanceTimeoutMs: -1, SubscribedTopicRegex: &none}}
 }
 
-// reconciledTo reports whether the member has arrived at an assignment epoch.
+// reconciledTo reports whether the member is Stable at the given assignment epoch.
 func (m *member) reconciledTo(epoch kafka.MemberEpoch) bool {
 	return m.state == Stable && m.epoch == epoch
 }
 
-// classic reports whether the member speaks the classic protocol.
+// classic reports whether the member uses the classic protocol.
 func (m *member) classic() bool { return m.ClassicMemberMetadata != nil }
 
-// static reports whether the member has an instance id.
+// static reports whether the member has an instance ID.
 func (m *member) static() bool { return m.InstanceID != nil }
 
-// regex is the member's regular expression, empty if it has none.
+// regex returns the member's regular expression, or "".
 func (m *member) regex() string { return text(m.SubscribedTopicRegex) }
 
-// at returns the member with another epoch.
-func (m *member) at(epoch kafka.MemberEpoch) *member {
+// withEpoch returns a copy of the member at the given epoch.
+func (m *member) withEpoch(epoch kafka.MemberEpoch) *member {
 	next := *m
 	next.previousEpoch, next.epoch = m.epoch, epoch
 	return &next
 }
 
-// metadataRecord is the record of what the member has told.
+// metadataRecord returns the member's metadata record.
 func (m *member) metadataRecord(group string) record.Record {
 	value := m.metadata
 	return &record.ConsumerGroupMemberMetadata{GroupID: group, MemberID: m.id, Value: &value}
 }
 
-// currentRecord is the record of what the member has.
+// currentRecord returns the member's current assignment record.
 func (m *member) currentRecord(group string) record.Record {
 	return &record.ConsumerGroupCurrentMemberAssignment{GroupID: group, MemberID: m.id,
 		Value: &record.ConsumerGroupCurrentMemberAssignmentValue{
@@ -99,13 +98,13 @@ func (m *member) currentRecord(group string) record.Record {
 		}}
 }
 
-// sameCurrent reports whether two members are equally far and have the same.
+// sameCurrent reports whether two members have equal epochs, states and partitions.
 func (m *member) sameCurrent(other *member) bool {
 	return m.epoch == other.epoch && m.previousEpoch == other.previousEpoch &&
 		m.state == other.state && m.assigned.equal(other.assigned) && m.revoking.equal(other.revoking)
 }
 
-// sameMetadata reports whether two members have told the same of themselves.
+// sameMetadata reports whether two members have equal metadata.
 func (m *member) sameMetadata(other *member) bool {
 	a, b := &m.metadata, &other.metadata
 	return sameText(a.InstanceID, b.InstanceID) && sameText(a.RackID, b.RackID) &&
@@ -128,7 +127,7 @@ func sameClassic(a, b *record.ClassicMemberMetadata) bool {
 			})
 }
 
-// text is an optional text, empty when there is none.
+// text returns *s, or "" if s is nil.
 func text(s *string) string {
 	if s == nil {
 		return ""
@@ -143,7 +142,7 @@ func sameText(a, b *string) bool {
 	return *a == *b
 }
 
-// sortedNames sorts a subscription and drops what it names twice.
+// sortedNames returns a sorted copy of names without duplicates.
 func sortedNames(names []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }

@@ -12,10 +12,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// admit returns the member that a heartbeat is by, or why it is refused. A member that
-// joins may be a new one, which is nothing yet but its id.
-func (s *step) admit(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*member, *fault) {
-	if f := s.g.full(s.Settings.MaxSize, q.MemberID, q.InstanceID); f != nil {
+// admit looks up and validates the member that sent a heartbeat. For a first join it returns a
+// blank member.
+func (s *step) admit(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*member, *rejection) {
+	if f := s.g.checkCapacity(s.Settings.MaxSize, q.MemberID, q.InstanceID); f != nil {
 		return nil, f
 	}
 	id := q.MemberID
@@ -48,74 +48,73 @@ func (s *step) admit(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*member
 		}
 		return m, nil
 	}
-	// Of two members of the consumer protocol the old one must have left; a classic one
-	// is replaced as the classic protocol does it.
+	// A consumer-protocol member must leave before its instance ID is reused. A classic member is
+	// replaced at once, as in the classic protocol.
 	if !existing.classic() && existing.epoch != kafka.StaticLeaveEpoch {
-		return nil, refuse(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
+		return nil, reject(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.",
 			id, *q.InstanceID, existing.id)
 	}
 	return s.replace(existing, id), nil
 }
 
-// full refuses who would make the group larger than it may be. Who takes the place of a
-// static member does not.
-func (g *Group) full(sizeMax int, memberID string, instance *string) *fault {
+// checkCapacity rejects a new member if the group is full. Replacing a static member is always
+// allowed.
+func (g *Group) checkCapacity(sizeMax int, memberID string, instance *string) *rejection {
 	if instance != nil && g.staticMember(*instance) != nil {
 		return nil
 	}
 	if g.members.Len() < sizeMax || memberID != "" && g.members.Has(memberID) {
 		return nil
 	}
-	return refuse(kafka.ErrGroupMaxSizeReached,
+	return reject(kafka.ErrGroupMaxSizeReached,
 		"The consumer group has reached its maximum capacity of %d members.", sizeMax)
 }
 
 // find returns a member of the group.
-func (g *Group) find(id string) (*member, *fault) {
+func (g *Group) find(id string) (*member, *rejection) {
 	m, found := g.members.Get(id)
 	if !found {
-		return nil, refuse(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", id, g.id)
+		return nil, reject(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", id, g.id)
 	}
 	return m, nil
 }
 
-// checkInstance refuses a member that is not the one with an instance id; m is that one,
-// or nil.
-func (m *member) checkInstance(id, instance string) *fault {
+// checkInstance checks that member id holds the instance ID. m is the current holder, or nil.
+func (m *member) checkInstance(id, instance string) *rejection {
 	if m == nil {
-		return refuse(kafka.ErrUnknownMemberID, "Instance id %s is unknown.", instance)
+		return reject(kafka.ErrUnknownMemberID, "Instance id %s is unknown.", instance)
 	}
 	if m.id != id {
-		return refuse(kafka.ErrFencedInstanceID, "Static member %s with instance id %s was fenced "+
+		return reject(kafka.ErrFencedInstanceID, "Static member %s with instance id %s was fenced "+
 			"by member %s.", id, instance, m.id)
 	}
 	return nil
 }
 
-// checkEpoch fences who speaks with an epoch that is not the member's. The one before is
-// accepted of who has nothing but what the member is told to have: the answer with the
-// new one was lost. Zero begins anew.
-func (m *member) checkEpoch(epoch kafka.MemberEpoch, reported *reported) *fault {
+// checkEpoch fences a request with the wrong member epoch. Epoch 0 is a rejoin. The previous epoch
+// is accepted if the member owns a subset of its assignment, because the last response may have
+// been lost.
+func (m *member) checkEpoch(epoch kafka.MemberEpoch, reported *reported) *rejection {
 	switch {
 	case epoch == kafka.JoinEpoch || epoch == m.epoch:
 		return nil
 	case epoch > m.epoch:
-		return refuse(kafka.ErrFencedMemberEpoch, "The consumer group member has a greater member "+
+		return reject(kafka.ErrFencedMemberEpoch, "The consumer group member has a greater member "+
 			"epoch (%d) than the one known by the group coordinator (%d). "+
 			"The member must abandon all its partitions and rejoin.", epoch, m.epoch)
-	case epoch == m.previousEpoch && reported.within(m.assigned):
+	case epoch == m.previousEpoch && reported.subsetOf(m.assigned):
 		return nil
 	}
-	return refuse(kafka.ErrFencedMemberEpoch, "The consumer group member has a smaller member "+
+	return reject(kafka.ErrFencedMemberEpoch, "The consumer group member has a smaller member "+
 		"epoch (%d) than the one known by the group coordinator (%d). "+
 		"The member must abandon all its partitions and rejoin.", epoch, m.epoch)
 }
 
-// replace writes that a static member goes on under another id, with all it had.
+// replace writes the records that move a static member's state to a new member ID.
 func (s *step) replace(old *member, id string) *member {
 	if id != old.id {
-		s.gone = append(s.gone, old.id)
+		s.removed = append(s.removed, old.id)
 	}
 	next := *old
 	next.id, next.epoch, next.previousEpoch = id, 0, 0
@@ -126,19 +125,19 @@ func (s *step) replace(old *member, id string) *member {
 	return &next
 }
 
-// removeMember writes that a member is no more.
+// removeMember writes a member's tombstones.
 func (s *step) removeMember(id string) {
 	s.write(&record.ConsumerGroupCurrentMemberAssignment{GroupID: s.g.id, MemberID: id},
 		&record.ConsumerGroupTargetAssignmentMember{GroupID: s.g.id, MemberID: id},
 		&record.ConsumerGroupMemberMetadata{GroupID: s.g.id, MemberID: id})
 }
 
-// leave answers a member that leaves for good, or a static one that means to come back:
-// its partitions are kept for it until its session ends.
+// leave handles a leaving member. A static member that leaves temporarily keeps its partitions
+// until its session expires.
 func (s *step) leave(q *kmsg.ConsumerGroupHeartbeatRequest) (
-	*kmsg.ConsumerGroupHeartbeatResponse, *fault) {
+	*kmsg.ConsumerGroupHeartbeatResponse, *rejection) {
 	if !s.g.Exists() {
-		return nil, refuse(kafka.ErrGroupIDNotFound, "Group %s not found.", q.Group)
+		return nil, reject(kafka.ErrGroupIDNotFound, "Group %s not found.", q.Group)
 	}
 	m, f := s.leaving(q)
 	if f != nil {
@@ -148,20 +147,19 @@ func (s *step) leave(q *kmsg.ConsumerGroupHeartbeatRequest) (
 	response.MemberID = &m.id
 	response.MemberEpoch = q.MemberEpoch
 	if kafka.MemberEpoch(q.MemberEpoch) == kafka.StaticLeaveEpoch && q.InstanceID != nil {
-		away := *m
-		away.epoch = kafka.StaticLeaveEpoch
-		away.revoking = nil
-		// Who comes back under another id has them from epoch 0: commits of the old id are
-		// not mistaken for it.
-		away.assigned = own(m.assigned.set(), 0)
-		s.write(away.currentRecord(s.g.id))
+		departed := *m
+		departed.epoch = kafka.StaticLeaveEpoch
+		departed.revoking = nil
+		// Reset the assignment epochs to 0, the epoch at which a replacement member starts.
+		departed.assigned = own(m.assigned.set(), 0)
+		s.write(departed.currentRecord(s.g.id))
 		return response, nil
 	}
 	s.fence([]*member{m})
 	return response, nil
 }
 
-func (s *step) leaving(q *kmsg.ConsumerGroupHeartbeatRequest) (*member, *fault) {
+func (s *step) leaving(q *kmsg.ConsumerGroupHeartbeatRequest) (*member, *rejection) {
 	if q.InstanceID == nil {
 		return s.g.find(q.MemberID)
 	}
@@ -169,21 +167,21 @@ func (s *step) leaving(q *kmsg.ConsumerGroupHeartbeatRequest) (*member, *fault) 
 	return m, m.checkInstance(q.MemberID, *q.InstanceID)
 }
 
-// fence makes members leave: they were not heard of, or said so.
+// fence removes members that left or timed out.
 func (g *Group) fence(c *Call, members []*member) (coordinator.Decision, *Downgrade) {
 	s := &step{Call: c, g: g}
 	s.fence(members)
-	return s.decided(), s.downgrade
+	return s.decision(), s.downgrade
 }
 
-// fence writes that members are no more, and raises the group epoch; or that the group is
-// no more, if those who are left are classic members.
+// fence removes members and raises the group epoch, or downgrades the group if only classic members
+// remain.
 func (s *step) fence(members []*member) {
 	for _, m := range members {
-		s.gone = append(s.gone, m.id)
+		s.removed = append(s.removed, m.id)
 	}
 	if s.g.downgradesWithout(&s.Settings, members) {
-		s.becomeClassic(members, nil, true)
+		s.convertToClassic(members, nil, true)
 		return
 	}
 	for _, m := range members {
@@ -198,7 +196,7 @@ func (s *step) fence(members []*member) {
 	s.write(s.g.epochRecord(s.g.epoch+1, change.hash(s.Call)))
 }
 
-// randomID is an id for a member that brought none: a random UUID as Kafka writes them.
+// randomID returns a member ID for a client that sent none: a random UUID in Kafka's base64 form.
 func randomID(random env.Random) string {
 	var id [16]byte
 	for {
@@ -206,7 +204,7 @@ func randomID(random env.Random) string {
 		binary.BigEndian.PutUint64(id[8:], random.Uint64())
 		id[6] = id[6]&0x0f | 0x40
 		id[8] = id[8]&0x3f | 0x80
-		// An id that begins with a dash reads as an option on a command line.
+		// A leading dash would look like a command-line option.
 		if text := base64.RawURLEncoding.EncodeToString(id[:]); text[0] != '-' {
 			return text
 		}

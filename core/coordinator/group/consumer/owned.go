@@ -9,23 +9,22 @@ import (
 	"odradek/core/kafka"
 )
 
-// owned are partitions that a member has, each with the epoch at which it got it: topics
-// in the order of their ids, none without a partition, the partitions of each ascending,
-// with as many AssignmentEpochs. It is not changed once it is made.
+// owned is an immutable set of partitions, each with the epoch at which it was assigned. Topics are
+// sorted by ID and non-empty, partitions ascend, and AssignmentEpochs is parallel to Partitions.
 //
-// A commit of an older epoch than a partition's is by somebody who had the partition
-// before (KIP-1251).
+// A commit with an epoch below a partition's assignment epoch is from an earlier ownership
+// (KIP-1251).
 type owned []record.AssignedPartitions
 
-// makeOwned makes what a record says into order. A partition whose epoch was not noted,
-// as before Kafka 4.3, was assigned at the member's.
-func makeOwned(topics []record.AssignedPartitions, unnoted kafka.MemberEpoch) owned {
+// makeOwned normalises the partitions of a record. Records from before Kafka 4.3 have no assignment
+// epochs, and get defaultEpoch.
+func makeOwned(topics []record.AssignedPartitions, defaultEpoch kafka.MemberEpoch) owned {
 	var b ownedBuilder
 	for _, t := range topics {
-		noted := len(t.AssignmentEpochs) == len(t.Partitions)
+		hasEpochs := len(t.AssignmentEpochs) == len(t.Partitions)
 		for i, p := range t.Partitions {
-			epoch := max(unnoted, 0)
-			if noted {
+			epoch := max(defaultEpoch, 0)
+			if hasEpochs {
 				epoch = t.AssignmentEpochs[i]
 			}
 			b.add(t.TopicID, p, epoch)
@@ -34,7 +33,7 @@ func makeOwned(topics []record.AssignedPartitions, unnoted kafka.MemberEpoch) ow
 	return b.build()
 }
 
-// epoch returns the epoch at which a partition was got; ok is false if it is not there.
+// epoch returns a partition's assignment epoch. ok is false if the partition is not in the set.
 func (o owned) epoch(topic kafka.TopicID, partition kafka.Partition) (epoch kafka.MemberEpoch,
 	ok bool) {
 	t, found := slices.BinarySearchFunc(o, topic, func(a record.AssignedPartitions,
@@ -63,7 +62,7 @@ func (o owned) equal(other owned) bool {
 	})
 }
 
-// set is the partitions without their epochs.
+// set returns the partitions without their epochs.
 func (o owned) set() assign.Set {
 	var set assign.Set
 	for _, t := range o {
@@ -72,7 +71,7 @@ func (o owned) set() assign.Set {
 	return set
 }
 
-// own is a set of partitions that all were got at one epoch.
+// own returns set with the same assignment epoch for every partition.
 func own(set assign.Set, epoch kafka.MemberEpoch) owned {
 	var o owned
 	for _, t := range set {
@@ -106,7 +105,7 @@ func (b *ownedBuilder) addAll(o owned) {
 	}
 }
 
-// build makes the collection; of a partition that was added twice the first epoch holds.
+// build returns the sorted set. For a duplicate partition the first epoch wins.
 func (b *ownedBuilder) build() owned {
 	order := func(x, y ownedPartition) int { return x.at.Compare(y.at) }
 	slices.SortStableFunc(b.partitions, order)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// reconcile brings a member as far towards its target as can be, and writes what it has
-// then. The member has told what it still has by reported.
+// reconcile moves a member as far towards its target as possible, and writes its assignment if that
+// changed. held is the set that the member reports as owned.
 //
 // Source: KIP-848, "Reconciliation"; Kafka, CurrentAssignmentBuilder.
 func (s *step) reconcile(m *member, p plan, held *reported) *member {
@@ -23,80 +23,79 @@ func (s *step) reconcile(m *member, p plan, held *reported) *member {
 	return next
 }
 
-// advance is the member's next state.
+// advance returns the member's next state.
 func (s *step) advance(m *member, p plan, held *reported) *member {
 	switch m.state {
 	case Stable:
 		switch {
 		case m.epoch != p.targetEpoch:
-			return s.next(m, m.epoch, p, held)
+			return s.nextAssignment(m, m.epoch, p, held)
 		case p.resubscribed:
-			return s.shrink(m, held)
+			return s.dropUnsubscribed(m, held)
 		}
 		return m
 	case UnrevokedPartitions:
 		if !held.hasAny(m.revoking) {
-			return s.next(m, m.epoch, p, held)
+			return s.nextAssignment(m, m.epoch, p, held)
 		}
 		if p.resubscribed {
-			return s.shrink(m, held)
+			return s.dropUnsubscribed(m, held)
 		}
 		return m
 	case UnreleasedPartitions:
-		return s.next(m, m.epoch, p, held)
+		return s.nextAssignment(m, m.epoch, p, held)
 	}
-	return s.next(m, p.targetEpoch, p, held)
+	return s.nextAssignment(m, p.targetEpoch, p, held)
 }
 
-// refuseUnknown fences a member whose state only a newer broker knows: it begins anew
-// once it has given up everything.
-func (m *member) refuseUnknown(held *reported) *fault {
+// checkKnownState fences a member in UnknownState until it reports owning no partitions.
+func (m *member) checkKnownState(held *reported) *rejection {
 	if m.state != UnknownState || held != nil && len(held.set) == 0 {
 		return nil
 	}
-	return refuse(kafka.ErrFencedMemberEpoch, "The consumer group member is in a unknown state. "+
+	return reject(kafka.ErrFencedMemberEpoch, "The consumer group member is in a unknown state. "+
 		"The member must abandon all its partitions and rejoin.")
 }
 
-// next is the member on its way to the target: without what it shall not have, and, once
-// it has given that up, with what is free of what it shall have.
-func (s *step) next(m *member, epoch kafka.MemberEpoch, p plan, held *reported) *member {
-	parts := s.divide(m, p)
-	next := m.at(epoch)
-	if revoking := parts.revoke.build(); len(revoking) > 0 && held.hasAny(revoking) {
-		// It stays at its epoch until it says that it has given them up.
+// nextAssignment first revokes the partitions outside the member's target. Once they are revoked,
+// it assigns the free partitions of the target.
+func (s *step) nextAssignment(m *member, epoch kafka.MemberEpoch, p plan, held *reported) *member {
+	diff := s.diffAssignment(m, p)
+	next := m.withEpoch(epoch)
+	if revoking := diff.revoke.build(); len(revoking) > 0 && held.hasAny(revoking) {
+		// The member stays at its epoch until it acknowledges the revocation.
 		next.state = UnrevokedPartitions
-		next.assigned, next.revoking = parts.keep.build(), revoking
+		next.assigned, next.revoking = diff.keep.build(), revoking
 		return next
 	}
-	for _, t := range parts.take {
+	for _, t := range diff.take {
 		for _, partition := range t.Partitions {
-			parts.keep.add(t.Topic, partition, p.targetEpoch)
+			diff.keep.add(t.Topic, partition, p.targetEpoch)
 		}
 	}
 	next.epoch = p.targetEpoch
-	next.assigned, next.revoking = parts.keep.build(), nil
+	next.assigned, next.revoking = diff.keep.build(), nil
 	next.state = Stable
-	if parts.unreleased {
+	if diff.unreleased {
 		next.state = UnreleasedPartitions
 	}
 	return next
 }
 
-// parts is what becomes of a member's partitions and of its target.
-type parts struct {
-	// keep has what the member has and shall have, revoke what it has and shall not.
+// assignmentDiff is the difference between a member's assignment and its target.
+type assignmentDiff struct {
+	// keep and revoke hold the assigned partitions inside and outside the target.
 	keep, revoke ownedBuilder
-	// take is what it shall have and can, since nobody has it.
+	// take holds the target partitions that are free to assign.
 	take assign.Set
-	// unreleased is set when there is something that it shall have and others have.
+	// unreleased is set if another member still owns a target partition.
 	unreleased bool
 }
 
-// divide compares what a member has with what it shall have. A topic that it is not
-// subscribed to any more counts as out of its target, whatever that says.
-func (s *step) divide(m *member, p plan) *parts {
-	var d parts
+// diffAssignment compares a member's assignment with its target. Unsubscribed topics count as
+// outside the target.
+func (s *step) diffAssignment(m *member, p plan) *assignmentDiff {
+	var d assignmentDiff
 	wanted := s.subscribedTopics(m)
 	for _, t := range m.assigned {
 		for i, partition := range t.Partitions {
@@ -115,7 +114,7 @@ func (s *step) divide(m *member, p plan) *parts {
 		for _, partition := range t.Partitions {
 			switch {
 			case m.assigned.has(t.Topic, partition):
-			// What the member itself has yet to give up it may as well keep.
+			// A partition that this member is revoking can be assigned back to it.
 			case s.g.counts.free(t.Topic, partition) || m.revoking.has(t.Topic, partition):
 				take.Partitions = append(take.Partitions, partition)
 			default:
@@ -129,26 +128,26 @@ func (s *step) divide(m *member, p plan) *parts {
 	return &d
 }
 
-// shrink is the member without the topics that it is not subscribed to any more, the rest
-// of its reconciliation being left to later.
-func (s *step) shrink(m *member, held *reported) *member {
+// dropUnsubscribed revokes the member's unsubscribed topics, and defers the rest of the
+// reconciliation.
+func (s *step) dropUnsubscribed(m *member, held *reported) *member {
 	wanted := s.subscribedTopics(m)
 	var keep, revoke ownedBuilder
 	revoke.addAll(m.revoking)
-	gone := false
+	dropped := false
 	for _, t := range m.assigned {
 		into := &keep
 		if !wanted.has(t.TopicID) {
-			into, gone = &revoke, true
+			into, dropped = &revoke, true
 		}
 		for i, partition := range t.Partitions {
 			into.add(t.TopicID, partition, t.AssignmentEpochs[i])
 		}
 	}
-	if !gone {
+	if !dropped {
 		return m
 	}
-	next := m.at(m.epoch)
+	next := m.withEpoch(m.epoch)
 	next.assigned = keep.build()
 	if revoking := revoke.build(); held.hasAny(revoking) {
 		next.state, next.revoking = UnrevokedPartitions, revoking
@@ -161,7 +160,7 @@ type topicSet map[kafka.TopicID]bool
 
 func (t topicSet) has(id kafka.TopicID) bool { return t[id] }
 
-// subscribedTopics are the existing topics that a member is subscribed to.
+// subscribedTopics returns the existing topics that a member subscribes to.
 func (s *step) subscribedTopics(m *member) topicSet {
 	set := topicSet{}
 	for _, name := range s.g.subscription(m) {

@@ -5,18 +5,17 @@ import (
 	"odradek/core/pattern"
 )
 
-// compileRegex reads a regular expression.
-func compileRegex(text string) (pattern.Pattern, *fault) {
+// compileRegex compiles a subscription's regular expression.
+func compileRegex(text string) (pattern.Pattern, *rejection) {
 	compiled, reason := pattern.Compile(text)
 	if reason != "" {
-		return compiled, refuse(kafka.ErrInvalidRegularExpression,
+		return compiled, reject(kafka.ErrInvalidRegularExpression,
 			"SubscribedTopicRegex `%s` is not a valid regular expression: %s.", shorten(text), reason)
 	}
 	return compiled, nil
 }
 
-// shorten cuts a text that is to be told, so that an error is not larger than the limit
-// it is about.
+// shorten truncates text for an error message, so that an oversized pattern is not echoed in full.
 func shorten(text string) string {
 	const shown = 200
 	if len(text) <= shown {
@@ -25,15 +24,14 @@ func shorten(text string) string {
 	return text[:shown] + "..."
 }
 
-// regexChange is what a heartbeat does to the group's regular expressions.
+// regexChange describes how a heartbeat changes a member's regular expression.
 type regexChange int8
 
 const (
-	// regexSame: the member has the one it had, or none.
+	// regexSame means no change.
 	regexSame regexChange = iota
-	// regexChanged: it has another one, which is not resolved yet. The group epoch rises
-	// when it is.
+	// regexChanged means that the new expression is unresolved. Resolving it raises the group epoch.
 	regexChanged
-	// regexResolved: it has another one that is resolved, or none any more.
+	// regexResolved means that the new expression is already resolved, or empty.
 	regexResolved
 )

@@ -7,11 +7,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// reported is what a member says that it has. A nil one is a member that says nothing:
-// nothing has changed since it last did.
+// reported is the set of partitions that a member reports as owned. Nil means unchanged since its
+// last report.
 type reported struct{ set assign.Set }
 
-// ownedTopics reads what a heartbeat reports.
+// ownedTopics converts the owned partitions in a heartbeat.
 func ownedTopics(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) *reported {
 	if topics == nil {
 		return nil
@@ -27,8 +27,8 @@ func ownedTopics(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) *reported {
 	return &reported{assign.MakeSet(held)}
 }
 
-// within reports whether the member says that it has nothing but some of these.
-func (r *reported) within(o owned) bool {
+// subsetOf reports whether all reported partitions are in o. It is false without a report.
+func (r *reported) subsetOf(o owned) bool {
 	if r == nil {
 		return false
 	}
@@ -42,8 +42,7 @@ func (r *reported) within(o owned) bool {
 	return true
 }
 
-// hasAny reports whether the member may still have one of these: it says so, or says
-// nothing.
+// hasAny reports whether the member may still own a partition in o. It is true without a report.
 func (r *reported) hasAny(o owned) bool {
 	if r == nil {
 		return true

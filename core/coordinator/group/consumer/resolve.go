@@ -13,48 +13,47 @@ import (
 )
 
 const (
-	// resolveIntervalMin is how long what regular expressions came to stands at least,
-	// however often topics change: all names are looked at each time. Source: Kafka,
-	// REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
+	// resolveIntervalMin is the minimum time between resolutions, each of which scans all topic names.
+	// Source: Kafka, REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
 	resolveIntervalMin = 10 * time.Second
-	// workPerStep bounds what a step matches, in bytes of names times instructions of regular
-	// expressions: those can be so large that a thousand names take seconds. With usual ones it
-	// comes to some 2,000 names and milliseconds, with the worst to some 20 milliseconds or one name.
+	// workPerStep limits the matching per step, in name bytes times regexp instructions. A large
+	// pattern can take seconds for 1,000 names. A step covers about 2,000 names in milliseconds with a
+	// typical pattern, and takes about 20 ms, or one name, with the worst.
 	workPerStep = 200_000
 )
 
-// resolution is regular expressions being matched against the names of all topics, over
-// as many steps as that takes. It is in no record until it is done.
+// resolution matches a group's regular expressions against all topic names, over several steps if
+// needed. Nothing is written until it finishes.
 type resolution struct {
-	// topics is what the node knew when it began; topics that came since are for the next.
+	// topics is a snapshot from the start. Later topics are left to the next resolution.
 	topics  Topics
 	started kafka.Timestamp
-	// filter has the topics that may match; nil for all.
+	// filter limits the topics that can match. Nil allows all.
 	filter coordinator.TopicFilter
-	// todo are regular expressions that have not been looked at. next is the name to go on
-	// with for the first of them, and matched its topics so far.
+	// todo lists the remaining expressions. For todo[0], next is the name at which to resume and
+	// matched holds the matches so far.
 	todo    []string
 	next    string
 	matched []string
-	// done is what the others came to.
+	// done holds the results of the finished expressions.
 	done *order.Map[string, *record.ConsumerGroupRegularExpressionValue]
 }
 
-// countRegex is how many members have a regular expression.
+// countRegex returns the number of members that use a regular expression.
 func (g *Group) countRegex(regex string) int {
 	count, _ := g.counts.regexes.Get(regex)
 	return count
 }
 
-// resolved is what a regular expression came to, nil when it is not resolved.
+// resolved returns the resolution of a regular expression, or nil.
 func (g *Group) resolved(regex string) *record.ConsumerGroupRegularExpressionValue {
 	value, _ := g.regexes.Get(regex)
 	return value
 }
 
-// changeRegex writes what a member's change of its regular expression comes to, and has
-// all of the group's resolved anew if that is due.
-func (s *step) changeRegex(known, updated *member) (regexChange, *fault) {
+// changeRegex handles a change of a member's regular expression, and schedules a resolution if one
+// is due.
+func (s *step) changeRegex(known, updated *member) (regexChange, *rejection) {
 	before, after := known.regex(), updated.regex()
 	change := regexSame
 	fresh := false
@@ -82,20 +81,21 @@ func (s *step) changeRegex(known, updated *member) (regexChange, *fault) {
 	return change, nil
 }
 
-// resolveDue reports whether the group's regular expressions are to be resolved: some are
-// not, topics were created since, or it was long ago. fresh: the member brought one.
+// resolveDue reports whether to resolve the group's regular expressions, because one is unresolved,
+// topics were created, or the refresh interval has passed. fresh is set if the member added a new
+// expression.
 func (s *step) resolveDue(before, after string, fresh bool) bool {
 	if !fresh && s.g.counts.regexes.Len() == 0 {
 		return false
 	}
-	if s.g.resolving != nil || s.g.timers.runs(timerResolve, "") {
+	if s.g.resolving != nil || s.g.timers.isSet(timerResolve, "") {
 		return false
 	}
-	// All are resolved together, so that any one tells when. A time that is yet to come was
-	// told by a wall clock that has been set back since, and is not waited for.
-	_, last, some := s.g.regexes.First()
+	// All expressions are resolved together and share a timestamp. A future timestamp means that the
+	// wall clock was set back, so do not wait for it.
+	_, last, anyResolved := s.g.regexes.First()
 	millis := func(d time.Duration) kafka.Timestamp { return kafka.Timestamp(d / time.Millisecond) }
-	if some && s.Moment.Wall >= last.Timestamp &&
+	if anyResolved && s.Moment.Wall >= last.Timestamp &&
 		s.Moment.Wall <= last.Timestamp+millis(resolveIntervalMin) {
 		return false
 	}
@@ -111,12 +111,12 @@ func (s *step) resolveDue(before, after string, fresh bool) bool {
 	if subscribed == 0 {
 		return false
 	}
-	return fresh || subscribed != s.g.regexes.Len() || some && (last.Version < s.Topics.Created() ||
-		s.Moment.Wall > last.Timestamp+millis(s.Settings.RegexRefreshInterval))
+	return fresh || subscribed != s.g.regexes.Len() ||
+		anyResolved && (last.Version < s.Topics.Created() ||
+			s.Moment.Wall > last.Timestamp+millis(s.Settings.RegexRefreshInterval))
 }
 
-// resolve takes the resolution one step further, and writes what it came to when it is
-// done.
+// resolve advances the resolution by one step, and writes the results when it finishes.
 func (g *Group) resolve(c *Call) coordinator.Decision {
 	if g.resolving == nil {
 		g.resolving = &resolution{topics: c.Topics, started: c.Moment.Wall,
@@ -135,17 +135,17 @@ func (g *Group) resolve(c *Call) coordinator.Decision {
 	done := g.resolving.done
 	g.resolving = nil
 	s := &step{Call: c, g: g}
-	s.resolved(done)
+	s.writeResolved(done)
 	return coordinator.Decision{Records: s.records}
 }
 
-// match goes on until so much work is done.
+// match continues the resolution until the work budget is spent.
 func (r *resolution) match(work int) {
 	for len(r.todo) > 0 && work > 0 {
 		regex, f := compileRegex(r.todo[0])
 		if f != nil {
-			// It was valid when the member brought it, to this broker or to another one whose
-			// limits are wider. It matches nothing.
+			// The expression was accepted earlier, possibly by a broker with wider limits. It matches
+			// nothing.
 			r.finish(nil)
 			continue
 		}
@@ -153,7 +153,7 @@ func (r *resolution) match(work int) {
 	}
 }
 
-// matchFirst looks at names for the first regular expression to do, until so much work is done.
+// matchFirst matches todo[0] against topic names and returns the remaining work budget.
 func (r *resolution) matchFirst(regex pattern.Pattern, work int) (left int) {
 	for name := range r.topics.Names(r.next) {
 		if work <= 0 {
@@ -169,16 +169,16 @@ func (r *resolution) matchFirst(regex pattern.Pattern, work int) (left int) {
 	return work
 }
 
-// finish notes what the first regular expression to do came to.
+// finish records the result for todo[0] and moves to the next expression.
 func (r *resolution) finish(topics []string) {
 	r.done.Put(r.todo[0], &record.ConsumerGroupRegularExpressionValue{
 		Topics: topics, Version: r.topics.Version(), Timestamp: r.started})
 	r.todo, r.next, r.matched = r.todo[1:], "", nil
 }
 
-// resolved writes what regular expressions came to, and raises the group epoch if that is
-// something new. What nobody has any more is left out.
-func (s *step) resolved(done *order.Map[string, *record.ConsumerGroupRegularExpressionValue]) {
+// writeResolved writes the results, and raises the group epoch if the matched topics changed. It
+// skips expressions that are no longer in use.
+func (s *step) writeResolved(done *order.Map[string, *record.ConsumerGroupRegularExpressionValue]) {
 	change := s.g.subscriptionChange()
 	bump := false
 	for regex, value := range done.Entries() {
@@ -205,8 +205,7 @@ func (s *step) resolved(done *order.Map[string, *record.ConsumerGroupRegularExpr
 	}
 }
 
-// dropRegexes writes that what the members alone have as a regular expression is not
-// resolved any more.
+// dropRegexes deletes the resolved expressions that only these members use.
 func (s *step) dropRegexes(members []*member, change *change) {
 	counts := order.NewMap[string, int](cmp.Compare[string])
 	for _, m := range members {

@@ -8,9 +8,9 @@ import (
 	"odradek/core/coordinator/group/consumer"
 )
 
-// settleLarge lets members join a group that reads 100 topics of 100 partitions, and beat
-// until it is stable. It returns the heartbeats that took.
-func settleLarge(tb testing.TB, members int, interval time.Duration) (w *world, beats int) {
+// convergeLarge joins members to a group with 100 topics of 100 partitions, and heartbeats until it
+// is Stable. It returns the number of heartbeats.
+func convergeLarge(tb testing.TB, members int, interval time.Duration) (w *world, beats int) {
 	w = newWorld()
 	w.settings.AssignmentInterval = interval
 	w.topics.racks = []string{"a", "b", "c"}
@@ -44,9 +44,9 @@ func settleLarge(tb testing.TB, members int, interval time.Duration) (w *world, 
 	return nil, 0
 }
 
-// A group of 1,000 members and 10,000 partitions settles, every partition has a reader.
-func TestLargeGroupSettles(t *testing.T) {
-	w, beats := settleLarge(t, 1000, time.Second)
+// A group of 1,000 members converges with all 10,000 partitions assigned.
+func TestLargeGroupConverges(t *testing.T) {
+	w, beats := convergeLarge(t, 1000, time.Second)
 	total := 0
 	for _, m := range w.group.Describe(w.call()).Members {
 		for _, held := range m.Assignment.TopicPartitions {
@@ -58,22 +58,21 @@ func TestLargeGroupSettles(t *testing.T) {
 	}
 }
 
-// All members join at once, and every join computes targets, or the first and then one a
-// second.
+// All members join at once. Targets are computed on every join, or at most once a second.
 func BenchmarkLargeGroup(b *testing.B) {
 	for _, interval := range []time.Duration{0, time.Second} {
 		b.Run(fmt.Sprint("interval=", interval), func(b *testing.B) {
 			for b.Loop() {
-				_, beats := settleLarge(b, 1000, interval)
+				_, beats := convergeLarge(b, 1000, interval)
 				b.ReportMetric(float64(beats), "beats/op")
 			}
 		})
 	}
 }
 
-// A member that has nothing to say is answered without looking at the others.
+// A heartbeat without changes does not scan the other members.
 func BenchmarkHeartbeat(b *testing.B) {
-	w, _ := settleLarge(b, 1000, time.Second)
+	w, _ := convergeLarge(b, 1000, time.Second)
 	c := &client{id: "member-0500"}
 	for _, m := range w.group.Describe(w.call()).Members {
 		if m.MemberID == c.id {

@@ -9,25 +9,23 @@ import (
 	"odradek/core/kafka"
 )
 
-// Settings are what a node says of all consumer groups, under Kafka's names.
+// Settings holds the broker settings for consumer groups, named as in Kafka.
 type Settings struct {
-	// SessionTimeout is group.consumer.session.timeout.ms: after so much silence a member
-	// is out.
+	// SessionTimeout is group.consumer.session.timeout.ms. A member without a heartbeat for this long
+	// is removed.
 	SessionTimeout, MinSessionTimeout, MaxSessionTimeout time.Duration
-	// HeartbeatInterval is group.consumer.heartbeat.interval.ms: how often members shall
-	// speak.
+	// HeartbeatInterval is group.consumer.heartbeat.interval.ms.
 	HeartbeatInterval, MinHeartbeatInterval, MaxHeartbeatInterval time.Duration
-	// AssignmentInterval is group.consumer.assignment.interval.ms (KIP-1263): a target
-	// assignment stands at least that long, so that members who come together are counted
-	// together.
+	// AssignmentInterval is group.consumer.assignment.interval.ms (KIP-1263), the minimum time between
+	// target assignments. It batches members that join together.
 	AssignmentInterval, MinAssignmentInterval, MaxAssignmentInterval time.Duration
-	// RegexRefreshInterval is group.consumer.regex.refresh.interval.ms: how old what a
-	// regular expression came to may be.
+	// RegexRefreshInterval is group.consumer.regex.refresh.interval.ms, the maximum age of a
+	// resolution.
 	RegexRefreshInterval time.Duration
 	// MaxSize is group.consumer.max.size, in members.
 	MaxSize int
-	// Assignors are group.consumer.assignors; the first one is used when members ask for
-	// none. Invariant: at least one, each known to package assign.
+	// Assignors is group.consumer.assignors. The first is the default. Invariant: it is not empty, and
+	// package assign knows every name.
 	Assignors []string
 	// MigrationPolicy is group.consumer.migration.policy.
 	MigrationPolicy MigrationPolicy
@@ -35,10 +33,10 @@ type Settings struct {
 	ClassicMaxSize int
 }
 
-// MigrationPolicy says which groups may change their protocol while they have members.
+// MigrationPolicy controls which non-empty groups can change protocol.
 type MigrationPolicy string
 
-// The policies, by the names of Kafka's setting.
+// Values of group.consumer.migration.policy.
 const (
 	MigrationDisabled      MigrationPolicy = "disabled"
 	MigrationUpgrade       MigrationPolicy = "upgrade"
@@ -56,7 +54,7 @@ func (p MigrationPolicy) Downgrade() bool {
 	return p == MigrationDowngrade || p == MigrationBidirectional
 }
 
-// DefaultSettings are Kafka 4.3's.
+// DefaultSettings returns the defaults of Kafka 4.3.
 func DefaultSettings() Settings { //sim:unreached tests alone take these
 	const sizeMax = 1<<31 - 1
 	return Settings{
@@ -70,8 +68,8 @@ func DefaultSettings() Settings { //sim:unreached tests alone take these
 	}
 }
 
-// GroupConfig is what is set for one group (a config resource of type GROUP): nil is not
-// set. Source: Kafka, GroupConfig.
+// GroupConfig holds a group's overrides (config resource type GROUP). Nil fields are unset. Source:
+// Kafka, GroupConfig.
 type GroupConfig struct {
 	// SessionTimeout is consumer.session.timeout.ms.
 	SessionTimeout *time.Duration
@@ -81,8 +79,8 @@ type GroupConfig struct {
 	AssignmentInterval *time.Duration
 }
 
-// For returns the settings of a group: its own where it has some, within the node's
-// bounds, which may have become narrower since they were set.
+// For returns the settings with a group's overrides applied. They are clamped to the broker's
+// bounds, which may have narrowed since the overrides were set.
 func (s Settings) For(c GroupConfig) Settings {
 	within := func(value *time.Duration, node, low, high time.Duration) time.Duration {
 		if value == nil {
@@ -99,27 +97,25 @@ func (s Settings) For(c GroupConfig) Settings {
 	return s
 }
 
-// supports reports whether members may ask for an assignor.
+// supports reports whether an assignor is enabled.
 func (s *Settings) supports(assignor string) bool { return slices.Contains(s.Assignors, assignor) }
 
-// Topics is what a node knows of the topics of the cluster at one moment. It does not
-// change; later there is another one.
+// Topics is an immutable snapshot of the cluster's topic metadata.
 type Topics interface {
-	// TopicID returns the id of the topic of a name; ok is false when there is none.
+	// TopicID returns the ID of the named topic, if it exists.
 	TopicID(name string) (id kafka.TopicID, ok bool)
-	// TopicName returns the name of the topic of an id; ok is false when there is none.
+	// TopicName returns the name of the topic with the ID, if it exists.
 	TopicName(id kafka.TopicID) (name string, ok bool)
-	// PartitionCount is the number of partitions of a topic, 0 when there is none.
+	// PartitionCount returns a topic's partition count, or 0 for an unknown topic.
 	PartitionCount(id kafka.TopicID) int32
-	// Names yields the names of the topics that are not before first, in order.
+	// Names yields the topic names >= first, in order.
 	Names(first string) iter.Seq[string]
-	// Racks are those of a partition's replicas, in any order, one for each replica whose
-	// broker is registered with a rack.
+	// Racks returns the rack of each replica whose broker has one, in any order.
 	Racks(id kafka.TopicID, partition kafka.Partition) []string
-	// Version is an offset of the metadata log: not below the last record by which a topic
-	// was created, deleted, grown, or had its replicas moved.
+	// Version returns a metadata log offset at or after the last topic creation, deletion, expansion
+	// or reassignment.
 	Version() int64
-	// Created is an offset of the metadata log: not below the last record by which a topic
-	// was created. It is not above Version.
+	// Created returns a metadata log offset at or after the last topic creation. It is at most
+	// Version.
 	Created() int64
 }

@@ -6,8 +6,8 @@ import (
 	"odradek/core/coordinator/group/record"
 )
 
-// Stored yields the records that the log comes to, of this group: the last one of every
-// key that is not a tombstone, in the order in which Kafka writes a group anew.
+// Stored yields the group's records as a fully compacted log would hold them, in the order in which
+// Kafka writes a new group.
 func (g *Group) Stored() iter.Seq[record.Record] {
 	return func(yield func(record.Record) bool) {
 		for _, r := range g.stored() {
@@ -19,9 +19,9 @@ func (g *Group) Stored() iter.Seq[record.Record] {
 }
 
 func (g *Group) stored() (records []record.Record) {
-	if g.facts.partitionMetadata != nil {
+	if g.extra.partitionMetadata != nil {
 		records = append(records, &record.ConsumerGroupPartitionMetadata{GroupID: g.id,
-			Value: g.facts.partitionMetadata})
+			Value: g.extra.partitionMetadata})
 	}
 	for _, m := range g.members.Entries() {
 		records = append(records, m.metadataRecord(g.id))
@@ -30,13 +30,13 @@ func (g *Group) stored() (records []record.Record) {
 		records = append(records, &record.ConsumerGroupRegularExpression{GroupID: g.id,
 			RegularExpression: regex, Value: value})
 	}
-	if g.facts.epoch {
+	if g.extra.epoch {
 		records = append(records, g.epochRecord(g.epoch, g.metadataHash))
 	}
 	for id, set := range g.targets.Entries() {
 		records = append(records, targetRecord(g.id, id, set))
 	}
-	if g.facts.assignment {
+	if g.extra.assignment {
 		records = append(records, assignmentRecord(g.id, g.assignmentEpoch, g.assignmentTimestamp))
 	}
 	for _, m := range g.members.Entries() {
@@ -44,7 +44,7 @@ func (g *Group) stored() (records []record.Record) {
 			records = append(records, m.currentRecord(g.id))
 		}
 	}
-	for _, m := range g.facts.strays.Entries() {
+	for _, m := range g.extra.orphans.Entries() {
 		records = append(records, m.currentRecord(g.id))
 	}
 	return records

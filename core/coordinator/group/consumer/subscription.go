@@ -9,17 +9,17 @@ import (
 	"odradek/core/order"
 )
 
-// refresh is which state of the topics the group epoch accounts for.
+// refresh records the version of the topic metadata that the group epoch reflects.
 type refresh struct {
-	// seen is set once the topics were looked at, at version.
+	// seen is set once the topics have been checked, at version.
 	seen    bool
 	version int64
-	// epoch is the group epoch that came of it. If the group is behind it, its record was
-	// not written, and the topics are to be looked at again.
+	// epoch is the group epoch after that check. If the group's epoch is lower, the write failed and
+	// the check must be repeated.
 	epoch kafka.MemberEpoch
 }
 
-// due reports whether topics may have changed since they were looked at.
+// due reports whether the topics may have changed since the last check.
 func (r *refresh) due(g *Group, topics Topics) bool {
 	return !r.seen || r.version != topics.Version() || g.epoch < r.epoch
 }
@@ -30,9 +30,8 @@ func (s *step) logRebalance(cause string) {
 		"client_id", s.Client.ID)
 }
 
-// changeSubscription compares the topics that the group is subscribed to after the step
-// with what its epoch accounts for, and raises the epoch if they are others, or anyhow
-// when bump is set. It returns the group epoch after the step.
+// changeSubscription raises the group epoch if bump is set or the metadata hash of the subscribed
+// topics has changed. It returns the group epoch after the step.
 func (s *step) changeSubscription(bump bool, known, updated *member) kafka.MemberEpoch {
 	change := s.g.subscriptionChange()
 	change.members(known, -1)
@@ -52,20 +51,19 @@ func (s *step) changeSubscription(bump bool, known, updated *member) kafka.Membe
 		s.write(s.g.epochRecord(epoch, hash))
 	}
 	s.g.refresh = refresh{true, s.Topics.Version(), epoch}
-	if s.g.facts.partitionMetadata != nil {
+	if s.g.extra.partitionMetadata != nil {
 		s.write(&record.ConsumerGroupPartitionMetadata{GroupID: s.g.id})
 	}
 	return epoch
 }
 
-// epochRecord is the record of a group epoch.
+// epochRecord returns the record for a group epoch.
 func (g *Group) epochRecord(epoch kafka.MemberEpoch, hash int64) record.Record {
 	return &record.ConsumerGroupMetadata{GroupID: g.id,
 		Value: &record.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: hash}}
 }
 
-// change is a subscription of the group as it will be after a step: what is added to and
-// taken from the counts of names.
+// change holds a step's deltas to the group's subscription counts.
 type change struct {
 	g     *Group
 	names *order.Map[string, nameCount]
@@ -75,31 +73,31 @@ func (g *Group) subscriptionChange() *change {
 	return &change{g, order.NewMap[string, nameCount](cmp.Compare[string])}
 }
 
-// members adds or takes what a member names.
-func (c *change) members(m *member, by int) {
+// members adds delta for each topic that a member subscribes to by name.
+func (c *change) members(m *member, delta int) {
 	for _, name := range m.SubscribedTopicNames {
-		c.add(name, nameCount{members: by})
+		c.add(name, nameCount{members: delta})
 	}
 }
 
-// regex adds or takes what a regular expression came to.
-func (c *change) regex(resolved *record.ConsumerGroupRegularExpressionValue, by int) {
+// regex adds delta for each topic of a resolved regular expression.
+func (c *change) regex(resolved *record.ConsumerGroupRegularExpressionValue, delta int) {
 	if resolved == nil {
 		return
 	}
 	for _, name := range resolved.Topics {
-		c.add(name, nameCount{regexes: by})
+		c.add(name, nameCount{regexes: delta})
 	}
 }
 
-func (c *change) add(name string, by nameCount) {
+func (c *change) add(name string, delta nameCount) {
 	count, _ := c.names.Get(name)
-	count.members += by.members
-	count.regexes += by.regexes
+	count.members += delta.members
+	count.regexes += delta.regexes
 	c.names.Put(name, count)
 }
 
-// hash is the metadata hash of the subscription after the step.
+// hash returns the metadata hash of the subscribed topics after the step.
 func (c *change) hash(call *Call) int64 {
 	var hashes []int64
 	include := func(name string) {
@@ -107,7 +105,7 @@ func (c *change) hash(call *Call) int64 {
 			hashes = append(hashes, call.Hashes.Of(call.Topics, id, name))
 		}
 	}
-	// Both maps are in the order of names, and are merged.
+	// Merge the two maps, which are both sorted by name.
 	pending := c.sortedNames()
 	for name, count := range c.g.counts.names.Entries() {
 		for len(pending) > 0 && pending[0] < name {
@@ -116,11 +114,11 @@ func (c *change) hash(call *Call) int64 {
 			}
 			pending = pending[1:]
 		}
-		by, changed := c.names.Get(name)
+		delta, changed := c.names.Get(name)
 		if changed {
 			pending = pending[1:]
 		}
-		if count.members+by.members > 0 || count.regexes+by.regexes > 0 {
+		if count.members+delta.members > 0 || count.regexes+delta.regexes > 0 {
 			include(name)
 		}
 	}
@@ -132,7 +130,7 @@ func (c *change) hash(call *Call) int64 {
 	return metadatahash.Group(hashes)
 }
 
-// isNew reports whether a name that nobody was subscribed to has a subscriber now.
+// isNew reports whether a previously unsubscribed topic gains a subscriber.
 func (c *change) isNew(name string) bool {
 	count, _ := c.names.Get(name)
 	return count.members > 0 || count.regexes > 0

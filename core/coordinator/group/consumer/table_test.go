@@ -16,8 +16,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// What is set for one group counts within the node's bounds, which may have changed since.
-func TestSettingsOfAGroup(t *testing.T) {
+// Group overrides are clamped to the broker's current bounds.
+func TestGroupOverrides(t *testing.T) {
 	set := func(d time.Duration) *time.Duration { return &d }
 	node := consumer.DefaultSettings()
 	for _, test := range []struct {
@@ -50,7 +50,7 @@ func TestSettingsOfAGroup(t *testing.T) {
 	}
 }
 
-// join lets a member join under an id and returns its answer.
+// join joins a member and returns the response.
 func (w *world) join(id string, names ...string) *kmsg.ConsumerGroupHeartbeatResponse {
 	c := &client{id: id, names: names}
 	c.join()
@@ -58,8 +58,8 @@ func (w *world) join(id string, names ...string) *kmsg.ConsumerGroupHeartbeatRes
 	return d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 }
 
-// If the records of a step were not written, the next one does the same again.
-func TestNotWritten(t *testing.T) {
+// If a step's records are not written, the next step produces them again.
+func TestFailedWriteIsRepeated(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 1})
 	w.join("m", "a")
@@ -75,8 +75,7 @@ func TestNotWritten(t *testing.T) {
 	}
 }
 
-// Only a newer broker knows the state of a member: it has to give up everything and begin
-// anew.
+// A member in a state from a newer broker must release all partitions and rejoin.
 func TestUnknownStateIsFenced(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 2})
@@ -91,7 +90,8 @@ func TestUnknownStateIsFenced(t *testing.T) {
 			w.group.Apply(changed)
 		}
 	}
-	q := (&client{id: "m", epoch: 2, owned: map[place]bool{{w.topics.ids["a"], 0}: true}}).request()
+	q := (&client{id: "m", epoch: 2,
+		owned: map[topicPartition]bool{{w.topics.ids["a"], 0}: true}}).request()
 	beat := func() *kmsg.ConsumerGroupHeartbeatResponse {
 		return w.send(q).Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	}
@@ -104,7 +104,7 @@ func TestUnknownStateIsFenced(t *testing.T) {
 	}
 }
 
-// Kafka before 4.1 kept topics in a record of its own; whoever finds one removes it.
+// The partition metadata record of Kafka before 4.1 is deleted.
 func TestPartitionMetadataIsRemoved(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 1})
@@ -123,8 +123,7 @@ func TestPartitionMetadataIsRemoved(t *testing.T) {
 	}
 }
 
-// More work than one step does: the resolution takes several, and what came of it is
-// written at the end.
+// A large resolution takes several steps and is written at the end.
 func TestResolutionTakesManySteps(t *testing.T) {
 	w := newWorld()
 	sizes := map[string]int32{}
@@ -134,12 +133,12 @@ func TestResolutionTakesManySteps(t *testing.T) {
 	w.topics = w.topics.with(sizes)
 	for _, regex := range []string{".*7", "topic-.*", "nothing"} {
 		q := (&client{id: "m" + regex, full: true, regex: regex}).request()
-		w.take(w.send(q))
+		w.apply(w.send(q))
 	}
 	steps := 0
 	for w.group.NextDeadline() <= w.now {
 		d, _ := w.group.Expire(w.call())
-		w.take(d)
+		w.apply(d)
 		steps++
 	}
 	if steps != 35 {
@@ -157,13 +156,13 @@ func TestResolutionTakesManySteps(t *testing.T) {
 	}
 }
 
-// A regular expression has to match a whole name, in any way that it can.
+// A regular expression must match the whole name, by any of its alternatives.
 func TestWholeNamesMatch(t *testing.T) {
 	for regex, want := range map[string]string{"a|ab|abc": "a ab abc ", "a.*?": "a ab abc ", "b": "",
 		"(?i)AB": "ab ", `\Qab`: "ab ", "x*": "", "bc|ab?": "a ab "} {
 		w := newWorld()
 		w.topics = w.topics.with(map[string]int32{"a": 1, "ab": 1, "abc": 1})
-		w.take(w.send((&client{id: "m", full: true, regex: regex}).request()))
+		w.apply(w.send((&client{id: "m", full: true, regex: regex}).request()))
 		w.pass(w.now, nil)
 		got := ""
 		for _, name := range []string{"a", "ab", "abc"} {
@@ -177,9 +176,9 @@ func TestWholeNamesMatch(t *testing.T) {
 	}
 }
 
-// A regular expression that no member has when it is resolved is forgotten; one that is
-// not valid here, but was for another broker, matches nothing.
-func TestResolutionOfWhatIsGone(t *testing.T) {
+// A regular expression that is no longer used is not resolved. One that only another broker accepts
+// matches nothing.
+func TestResolutionOfUnusedAndInvalidRegex(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 1})
 	for _, r := range []record.Record{
@@ -189,8 +188,8 @@ func TestResolutionOfWhatIsGone(t *testing.T) {
 		w.group.Apply(r)
 	}
 	w.group.Resume(w.call())
-	w.take(w.send((&client{id: "new", full: true, regex: "a"}).request()))
-	w.take(w.send((&client{id: "new", epoch: 1, full: true, regex: ""}).request()))
+	w.apply(w.send((&client{id: "new", full: true, regex: "a"}).request()))
+	w.apply(w.send((&client{id: "new", epoch: 1, full: true, regex: ""}).request()))
 	w.pass(w.now, nil)
 	var resolved []string
 	for r := range w.group.Stored() {
@@ -205,24 +204,24 @@ func TestResolutionOfWhatIsGone(t *testing.T) {
 
 func ptr(text string) *string { return &text }
 
-// A wall clock that is set back does not keep new topics away until it has come back.
+// Setting the wall clock back does not delay the discovery of new topics.
 func TestResolutionAfterTheClockWasSetBack(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 1})
 	q := (&client{id: "m", full: true, regex: "a.*"}).request()
-	w.take(w.send(q))
+	w.apply(w.send(q))
 	w.pass(w.now, nil)
 	w.topics = w.topics.with(map[string]int32{"ab": 1})
 	w.setBack = 3_600_000
 	w.pass(w.now.Plus(time.Second), nil)
-	w.take(w.send(q))
+	w.apply(w.send(q))
 	w.pass(w.now, nil)
 	if !w.group.Subscribed("ab") {
 		t.Fatal("the topic is not found")
 	}
 }
 
-// A regular expression that is too long is refused by a short answer.
+// An oversized regular expression is rejected with a short error message.
 func TestRegexLength(t *testing.T) {
 	w := newWorld()
 	for size, want := range map[int]kafka.ErrorCode{4096: kafka.None,
@@ -235,13 +234,12 @@ func TestRegexLength(t *testing.T) {
 	}
 }
 
-// The records of a compacted log may stand in any order to each other, since any of them
-// may be a later one of its key: whatever it is, the group is the same.
+// Compaction can leave the keys in any order, and every order yields the same group.
 func TestRecordsInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
 		w.topics = w.topics.with(map[string]int32{"a": 3, "ab": 2, "b": 4})
-		s := &cast{w: w}
+		s := &clientSet{w: w}
 		for range rapid.IntRange(1, 4).Draw(t, "members") {
 			s.join(t)
 		}

@@ -12,10 +12,9 @@ import (
 	"odradek/core/order"
 )
 
-// retarget computes the target assignment anew if the group epoch is beyond the one it
-// was computed for, and not so soon after the last time that others may still come
-// (KIP-1263). It fills in what the member shall have by it.
-func (s *step) retarget(known, updated *member, p *plan) {
+// updateTarget recomputes the target assignment if it lags the group epoch and the assignment
+// interval has passed (KIP-1263). It stores the member's target in p.
+func (s *step) updateTarget(known, updated *member, p *plan) {
 	if s.g.assignmentEpoch >= p.epoch || !s.intervalPassed() {
 		p.targetEpoch, p.target = s.g.assignmentEpoch, s.g.targetOf(updated)
 		return
@@ -36,10 +35,9 @@ func (s *step) retarget(known, updated *member, p *plan) {
 	s.write(assignmentRecord(s.g.id, p.epoch, s.Moment.Wall))
 }
 
-// intervalPassed reports whether the target assignment is old enough to be replaced.
-// A time that is not known is; so is any if the interval is 0. One that is yet to come was
-// told by a wall clock that has been set back since: it is not waited for, as the group
-// could not be assigned until then. Kafka waits.
+// intervalPassed reports whether the target assignment is old enough to replace. An unknown
+// timestamp qualifies. So does a future one, which means that the wall clock was set back. Kafka
+// waits in that case, which blocks assignment until the clock catches up.
 func (s *step) intervalPassed() bool {
 	interval := s.Settings.AssignmentInterval
 	return s.g.assignmentTimestamp == 0 || interval == 0 ||
@@ -47,8 +45,8 @@ func (s *step) intervalPassed() bool {
 		s.Moment.Wall >= s.g.assignmentTimestamp+kafka.Timestamp(interval/time.Millisecond)
 }
 
-// targetOf is what a member shall have by the targets as they are. A static member that
-// takes another one's place has that one's.
+// targetOf returns a member's existing target. A static member inherits the target of the member
+// that it replaces.
 func (g *Group) targetOf(m *member) assign.Set {
 	if m.static() {
 		if previous := g.staticMember(*m.InstanceID); previous != nil {
@@ -58,8 +56,8 @@ func (g *Group) targetOf(m *member) assign.Set {
 	return g.target(m.id)
 }
 
-// assignorAfter is the assignor that most members ask for after the step, of those that
-// the node has; of those that equally many ask for, the first by name.
+// assignorAfter returns the enabled assignor that most members request after the step. A tie goes
+// to the first by name.
 func (g *Group) assignorAfter(settings *Settings, known, updated *member) string {
 	best, most := settings.Assignors[0], 0
 	consider := func(name string, count int) {
@@ -82,7 +80,7 @@ func (g *Group) assignorAfter(settings *Settings, known, updated *member) string
 	return best
 }
 
-// spec is what the assignor is asked: all members as they are after the step.
+// spec builds the assignor's input from the members as they are after the step.
 func (s *step) spec(updated *member) assign.Spec {
 	replaced := ""
 	if updated.static() {
@@ -116,19 +114,19 @@ func (s *step) spec(updated *member) assign.Spec {
 	return spec
 }
 
-// resolver finds the topics of members, once for all that are subscribed alike.
+// resolver looks up the topics of each distinct subscription once.
 type resolver struct {
 	s *step
-	// byText has the topics of each subscription, by its names and regular expression.
+	// byText caches topic IDs, keyed by the subscription's names and regular expression.
 	byText map[string][]kafka.TopicID
-	// sizes has how many partitions each topic has, seen the topics in the order found.
+	// sizes holds partition counts. seen lists the topics in the order found.
 	sizes map[kafka.TopicID]int
 	seen  []kafka.TopicID
 }
 
-// topics are the existing topics a member is subscribed to, in the order of their ids.
+// topics returns the existing topics that a member subscribes to, sorted by ID.
 func (r *resolver) topics(m *member) []kafka.TopicID {
-	// Neither a topic's name nor a regular expression of one has a line break.
+	// Topic names, and patterns that match them, contain no newline.
 	key := strings.Join(m.SubscribedTopicNames, "\n") + "\n\n" + m.regex()
 	if topics, found := r.byText[key]; found {
 		return topics
@@ -148,9 +146,8 @@ func (r *resolver) topics(m *member) []kafka.TopicID {
 	return topics
 }
 
-// subscription is the names of all topics a member is subscribed to, in order: those it
-// names and those its regular expression came to. One that is not resolved yet comes to
-// none.
+// subscription returns the sorted names of a member's topics, subscribed by name or by regular
+// expression. An unresolved expression matches nothing.
 func (g *Group) subscription(m *member) []string {
 	resolved := g.resolved(m.regex())
 	if resolved == nil {
@@ -159,7 +156,7 @@ func (g *Group) subscription(m *member) []string {
 	return sortedNames(slices.Concat(m.SubscribedTopicNames, resolved.Topics))
 }
 
-// targetRecord is the record of what a member shall have.
+// targetRecord returns the record for a member's target assignment.
 func targetRecord(group, memberID string, set assign.Set) record.Record {
 	value := &record.ConsumerGroupTargetAssignmentMemberValue{}
 	for _, t := range set {
@@ -170,7 +167,7 @@ func targetRecord(group, memberID string, set assign.Set) record.Record {
 		Value: value}
 }
 
-// assignmentRecord is the record of the epoch that targets were computed for.
+// assignmentRecord returns the record for an assignment epoch.
 func assignmentRecord(group string, epoch kafka.MemberEpoch, at kafka.Timestamp) record.Record {
 	return &record.ConsumerGroupTargetAssignmentMetadata{GroupID: group,
 		Value: &record.ConsumerGroupTargetAssignmentMetadataValue{

@@ -9,35 +9,34 @@ import (
 	"odradek/core/order"
 )
 
-// timerKind is what a group waits for.
+// timerKind identifies the purpose of a timer.
 type timerKind int8
 
 const (
-	// timerSession: that a member is heard of. It is set for every member.
+	// timerSession is the session timeout. Every member has one.
 	timerSession timerKind = iota
-	// timerRebalance: that a member gives up what it shall no longer have.
+	// timerRebalance is the deadline for revoking partitions.
 	timerRebalance
-	// timerJoin: that a classic member joins anew, having been told to.
+	// timerJoin is a classic member's deadline for rejoining.
 	timerJoin
-	// timerSync: that a classic member comes for its assignment, having joined.
+	// timerSync is a classic member's deadline for its SyncGroup.
 	timerSync
-	// timerResolve: nothing, regular expressions are to be resolved at once.
+	// timerResolve fires immediately, to resolve regular expressions.
 	timerResolve
 )
 
-// timer is one wait: until when and for whom.
+// timer is one deadline for one member.
 type timer struct {
 	at     kafka.Instant
 	kind   timerKind
 	member string
 }
 
-// timers are the waits of a group, at most one of a kind for each member. They are in no
-// record. A wait that finds nobody, because a member's records were not written after all,
-// is over.
+// timers holds a group's timers, at most one per kind and member. They are not persisted. A timer
+// is ignored if its member does not exist, as after a failed write.
 type timers struct {
 	byTime *order.Map[timer, kafka.MemberEpoch]
-	// set has when each ends. It is never ranged over.
+	// set maps each timer to its deadline. It is never ranged over.
 	set map[timer]kafka.Instant // keys have at = 0
 }
 
@@ -51,7 +50,7 @@ func newTimers() timers {
 	}
 }
 
-// start begins a wait, or begins it anew. epoch is the member's at that time.
+// start starts or restarts a timer. epoch is the member's current epoch.
 func (t *timers) start(kind timerKind, memberID string, at kafka.Instant,
 	epoch kafka.MemberEpoch) {
 	t.stop(kind, memberID)
@@ -59,20 +58,18 @@ func (t *timers) start(kind timerKind, memberID string, at kafka.Instant,
 	t.byTime.Put(timer{at, kind, memberID}, epoch)
 }
 
-// startIfAbsent begins a wait unless it has begun before.
+// startIfAbsent starts a timer unless it is already set.
 func (t *timers) startIfAbsent(kind timerKind, memberID string, at kafka.Instant) {
-	if !t.runs(kind, memberID) {
+	if !t.isSet(kind, memberID) {
 		t.start(kind, memberID, at, 0)
 	}
 }
 
-// runs reports whether there is such a wait.
-func (t *timers) runs(kind timerKind, memberID string) bool {
+func (t *timers) isSet(kind timerKind, memberID string) bool {
 	_, found := t.set[timer{kind: kind, member: memberID}]
 	return found
 }
 
-// stop ends a wait.
 func (t *timers) stop(kind timerKind, memberID string) {
 	key := timer{kind: kind, member: memberID}
 	if at, found := t.set[key]; found {
@@ -81,14 +78,14 @@ func (t *timers) stop(kind timerKind, memberID string) {
 	}
 }
 
-// forget ends all waits for a member.
-func (t *timers) forget(memberID string) {
+// stopAll stops all timers of a member.
+func (t *timers) stopAll(memberID string) {
 	for kind := timerSession; kind <= timerSync; kind++ {
 		t.stop(kind, memberID)
 	}
 }
 
-// next is when the first wait ends.
+// next returns the earliest deadline, or kafka.Never.
 func (t *timers) next() kafka.Instant {
 	first, _, ok := t.byTime.First()
 	if !ok {
@@ -97,41 +94,38 @@ func (t *timers) next() kafka.Instant {
 	return first.at
 }
 
-// NextDeadline is when Expire is to be called: kafka.Never if there is nothing to wait
-// for.
+// NextDeadline returns the time at which to call Expire, or kafka.Never.
 func (g *Group) NextDeadline() kafka.Instant { return g.timers.next() }
 
-// Resume begins the sessions of members for whom nobody waits: the log was read, and from
-// now on all have to be heard of; or some were to go, and it could not be written.
+// Resume starts any missing member timers. Call it after loading the log, or after discarding a
+// decision that removed members.
 func (g *Group) Resume(c *Call) {
 	for id, m := range g.members.Entries() {
-		if !g.timers.runs(timerSession, id) {
+		if !g.timers.isSet(timerSession, id) {
 			g.startSession(c, id)
 		}
-		if m.state == UnrevokedPartitions && !m.classic() && !g.timers.runs(timerRebalance, id) {
+		if m.state == UnrevokedPartitions && !m.classic() && !g.timers.isSet(timerRebalance, id) {
 			g.startRebalance(c, m)
 		}
 	}
 }
 
 const (
-	// fencedMax is the most members that leave in one step because they were not heard of.
-	// Each has some records to take back, and after a restart of the node the sessions of
-	// all who are gone end at once.
+	// fencedMax limits the members that expire in one step. Each needs several tombstones, and after a
+	// restart many sessions expire at once.
 	fencedMax = 100
-	// fencedBytesMax is about the most bytes of those records: names can be long.
+	// fencedBytesMax roughly limits the size of those tombstones, because IDs can be long.
 	fencedBytesMax = 256 << 10
 )
 
-// Expire does what is due: members that were not heard of in time leave, up to fencedMax in
-// one step; if there are none, regular expressions are resolved, as many as a step may. Call
-// it until NextDeadline is in the future.
+// Expire removes up to fencedMax timed-out members or, if there are none, runs one step of regular
+// expression resolution. Call it until NextDeadline is in the future.
 func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
-	var gone []*member
+	var expired []*member
 	resolve, bytes := false, 0
-	for g.timers.next() <= c.Moment.Now && len(gone) < fencedMax && bytes < fencedBytesMax {
+	for g.timers.next() <= c.Moment.Now && len(expired) < fencedMax && bytes < fencedBytesMax {
 		t, epoch, _ := g.timers.byTime.First()
-		if t.kind == timerResolve && len(gone) > 0 {
+		if t.kind == timerResolve && len(expired) > 0 {
 			break
 		}
 		g.timers.stop(t.kind, t.member)
@@ -139,25 +133,24 @@ func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
 			resolve = true
 			break
 		}
-		if m, found := g.members.Get(t.member); found && m.missed(t.kind, epoch) {
+		if m, found := g.members.Get(t.member); found && m.timedOut(t.kind, epoch) {
 			c.log().Warn("group member timed out", "group", g.id, "member", m.id)
-			gone = append(gone, m)
+			expired = append(expired, m)
 			bytes += 3*(len(g.id)+len(m.id)) + len(m.regex())
 		}
 	}
 	switch {
-	case len(gone) > 0:
-		return g.fence(c, distinct(gone))
+	case len(expired) > 0:
+		return g.fence(c, distinct(expired))
 	case resolve:
 		return g.resolve(c), nil
 	}
 	return coordinator.Decision{}, nil
 }
 
-// missed reports whether the end of a wait, begun at an epoch of the member's, means that
-// it is out. A wait may outlive what it was for: another member under the same id, or one
-// that has changed its protocol.
-func (m *member) missed(kind timerKind, epoch kafka.MemberEpoch) bool {
+// timedOut reports whether an expired timer, started at the given member epoch, still applies. The
+// member may since have been replaced under the same ID, or have changed protocol.
+func (m *member) timedOut(kind timerKind, epoch kafka.MemberEpoch) bool {
 	switch kind {
 	case timerRebalance:
 		return m.epoch == epoch && m.state == UnrevokedPartitions && !m.classic()
@@ -167,30 +160,30 @@ func (m *member) missed(kind timerKind, epoch kafka.MemberEpoch) bool {
 	return true
 }
 
-// distinct drops members that are named twice, having missed two time-outs.
+// distinct drops duplicate members, such as one that missed two deadlines.
 func distinct(members []*member) []*member {
 	seen := order.NewMap[string, *member](cmp.Compare[string])
 	for _, m := range members {
 		seen.Put(m.id, m)
 	}
-	var once []*member
+	var unique []*member
 	for _, m := range seen.Entries() {
-		once = append(once, m)
+		unique = append(unique, m)
 	}
-	return once
+	return unique
 }
 
-// startSession begins a member's session anew.
+// startSession restarts a member's session timer.
 func (g *Group) startSession(c *Call, memberID string) {
 	g.timers.start(timerSession, memberID, c.Moment.Now.Plus(c.Settings.SessionTimeout), 0)
 }
 
-// startRebalance begins the time that a member has to give up partitions at its epoch.
+// startRebalance starts a member's deadline for revoking partitions at its current epoch.
 func (g *Group) startRebalance(c *Call, m *member) {
 	g.timers.start(timerRebalance, m.id, c.Moment.Now.Plus(m.rebalanceTimeout()), m.epoch)
 }
 
-// rebalanceTimeout is how long the member may take to give up partitions or to join anew.
+// rebalanceTimeout returns the time that the member has to revoke partitions or rejoin.
 func (m *member) rebalanceTimeout() time.Duration {
 	return time.Duration(m.RebalanceTimeoutMs) * time.Millisecond
 }

@@ -37,7 +37,7 @@ func TestTranscripts(t *testing.T) {
 	})
 }
 
-// do does one thing and returns what came of it.
+// do runs one command and returns its output.
 func (w *world) do(c *script.Command) (lines []string) {
 	switch c.Name {
 	case "topics":
@@ -49,7 +49,7 @@ func (w *world) do(c *script.Command) (lines []string) {
 	case "set":
 		w.set(c)
 	case "join", "beat":
-		return w.outcome(w.send(w.heartbeat(c)))
+		return w.formatDecision(w.send(w.heartbeat(c)))
 	case "commit":
 		return []string{"-> " + w.commit(c)}
 	case "fetch":
@@ -62,7 +62,7 @@ func (w *world) do(c *script.Command) (lines []string) {
 	case "wait":
 		start := w.now
 		w.pass(w.now.Plus(c.Duration(0)), func(at kafka.Instant, d coordinator.Decision) {
-			if due := w.outcome(d); len(due) > 0 {
+			if due := w.formatDecision(d); len(due) > 0 {
 				lines = append(lines, fmt.Sprintf("-> after %v", at.Since(start)))
 				lines = append(lines, due...)
 			}
@@ -96,7 +96,7 @@ func (w *world) set(c *script.Command) {
 	}
 }
 
-// heartbeat makes a request of words.
+// heartbeat builds a request from a command's options.
 func (w *world) heartbeat(c *script.Command) *kmsg.ConsumerGroupHeartbeatRequest {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID = 1, "g", c.Arg(0)
@@ -141,7 +141,7 @@ func listOf(text, separator string) []string {
 	return strings.Split(text, separator)
 }
 
-// owned reads a:0,1+b:2.
+// owned parses a list such as a:0,1+b:2.
 func (w *world) owned(c *script.Command, text string) []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	owned := []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	for _, part := range listOf(text, "+") {
@@ -156,20 +156,20 @@ func (w *world) owned(c *script.Command, text string) []kmsg.ConsumerGroupHeartb
 	return owned
 }
 
-// send asks the group.
+// send handles a heartbeat and applies its records.
 func (w *world) send(q *kmsg.ConsumerGroupHeartbeatRequest) coordinator.Decision {
 	w.ticket++
 	c := w.call()
-	refused, d := consumer.ValidateHeartbeat(w.ticket, q, &c.Settings)
-	if !refused {
+	rejected, d := consumer.ValidateHeartbeat(w.ticket, q, &c.Settings)
+	if !rejected {
 		d, _ = w.group.Heartbeat(c, w.ticket, q)
 	}
-	w.take(d)
+	w.apply(d)
 	return d
 }
 
-// outcome is what was decided, in words.
-func (w *world) outcome(d coordinator.Decision) (lines []string) {
+// formatDecision formats a decision's responses and records.
+func (w *world) formatDecision(d coordinator.Decision) (lines []string) {
 	for _, a := range d.Answers {
 		r := a.Response.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if r.ErrorCode != 0 {
@@ -191,7 +191,7 @@ func (w *world) outcome(d coordinator.Decision) (lines []string) {
 		lines = append(lines, line)
 	}
 	for _, r := range d.Records {
-		lines = append(lines, "log: "+w.told(r))
+		lines = append(lines, "log: "+w.formatRecord(r))
 	}
 	return lines
 }

@@ -7,18 +7,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// UpgradeFault is why a classic group cannot become a consumer group, as a sentence for
-// the client's log.
+// UpgradeFault is the reason that a classic group cannot be upgraded, for the error message.
 type UpgradeFault string
 
-// Upgrade makes a consumer group of the members of a classic one at its generation: they
-// have what they were assigned, and that is what they shall have. If the classic group was in
-// the middle of a rebalance (settled is false), or topics have grown since it was divided, it
-// is not: partitions are with nobody, and all are divided anew, whoever joins. The decision has
-// the records of it. The group is made live by it: sessions begin.
+// Upgrade converts a classic group's members to a consumer group, returns its records and starts
+// the sessions. The generation becomes the epoch, and each member's assignment becomes its target.
+// If the classic group was rebalancing (settled is false) or its topics have grown, some partitions
+// may be unassigned, so the next step rebalances.
 //
-// It is asked before a member of the consumer protocol joins, and is not refused after
-// that: its records and the join's are one step. See Group.Heartbeat.
+// Call it just before Group.Heartbeat for the joining consumer-protocol member. The records of both
+// must be written as one step.
 func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 	members []ClassicMember) (*Group, coordinator.Decision, UpgradeFault) {
 	g := New(id)
@@ -28,13 +26,13 @@ func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 	var d coordinator.Decision
 	change := g.subscriptionChange()
 	taken := map[kafka.TopicPartition]bool{}
-	for _, handed := range members {
-		m, set, fault := handed.upgraded(c)
+	for _, classic := range members {
+		m, set, fault := classic.upgraded(c)
 		if fault != "" {
 			return nil, coordinator.Decision{}, fault
 		}
 		m.epoch, m.previousEpoch = epoch, epoch
-		set = remaining(set, taken, c.Topics)
+		set = claimUnowned(set, taken, c.Topics)
 		m.assigned = own(set, epoch)
 		d.Write(m.metadataRecord(id))
 		targets = append(targets, targetRecord(id, m.id, set))
@@ -48,17 +46,17 @@ func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 	for _, r := range d.Records {
 		g.Apply(r)
 	}
-	g.unsettled = !settled || !allTaken(change.sortedNames(), taken, c.Topics)
+	g.needsRebalance = !settled || !allAssigned(change.sortedNames(), taken, c.Topics)
 	for _, m := range g.members.Entries() {
 		g.startClassicSession(c, m)
 	}
 	return g, d, ""
 }
 
-// allTaken reports whether somebody has each partition of some topics. The group epoch
-// accounts for the topics as they are now, so nothing else would tell that they have more
-// partitions than when the leader of the classic group divided them.
-func allTaken(names []string, taken map[kafka.TopicPartition]bool, topics Topics) bool {
+// allAssigned reports whether every partition of the named topics has an owner. The new metadata
+// hash reflects the current topics, so it would not reveal partitions added since the classic
+// leader's assignment.
+func allAssigned(names []string, taken map[kafka.TopicPartition]bool, topics Topics) bool {
 	for _, name := range names {
 		id, found := topics.TopicID(name)
 		for p := range topics.PartitionCount(id) {
@@ -70,9 +68,9 @@ func allTaken(names []string, taken map[kafka.TopicPartition]bool, topics Topics
 	return true
 }
 
-// remaining is a set without what others have and what there is not: the leader of a
-// classic group may have assigned anything. It is added to what is taken.
-func remaining(set assign.Set, taken map[kafka.TopicPartition]bool, topics Topics) assign.Set {
+// claimUnowned returns the partitions of set that exist and are not yet in taken, and adds them to
+// taken. A classic leader's assignment is not validated, so it may violate either condition.
+func claimUnowned(set assign.Set, taken map[kafka.TopicPartition]bool, topics Topics) assign.Set {
 	var left []assign.TopicPartitions
 	for _, t := range set {
 		count := kafka.Partition(topics.PartitionCount(t.Topic))
@@ -89,30 +87,30 @@ func remaining(set assign.Set, taken map[kafka.TopicPartition]bool, topics Topic
 	return assign.MakeSet(left)
 }
 
-// upgraded is a classic member as one of a consumer group, and what it shall have.
-func (handed *ClassicMember) upgraded(c *Call) (*member, assign.Set, UpgradeFault) {
+// upgraded converts a classic member and returns its assignment.
+func (cm *ClassicMember) upgraded(c *Call) (*member, assign.Set, UpgradeFault) {
 	const malformed = "the embedded consumer protocol is malformed."
-	set, userData, ok := assignmentOf(handed.Assignment, c.Topics)
-	if !ok || len(handed.Protocols) == 0 {
+	set, userData, ok := assignmentOf(cm.Assignment, c.Topics)
+	if !ok || len(cm.Protocols) == 0 {
 		return nil, nil, malformed
 	}
 	if userData {
 		return nil, nil, "an unsupported custom assignor is in use. Please refer to the " +
 			"documentation or switch to a default assignor before re-attempting the upgrade."
 	}
-	subscription, ok := subscriptionOf(handed.Protocols[0].Metadata)
+	subscription, ok := subscriptionOf(cm.Protocols[0].Metadata)
 	if !ok {
 		return nil, nil, malformed
 	}
-	m := newMember(handed.MemberID)
-	m.InstanceID = handed.InstanceID
+	m := newMember(cm.MemberID)
+	m.InstanceID = cm.InstanceID
 	if rack := subscription.Rack; rack != nil && *rack != "" {
 		m.RackID = rack
 	}
-	m.RebalanceTimeoutMs = handed.RebalanceTimeoutMs
-	m.ClientID, m.ClientHost = handed.ClientID, handed.ClientHost
+	m.RebalanceTimeoutMs = cm.RebalanceTimeoutMs
+	m.ClientID, m.ClientHost = cm.ClientID, cm.ClientHost
 	m.SubscribedTopicNames = sortedNames(subscription.Topics)
 	m.ClassicMemberMetadata = &record.ClassicMemberMetadata{
-		SessionTimeoutMs: handed.SessionTimeoutMs, SupportedProtocols: handed.Protocols}
+		SessionTimeoutMs: cm.SessionTimeoutMs, SupportedProtocols: cm.Protocols}
 	return m, set, ""
 }

@@ -5,19 +5,19 @@ import (
 	"odradek/core/kafka"
 )
 
-// Verify asserts what must hold of a group between any two steps. It looks at every
-// member and partition, and is for tests and the simulator.
+// Verify asserts the invariants that hold between steps. It scans every member and partition, and
+// is for tests and the simulator.
 func (g *Group) Verify(id string) {
 	assert.That(g.id == id, "a group is stored under its own ID")
 	assert.That(g.assignmentEpoch <= g.epoch, "assignment epoch <= group epoch")
-	assert.That(g.facts.strays.Len() == 0, "every assignment belongs to a known member")
+	assert.That(g.extra.orphans.Len() == 0, "every assignment belongs to a known member")
 	counts := newCounts()
 	for memberID, m := range g.members.Entries() {
 		assert.That(m.id == memberID, "a member is stored under its own ID")
 		assert.That(m.epoch <= g.assignmentEpoch, "member epoch <= assignment epoch")
 		assert.That(m.state != Stable || len(m.revoking) == 0 || m.epoch == kafka.StaticLeaveEpoch,
 			"a stable member has no partitions pending revocation")
-		assert.That(g.timers.runs(timerSession, memberID), "every member has a session")
+		assert.That(g.timers.isSet(timerSession, memberID), "every member has a session")
 		counts.addMember(m)
 		counts.hold(m)
 	}
@@ -29,13 +29,13 @@ func (g *Group) Verify(id string) {
 }
 
 func (g *Group) verifyCounts(counts *counts) {
-	assert.That(len(counts.held) == len(g.counts.held), "ownership counts match the members")
+	assert.That(len(counts.owners) == len(g.counts.owners), "ownership counts match the members")
 	for _, m := range g.members.Entries() {
 		for _, o := range [2]owned{m.assigned, m.revoking} {
 			for _, t := range o {
 				for _, p := range t.Partitions {
 					at := kafka.TopicPartition{Topic: t.TopicID, Partition: p}
-					assert.That(g.counts.held[at] == 1, "a partition has one owner")
+					assert.That(g.counts.owners[at] == 1, "a partition has one owner")
 				}
 			}
 		}
@@ -53,7 +53,7 @@ func (g *Group) verifyCounts(counts *counts) {
 		"the group's counts match the member metadata")
 }
 
-// verifyTargets asserts that no partition is to be two members'.
+// verifyTargets asserts that no partition is in two targets.
 func (g *Group) verifyTargets() {
 	given := map[kafka.TopicPartition]bool{}
 	for memberID, set := range g.targets.Entries() {

@@ -15,7 +15,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// topics is a cluster's topics at one moment.
+// topics is a snapshot of a cluster's topics.
 type topics struct {
 	sizes            map[string]int32
 	ids              map[string]kafka.TopicID
@@ -24,7 +24,7 @@ type topics struct {
 	made             byte
 }
 
-// with is the topics after some were created, grown, or (0) deleted.
+// with returns a copy with the given partition counts. A count of 0 deletes the topic.
 func (t *topics) with(sizes map[string]int32) *topics {
 	next := &topics{sizes: map[string]int32{}, ids: map[string]kafka.TopicID{}, racks: t.racks,
 		version: t.version + 1, created: t.created, made: t.made}
@@ -75,7 +75,7 @@ func (t *topics) Racks(kafka.TopicID, kafka.Partition) []string { return t.racks
 func (t *topics) Version() int64                                { return t.version }
 func (t *topics) Created() int64                                { return t.created }
 
-// counting gives numbers that look random enough for ids and are the same in every run.
+// counting is a deterministic env.Random whose output looks random enough for IDs.
 type counting struct{ last uint64 }
 
 func (c *counting) Uint64() uint64 {
@@ -85,7 +85,7 @@ func (c *counting) Uint64() uint64 {
 
 func (c *counting) Fork(string) env.Random { return c }
 
-// world is one group, its log, and what it knows.
+// world is one group with its log and environment.
 type world struct {
 	group    *consumer.Group
 	log      []record.Record
@@ -93,7 +93,7 @@ type world struct {
 	hashes   consumer.TopicHashes
 	settings consumer.Settings
 	now      kafka.Instant
-	// setBack is by how many milliseconds the wall clock was set back.
+	// setBack is how far the wall clock was set back, in milliseconds.
 	setBack kafka.Timestamp
 	random  *counting
 	ticket  coordinator.Ticket
@@ -106,7 +106,7 @@ func newWorld() *world {
 	return w
 }
 
-// wallAtStart is what the wall clock shows at instant 0.
+// wallAtStart is the wall-clock time at instant 0.
 const wallAtStart kafka.Timestamp = 1_700_000_000_000
 
 func (w *world) call() *consumer.Call {
@@ -118,20 +118,20 @@ func (w *world) call() *consumer.Call {
 	}
 }
 
-// take appends what was decided to the log and applies it.
-func (w *world) take(d coordinator.Decision) {
+// apply appends a decision's records to the log and applies them.
+func (w *world) apply(d coordinator.Decision) {
 	for _, r := range d.Records {
 		w.log = append(w.log, r)
 		w.group.Apply(r)
 	}
 }
 
-// pass lets time go on to an instant, with everything that is due on the way.
+// pass advances the clock to until, firing timers on the way.
 func (w *world) pass(until kafka.Instant, due func(kafka.Instant, coordinator.Decision)) {
 	for w.group.NextDeadline() <= until {
 		w.now = max(w.now, w.group.NextDeadline())
 		d, _ := w.group.Expire(w.call())
-		w.take(d)
+		w.apply(d)
 		if due != nil {
 			due(w.now, d)
 		}
@@ -139,8 +139,7 @@ func (w *world) pass(until kafka.Instant, due func(kafka.Instant, coordinator.De
 	w.now = until
 }
 
-// compacted is the log as compaction may leave it: the last record of each key, in their
-// order, with or without tombstones.
+// compacted returns the last record of each key, in log order, with or without tombstones.
 func compacted(log []record.Record, tombstones bool) []record.Record {
 	seen := map[string]bool{}
 	var kept []record.Record
@@ -155,7 +154,7 @@ func compacted(log []record.Record, tombstones bool) []record.Record {
 	return kept
 }
 
-// loaded is a group that was read from a log.
+// loaded replays a log into a new group.
 func loaded(log []record.Record) *consumer.Group {
 	g := consumer.New("g")
 	for _, r := range log {
@@ -164,8 +163,8 @@ func loaded(log []record.Record) *consumer.Group {
 	return g
 }
 
-// told is a record in words.
-func (w *world) told(r record.Record) string {
+// formatRecord formats a record as one line.
+func (w *world) formatRecord(r record.Record) string {
 	switch r := r.(type) {
 	case *record.ConsumerGroupMetadata:
 		if r.Value == nil {
@@ -175,7 +174,7 @@ func (w *world) told(r record.Record) string {
 	case *record.ConsumerGroupPartitionMetadata:
 		return "partition metadata -"
 	case *record.ConsumerGroupMemberMetadata:
-		return "member " + r.MemberID + toldMember(r.Value)
+		return "member " + r.MemberID + formatMember(r.Value)
 	case *record.ConsumerGroupTargetAssignmentMetadata:
 		if r.Value == nil {
 			return "assignment epoch -"
@@ -210,7 +209,7 @@ func (w *world) told(r record.Record) string {
 	return fmt.Sprintf("%T", r)
 }
 
-func toldMember(v *record.ConsumerGroupMemberMetadataValue) string {
+func formatMember(v *record.ConsumerGroupMemberMetadataValue) string {
 	if v == nil {
 		return " -"
 	}
@@ -239,7 +238,7 @@ func (w *world) assigned(topics []record.AssignedPartitions) string {
 	return strings.Join(held, " ")
 }
 
-// partitions writes topic:0,1,2, and with epochs topic:0@3,1@4.
+// partitions formats topic:0,1,2 or, with epochs, topic:0@3,1@4.
 func (w *world) partitions(id kafka.TopicID, partitions []kafka.Partition,
 	epochs []kafka.MemberEpoch) string {
 	name, found := w.topics.TopicName(id)

@@ -10,17 +10,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// topicFormat is the version of what is hashed of a topic, and its first byte.
+// topicFormat is the format version, hashed as the first byte of a topic.
 const topicFormat = 0
 
-// Topic is the hash of one topic. racks gives the racks of a partition's replicas, in any
-// order: one for each replica whose broker has a rack. Source: Kafka, Utils.computeTopicHash.
+// Topic returns the hash of one topic. racks returns the rack of each replica whose broker has one,
+// in any order. Source: Kafka, Utils.computeTopicHash.
 func Topic(id kafka.TopicID, name string, partitions int,
 	racks func(kafka.Partition) []string) int64 {
 	b := make([]byte, 0, 64+2*len(name)+4*partitions)
 	b = append(b, topicFormat)
-	// An id is hashed as two numbers, the more significant half first, each with its
-	// lowest byte first.
+	// The ID is hashed as two little-endian integers, the more significant half first.
 	b = binary.LittleEndian.AppendUint64(b, binary.BigEndian.Uint64(id[:8]))
 	b = binary.LittleEndian.AppendUint64(b, binary.BigEndian.Uint64(id[8:]))
 	b = appendText(b, name)
@@ -36,8 +35,8 @@ func Topic(id kafka.TopicID, name string, partitions int,
 	return int64(xxh3.Hash(b))
 }
 
-// Group is the hash of all of a group's topics that exist, given in the order of their
-// names. It is 0 when there are none. Source: Kafka, Utils.computeGroupHash.
+// Group combines the hashes of a group's existing topics, which must be sorted by topic name. It
+// returns 0 for no topics. Source: Kafka, Utils.computeGroupHash.
 func Group(topics []int64) int64 {
 	if len(topics) == 0 {
 		return 0
@@ -49,8 +48,7 @@ func Group(topics []int64) int64 {
 	return int64(xxh3.Hash(b))
 }
 
-// appendText appends a text as Java's hashing library (hash4j) does: its UTF-16 units,
-// then how many they are.
+// appendText appends a string as hash4j does: its UTF-16 code units, then their count.
 func appendText(b []byte, text string) []byte {
 	units := utf16.Encode([]rune(text))
 	for _, unit := range units {

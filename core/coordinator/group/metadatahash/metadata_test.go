@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 )
 
-func TestHashIsKafkas(t *testing.T) {
+func TestHashMatchesKafka(t *testing.T) {
 	text, err := os.ReadFile("testdata/xxh3.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -37,8 +37,8 @@ func TestHashIsKafkas(t *testing.T) {
 	}
 }
 
-// The numbers are what Kafka 4.3's Utils.computeTopicHash and computeGroupHash gave for
-// an image with these topics, and three brokers of which the third has no rack.
+// The expected values come from Kafka 4.3's Utils.computeTopicHash and computeGroupHash, for these
+// topics and three brokers, the third without a rack.
 func TestTopicsAndGroups(t *testing.T) {
 	orders := Topic(
 		kafka.TopicID{0x01, 0x23, 0x45, 0x67, 0x89, 0xab, 0xcd, 0xef,

@@ -10,16 +10,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Committer is who commits, as the request says.
+// Committer identifies the sender of an offset commit.
 type Committer struct {
 	MemberID        string
 	GroupInstanceID *string
-	// GenerationOrEpoch is the generation of a classic group or the member epoch of a
-	// group of KIP-848; -1: not a member.
+	// GenerationOrEpoch is a classic generation, a KIP-848 member epoch, or -1 for a non-member.
 	GenerationOrEpoch int32
 	// Transactional is set for a TxnOffsetCommit.
 	Transactional bool
-	// Version is the request's.
+	// Version is the request version.
 	Version int16
 }
 
@@ -28,51 +27,49 @@ func (c Committer) IsNobody() bool {
 	return c.GenerationOrEpoch < 0 && c.MemberID == "" && c.GroupInstanceID == nil
 }
 
-// CommitterOf is who sends an OffsetCommit.
+// CommitterOf returns the sender of an OffsetCommit.
 func CommitterOf(q *kmsg.OffsetCommitRequest) Committer {
 	return Committer{MemberID: q.MemberID, GroupInstanceID: q.InstanceID,
 		GenerationOrEpoch: q.Generation, Version: q.Version}
 }
 
-// Commit is an OffsetCommit whose topics were looked up.
+// Commit is an OffsetCommit with its topics resolved.
 type Commit struct {
 	group string
-	// retentionMillis is how long the offsets shall be kept, by the wish of the client
-	// (versions 2 to 4), or -1.
+	// retentionMillis is the retention that the client requested (versions 2 to 4), or -1.
 	retentionMillis int64
-	// Topics can be committed to.
+	// Topics lists the existing topics and partitions.
 	Topics []CommitTopic
-	// answered are the topics and partitions that there are not, with their errors. What
-	// becomes of the others is added; at is where a topic stands, nil while nothing was
-	// refused.
-	answered []kmsg.OffsetCommitResponseTopic
-	at       map[topicKey]int
-	version  int16
+	// results starts with the errors for unknown topics and partitions, and buildResponse adds the
+	// rest. resultIndex maps topics to indices in results, and is nil if there is no such error.
+	results     []kmsg.OffsetCommitResponseTopic
+	resultIndex map[topicKey]int
+	version     int16
 
-	// Most commits are of one partition. What there is one of then is kept here, so that
-	// the commit and its answer are one piece of memory.
+	// Most commits have one partition. These inline buffers keep such a commit and its response in one
+	// allocation.
 	oneTopic     [1]CommitTopic
 	response     kmsg.OffsetCommitResponse
-	oneAnswered  [1]kmsg.OffsetCommitResponseTopic
+	oneResult    [1]kmsg.OffsetCommitResponseTopic
 	onePartition [1]kmsg.OffsetCommitResponseTopicPartition
 }
 
-// topicKey is what topics are told apart by: the name, or since version 10 the id.
+// topicKey identifies a topic by name or, from version 10, by ID.
 type topicKey struct {
 	name string
 	id   kafka.TopicID
 }
 
-// CommitTopic is a topic that there is, with partitions that there are. They may be the
-// request's own, and are only read.
+// CommitTopic is an existing topic with its existing partitions. Partitions may alias the request
+// and must not be modified.
 type CommitTopic struct {
 	Name       string
 	ID         kafka.TopicID
 	Partitions []kmsg.OffsetCommitRequestTopicPartition
 }
 
-// NewCommit looks up the topics of an OffsetCommit: by name, or since version 10 by id.
-// A topic that there is not is answered with an error, and is not the group's business.
+// NewCommit resolves the topics of an OffsetCommit by name or, from version 10, by ID. Unknown
+// topics and partitions get an error without being checked against the group.
 func NewCommit(topics Topics, q *kmsg.OffsetCommitRequest) *Commit {
 	c := &Commit{group: q.Group, retentionMillis: q.RetentionTimeMillis, version: q.Version}
 	c.Topics = c.oneTopic[:0]
@@ -91,13 +88,13 @@ func NewCommit(topics Topics, q *kmsg.OffsetCommitRequest) *Commit {
 			count = topics.PartitionCount(id)
 			unknown = kafka.ErrUnknownTopicOrPartition
 		}
-		c.sort(t, CommitTopic{Name: name, ID: id}, count, unknown)
+		c.classify(t, CommitTopic{Name: name, ID: id}, count, unknown)
 	}
 	return c
 }
 
-// sort puts the partitions of a topic to those that there are or to the refused.
-func (c *Commit) sort(t *kmsg.OffsetCommitRequestTopic, topic CommitTopic, count int32,
+// classify adds a topic's existing partitions to Topics, and errors for the others to results.
+func (c *Commit) classify(t *kmsg.OffsetCommitRequestTopic, topic CommitTopic, count int32,
 	unknown kafka.ErrorCode) {
 	absent := func(p kmsg.OffsetCommitRequestTopicPartition) bool {
 		return p.Partition < 0 || p.Partition >= count
@@ -107,10 +104,10 @@ func (c *Commit) sort(t *kmsg.OffsetCommitRequestTopic, topic CommitTopic, count
 		c.Topics = append(c.Topics, topic)
 		return
 	}
-	var refused []kmsg.OffsetCommitResponseTopicPartition
+	var rejected []kmsg.OffsetCommitResponseTopicPartition
 	for _, p := range t.Partitions {
 		if absent(p) {
-			refused = append(refused, committed(p.Partition, unknown))
+			rejected = append(rejected, committed(p.Partition, unknown))
 			continue
 		}
 		topic.Partitions = append(topic.Partitions, p)
@@ -118,18 +115,18 @@ func (c *Commit) sort(t *kmsg.OffsetCommitRequestTopic, topic CommitTopic, count
 	if len(topic.Partitions) > 0 {
 		c.Topics = append(c.Topics, topic)
 	}
-	if len(refused) > 0 || count == 0 {
-		c.add(topic, refused)
+	if len(rejected) > 0 || count == 0 {
+		c.add(topic, rejected)
 	}
 }
 
-// Refuse answers the commit with an error for all that the group was asked for.
+// Refuse returns a response that fails every existing partition with code.
 func (c *Commit) Refuse(code kafka.ErrorCode) *kmsg.OffsetCommitResponse {
-	return c.answer(func(*kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode { return code })
+	return c.buildResponse(
+		func(*kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode { return code })
 }
 
-// Write decides on the commit: what is to be written, and the answer. Either this or
-// Refuse is called, once.
+// Write adds the commit's records to d and returns the response. Call either Write or Refuse, once.
 func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 	d *coordinator.Decision) *kmsg.OffsetCommitResponse {
 	expires := kafka.NoTimestamp
@@ -154,7 +151,7 @@ func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 				Partition: kafka.Partition(p.Partition), Value: value})
 		}
 	}
-	return c.answer(func(p *kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode {
+	return c.buildResponse(func(p *kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode {
 		if tooLong(p.Metadata, settings) {
 			return kafka.ErrOffsetMetadataTooLarge
 		}
@@ -162,14 +159,13 @@ func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 	})
 }
 
-// answer puts together what was refused and what code says of the rest. Kafka's order is
-// that of the refused topics, then of the others; a topic that is named twice is answered
-// once if anything was refused, and else twice.
-func (c *Commit) answer(
+// buildResponse adds the result of code for each existing partition. As in Kafka, topics with
+// unknown partitions come first, and duplicate topics are merged only if there is such a topic.
+func (c *Commit) buildResponse(
 	code func(*kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode) *kmsg.OffsetCommitResponse {
-	apart := len(c.answered) == 0
-	if apart {
-		c.answered = c.oneAnswered[:0]
+	noErrors := len(c.results) == 0
+	if noErrors {
+		c.results = c.oneResult[:0]
 	}
 	for i := range c.Topics {
 		t := &c.Topics[i]
@@ -181,47 +177,46 @@ func (c *Commit) answer(
 			p := &t.Partitions[j]
 			partitions = append(partitions, committed(p.Partition, code(p)))
 		}
-		if apart {
-			c.answered = append(c.answered, kmsg.OffsetCommitResponseTopic{
+		if noErrors {
+			c.results = append(c.results, kmsg.OffsetCommitResponseTopic{
 				Topic: t.Name, TopicID: t.ID, Partitions: partitions})
 			continue
 		}
 		c.add(*t, partitions)
 	}
 	c.response = kmsg.NewOffsetCommitResponse()
-	c.response.Version, c.response.Topics = c.version, c.answered
+	c.response.Version, c.response.Topics = c.version, c.results
 	return &c.response
 }
 
 func committed(partition int32, code kafka.ErrorCode) kmsg.OffsetCommitResponseTopicPartition {
-	answer := kmsg.NewOffsetCommitResponseTopicPartition()
-	answer.Partition, answer.ErrorCode = partition, int16(code)
-	return answer
+	result := kmsg.NewOffsetCommitResponseTopicPartition()
+	result.Partition, result.ErrorCode = partition, int16(code)
+	return result
 }
 
-// add adds partitions to the answer.
+// add adds partition results to the topic's entry.
 func (c *Commit) add(topic CommitTopic, partitions []kmsg.OffsetCommitResponseTopicPartition) {
 	key := topicKey{name: topic.Name}
 	if c.version >= 10 {
 		key = topicKey{id: topic.ID}
 	}
-	if c.at == nil {
-		c.at = map[topicKey]int{}
+	if c.resultIndex == nil {
+		c.resultIndex = map[topicKey]int{}
 	}
-	i, ok := c.at[key]
+	i, ok := c.resultIndex[key]
 	if !ok {
-		i = len(c.answered)
-		c.at[key] = i
-		answer := kmsg.NewOffsetCommitResponseTopic()
-		answer.Topic, answer.TopicID = topic.Name, topic.ID
-		c.answered = append(c.answered, answer)
+		i = len(c.results)
+		c.resultIndex[key] = i
+		result := kmsg.NewOffsetCommitResponseTopic()
+		result.Topic, result.TopicID = topic.Name, topic.ID
+		c.results = append(c.results, result)
 	}
-	c.answered[i].Partitions = append(c.answered[i].Partitions, partitions...)
+	c.results[i].Partitions = append(c.results[i].Partitions, partitions...)
 }
 
-// tooLong reports whether metadata is over the limit. Java counts characters of 16 bits;
-// a string of so many bytes has no more of them. What a record cannot hold is too long
-// whatever the setting says.
+// tooLong reports whether metadata exceeds the limit, which Java counts in UTF-16 code units. That
+// count is never above the byte length. Metadata too long for a record always fails.
 func tooLong(metadata *string, settings Settings) bool {
 	limit := int(settings.OffsetMetadataMaxBytes)
 	if metadata == nil || len(*metadata) <= min(limit, record.StringBytesMax) {

@@ -19,12 +19,12 @@ func TestMetadataTooLong(t *testing.T) {
 		{text("a"), 0, true},
 		{text("four"), 4, false},
 		{text("fives"), 4, true},
-		// Java counts characters of 16 bits: ü is one, and what is beyond them two.
+		// Java counts UTF-16 code units: ü is one, and 𝄞 is two.
 		{text("üüüü"), 4, false},
 		{text("üüüüü"), 4, true},
 		{text("𝄞𝄞"), 4, false},
 		{text("𝄞𝄞a"), 4, true},
-		// More than a record holds is too long whatever is set.
+		// Metadata that does not fit in a record fails regardless of the setting.
 		{text(strings.Repeat("a", record.StringBytesMax)), 1 << 30, false},
 		{text(strings.Repeat("a", record.StringBytesMax+1)), 1 << 30, true},
 		{text(strings.Repeat("ü", record.StringBytesMax/2+1)), 1 << 30, true},

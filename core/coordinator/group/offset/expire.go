@@ -6,21 +6,19 @@ import (
 	"odradek/core/kafka"
 )
 
-// Expiry says from when on the retention of an offset counts.
+// Expiry is the start of an offset's retention period.
 type Expiry struct {
-	// since is one moment for all offsets, or NoTimestamp: each from its own commit.
+	// since applies to all offsets. NoTimestamp selects each offset's commit time.
 	since kafka.Timestamp
 }
 
-// SinceCommit lets an offset's retention count from when it was committed.
+// SinceCommit counts retention from each offset's commit time.
 func SinceCommit() Expiry { return Expiry{kafka.NoTimestamp} }
 
-// Since lets the retention of all offsets count from a moment, or, if that is not known,
-// from when each was committed.
+// Since counts retention from moment or, if that is NoTimestamp, from each commit.
 func Since(moment kafka.Timestamp) Expiry { return Expiry{moment} }
 
-// passed reports whether an offset's time is over. One that was committed with a
-// retention of its own has that.
+// passed reports whether an offset has expired. Its own expiry timestamp takes precedence.
 func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 	wall kafka.Timestamp) bool {
 	if value.ExpireTimestamp != kafka.NoTimestamp {
@@ -33,19 +31,19 @@ func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 	return wall-since >= settings.retentionMillis()
 }
 
-// Expire writes tombstones of a group's offsets whose time is over, of topics that
-// nobody in the group reads, unless an open transaction commits them, until there is no more
-// room. It returns how many offsets it looked at, and whether none is left.
+// Expire writes tombstones for a group's expired offsets until room is full. It skips subscribed
+// topics and offsets with a pending transactional commit. It returns the number of offsets scanned,
+// and whether none remains.
 func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) bool,
 	settings Settings, wall kafka.Timestamp, room *coordinator.Room,
 	d *coordinator.Decision) (seen int, all bool) {
 	all = !s.open.groups.Has(group)
-	topic, reads := "", false
+	topic, isSubscribed := "", false
 	for key, value := range s.Of(group) {
 		if seen++; seen == 1 || topic != key.Topic {
-			topic, reads = key.Topic, subscribed(key.Topic)
+			topic, isSubscribed = key.Topic, subscribed(key.Topic)
 		}
-		if reads || !from.passed(value, settings, wall) || s.Unstable(group, key) {
+		if isSubscribed || !from.passed(value, settings, wall) || s.Unstable(group, key) {
 			all = false
 			continue
 		}
@@ -58,12 +56,12 @@ func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) 
 	return seen, all
 }
 
-// TopicDeleted writes tombstones of a group's offsets in a topic that was deleted, until
-// there is no more room. An offset that is of the topic which has the name now stays.
-func (s *Store) TopicDeleted(group, topic string, now kafka.TopicID, room *coordinator.Room,
+// TopicDeleted writes tombstones for a group's offsets of a deleted topic until room is full. It
+// keeps the offsets of currentID, the topic that now has the name.
+func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room *coordinator.Room,
 	d *coordinator.Decision) {
 	for key, value := range s.topic(group, topic) {
-		if !now.IsZero() && value.TopicID == now {
+		if !currentID.IsZero() && value.TopicID == currentID {
 			continue
 		}
 		if room.Full() {
@@ -72,8 +70,8 @@ func (s *Store) TopicDeleted(group, topic string, now kafka.TopicID, room *coord
 		}
 		d.Write(tombstone(group, key))
 	}
-	for key := range s.only(group) {
-		if key.Topic != topic || s.open.isOf(place{group, key}, now) {
+	for key := range s.pendingOnly(group) {
+		if key.Topic != topic || s.open.hasTopicID(groupKey{group, key}, currentID) {
 			continue
 		}
 		if room.Full() {
@@ -84,8 +82,7 @@ func (s *Store) TopicDeleted(group, topic string, now kafka.TopicID, room *coord
 	}
 }
 
-// Groups yields the groups that have offsets, if only in open transactions, in the order of
-// their ids, from a first on.
+// Groups yields the IDs >= first of groups with committed or pending offsets, in order.
 func (s *Store) Groups(first string) func(yield func(string) bool) {
 	return func(yield func(string) bool) {
 		for group, ok := s.group(first); ok; group, ok = s.group(group + "\x00") {
@@ -96,7 +93,7 @@ func (s *Store) Groups(first string) func(yield func(string) bool) {
 	}
 }
 
-// group is the first group that has offsets and whose id is not below from.
+// group returns the first ID >= from of a group with offsets.
 func (s *Store) group(from string) (group string, ok bool) {
 	for id := range s.groups.From(from) {
 		group, ok = id, true

@@ -7,8 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Fetches are the groups an OffsetFetch asks for: since version 8 there can be several,
-// before the request is about one.
+// Fetches returns the groups of an OffsetFetch. Before version 8 there is exactly one.
 func Fetches(q *kmsg.OffsetFetchRequest) []kmsg.OffsetFetchRequestGroup {
 	if q.Version >= 8 {
 		return q.Groups
@@ -26,77 +25,76 @@ func Fetches(q *kmsg.OffsetFetchRequest) []kmsg.OffsetFetchRequestGroup {
 	return []kmsg.OffsetFetchRequestGroup{group}
 }
 
-// FetchResponse puts together the answer to an OffsetFetch of one group or several.
+// FetchResponse builds an OffsetFetch response from the per-group results.
 func FetchResponse(version int16,
 	groups []kmsg.OffsetFetchResponseGroup) *kmsg.OffsetFetchResponse {
-	answer := kmsg.NewPtrOffsetFetchResponse()
-	answer.Version = version
+	response := kmsg.NewPtrOffsetFetchResponse()
+	response.Version = version
 	if version >= 8 {
-		answer.Groups = groups
-		return answer
+		response.Groups = groups
+		return response
 	}
 	for i := range groups {
-		answer.ErrorCode = groups[i].ErrorCode
+		response.ErrorCode = groups[i].ErrorCode
 		for _, t := range groups[i].Topics {
 			topic := kmsg.NewOffsetFetchResponseTopic()
 			topic.Topic = t.Topic
 			for _, p := range t.Partitions {
 				topic.Partitions = append(topic.Partitions, kmsg.OffsetFetchResponseTopicPartition(p))
 			}
-			answer.Topics = append(answer.Topics, topic)
+			response.Topics = append(response.Topics, topic)
 		}
 	}
-	return answer
+	return response
 }
 
-// RefuseFetch answers for one group with an error. Before version 2 there was no room
-// for one but in the partitions.
+// RefuseFetch returns one group's error result. Before version 2 only partitions have an error
+// code.
 func RefuseFetch(version int16, q *kmsg.OffsetFetchRequestGroup,
 	code kafka.ErrorCode) kmsg.OffsetFetchResponseGroup {
-	answer := kmsg.NewOffsetFetchResponseGroup()
-	answer.Group, answer.ErrorCode = q.Group, int16(code)
+	response := kmsg.NewOffsetFetchResponseGroup()
+	response.Group, response.ErrorCode = q.Group, int16(code)
 	if version >= 2 {
-		return answer
+		return response
 	}
 	for i := range q.Topics {
-		answer.Topics = append(answer.Topics, refusedTopic(&q.Topics[i], code))
+		response.Topics = append(response.Topics, topicError(&q.Topics[i], code))
 	}
-	return answer
+	return response
 }
 
-func refusedTopic(q *kmsg.OffsetFetchRequestGroupTopic,
+func topicError(q *kmsg.OffsetFetchRequestGroupTopic,
 	code kafka.ErrorCode) kmsg.OffsetFetchResponseGroupTopic {
-	answer := kmsg.NewOffsetFetchResponseGroupTopic()
-	answer.Topic, answer.TopicID = q.Topic, q.TopicID
+	response := kmsg.NewOffsetFetchResponseGroupTopic()
+	response.Topic, response.TopicID = q.Topic, q.TopicID
 	for _, partition := range q.Partitions {
 		none := fetched(kafka.Partition(partition), nil)
 		none.ErrorCode = int16(code)
-		answer.Partitions = append(answer.Partitions, none)
+		response.Partitions = append(response.Partitions, none)
 	}
-	return answer
+	return response
 }
 
-// Fetch answers for one group: how far it has read the partitions that are asked for, or
-// all that it has read when no topics are named. A group that there is not has read
-// nothing, which is no error. With stable, an offset that an open transaction may change is
-// UNSTABLE_OFFSET_COMMIT.
+// Fetch returns a group's committed offsets for the requested partitions, or for all if no topics
+// are given. An unknown group has no offsets, which is not an error. With stable, a partition with
+// a pending transactional commit gets UNSTABLE_OFFSET_COMMIT.
 func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGroup,
 	stable bool) kmsg.OffsetFetchResponseGroup {
-	answer := kmsg.NewOffsetFetchResponseGroup()
-	answer.Group = q.Group
+	response := kmsg.NewOffsetFetchResponseGroup()
+	response.Group = q.Group
 	if q.Topics == nil {
-		answer.Topics = s.fetchAll(topics, version, q.Group, stable)
-		return answer
+		response.Topics = s.fetchAll(topics, version, q.Group, stable)
+		return response
 	}
 	var unknown []kmsg.OffsetFetchResponseGroupTopic
-	told := map[Key]bool{} // partitions whose metadata are in the answer
+	sent := map[Key]bool{} // partitions whose metadata is already in the response
 	for i := range q.Topics {
 		t := &q.Topics[i]
 		name := t.Topic
 		if version >= 10 {
 			var known bool
 			if name, known = topics.TopicName(t.TopicID); !known {
-				unknown = append(unknown, refusedTopic(t, kafka.ErrUnknownTopicID))
+				unknown = append(unknown, topicError(t, kafka.ErrUnknownTopicID))
 				continue
 			}
 		}
@@ -109,56 +107,55 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 				continue
 			}
 			value := s.Get(q.Group, Key{name, p})
-			if value != nil && another(value.TopicID, t.TopicID) {
+			if value != nil && topicRecreated(value.TopicID, t.TopicID) {
 				value = nil
 			}
 			if value != nil && value.Metadata != "" {
-				if told[Key{name, p}] {
-					continue // kilobytes for the four bytes by which it is named again
+				if sent[Key{name, p}] {
+					continue // a 4-byte duplicate must not cost kilobytes
 				}
-				told[Key{name, p}] = true
+				sent[Key{name, p}] = true
 			}
 			topic.Partitions = append(topic.Partitions, fetched(p, value))
 		}
-		answer.Topics = append(answer.Topics, topic)
+		response.Topics = append(response.Topics, topic)
 	}
-	answer.Topics = append(answer.Topics, unknown...)
-	return answer
+	response.Topics = append(response.Topics, unknown...)
+	return response
 }
 
-// another reports whether an offset was committed for a topic that had the name before:
-// both ids are known, and differ.
-func another(committed, asked kafka.TopicID) bool {
-	return !committed.IsZero() && !asked.IsZero() && committed != asked
+// topicRecreated reports whether an offset belongs to an earlier topic of the same name: both IDs
+// are known and they differ.
+func topicRecreated(committed, requested kafka.TopicID) bool {
+	return !committed.IsZero() && !requested.IsZero() && committed != requested
 }
 
-// fetchAll is all offsets of a group. In version 10 there is no room for a topic whose
-// id nobody knows.
+// fetchAll returns all offsets of a group. Version 10 omits topics whose ID is unknown.
 func (s *Store) fetchAll(topics Topics, version int16, group string,
 	stable bool) []kmsg.OffsetFetchResponseGroupTopic {
-	var answer []kmsg.OffsetFetchResponseGroupTopic
+	var response []kmsg.OffsetFetchResponseGroupTopic
 	last := ""
 	for key, value := range s.Of(group) {
-		if len(answer) == 0 || last != key.Topic {
+		if len(response) == 0 || last != key.Topic {
 			topic := kmsg.NewOffsetFetchResponseGroupTopic()
 			topic.Topic, last = key.Topic, key.Topic
 			if version >= 10 {
 				topic.TopicID, _ = topics.TopicID(key.Topic)
 			}
-			answer = append(answer, topic)
+			response = append(response, topic)
 		}
-		topic := &answer[len(answer)-1]
-		one := fetched(key.Partition, value)
+		topic := &response[len(response)-1]
+		result := fetched(key.Partition, value)
 		if stable && s.Unstable(group, key) {
-			one = unstable(key.Partition)
+			result = unstable(key.Partition)
 		}
-		topic.Partitions = append(topic.Partitions, one)
+		topic.Partitions = append(topic.Partitions, result)
 	}
 	if version < 10 {
-		return answer
+		return response
 	}
-	known := answer[:0]
-	for _, topic := range answer {
+	known := response[:0]
+	for _, topic := range response {
 		if !kafka.TopicID(topic.TopicID).IsZero() {
 			known = append(known, topic)
 		}
@@ -166,24 +163,24 @@ func (s *Store) fetchAll(topics Topics, version int16, group string,
 	return known
 }
 
-// unstable is the answer for an offset that an open transaction may change.
+// unstable returns the result for a partition with a pending transactional commit.
 func unstable(partition kafka.Partition) kmsg.OffsetFetchResponseGroupTopicPartition {
-	answer := fetched(partition, nil)
-	answer.ErrorCode = int16(kafka.ErrUnstableOffsetCommit)
-	return answer
+	response := fetched(partition, nil)
+	response.ErrorCode = int16(kafka.ErrUnstableOffsetCommit)
+	return response
 }
 
-// fetched is an offset as it is answered; nil: none.
+// fetched returns the result for an offset. A nil value means no committed offset.
 func fetched(partition kafka.Partition,
 	value *record.OffsetCommitValue) kmsg.OffsetFetchResponseGroupTopicPartition {
-	answer := kmsg.NewOffsetFetchResponseGroupTopicPartition()
-	answer.Partition, answer.Offset = int32(partition), int64(kafka.NoOffset)
-	answer.LeaderEpoch = int32(kafka.NoLeaderEpoch)
+	response := kmsg.NewOffsetFetchResponseGroupTopicPartition()
+	response.Partition, response.Offset = int32(partition), int64(kafka.NoOffset)
+	response.LeaderEpoch = int32(kafka.NoLeaderEpoch)
 	metadata := ""
 	if value != nil {
-		answer.Offset, answer.LeaderEpoch = int64(value.Offset), int32(value.LeaderEpoch)
+		response.Offset, response.LeaderEpoch = int64(value.Offset), int32(value.LeaderEpoch)
 		metadata = value.Metadata
 	}
-	answer.Metadata = &metadata
-	return answer
+	response.Metadata = &metadata
+	return response
 }

@@ -2,23 +2,23 @@ package offset
 
 import "odradek/core/kafka"
 
-// Settings are the broker's settings of committed offsets, under Kafka's names.
+// Settings holds the broker settings for committed offsets, named as in Kafka.
 type Settings struct {
-	// OffsetMetadataMaxBytes is the longest metadata that is taken with an offset, in
-	// characters as Java counts them (offset.metadata.max.bytes).
+	// OffsetMetadataMaxBytes limits an offset's metadata, in UTF-16 code units
+	// (offset.metadata.max.bytes).
 	OffsetMetadataMaxBytes int32
 	// OffsetsRetentionMinutes is how long the offsets of a group that has become empty
 	// are kept (offsets.retention.minutes).
 	OffsetsRetentionMinutes int32
 }
 
-// DefaultSettings are those of Kafka.
+// DefaultSettings returns Kafka's defaults.
 func DefaultSettings() Settings { //sim:unreached tests alone take these
 	return Settings{OffsetMetadataMaxBytes: 4096, OffsetsRetentionMinutes: 7 * 24 * 60}
 }
 
-// retentionMillis is the retention as the wall clock counts. A time.Duration ends after 292
-// years, and many a node is told to keep offsets for as long as an int32 has minutes.
+// retentionMillis returns the retention in milliseconds. A time.Duration overflows at 292 years,
+// and brokers are often configured with the maximum int32 in minutes.
 func (s Settings) retentionMillis() kafka.Timestamp {
 	return kafka.Timestamp(s.OffsetsRetentionMinutes) * 60_000
 }

@@ -10,7 +10,7 @@ import (
 	"odradek/core/order"
 )
 
-// Key names a partition as a commit does: by its topic's name.
+// Key identifies a partition by topic name, as offset records do.
 type Key struct {
 	Topic     string
 	Partition kafka.Partition
@@ -21,75 +21,74 @@ func (k Key) Compare(other Key) int {
 	return cmp.Or(cmp.Compare(k.Topic, other.Topic), cmp.Compare(k.Partition, other.Partition))
 }
 
-// Store is the committed offsets. The zero value is not usable: see NewStore.
+// Store holds committed offsets. Create one with NewStore.
 type Store struct {
 	groups *order.Map[string, *offsets]
 	open   open
 }
 
-// offsets are those of one group.
+// offsets holds the offsets of one group.
 type offsets = order.Map[Key, *record.OffsetCommitValue]
 
-// NewStore makes a store without offsets.
+// NewStore returns an empty store.
 func NewStore() *Store {
 	return &Store{groups: order.NewMap[string, *offsets](compareGroups), open: newOpen()}
 }
 
 func compareGroups(a, b string) int { return cmp.Compare(a, b) }
 
-// Apply notes what a record says. A tombstone of what is not there says nothing.
+// Apply applies an offset record. A tombstone for an unknown key has no effect.
 func (s *Store) Apply(r *record.OffsetCommit) {
 	key := Key{r.Topic, r.Partition}
-	s.open.overtake(place{r.Group, key}, r.Value == nil)
+	s.open.supersede(groupKey{r.Group, key}, r.Value == nil)
 	if r.Value != nil {
 		s.put(r.Group, key, r.Value)
 		return
 	}
-	if of, ok := s.groups.Get(r.Group); ok && of.Delete(key) && of.Len() == 0 {
+	if byKey, ok := s.groups.Get(r.Group); ok && byKey.Delete(key) && byKey.Len() == 0 {
 		s.groups.Delete(r.Group)
 	}
 }
 
 func (s *Store) put(group string, key Key, value *record.OffsetCommitValue) {
-	of, ok := s.groups.Get(group)
+	byKey, ok := s.groups.Get(group)
 	if !ok {
-		of = order.NewMap[Key, *record.OffsetCommitValue](Key.Compare)
-		s.groups.Put(group, of)
+		byKey = order.NewMap[Key, *record.OffsetCommitValue](Key.Compare)
+		s.groups.Put(group, byKey)
 	}
-	of.Put(key, value)
+	byKey.Put(key, value)
 }
 
-// Has reports whether a group has an offset, if only in an open transaction.
+// Has reports whether a group has any committed or pending offset.
 func (s *Store) Has(group string) bool { return s.groups.Has(group) || s.open.groups.Has(group) }
 
-// Of yields the offsets of a group, in the order of their keys. The store must not be
-// changed meanwhile.
+// Of yields a group's committed offsets in key order. The store must not change during iteration.
 func (s *Store) Of(group string) iter.Seq2[Key, *record.OffsetCommitValue] {
-	of, ok := s.groups.Get(group)
+	byKey, ok := s.groups.Get(group)
 	if !ok {
 		return func(func(Key, *record.OffsetCommitValue) bool) {}
 	}
-	return of.Entries()
+	return byKey.Entries()
 }
 
-// Get returns a group's offset in a partition, nil when there is none.
+// Get returns a group's committed offset for a partition, or nil.
 func (s *Store) Get(group string, key Key) *record.OffsetCommitValue {
-	of, ok := s.groups.Get(group)
+	byKey, ok := s.groups.Get(group)
 	if !ok {
 		return nil
 	}
-	value, _ := of.Get(key)
+	value, _ := byKey.Get(key)
 	return value
 }
 
 // topic yields the offsets of a group in one topic.
 func (s *Store) topic(group, topic string) iter.Seq2[Key, *record.OffsetCommitValue] {
 	return func(yield func(Key, *record.OffsetCommitValue) bool) {
-		of, ok := s.groups.Get(group)
+		byKey, ok := s.groups.Get(group)
 		if !ok {
 			return
 		}
-		for key, value := range of.From(Key{topic, -1 << 31}) {
+		for key, value := range byKey.From(Key{topic, -1 << 31}) {
 			if key.Topic != topic || !yield(key, value) {
 				return
 			}
@@ -97,13 +96,13 @@ func (s *Store) topic(group, topic string) iter.Seq2[Key, *record.OffsetCommitVa
 	}
 }
 
-// tombstone is the record by which an offset is gone.
+// tombstone returns the record that deletes an offset.
 func tombstone(group string, key Key) record.Record {
 	return &record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition}
 }
 
-// Forget writes tombstones of all offsets of a group, until there is no more room. It reports
-// whether that was all.
+// Forget writes tombstones for a group's offsets until room is full. It reports whether it covered
+// all of them.
 func (s *Store) Forget(group string, room *coordinator.Room, d *coordinator.Decision) (all bool) {
 	for key := range s.Of(group) {
 		if room.Full() {
@@ -111,7 +110,7 @@ func (s *Store) Forget(group string, room *coordinator.Room, d *coordinator.Deci
 		}
 		d.Write(tombstone(group, key))
 	}
-	for key := range s.only(group) {
+	for key := range s.pendingOnly(group) {
 		if room.Full() {
 			return false
 		}

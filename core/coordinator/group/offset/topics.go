@@ -2,12 +2,12 @@ package offset
 
 import "odradek/core/kafka"
 
-// Topics is what there is, as the image has it at present.
+// Topics is the topic metadata of the current image.
 type Topics interface {
-	// TopicID returns the id of the topic of a name; ok is false when there is none.
+	// TopicID returns the ID of the named topic, if it exists.
 	TopicID(name string) (id kafka.TopicID, ok bool)
-	// TopicName returns the name of the topic of an id; ok is false when there is none.
+	// TopicName returns the name of the topic with the ID, if it exists.
 	TopicName(id kafka.TopicID) (name string, ok bool)
-	// PartitionCount is the number of partitions of a topic, 0 when there is none.
+	// PartitionCount returns a topic's partition count, or 0 for an unknown topic.
 	PartitionCount(id kafka.TopicID) int32
 }

@@ -8,9 +8,9 @@ import (
 	"odradek/core/order"
 )
 
-// Offsets that were committed in a transaction count when that is committed, and until then
-// nobody may rely on those that are there: a consumer that requires stable offsets is told to
-// ask again. What was applied last counts, whatever is ended last:
+// A transactional offset takes effect when its transaction commits. Until then the partition's
+// offset is unstable, and a consumer that requires stable offsets must retry. The offset written
+// last wins, regardless of the order in which transactions end:
 //
 //	a commits 5 in a transaction    open: a 5          committed: -
 //	b commits 7 in a transaction    open: a 5, b 7     committed: -
@@ -22,38 +22,37 @@ import (
 // openOffset is an offset of an open transaction.
 type openOffset struct {
 	producer kafka.ProducerID
-	// value is nil when a later commit counts instead.
+	// value is nil if a later commit has superseded it.
 	value *record.OffsetCommitValue
 }
 
-// place is where an offset is kept.
-type place struct {
+// groupKey identifies one partition's offset in one group.
+type groupKey struct {
 	group string
 	key   Key
 }
 
-// open are the offsets of open transactions.
+// open holds the pending offsets of open transactions.
 type open struct {
-	// groups have the offsets of each partition in the order in which they were applied, one
-	// of each producer at most.
+	// groups holds each partition's pending offsets in log order, at most one per producer.
 	groups *order.Map[string, *order.Map[Key, []openOffset]]
-	// producers have the places of their offsets. Some may have been forgotten since.
-	producers map[kafka.ProducerID][]place
+	// producers lists the keys that each producer wrote. Some may have been deleted since.
+	producers map[kafka.ProducerID][]groupKey
 }
 
 func newOpen() open {
 	return open{groups: order.NewMap[string, *order.Map[Key, []openOffset]](compareGroups),
-		producers: map[kafka.ProducerID][]place{}}
+		producers: map[kafka.ProducerID][]groupKey{}}
 }
 
-// ApplyOpen notes what a record of a producer's open transaction says. A tombstone counts at
-// once, as in Kafka.
+// ApplyOpen applies a record of a producer's open transaction. As in Kafka, a tombstone takes
+// effect at once.
 func (s *Store) ApplyOpen(producer kafka.ProducerID, r *record.OffsetCommit) {
 	if r.Value == nil {
 		s.Apply(r)
 		return
 	}
-	at := place{r.Group, Key{r.Topic, r.Partition}}
+	at := groupKey{r.Group, Key{r.Topic, r.Partition}}
 	others := slices.Clone(s.open.at(at))
 	others = slices.DeleteFunc(others, func(o openOffset) bool { return o.producer == producer })
 	if len(others) == len(s.open.at(at)) {
@@ -62,90 +61,91 @@ func (s *Store) ApplyOpen(producer kafka.ProducerID, r *record.OffsetCommit) {
 	s.open.put(at, append(others, openOffset{producer, r.Value}))
 }
 
-// End notes that a producer's transaction was committed, or aborted.
+// End commits or aborts a producer's pending offsets.
 func (s *Store) End(producer kafka.ProducerID, committed bool) {
-	places := s.open.producers[producer]
+	keys := s.open.producers[producer]
 	delete(s.open.producers, producer)
-	for _, at := range places {
-		there := slices.Clone(s.open.at(at))
-		i := slices.IndexFunc(there, func(o openOffset) bool { return o.producer == producer })
+	for _, at := range keys {
+		pending := slices.Clone(s.open.at(at))
+		i := slices.IndexFunc(pending, func(o openOffset) bool { return o.producer == producer })
 		if i < 0 {
 			continue
 		}
-		value := there[i].value
+		value := pending[i].value
 		if committed && value != nil {
 			for older := range i {
-				there[older].value = nil
+				pending[older].value = nil
 			}
 			s.put(at.group, at.key, value)
 		}
-		s.open.put(at, slices.Delete(there, i, i+1))
+		s.open.put(at, slices.Delete(pending, i, i+1))
 	}
 }
 
 // Unstable reports whether an open transaction has committed an offset in a partition.
 func (s *Store) Unstable(group string, key Key) bool {
-	return len(s.open.at(place{group, key})) > 0
+	return len(s.open.at(groupKey{group, key})) > 0
 }
 
-// overtake notes that an offset was committed outside of transactions, or forgotten.
-func (o *open) overtake(at place, forgotten bool) {
+// supersede invalidates a key's pending offsets after a non-transactional commit, or drops them
+// after a deletion.
+func (o *open) supersede(at groupKey, deleted bool) {
 	if o.groups.Len() == 0 {
-		return // as nearly always
+		return // the common case
 	}
-	there := o.at(at)
-	if len(there) == 0 {
+	pending := o.at(at)
+	if len(pending) == 0 {
 		return
 	}
-	left := make([]openOffset, 0, len(there))
-	for _, one := range there {
-		if !forgotten {
-			left = append(left, openOffset{producer: one.producer})
+	left := make([]openOffset, 0, len(pending))
+	for _, entry := range pending {
+		if !deleted {
+			left = append(left, openOffset{producer: entry.producer})
 		}
 	}
 	o.put(at, left)
 }
 
-// isOf reports whether an offset of a place was committed for the topic of that id.
-func (o *open) isOf(at place, topic kafka.TopicID) bool {
+// hasTopicID reports whether a pending offset of the key belongs to the topic ID.
+func (o *open) hasTopicID(at groupKey, topic kafka.TopicID) bool {
 	return !topic.IsZero() && slices.ContainsFunc(o.at(at),
-		func(one openOffset) bool { return one.value != nil && one.value.TopicID == topic })
+		func(entry openOffset) bool { return entry.value != nil && entry.value.TopicID == topic })
 }
 
-func (o *open) at(at place) []openOffset {
-	of, ok := o.groups.Get(at.group)
+func (o *open) at(at groupKey) []openOffset {
+	byKey, ok := o.groups.Get(at.group)
 	if !ok {
 		return nil
 	}
-	there, _ := of.Get(at.key)
-	return there
+	pending, _ := byKey.Get(at.key)
+	return pending
 }
 
-// put has these be the offsets of a place, and keeps nothing for what has none.
-func (o *open) put(at place, offsets []openOffset) {
-	of, ok := o.groups.Get(at.group)
+// put replaces a key's pending offsets, and removes entries that become empty.
+func (o *open) put(at groupKey, offsets []openOffset) {
+	byKey, ok := o.groups.Get(at.group)
 	if !ok {
-		of = order.NewMap[Key, []openOffset](Key.Compare)
-		o.groups.Put(at.group, of)
+		byKey = order.NewMap[Key, []openOffset](Key.Compare)
+		o.groups.Put(at.group, byKey)
 	}
 	if len(offsets) > 0 {
-		of.Put(at.key, offsets)
+		byKey.Put(at.key, offsets)
 		return
 	}
-	of.Delete(at.key)
-	if of.Len() == 0 {
+	byKey.Delete(at.key)
+	if byKey.Len() == 0 {
 		o.groups.Delete(at.group)
 	}
 }
 
-// only yields the partitions in which a group has offsets of open transactions and no other.
-func (s *Store) only(group string) func(yield func(Key) bool) {
+// pendingOnly yields a group's partitions that have pending offsets but no committed one.
+func (s *Store) pendingOnly(group string) func(yield func(Key) bool) {
 	return func(yield func(Key) bool) {
-		of, ok := s.open.groups.Get(group)
+		byKey, ok := s.open.groups.Get(group)
 		if !ok {
 			return
 		}
-		for key := range of.Entries() {
+		for key := range byKey.Entries() {
 			if s.Get(group, key) == nil && !yield(key) {
 				return
 			}

@@ -5,8 +5,7 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// ConsumerGroupMetadata says that there is a group of KIP-848, and how often it has
-// changed.
+// ConsumerGroupMetadata stores the epoch of a consumer group (KIP-848).
 type ConsumerGroupMetadata struct {
 	GroupID string
 	Value   *ConsumerGroupMetadataValue
@@ -15,8 +14,8 @@ type ConsumerGroupMetadata struct {
 // ConsumerGroupMetadataValue is the state of the group as a whole.
 type ConsumerGroupMetadataValue struct {
 	Epoch kafka.MemberEpoch
-	// MetadataHash is over all topics the group is subscribed to: when it differs from
-	// what the image gives, the group is to be assigned anew (KIP-1101). 0: none yet.
+	// MetadataHash covers all subscribed topics, and is 0 if not yet set. A mismatch with the metadata
+	// image triggers a new assignment (KIP-1101).
 	MetadataHash int64
 }
 
@@ -46,9 +45,8 @@ func (v *ConsumerGroupMetadataValue) fields(c *schema.Coder, _ int16) {
 	c.Tags(schema.Tag(0, v.MetadataHash != 0, &v.MetadataHash, schema.Int64))
 }
 
-// ConsumerGroupPartitionMetadata is what a group knew of its topics. Kafka wrote it
-// until 4.0; since KIP-1101 there is the metadataHash instead, and whoever finds one of
-// these writes its tombstone.
+// ConsumerGroupPartitionMetadata stores a group's topic metadata, as Kafka did up to 4.0.
+// MetadataHash replaced it (KIP-1101), and the coordinator deletes any that it finds.
 type ConsumerGroupPartitionMetadata struct {
 	GroupID string
 	Value   *ConsumerGroupPartitionMetadataValue
@@ -59,7 +57,7 @@ type ConsumerGroupPartitionMetadataValue struct {
 	Topics []TopicMetadata
 }
 
-// TopicMetadata is what a group knew of a topic.
+// TopicMetadata describes one subscribed topic.
 type TopicMetadata struct {
 	TopicID           kafka.TopicID
 	TopicName         string
@@ -67,7 +65,7 @@ type TopicMetadata struct {
 	PartitionMetadata []PartitionMetadata
 }
 
-// PartitionMetadata is where the replicas of a partition were.
+// PartitionMetadata lists the racks of a partition's replicas.
 type PartitionMetadata struct {
 	Partition kafka.Partition
 	Racks     []string
@@ -109,8 +107,8 @@ func (v *ConsumerGroupPartitionMetadataValue) fields(c *schema.Coder, _ int16) {
 	c.Tags()
 }
 
-// ConsumerGroupTargetAssignmentMetadata says for which epoch of the group its target
-// assignment was computed.
+// ConsumerGroupTargetAssignmentMetadata stores the group epoch for which the target assignment was
+// computed.
 type ConsumerGroupTargetAssignmentMetadata struct {
 	GroupID string
 	Value   *ConsumerGroupTargetAssignmentMetadataValue
@@ -119,7 +117,7 @@ type ConsumerGroupTargetAssignmentMetadata struct {
 // ConsumerGroupTargetAssignmentMetadataValue is the state of the target assignment.
 type ConsumerGroupTargetAssignmentMetadataValue struct {
 	AssignmentEpoch kafka.MemberEpoch
-	// AssignmentTimestamp is when the computation ended (KIP-1263). 0: not known.
+	// AssignmentTimestamp is when the target was computed, or 0 if unknown (KIP-1263).
 	AssignmentTimestamp kafka.Timestamp
 }
 
@@ -149,8 +147,8 @@ func (v *ConsumerGroupTargetAssignmentMetadataValue) fields(c *schema.Coder, _ i
 	c.Tags(schema.Tag(0, v.AssignmentTimestamp != 0, &v.AssignmentTimestamp, schema.Int64))
 }
 
-// ConsumerGroupRegularExpression is what a subscription by regular expression comes to:
-// the topics that matched when it was resolved.
+// ConsumerGroupRegularExpression stores the topics that matched a subscription's regular expression
+// when it was resolved.
 type ConsumerGroupRegularExpression struct {
 	GroupID           string
 	RegularExpression string
@@ -160,7 +158,7 @@ type ConsumerGroupRegularExpression struct {
 // ConsumerGroupRegularExpressionValue is one resolution.
 type ConsumerGroupRegularExpressionValue struct {
 	Topics []string
-	// Version is the offset of the metadata log up to which topics were looked at.
+	// Version is the metadata log offset at which the expression was resolved.
 	Version   int64
 	Timestamp kafka.Timestamp
 }

@@ -5,33 +5,31 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// ConsumerGroupMemberMetadata says that a group of KIP-848 has a member, and what that
-// member wants.
+// ConsumerGroupMemberMetadata stores a member of a consumer group (KIP-848).
 type ConsumerGroupMemberMetadata struct {
 	GroupID  string
 	MemberID string
 	Value    *ConsumerGroupMemberMetadataValue
 }
 
-// ConsumerGroupMemberMetadataValue is what a member has told of itself.
+// ConsumerGroupMemberMetadataValue is the member's identity and subscription.
 type ConsumerGroupMemberMetadataValue struct {
-	// InstanceID is that of a static member, else nil.
+	// InstanceID is nil unless the member is static.
 	InstanceID           *string
 	RackID               *string
 	ClientID             string
 	ClientHost           string
 	SubscribedTopicNames []string
-	// SubscribedTopicRegex is in RE2's syntax; nil or empty: none.
+	// SubscribedTopicRegex uses RE2 syntax. Nil or empty means none.
 	SubscribedTopicRegex *string
 	RebalanceTimeoutMs   int32
-	// ServerAssignor is the assignor the member asks for; nil: any.
+	// ServerAssignor is the requested assignor, or nil for no preference.
 	ServerAssignor *string
-	// ClassicMemberMetadata is set for a member that speaks the classic protocol in a
-	// group that was upgraded.
+	// ClassicMemberMetadata is set if the member uses the classic protocol.
 	ClassicMemberMetadata *ClassicMemberMetadata
 }
 
-// ClassicMemberMetadata is what the classic protocol of a member says.
+// ClassicMemberMetadata holds the JoinGroup parameters of a classic member.
 type ClassicMemberMetadata struct {
 	SessionTimeoutMs   int32
 	SupportedProtocols []ClassicProtocol
@@ -76,11 +74,10 @@ func (v *ConsumerGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
 	c.NullableText(&v.SubscribedTopicRegex)
 	schema.Int32(c, &v.RebalanceTimeoutMs)
 	c.NullableText(&v.ServerAssignor)
-	// Null is written, although it is what the field means when it is not there: to Kafka a
-	// field that is not there is an empty structure, that of a member which speaks the
-	// classic protocol. (Its schema says "null" in a way that its generator does not
-	// understand.) It therefore writes null, and so do we; what brokers before 3.8 wrote has
-	// no such field, and we take it for what it was.
+	// Always write the tag, even for null. Kafka reads a missing tag as an empty structure, and so as
+	// a classic member, because its generator ignores the schema's "null" default. Kafka therefore
+	// writes an explicit null too. Records from before 3.8 lack the tag, and are read here as
+	// non-classic.
 	c.Tags(schema.Tag(0, true, &v.ClassicMemberMetadata, classicOrNull))
 }
 
@@ -96,7 +93,7 @@ func classicOrNull(c *schema.Coder, member **ClassicMemberMetadata) {
 	})
 }
 
-// ConsumerGroupTargetAssignmentMember is what a member shall have in the end.
+// ConsumerGroupTargetAssignmentMember stores a member's target assignment.
 type ConsumerGroupTargetAssignmentMember struct {
 	GroupID  string
 	MemberID string
@@ -108,7 +105,7 @@ type ConsumerGroupTargetAssignmentMemberValue struct {
 	TopicPartitions []TopicPartitions
 }
 
-// TopicPartitions are partitions of one topic.
+// TopicPartitions lists partitions of one topic.
 type TopicPartitions struct {
 	TopicID    kafka.TopicID
 	Partitions []kafka.Partition
@@ -147,33 +144,30 @@ func (v *ConsumerGroupTargetAssignmentMemberValue) fields(c *schema.Coder, _ int
 	c.Tags()
 }
 
-// ConsumerGroupCurrentMemberAssignment is what a member has now, on its way to what it
-// shall have.
+// ConsumerGroupCurrentMemberAssignment stores a member's current assignment.
 type ConsumerGroupCurrentMemberAssignment struct {
 	GroupID  string
 	MemberID string
 	Value    *ConsumerGroupCurrentMemberAssignmentValue
 }
 
-// ConsumerGroupCurrentMemberAssignmentValue is how far a member is.
+// ConsumerGroupCurrentMemberAssignmentValue is the member's reconciliation state.
 type ConsumerGroupCurrentMemberAssignmentValue struct {
 	MemberEpoch kafka.MemberEpoch
-	// PreviousMemberEpoch is accepted from a member that never saw the answer which
-	// raised its epoch.
+	// PreviousMemberEpoch is still accepted, in case a response was lost.
 	PreviousMemberEpoch kafka.MemberEpoch
-	// State is the member's, as Kafka's MemberState numbers them; see package consumer.
+	// State is a consumer.MemberState, numbered as in Kafka.
 	State                       int8
 	AssignedPartitions          []AssignedPartitions
 	PartitionsPendingRevocation []AssignedPartitions
 }
 
-// AssignedPartitions are partitions of one topic, with the epochs at which a member got
-// them.
+// AssignedPartitions lists partitions of one topic with their assignment epochs.
 type AssignedPartitions struct {
 	TopicID    kafka.TopicID
 	Partitions []kafka.Partition
-	// AssignmentEpochs are as many as Partitions, or nil: it was not noted. A commit by
-	// who had the partition before is known by them.
+	// AssignmentEpochs is parallel to Partitions, or nil in older records. It is used to fence commits
+	// from an earlier ownership.
 	AssignmentEpochs []kafka.MemberEpoch
 }
 

@@ -14,9 +14,8 @@ import (
 	"odradek/internal/base/script"
 )
 
-// TestKafkasBytes reads the records in testdata, prints what they say beside their
-// bytes, and writes them again. A line beginning "says" or "ours" is ours; the others
-// are Kafka's.
+// TestKafkasBytes decodes and re-encodes the records in testdata. The test generates the lines that
+// start with "says" or "ours". The others come from Kafka.
 func TestKafkasBytes(t *testing.T) {
 	format := script.Format{Prefixes: []string{"says ", "ours "}}
 	script.Run(t, "testdata/kafka-4.3.txt", format, func(t *testing.T, commands script.Commands) {
@@ -31,7 +30,7 @@ func TestKafkasBytes(t *testing.T) {
 				key = unhex(t, c.Arg(0))
 			case "value":
 				records++
-				c.Printf("%s", again(t, key, unhex(t, c.Arg(0)), old))
+				c.Printf("%s", roundTrip(t, key, unhex(t, c.Arg(0)), old))
 			default:
 				c.Fatalf("unknown command")
 			}
@@ -42,9 +41,9 @@ func TestKafkasBytes(t *testing.T) {
 	})
 }
 
-// again reads a record and writes it. What is old may be written otherwise in the same
-// version.
-func again(t *testing.T, key, value []byte, old bool) string {
+// roundTrip decodes a record and encodes it again. If old is set, the bytes may differ even in the
+// same version.
+func roundTrip(t *testing.T, key, value []byte, old bool) string {
 	t.Helper()
 	r, err := record.Parse(key, value)
 	if err != nil {
@@ -53,17 +52,17 @@ func again(t *testing.T, key, value []byte, old bool) string {
 		}
 		return fmt.Sprintln("says", err)
 	}
-	said, err := json.Marshal(r)
+	decoded, err := json.Marshal(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := fmt.Sprintf("says %s %s\n", strings.TrimPrefix(fmt.Sprintf("%T", r), "*record."), said)
+	out := fmt.Sprintf("says %s %s\n", strings.TrimPrefix(fmt.Sprintf("%T", r), "*record."), decoded)
 	if ours := r.AppendKey(nil); string(ours) != string(key) {
 		t.Errorf("the key is written as %x, not %x", ours, key)
 	}
 	ours := r.AppendValue(nil)
 	if (ours == nil) != (value == nil) {
-		t.Errorf("%s: tombstone %v, was %v", said, ours == nil, value == nil)
+		t.Errorf("%s: tombstone %v, was %v", decoded, ours == nil, value == nil)
 	}
 	if string(ours) == string(value) {
 		return out

@@ -5,9 +5,9 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// GroupMetadata says that there is a group of the classic protocol, and who is in it.
-// It is written when a generation's assignment is known, when the group becomes empty,
-// and when a static member is replaced: nothing of a rebalance that is under way.
+// GroupMetadata stores a classic group and its members. It is written when the leader sends an
+// assignment, when the group becomes empty, and when a static member is replaced. A rebalance in
+// progress is not stored.
 type GroupMetadata struct {
 	Group string
 	Value *GroupMetadataValue
@@ -19,12 +19,12 @@ type GroupMetadataValue struct {
 	// joined.
 	ProtocolType string
 	Generation   kafka.Generation
-	// Protocol is the assignor the members agreed on. Nil: there is no member.
+	// Protocol is the selected assignor, or nil if there are no members.
 	Protocol *string
-	// Leader is the member that assigns. Nil: there is no member.
+	// Leader is the leader's member ID, or nil if there are no members.
 	Leader *string
-	// CurrentStateTimestamp is when the group came into its state (version 2): of an
-	// empty group when it became empty, which is what its offsets expire by (KIP-211).
+	// CurrentStateTimestamp is the time of the last state transition (version 2). An empty group's
+	// offset retention starts then (KIP-211).
 	CurrentStateTimestamp kafka.Timestamp
 	Members               []GroupMember
 }
@@ -32,11 +32,11 @@ type GroupMetadataValue struct {
 // GroupMember is a member of a generation.
 type GroupMember struct {
 	MemberID string
-	// GroupInstanceID is that of a static member (version 3, KIP-345), else nil.
+	// GroupInstanceID is nil unless the member is static (version 3, KIP-345).
 	GroupInstanceID *string
 	ClientID        string
 	ClientHost      string
-	// RebalanceTimeout is in milliseconds (version 1). Before, the session's was both.
+	// RebalanceTimeout is in milliseconds (version 1). Version 0 uses SessionTimeout.
 	RebalanceTimeout int32
 	// SessionTimeout is in milliseconds.
 	SessionTimeout int32
@@ -48,8 +48,8 @@ type GroupMember struct {
 // AppendKey implements Record.
 func (r *GroupMetadata) AppendKey(dst []byte) []byte { return appendKey(dst, kindGroupMetadata, r) }
 
-// AppendValue implements Record. Kafka writes version 3: 4 exists so that it can be
-// gone back to (KIP-915).
+// AppendValue implements Record. Like Kafka it writes version 3. Version 4 exists only to allow
+// downgrades (KIP-915).
 func (r *GroupMetadata) AppendValue(dst []byte) []byte {
 	if r.Value == nil {
 		return nil
@@ -73,7 +73,7 @@ func (v *GroupMetadataValue) fields(c *schema.Coder, version int16) {
 	if version >= 2 {
 		schema.Int64(c, &v.CurrentStateTimestamp)
 	}
-	// Five lengths and the sessionTimeout: what a member takes at least.
+	// A member takes at least 9 bytes: five lengths and the session timeout.
 	schema.Array(c, &v.Members, 9, func(c *schema.Coder, m *GroupMember) { m.fields(c, version) })
 	c.Tags()
 }

@@ -7,38 +7,38 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// OffsetCommit says how far a group has read a partition.
+// OffsetCommit stores a group's committed offset for a partition.
 type OffsetCommit struct {
 	Group     string
 	Topic     string
 	Partition kafka.Partition
-	// Legacy is set when the key is of kind 0, which brokers before 0.9 wrote. It means
-	// the same; it is kept so that what is read is what is written.
+	// Legacy is set for key type 0, which brokers before 0.9 wrote. It has the same meaning, and is
+	// kept so that the record round-trips.
 	Legacy bool
 	Value  *OffsetCommitValue
 }
 
-// OffsetCommitValue is what was committed.
+// OffsetCommitValue is a committed offset with its metadata.
 type OffsetCommitValue struct {
-	// Offset is the next one the group will read.
+	// Offset is the next offset to consume.
 	Offset kafka.Offset
-	// LeaderEpoch is that of the last record consumed (version 3, KIP-320), or
+	// LeaderEpoch is the epoch of the last consumed record (version 3, KIP-320), or
 	// kafka.NoLeaderEpoch.
 	LeaderEpoch kafka.LeaderEpoch
-	// Metadata is whatever the client wants to keep.
+	// Metadata is an opaque string from the client.
 	Metadata string
-	// CommitTimestamp is when the commit was taken, by the coordinator's clock or, of
-	// version 1, by the client's wish.
+	// CommitTimestamp is from the coordinator's clock or, with OffsetCommit version 1, from the
+	// client.
 	CommitTimestamp kafka.Timestamp
-	// ExpireTimestamp is when the offset expires whatever its group does (version 1,
-	// which a commit with a retention time of its own makes), or kafka.NoTimestamp.
+	// ExpireTimestamp overrides the group's retention, unless it is kafka.NoTimestamp. Only commits
+	// with their own retention time set it (version 1).
 	ExpireTimestamp kafka.Timestamp
-	// TopicID is the topic's, if the client or the image knew it (version 4, KIP-848).
+	// TopicID is zero if unknown (version 4, KIP-848).
 	TopicID kafka.TopicID
 }
 
-// AppendKey implements Record. It does without appendKey, whose call through an interface
-// allocates: there is no record that is written more often.
+// AppendKey implements Record. This is the most frequent record, so it avoids appendKey, whose
+// interface call allocates.
 func (r *OffsetCommit) AppendKey(dst []byte) []byte {
 	k := kindOffsetCommit
 	if r.Legacy {
@@ -49,8 +49,8 @@ func (r *OffsetCommit) AppendKey(dst []byte) []byte {
 	return c.Bytes()
 }
 
-// AppendValue implements Record. Only version 1 has an expireTimestamp, and Kafka has
-// written version 4 otherwise since 4.1.
+// AppendValue implements Record. Only version 1 can hold ExpireTimestamp. Otherwise it writes
+// version 4, as Kafka has since 4.1.
 func (r *OffsetCommit) AppendValue(dst []byte) []byte {
 	switch {
 	case r.Value == nil:

@@ -15,7 +15,7 @@ type OtherGroup struct {
 	key, value []byte
 }
 
-// Gone reports whether it is a tombstone.
+// Gone reports whether the record is a tombstone.
 func (r *OtherGroup) Gone() bool { return r.value == nil }
 
 // AppendKey implements Record.

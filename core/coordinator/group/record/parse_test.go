@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// goldens are the records of the golden file.
+// goldens returns the records of the golden file.
 func goldens(t testing.TB) (keys, values [][]byte) {
 	raw, err := os.ReadFile("testdata/kafka-4.3.txt")
 	if err != nil {
@@ -36,7 +36,7 @@ func unhexOf(text string) []byte {
 	return unhex(&t, text)
 }
 
-func TestNotRecords(t *testing.T) {
+func TestInvalidRecords(t *testing.T) {
 	const long = "\xff\xff\xff\xff\x0f"
 	for _, c := range []struct {
 		name       string
@@ -46,15 +46,15 @@ func TestNotRecords(t *testing.T) {
 		{"no key", "", "-", record.ErrMalformed},
 		{"half a kind", "\x00", "-", record.ErrMalformed},
 		{"a kind below zero", "\xff\xff\x00\x01g", "-", record.ErrUnknown},
-		{"a kind to come", "\x00\x63", "-", record.ErrUnknown},
+		{"a future kind", "\x00\x63", "-", record.ErrUnknown},
 		{"a key that ends early", "\x00\x02\x00\x05ab", "-", record.ErrMalformed},
 		{"a group called null", "\x00\x02\xff\xff", "-", record.ErrMalformed},
 		{"a length below null", "\x00\x02\x80\x00", "-", record.ErrMalformed},
 		{"an empty value", "\x00\x03\x00\x01g", "", record.ErrMalformed},
-		{"a version to come", "\x00\x03\x00\x01g", "\x00\x01\x00\x00\x00\x01\x00", record.ErrMalformed},
+		{"a future version", "\x00\x03\x00\x01g", "\x00\x01\x00\x00\x00\x01\x00", record.ErrMalformed},
 		{"a version below zero", "\x00\x03\x00\x01g", "\xff\xff\x00\x00\x00\x01\x00",
 			record.ErrMalformed},
-		{"tags that lack", "\x00\x03\x00\x01g", "\x00\x00\x00\x00\x00\x01", record.ErrMalformed},
+		{"missing tags", "\x00\x03\x00\x01g", "\x00\x00\x00\x00\x00\x01", record.ErrMalformed},
 		{"a tag that is too long", "\x00\x03\x00\x01g", "\x00\x00\x00\x00\x00\x01\x01\x00" + long,
 			record.ErrMalformed},
 		{"a tag that is too short", "\x00\x03\x00\x01g", "\x00\x00\x00\x00\x00\x01\x01\x00\x01\x00",
@@ -77,8 +77,8 @@ func TestNotRecords(t *testing.T) {
 	}
 }
 
-// TestStringsAreDecoded reads names that are not UTF-8: a group is to be found under the name
-// that requests have for it, and what was read can be written again.
+// Invalid UTF-8 is replaced as in requests, so that a group is found under the same name. The
+// result can be encoded again.
 func TestStringsAreDecoded(t *testing.T) {
 	long := strings.Repeat("\xe9", record.StringBytesMax)
 	r, err := record.Parse([]byte("\x00\x01\x00\x04caf\xe9\x00\x01t\x00\x00\x00\x00"),
@@ -96,9 +96,8 @@ func TestStringsAreDecoded(t *testing.T) {
 	}
 }
 
-// TestEveryCut reads every record with its end cut off, which must be an error: no
-// field may be left out unseen.
-func TestEveryCut(t *testing.T) {
+// Every truncation of a value is an error, and trailing bytes are ignored.
+func TestTruncatedValues(t *testing.T) {
 	keys, values := goldens(t)
 	for i, value := range values {
 		if len(value) == 0 {
@@ -115,8 +114,8 @@ func TestEveryCut(t *testing.T) {
 	}
 }
 
-// TestNothingIsShared writes over the bytes that a record was read from.
-func TestNothingIsShared(t *testing.T) {
+// Overwriting the input does not change a parsed record.
+func TestParseCopiesInput(t *testing.T) {
 	keys, values := goldens(t)
 	for i := range keys {
 		r, err := record.Parse(keys[i], values[i])
@@ -132,7 +131,7 @@ func TestNothingIsShared(t *testing.T) {
 	}
 }
 
-// TestKmsgAgrees asks another implementation of the same formats.
+// TestKmsgAgrees compares the encoding with kmsg's.
 func TestKmsgAgrees(t *testing.T) {
 	leader, protocol, instance := "m", "range", "i"
 	ours := &record.GroupMetadata{Group: "g", Value: &record.GroupMetadataValue{
@@ -163,8 +162,7 @@ func TestKmsgAgrees(t *testing.T) {
 	}
 }
 
-// FuzzParse: whatever the bytes, Parse returns; what it took is written so that it
-// reads the same.
+// Parse never panics, and every record that it accepts round-trips.
 func FuzzParse(f *testing.F) {
 	keys, values := goldens(f)
 	for i := range keys {

@@ -18,17 +18,17 @@ var ErrUnknown = errors.New("unknown record type")
 // ErrMalformed is wrapped by the error for a record that cannot be read.
 var ErrMalformed = errors.New("malformed __consumer_offsets record")
 
-// StringBytesMax is the longest string that a record can hold, in bytes. Whoever makes a record
-// of what a client sent checks first.
+// StringBytesMax is the maximum length of a string in a record, in bytes. Callers must check client
+// input against it.
 const StringBytesMax = wire.TextBytesMax
 
-// Record is one record of __consumer_offsets. Every kind is a struct with the key's fields
-// and Value, a pointer: nil is a tombstone. A Record is a pointer to one of these structs.
-// The key begins with the kind as an int16.
+// Record is a record of __consumer_offsets. Each record type is a pointer to a struct with the
+// key's fields and a Value pointer, which is nil for a tombstone. The encoded key starts with the
+// type as an int16.
 type Record = coordinator.Record
 
-// keyed is what the kinds have in common: each states the layout of its key once, for
-// reading and for writing.
+// keyed is implemented by every record type. keyFields defines the key layout for both reading and
+// writing.
 type keyed interface {
 	Record
 	keyFields(c *schema.Coder)
@@ -36,7 +36,7 @@ type keyed interface {
 	newValue() valued
 }
 
-// valued is the value of a kind.
+// valued is implemented by every record value.
 type valued interface {
 	fields(c *schema.Coder, version int16)
 }
@@ -44,8 +44,7 @@ type valued interface {
 // kind is the type of a record: the first two bytes of its key.
 type kind int16
 
-// The kinds, as Kafka numbers them. Those between and above are of share and streams
-// groups.
+// Record types, numbered as in Kafka. The other numbers belong to share and streams groups.
 const (
 	kindLegacyOffsetCommit             kind = 0
 	kindOffsetCommit                   kind = 1
@@ -59,8 +58,8 @@ const (
 	kindRegularExpression              kind = 16
 )
 
-// newRecord returns an empty record of a kind and the newest version of its value, nil
-// when there is no such kind.
+// newRecord returns an empty record of type k and its latest value version. It returns nil for an
+// unknown type.
 func newRecord(k kind) (record keyed, versionMax int16) {
 	switch k {
 	case kindLegacyOffsetCommit:
@@ -87,9 +86,9 @@ func newRecord(k kind) (record keyed, versionMax int16) {
 	return cmp.Or(newShareRecord(k), newStreamsRecord(k)), 0
 }
 
-// Parse reads a record. A nil value is a tombstone's. The record shares no memory with
-// the bytes. The errors are ErrUnknown, after which the log can be read on, and
-// ErrMalformed. As Kafka does, it ignores what stands behind the last field.
+// Parse decodes a record, which shares no memory with the arguments. A nil value is a tombstone.
+// Errors wrap ErrUnknown, after which replay can continue, or ErrMalformed. As in Kafka, trailing
+// bytes are ignored.
 func Parse(key, value []byte) (Record, error) {
 	c := schema.Reader(key)
 	var k kind
@@ -122,14 +121,14 @@ func Parse(key, value []byte) (Record, error) {
 	return record, nil
 }
 
-// appendKey appends a record's key. No kind's key is in the compact encoding.
+// appendKey appends a record's key. Keys never use the compact encoding.
 func appendKey(dst []byte, k kind, record keyed) []byte {
 	c := schema.Writer(binary.BigEndian.AppendUint16(dst, uint16(k)))
 	record.keyFields(&c)
 	return c.Bytes()
 }
 
-// appendValue appends a value in a version.
+// appendValue appends a value in the given version.
 func appendValue(dst []byte, version int16, value valued) []byte {
 	c := schema.Writer(binary.BigEndian.AppendUint16(dst, uint16(version)))
 	value.fields(&c, version)

@@ -5,7 +5,7 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// StreamsGroupMemberMetadata holds what a member has reported about itself.
+// StreamsGroupMemberMetadata holds a member's self-reported metadata.
 type StreamsGroupMemberMetadata struct {
 	GroupID  string
 	MemberID string

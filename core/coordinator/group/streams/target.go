@@ -8,9 +8,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// presentInputs returns the group epoch with the present topics and settings, and whether these
+// currentInputs returns the group epoch with the current topics and settings, and whether these
 // differ from the recorded ones.
-func (s *step) presentInputs() (present record.StreamsGroupMetadataValue, changed bool) {
+func (s *step) currentInputs() (present record.StreamsGroupMetadataValue, changed bool) {
 	recorded := s.g.inputs()
 	present = record.StreamsGroupMetadataValue{Epoch: recorded.Epoch, MetadataHash: s.hash,
 		ValidatedTopologyEpoch: -1, LastAssignmentConfigs: []record.KeyValue{
@@ -23,7 +23,7 @@ func (s *step) presentInputs() (present record.StreamsGroupMetadataValue, change
 
 // updateEpoch raises the group epoch if an input of the assignment has changed, and returns it.
 func (s *step) updateEpoch(memberChanged bool) kafka.MemberEpoch {
-	next, changed := s.presentInputs()
+	next, changed := s.currentInputs()
 	if changed && !s.layout.Ready() {
 		s.Log.Info("streams group is not ready", "group", s.g.id, "reason", s.layout.Problem.Detail)
 	}
@@ -91,7 +91,7 @@ func (g *Group) assignAfterDelay(c *Call) []record.Record {
 		return nil
 	}
 	s := &step{Call: c, g: g, resolved: g.resolve(g.topology, c.Topics)}
-	present, changed := s.presentInputs()
+	present, changed := s.currentInputs()
 	if !changed && present.Epoch > g.assignmentEpoch() && s.assignmentDelay(present.Epoch) == "" {
 		s.assign(present.Epoch, nil)
 	}

@@ -156,7 +156,7 @@ func (w *world) commit(member string, epoch int32, topic string, partition int32
 type client struct {
 	id                   string
 	epoch, endpointEpoch int32
-	// It runs the owned tasks, and has been told to run the assigned ones.
+	// owned is the set of running tasks, and assigned the last assignment received.
 	owned, assigned tasks.Assignment
 }
 

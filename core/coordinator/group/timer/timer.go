@@ -8,103 +8,103 @@ import (
 	"odradek/core/order"
 )
 
-// Timer is one thing that may come due. Its owner keeps it and knows by its address
-// what it is for. It must not be copied once it was set.
+// Timer is a deadline. Its owner identifies it by address, so it must not be copied once started.
 type Timer struct {
-	// Group and Member say whom it is about; Member is empty for a timer of the group.
+	// Group and Member identify the owner. Member is empty for a group-level timer.
 	Group, Member string
 	// due is the deadline while set is true.
 	due kafka.Instant
 	set bool
-	// place is where it stands in the heap while placed is true. Invariant: set implies
-	// placed and place <= due.
-	place  kafka.Instant
-	placed bool
+	// heapDue is the time of the timer's heap entry while inHeap is true. Invariant: set implies
+	// inHeap and heapDue <= due.
+	heapDue kafka.Instant
+	inHeap  bool
 }
 
-// Set reports whether the timer runs.
+// Set reports whether the timer is running.
 func (t *Timer) Set() bool { return t.set }
 
-// Due is the deadline of a timer that runs.
+// Due returns the deadline of a running timer.
 func (t *Timer) Due() kafka.Instant {
 	assert.That(t.set, "only an active timer has a deadline")
 	return t.due
 }
 
-// Queue is the timers of a coordinator. The zero value is not usable: see NewQueue.
+// Queue orders a coordinator's timers by deadline. Create one with NewQueue.
 type Queue struct {
-	heap *order.Heap[place]
+	heap *order.Heap[entry]
 }
 
-// place is one entry of the heap. A timer may have left some behind.
-type place struct {
+// entry is a heap entry. It may be stale.
+type entry struct {
 	at    kafka.Instant
 	timer *Timer
 }
 
-// NewQueue makes a queue without timers.
+// NewQueue returns an empty queue.
 func NewQueue() *Queue {
-	return &Queue{order.NewHeap(func(a, b place) int { return cmp.Compare(a.at, b.at) })}
+	return &Queue{order.NewHeap(func(a, b entry) int { return cmp.Compare(a.at, b.at) })}
 }
 
-// Start lets a timer come due at an instant, instead of when it would have.
+// Start starts a timer, or moves its deadline.
 func (q *Queue) Start(t *Timer, due kafka.Instant) {
 	t.due, t.set = due, true
-	if !t.placed || due < t.place {
-		q.put(t)
+	if !t.inHeap || due < t.heapDue {
+		q.push(t)
 	}
 }
 
-// Stop lets a timer not come due.
+// Stop cancels a timer.
 func (q *Queue) Stop(t *Timer) { t.set = false }
 
-// Next is the earliest deadline, kafka.Never when no timer runs.
+// Next returns the earliest deadline, or kafka.Never.
 func (q *Queue) Next() kafka.Instant {
-	q.settle()
+	q.fixTop()
 	if first, ok := q.heap.Peek(); ok {
 		return first.at
 	}
 	return kafka.Never
 }
 
-// Take stops the timer that is due first and returns it, nil when none is due by now.
-// Timers that are due at the same instant come in the order they were started.
+// Take stops and returns the earliest expired timer, or nil if there is none. Timers with the same
+// deadline come in the order in which they were started.
 func (q *Queue) Take(now kafka.Instant) *Timer {
-	q.settle()
+	q.fixTop()
 	first, ok := q.heap.Peek()
 	if !ok || first.at > now {
 		return nil
 	}
 	q.heap.Pop()
-	first.timer.placed, first.timer.set = false, false
+	first.timer.inHeap, first.timer.set = false, false
 	return first.timer
 }
 
-// put gives a timer its place in the heap.
-func (q *Queue) put(t *Timer) {
-	t.place, t.placed = t.due, true
-	q.heap.Push(place{t.due, t})
+// push adds a heap entry for the timer's deadline.
+func (q *Queue) push(t *Timer) {
+	t.heapDue, t.inHeap = t.due, true
+	q.heap.Push(entry{t.due, t})
 }
 
-// settle makes the top of the heap a place of a timer that runs and is due then.
-func (q *Queue) settle() {
+// fixTop drops stale entries and reinserts extended timers until the top entry is an actual
+// deadline.
+func (q *Queue) fixTop() {
 	for {
 		first, ok := q.heap.Peek()
 		if !ok {
 			return
 		}
 		t := first.timer
-		counts := t.placed && t.place == first.at
-		if counts && t.set && t.due == first.at {
+		valid := t.inHeap && t.heapDue == first.at
+		if valid && t.set && t.due == first.at {
 			return
 		}
 		q.heap.Pop()
-		if !counts {
+		if !valid {
 			continue
 		}
-		t.placed = false
+		t.inHeap = false
 		if t.set {
-			q.put(t)
+			q.push(t)
 		}
 	}
 }

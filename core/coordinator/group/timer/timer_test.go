@@ -11,9 +11,8 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// TestQueueIsAListOfDeadlines plays with a queue and with the plainest thing that does
-// the same: for each timer its deadline, searched from the first to the last.
-func TestQueueIsAListOfDeadlines(t *testing.T) {
+// TestQueueMatchesModel compares the queue with a plain slice of deadlines.
+func TestQueueMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := timer.NewQueue()
 		timers := make([]timer.Timer, 5)
@@ -67,7 +66,7 @@ func TestQueueIsAListOfDeadlines(t *testing.T) {
 	})
 }
 
-// TestSameInstant: who was started first comes first.
+// Timers with the same deadline fire in start order.
 func TestSameInstant(t *testing.T) {
 	q := timer.NewQueue()
 	timers := []timer.Timer{{Member: "a"}, {Member: "b"}, {Member: "c"}}

@@ -12,18 +12,18 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// ErrUnknown is returned for a record of a kind or version that this broker does not have. It is
-// kept in the log and otherwise passed over, as Kafka does.
+// ErrUnknown is returned for a record type or version that this broker does not support. As in
+// Kafka, the record stays in the log and replay skips it.
 var ErrUnknown = errors.New("unknown record type")
 
 // ErrMalformed is wrapped by the error for a record that cannot be read.
 var ErrMalformed = errors.New("malformed __transaction_state record")
 
-// State is how far the present transaction of an id has come.
+// State is the state of a transactional ID's current transaction.
 type State int8
 
-// The states, as Kafka numbers them. Prepare means that it is decided what becomes of the
-// transaction, Complete that every partition has been told.
+// Transaction states, numbered as in Kafka. Prepare means that the outcome is decided, and Complete
+// that all markers are written.
 const (
 	Empty State = iota
 	Ongoing
@@ -33,49 +33,48 @@ const (
 	CompleteAbort
 )
 
-// States are the names of the states, as the protocol has them. The last two are those of Kafka's
-// memory, which no id here has, but which may be asked for.
+// States returns the protocol's state names. The last two exist only in Kafka's memory and never
+// occur here, but are valid in filters.
 func States() []string {
 	return []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit",
 		"CompleteAbort", "Dead", "PrepareEpochFence"}
 }
 
-// String is the name of the state.
+// String returns the name of the state.
 func (s State) String() string { return States()[s] }
 
-// Prepared reports whether it is decided what becomes of the transaction, and not every partition
-// has been told.
+// Prepared reports whether the outcome is decided but the transaction is not yet complete.
 func (s State) Prepared() bool { return s == PrepareCommit || s == PrepareAbort }
 
 // Transaction is the record of a transactional id. A nil Value is a tombstone.
 type Transaction struct {
 	ID    string
 	Value *Value
-	// Legacy values are written as they were before transaction.version 1.
+	// Legacy selects the value format from before transaction.version 1.
 	Legacy bool
 }
 
-// Value is what holds for a transactional id. It is not changed once it is in a record.
+// Value is the state of a transactional ID. It is immutable once it is in a record.
 type Value struct {
 	ProducerID kafka.ProducerID
-	// PreviousProducerID is what the producer had before; NextProducerID what it gets when all
-	// epochs of the present one are used up. NoProducerID if there is none.
+	// PreviousProducerID is the producer's former ID. NextProducerID is the ID that it gets when its
+	// epochs are exhausted. Either may be NoProducerID.
 	PreviousProducerID, NextProducerID kafka.ProducerID
 	Epoch                              kafka.ProducerEpoch
 	TimeoutMs                          int32
 	State                              State
-	// Partitions are those that the transaction has written to, in their order, each once.
+	// Partitions lists the transaction's partitions, sorted and without duplicates.
 	Partitions []Partition
 	// Updated is when the record was written, Begun when the transaction began or NoTimestamp.
 	Updated, Begun kafka.Timestamp
-	// Version is the transaction.version by whose rules the client acts.
+	// Version is the transaction.version that the client follows.
 	Version int16
-	// LastEpoch is the epoch before this one, if the producer itself has asked for the next. It
-	// is in no record, as in Kafka.
+	// LastEpoch is the previous epoch if the producer itself requested the bump. As in Kafka, it is
+	// not persisted.
 	LastEpoch kafka.ProducerEpoch
 }
 
-// Partition is a partition as a transaction knows it: by its topic's name.
+// Partition identifies a partition by topic name.
 type Partition struct {
 	Topic     string
 	Partition kafka.Partition
@@ -86,7 +85,7 @@ func (p Partition) Compare(other Partition) int {
 	return cmp.Or(cmp.Compare(p.Topic, other.Topic), cmp.Compare(p.Partition, other.Partition))
 }
 
-// Sorted puts partitions in order, in place, and drops those that are there twice.
+// Sorted sorts list in place and removes duplicates.
 func Sorted(list []Partition) []Partition {
 	order.Sort(list, Partition.Compare)
 	return slices.Compact(list)
@@ -116,8 +115,8 @@ func (r *Transaction) AppendValue(dst []byte) []byte {
 // valueVersionMax is the newest version of a value.
 const valueVersionMax = 1
 
-// Parse reads a record. It shares no memory with the bytes. The errors are ErrUnknown, after which
-// the log can be read on, and ErrMalformed.
+// Parse decodes a record, which shares no memory with the arguments. Errors wrap ErrUnknown, after
+// which replay can continue, or ErrMalformed.
 func Parse(key, value []byte) (*Transaction, error) {
 	c := schema.Reader(key)
 	var version int16
@@ -161,7 +160,7 @@ func (v *Value) fields(c *schema.Coder, version int16) {
 		c.Tags()
 	})
 	if !c.Writing() {
-		v.takeTopics(topics)
+		v.setTopics(topics)
 	}
 	schema.Int64(c, &v.Updated)
 	schema.Int64(c, &v.Begun)
@@ -173,13 +172,13 @@ func (v *Value) fields(c *schema.Coder, version int16) {
 		schema.Tag(2, v.Version != 0, &v.Version, schema.Int16[int16]))
 }
 
-// topicPartitions are the partitions of one topic, as a record has them.
+// topicPartitions is the encoded form of one topic's partitions.
 type topicPartitions struct {
 	topic      string
 	partitions []kafka.Partition
 }
 
-// topics are the partitions by topic. As with Kafka there is no list where there is no transaction.
+// topics groups the partitions by topic. As in Kafka, the list is null in the Empty state.
 func (v *Value) topics() []topicPartitions {
 	if v.State == Empty {
 		return nil
@@ -195,7 +194,7 @@ func (v *Value) topics() []topicPartitions {
 	return list
 }
 
-func (v *Value) takeTopics(topics []topicPartitions) {
+func (v *Value) setTopics(topics []topicPartitions) {
 	for _, t := range topics {
 		for _, p := range t.partitions {
 			v.Partitions = append(v.Partitions, Partition{t.topic, p})

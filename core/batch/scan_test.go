@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawRecord writes a record with numbers that need not be true.
+// drawRecord encodes a random record with arbitrary deltas.
 func drawRecord(t *rapid.T) []byte {
 	r := Record{
 		Attributes:     int8(rapid.IntRange(0, 127).Draw(t, "attributes")),
@@ -29,9 +29,8 @@ func drawRecord(t *rapid.T) []byte {
 	return appendRecord(nil, r)
 }
 
-// The quick way of reading a record may give up, but may not see another record
-// than the careful one, on whatever bytes.
-func TestQuickShapeAgreesWithCarefulShape(t *testing.T) {
+// For any input, fastShape either returns size 0 or agrees with slowShape.
+func TestFastShapeAgreesWithSlowShape(t *testing.T) {
 	quick := 0
 	rapid.Check(t, func(t *rapid.T) {
 		b := drawRecord(t)
@@ -40,7 +39,7 @@ func TestQuickShapeAgreesWithCarefulShape(t *testing.T) {
 			at := rapid.IntRange(0, min(len(b)-1, 40)).Draw(t, "position")
 			b[at] = rapid.Byte().Draw(t, "byte")
 		}
-		got, want := quickShape(b), carefulShape(b)
+		got, want := fastShape(b), slowShape(b)
 		if got.size == 0 {
 			return
 		}
@@ -54,7 +53,7 @@ func TestQuickShapeAgreesWithCarefulShape(t *testing.T) {
 	}
 }
 
-// batchOfSize makes a plain batch of about a mebibyte.
+// batchOfSize returns a batch of about 1 MiB before compression.
 func batchOfSize(codec Codec, valueBytes int) Batch {
 	builder := NewBuilder().Compress(codec, DefaultLevel)
 	value := make([]byte, valueBytes)
@@ -67,15 +66,15 @@ func batchOfSize(codec Codec, valueBytes int) Batch {
 	return builder.Build()
 }
 
-func BenchmarkSurvey(b *testing.B) {
+func BenchmarkScan(b *testing.B) {
 	for _, size := range []int{100, 1000} {
 		b.Run(fmt.Sprintf("%dB", size), func(b *testing.B) {
 			batch := batchOfSize(Uncompressed, size)
 			count := batch.RecordCount()
 			for range b.N {
-				var s surveyor
+				var s scanner
 				s.begin(batch, batch.RecordBytes())
-				if s.walk(len(s.records)); !s.sound() {
+				if s.walk(len(s.records)); !s.wellFormed() {
 					b.Fatal("sound records were found unsound")
 				}
 			}

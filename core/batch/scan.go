@@ -6,11 +6,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// survey is what is to be known of a batch's records as a whole, found without
-// decoding any of them.
-type survey struct {
-	// minTimestamp and maxTimestamp bound the timestamps of the records that have
-	// one. As Kafka counts, maxTimestamp is at least kafka.NoTimestamp.
+// scanResult summarises a batch's records. It is computed without decoding them.
+type scanResult struct {
+	// minTimestamp and maxTimestamp bound the timestamps of the records that have one. As in Kafka,
+	// maxTimestamp is at least kafka.NoTimestamp.
 	minTimestamp, maxTimestamp kafka.Timestamp
 	// dense is set if the offset deltas are 0, 1, 2 ...
 	dense bool
@@ -18,44 +17,42 @@ type survey struct {
 	keyed bool
 }
 
-// surveyor takes a survey of plain records, as far at a time as it is let.
-type surveyor struct {
-	survey
+// scanner computes a scanResult incrementally from uncompressed records.
+type scanner struct {
+	scanResult
 	records []byte
-	// at is where the next record begins, seen how many came before it.
+	// at is the position of the next record, and seen counts the records before it.
 	at   int
 	seen int32
-	// base and count are what the header says of the records.
+	// base and count are the header's base timestamp and record count.
 	base  kafka.Timestamp
 	count int32
-	// stuck is set where something is not a record, or not wholly there.
+	// stuck is set if the next record is malformed or incomplete.
 	stuck bool
 }
 
-// begin prepares to survey the records of a batch, which are plain. Nothing that
-// the header says is relied on.
-func (s *surveyor) begin(b Batch, plain []byte) {
+// begin starts a scan of plain, the uncompressed records of b. The header is not trusted.
+func (s *scanner) begin(b Batch, plain []byte) {
 	s.records, s.base, s.count = plain, b.BaseTimestamp(), b.RecordCount()
-	s.survey = survey{minTimestamp: noneSeen, maxTimestamp: kafka.NoTimestamp,
+	s.scanResult = scanResult{minTimestamp: noneSeen, maxTimestamp: kafka.NoTimestamp,
 		dense: true, keyed: true}
 }
 
-// walk surveys the records that begin before end. It reads about ten bytes of a
-// record and skips the rest.
-func (s *surveyor) walk(end int) {
-	// What the loop works on is in registers, not in *s: a record must not wait for
-	// the store of where it begins.
-	found, rest, seen := s.survey, s.records[s.at:], s.seen
+// walk scans the records that start before end. It reads about 10 bytes of each.
+func (s *scanner) walk(end int) {
+	// Work on locals, which stay in registers, so that reading a record does not wait for a store to
+	// *s.
+	found, rest, seen := s.scanResult, s.records[s.at:], s.seen
 	for left := len(s.records) - end; seen < s.count && len(rest) > left; seen++ {
-		shape := quickShape(rest)
+		shape := fastShape(rest)
 		if shape.size == 0 {
-			shape = carefulShape(rest)
+			shape = slowShape(rest)
 		}
 		if shape.size == 0 {
 			s.stuck = true
 			break
 		}
-		// What add does, but for the pointer, which would keep found out of the registers.
+		// This is add, inlined by hand: taking the address of found would force it into memory.
 		timestamp := s.base + kafka.Timestamp(shape.timestampDelta)
 		if timestamp != kafka.NoTimestamp {
 			found.minTimestamp = min(found.minTimestamp, timestamp)
@@ -65,11 +62,11 @@ func (s *surveyor) walk(end int) {
 		found.keyed = found.keyed && shape.keyed
 		rest = rest[shape.size:]
 	}
-	s.survey, s.at, s.seen = found, len(s.records)-len(rest), seen
+	s.scanResult, s.at, s.seen = found, len(s.records)-len(rest), seen
 }
 
-// add takes one more record in.
-func (s *surveyor) add(record shape) {
+// add includes one record in the result.
+func (s *scanner) add(record shape) {
 	timestamp := s.base + kafka.Timestamp(record.timestampDelta)
 	if timestamp != kafka.NoTimestamp {
 		s.minTimestamp = min(s.minTimestamp, timestamp)
@@ -80,13 +77,12 @@ func (s *surveyor) add(record shape) {
 	s.seen++
 }
 
-// through surveys all records of p, however much there is of them. A record that is not
-// wholly in the window is read in parts.
-func (s *surveyor) through(p *plain) {
-	for s.seen < s.count && p.have(1) {
+// scanAll scans all records of p. A record that extends beyond the window is read in parts.
+func (s *scanner) scanAll(p *plain) {
+	for s.seen < s.count && p.ensure(1) {
 		s.records, s.at = p.window, 0
 		s.walk(len(p.window))
-		p.pass(s.at)
+		p.consume(s.at)
 		if !s.stuck {
 			continue
 		}
@@ -97,36 +93,36 @@ func (s *surveyor) through(p *plain) {
 		s.add(record)
 		s.stuck = false
 	}
-	p.have(1)
+	p.ensure(1)
 	s.records, s.at = p.window, 0
 	s.stuck = s.stuck || p.err != nil
 }
 
-// sound ends the survey, all having been walked, and reports whether there were
-// as many records as the header says, each well-formed, and nothing after.
-func (s *surveyor) sound() bool {
+// wellFormed finishes the scan. It reports whether all records are well-formed, their number
+// matches the header, and no bytes follow them.
+func (s *scanner) wellFormed() bool {
 	if s.minTimestamp == noneSeen {
 		s.minTimestamp = kafka.NoTimestamp
 	}
 	return !s.stuck && s.seen == s.count && s.at == len(s.records)
 }
 
-// noneSeen is a minTimestamp until a record with a timestamp was seen.
+// noneSeen is the value of minTimestamp until the scan finds a timestamp.
 const noneSeen kafka.Timestamp = 1<<63 - 1
 
-// shape is what a survey looks at in one record.
+// shape holds the fields of a record that a scan needs.
 type shape struct {
-	// size is the record's, its length included; 0: this is not a record.
+	// size includes the length prefix. It is 0 for a malformed record.
 	size           int
 	timestampDelta int64
 	offsetDelta    int32
 	keyed          bool
 }
 
-// quickShape reads the first record of b if that is of the ordinary kind: no
-// headers, no number beyond three bytes, and room to read whole words. For any
-// other it gives up with a size of 0, and carefulShape has the last word.
-func quickShape(b []byte) shape {
+// fastShape parses the first record in b in the common case: no headers, no varint longer than 3
+// bytes, and enough bytes left for 8-byte loads. Otherwise it returns size 0, and the caller falls
+// back to slowShape.
+func fastShape(b []byte) shape {
 	if len(b) < 24 {
 		return shape{}
 	}
@@ -135,7 +131,7 @@ func quickShape(b []byte) shape {
 	if n == 0 || length < recordMin-1 || end > len(b) {
 		return shape{}
 	}
-	word := binary.LittleEndian.Uint64(b[n+1:]) // behind the attributes
+	word := binary.LittleEndian.Uint64(b[n+1:]) // skip the attributes
 	delta, deltaSize := shortVarint(word)
 	offset, offsetSize := shortVarint(word >> (8 * deltaSize & 63))
 	at := n + 1 + deltaSize + offsetSize
@@ -155,10 +151,9 @@ func quickShape(b []byte) shape {
 	return shape{size: end, timestampDelta: int64(delta), offsetDelta: int32(offset), keyed: key >= 0}
 }
 
-// shortVarint reads a zigzag integer of at most three bytes off the low end of
-// a word. n is its size, or 0 if it is longer. It branches where it could
-// shift: the sizes repeat from record to record, so they are predicted, and
-// reading the next record need not wait for this one.
+// shortVarint decodes a zigzag varint of at most 3 bytes from the low end of word. n is its size,
+// or 0 if it is longer. It uses branches on purpose: sizes repeat from record to record, so the CPU
+// predicts them and can start on the next record early.
 func shortVarint(word uint64) (v, n int) {
 	u := uint32(word)
 	switch {
@@ -174,8 +169,8 @@ func shortVarint(word uint64) (v, n int) {
 	return int(u>>1) ^ -int(u&1), n
 }
 
-// carefulShape reads any record.
-func carefulShape(b []byte) shape {
+// slowShape parses the first record in b in the general case.
+func slowShape(b []byte) shape {
 	body, rest, err := recordFrame(b)
 	if err != nil {
 		return shape{}
@@ -188,8 +183,8 @@ func carefulShape(b []byte) shape {
 	return s
 }
 
-// readShape reads a record's body, and the lengths of its key and value, -1 for null. size
-// is the body's.
+// readShape parses a record's body. It also returns the key and value lengths, -1 for null. s.size
+// excludes the length prefix.
 func readShape(c *cursor) (s shape, keyBytes, valueBytes int32) {
 	s.size = c.size()
 	c.int8()

@@ -10,15 +10,15 @@ import (
 	"odradek/core/kafka"
 )
 
-// sayAnswer says an answer in words, one line or more.
-func (s *scenario) sayAnswer(t *testing.T, q kmsg.Request, answer kmsg.Response) []string {
+// formatResponse formats a response as one or more lines.
+func (s *scenario) formatResponse(t *testing.T, q kmsg.Request, response kmsg.Response) []string {
 	t.Helper()
-	switch r := answer.(type) {
+	switch r := response.(type) {
 	case *kmsg.JoinGroupResponse:
-		return []string{"join " + s.sayJoin(r)}
+		return []string{"join " + s.formatJoin(r)}
 	case *kmsg.SyncGroupResponse:
 		return []string{fmt.Sprintf("sync %v type=%s protocol=%s assignment=%s", code(r.ErrorCode),
-			text(r.ProtocolType), text(r.Protocol), sayAssignment(r.MemberAssignment))}
+			text(r.ProtocolType), text(r.Protocol), formatAssignment(r.MemberAssignment))}
 	case *kmsg.HeartbeatResponse:
 		return []string{fmt.Sprintf("heartbeat %v", code(r.ErrorCode))}
 	case *kmsg.LeaveGroupResponse:
@@ -38,15 +38,15 @@ func (s *scenario) sayAnswer(t *testing.T, q kmsg.Request, answer kmsg.Response)
 		}
 		return []string{line}
 	case *kmsg.OffsetFetchResponse:
-		return s.sayFetch(r)
+		return s.formatFetch(r)
 	case *kmsg.ConsumerGroupHeartbeatResponse:
-		return []string{"beat " + s.sayBeat(r)}
+		return []string{"beat " + s.formatHeartbeat(r)}
 	case *kmsg.ConsumerGroupDescribeResponse:
-		return s.sayConsumers(r)
+		return s.formatConsumerDescribe(r)
 	case *kmsg.ShareGroupDescribeResponse, *kmsg.StreamsGroupDescribeResponse:
-		return sayOthers(r)
+		return formatOtherDescribe(r)
 	case *kmsg.DescribeGroupsResponse:
-		return s.sayDescribe(r)
+		return s.formatDescribe(r)
 	case *kmsg.ListGroupsResponse:
 		lines := []string{fmt.Sprintf("list %v", code(r.ErrorCode))}
 		for _, g := range r.Groups {
@@ -69,13 +69,13 @@ func (s *scenario) sayAnswer(t *testing.T, q kmsg.Request, answer kmsg.Response)
 		}
 		return []string{line}
 	}
-	t.Fatalf("no words for %T, to %T", answer, q)
+	t.Fatalf("no words for %T, to %T", response, q)
 	return nil
 }
 
 func code(raw int16) kafka.ErrorCode { return kafka.ErrorCode(raw) }
 
-// text is a string that may be null, which is said as -.
+// text formats a nullable string, with "-" for null.
 func text(value *string) string {
 	if value == nil {
 		return "-"
@@ -83,7 +83,7 @@ func text(value *string) string {
 	return *value
 }
 
-// topic is a topic's name, which the newest versions leave out.
+// topic returns a topic's name, looking it up by ID for versions that omit it.
 func (s *scenario) topic(name string, id [16]byte) string {
 	if known, ok := s.topics.TopicName(id); name == "" && ok {
 		return known
@@ -94,7 +94,7 @@ func (s *scenario) topic(name string, id [16]byte) string {
 	return name
 }
 
-func (s *scenario) sayJoin(r *kmsg.JoinGroupResponse) string {
+func (s *scenario) formatJoin(r *kmsg.JoinGroupResponse) string {
 	var members []string
 	for _, m := range r.Members {
 		member := s.ids.of(m.MemberID)
@@ -117,7 +117,7 @@ func (s *scenario) sayJoin(r *kmsg.JoinGroupResponse) string {
 	return line
 }
 
-func (s *scenario) sayFetch(r *kmsg.OffsetFetchResponse) []string {
+func (s *scenario) formatFetch(r *kmsg.OffsetFetchResponse) []string {
 	groups := r.Groups
 	if r.Version < 8 {
 		group := kmsg.NewOffsetFetchResponseGroup()
@@ -154,7 +154,7 @@ func (s *scenario) sayFetch(r *kmsg.OffsetFetchResponse) []string {
 	return lines
 }
 
-func (s *scenario) sayDescribe(r *kmsg.DescribeGroupsResponse) []string {
+func (s *scenario) formatDescribe(r *kmsg.DescribeGroupsResponse) []string {
 	var lines []string
 	for _, g := range r.Groups {
 		line := fmt.Sprintf("describe %s %v", g.Group, code(g.ErrorCode))
@@ -175,14 +175,14 @@ func (s *scenario) sayDescribe(r *kmsg.DescribeGroupsResponse) []string {
 			if len(m.ProtocolMetadata) > 0 {
 				line += " topics=" + topicsOf(m.ProtocolMetadata)
 			}
-			lines = append(lines, line+" assignment="+sayAssignment(m.MemberAssignment))
+			lines = append(lines, line+" assignment="+formatAssignment(m.MemberAssignment))
 		}
 	}
 	return lines
 }
 
-// sayRecord says a record in words.
-func (s *scenario) sayRecord(t *testing.T, r record.Record) string {
+// formatRecord formats a record as one line.
+func (s *scenario) formatRecord(t *testing.T, r record.Record) string {
 	t.Helper()
 	switch r := r.(type) {
 	case *record.OffsetCommit:
@@ -208,7 +208,7 @@ func (s *scenario) sayRecord(t *testing.T, r record.Record) string {
 				member += "/" + *m.GroupInstanceID
 			}
 			members = append(members,
-				fmt.Sprintf("%s:%s=%s", member, topicsOf(m.Subscription), sayAssignment(m.Assignment)))
+				fmt.Sprintf("%s:%s=%s", member, topicsOf(m.Subscription), formatAssignment(m.Assignment)))
 		}
 		leader := "-"
 		if v.Leader != nil {
@@ -217,5 +217,5 @@ func (s *scenario) sayRecord(t *testing.T, r record.Record) string {
 		return fmt.Sprintf("group %s generation %d type %q protocol %s leader %s members %v", r.Group,
 			v.Generation, v.ProtocolType, text(v.Protocol), leader, members)
 	}
-	return s.sayConsumerRecord(t, r)
+	return s.formatConsumerRecord(t, r)
 }

@@ -16,8 +16,8 @@ import (
 // allAtOnce is a window into which every batch of these tests fits.
 const allAtOnce = 1 << 30
 
-// drawLong draws a batch whose records are some hundred kilobytes. One in two is sound; what is
-// wrong with the others may be in the records, in what they were compressed to, or in the header.
+// drawLong generates a compressed batch with up to a few hundred kilobytes of records. Some batches
+// are valid; the others have corrupt records, corrupt compressed data or a wrong header.
 func drawLong(t *rapid.T) Batch {
 	builder := NewBuilder()
 	for i := range rapid.IntRange(1, 6).Draw(t, "records") {
@@ -26,11 +26,11 @@ func drawLong(t *rapid.T) Batch {
 		builder.AppendAt(delta, casesNow+kafka.Timestamp(late), Record{Key: drawField(t, "key"),
 			Value: drawField(t, "value"), Headers: []Header{{"h", drawField(t, "header")}}})
 	}
-	wrong := rapid.IntRange(0, 7).Draw(t, "wrong") // beyond 4: nothing is
+	wrong := rapid.IntRange(0, 7).Draw(t, "wrong") // above 4: a valid batch
 	plain, h := builder.plain, builder.header
 	h.lastOffsetDelta = h.recordCount - 1
 	if wrong == 0 {
-		damage(t, plain)
+		corrupt(t, plain)
 	}
 	codec := Codec(rapid.IntRange(int(Gzip), int(Zstd)).Draw(t, "codec"))
 	h.attributes |= Attributes(codec)
@@ -40,7 +40,7 @@ func drawLong(t *rapid.T) Batch {
 	}
 	switch wrong {
 	case 1:
-		damage(t, packed)
+		corrupt(t, packed)
 	case 2:
 		packed = packed[:rapid.IntRange(0, len(packed)).Draw(t, "length")]
 	case 3:
@@ -52,8 +52,8 @@ func drawLong(t *rapid.T) Batch {
 	return assemble(h, append(make([]byte, HeaderSize), packed...))
 }
 
-// damage changes one byte, of the first or last few as often as of all others.
-func damage(t *rapid.T, b []byte) {
+// corrupt changes one byte, with a bias towards the first and last 30.
+func corrupt(t *rapid.T, b []byte) {
 	at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
 	switch rapid.IntRange(0, 2).Draw(t, "end") {
 	case 0:
@@ -64,7 +64,7 @@ func damage(t *rapid.T, b []byte) {
 	b[max(at, 0)] ^= byte(rapid.IntRange(1, 255).Draw(t, "flip"))
 }
 
-// drawField draws a key or a value, which may be longer than any window.
+// drawField generates a key or value, which may be longer than the window.
 func drawField(t *rapid.T, label string) []byte {
 	switch rapid.IntRange(0, 5).Draw(t, label) {
 	case 0:
@@ -81,7 +81,7 @@ func drawWindow(t *rapid.T) *Codecs {
 	return &Codecs{window: rapid.SampledFrom(windows).Draw(t, "window")}
 }
 
-// Every batch is judged as if all of its records were in memory, and becomes the same.
+// The window size affects neither the verdict nor the resulting batch.
 func TestAWindowChangesNoVerdict(t *testing.T) {
 	outcomes := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -98,12 +98,12 @@ func TestAWindowChangesNoVerdict(t *testing.T) {
 		got := Validate(bytes.Clone(b), r)
 		outcomes[fmt.Sprint(want.Error, " ", want.Rebuilt)]++
 		if want.Rebuilt && got.Rebuilt {
-			// Compressed on the way, the same records may become other bytes.
+			// Streaming compression may encode the same records differently.
 			sameHeader(t, got.Batch, want.Batch)
 			sameList(t, recordsOf(got.Batch, allAtOnce), recordsOf(want.Batch, allAtOnce))
 			got.Batch, want.Batch = nil, nil
 		}
-		got.Reason, want.Reason = "", "" // the first of several faults
+		got.Reason, want.Reason = "", "" // with several faults, either may be found first
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Fatal(diff)
 		}
@@ -127,14 +127,14 @@ func sameList(t *rapid.T, got, want []string) {
 	}
 }
 
-// recordsOf lists a batch's records, and how the walk ended.
+// recordsOf lists a batch's records, followed by whether the iteration succeeded.
 func recordsOf(b Batch, window int) (list []string) {
 	records := b.Records(Limits{Codecs: &Codecs{window: window}})
 	for records.Next() {
 		r := records.Record()
 		line := fmt.Sprintf("%d %d %s %s", r.OffsetDelta, r.TimestampDelta, brief(r.Key),
 			brief(r.Value))
-		for _, h := range r.Headers { // damage may leave a sound record with none, or with several
+		for _, h := range r.Headers { // corruption can change the header count of a valid record
 			line += " " + brief(h.Value)
 		}
 		list = append(list, line)
@@ -142,12 +142,12 @@ func recordsOf(b Batch, window int) (list []string) {
 	return append(list, fmt.Sprint("sound: ", records.Err() == nil))
 }
 
-// brief is short for a long field, and another one for each.
+// brief returns a short fingerprint of a field.
 func brief(field []byte) string {
 	return fmt.Sprintf("%t-%d-%x", field == nil, len(field), sha256.Sum256(field))
 }
 
-// outlinesOf does the same with outlines.
+// outlinesOf is like recordsOf, but lists outlines.
 func outlinesOf(b Batch, codecs *Codecs, each func(*Outline)) (list []string, o Outlines) {
 	var block [3]Outline
 	o = b.Outlines(codecs, DefaultDecompressedMax)
@@ -172,7 +172,7 @@ func TestAWindowShowsTheSameRecords(t *testing.T) {
 			t.Fatalf("all at once: %s; through a window: %s", sound, got[len(got)-1])
 		}
 		if want[len(want)-1] != "sound: true" {
-			return // a window may show the records before the damage
+			return // a small window may yield records before it reaches the corruption
 		}
 		sameList(t, got, want)
 

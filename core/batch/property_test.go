@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// entry is a record in absolute terms.
+// entry is a record with its absolute timestamp.
 type entry struct {
 	Timestamp kafka.Timestamp
 	Record    batch.Record
@@ -56,11 +56,11 @@ func drawCodec(t *rapid.T) batch.Codec {
 	return batch.Codec(rapid.IntRange(0, int(batch.Zstd)).Draw(t, "codec"))
 }
 
-// working is the tests' working memory: what is reused must not show.
-var working batch.Codecs
+// sharedCodecs is shared by the tests, to check that reuse does not affect results.
+var sharedCodecs batch.Codecs
 
 func build(codec batch.Codec, level int, entries []entry) batch.Batch {
-	builder := batch.NewBuilder().Compress(codec, level).Working(&working)
+	builder := batch.NewBuilder().Compress(codec, level).Working(&sharedCodecs)
 	for _, e := range entries {
 		builder.Append(e.Timestamp, e.Record.Key, e.Record.Value, e.Record.Headers...)
 	}
@@ -69,7 +69,7 @@ func build(codec batch.Codec, level int, entries []entry) batch.Batch {
 
 func entriesOf(b batch.Batch) ([]entry, error) {
 	var entries []entry
-	records := b.Records(batch.Limits{Codecs: &working})
+	records := b.Records(batch.Limits{Codecs: &sharedCodecs})
 	for records.Next() {
 		r := records.Record()
 		e := entry{Timestamp: b.Timestamp(r), Record: r}
@@ -79,12 +79,12 @@ func entriesOf(b batch.Batch) ([]entry, error) {
 	return entries, records.Err()
 }
 
-// whole compares fields of bytes at once, which is much faster than one by one.
-var whole = cmp.Comparer(func(a, b []byte) bool {
+// bytesComparer compares byte slices whole, which is much faster than cmp's default.
+var bytesComparer = cmp.Comparer(func(a, b []byte) bool {
 	return (a == nil) == (b == nil) && bytes.Equal(a, b)
 })
 
-func TestWhatIsBuiltIsRead(t *testing.T) {
+func TestBuildRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := drawEntries(t)
 		b := build(drawCodec(t), rapid.IntRange(-1, 22).Draw(t, "level"), want)
@@ -98,7 +98,7 @@ func TestWhatIsBuiltIsRead(t *testing.T) {
 		for i := range want {
 			want[i].Record.OffsetDelta = int32(i)
 		}
-		if diff := cmp.Diff(want, got, whole); diff != "" {
+		if diff := cmp.Diff(want, got, bytesComparer); diff != "" {
 			t.Fatal(diff)
 		}
 	})
@@ -115,7 +115,7 @@ func TestAnyChangeUnderTheChecksumIsFound(t *testing.T) {
 	})
 }
 
-func TestBatchesAreCutWhereTheyEnd(t *testing.T) {
+func TestNextSplitsAtBatchBoundaries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var stream []byte
 		var sizes []int
@@ -150,7 +150,7 @@ func TestHostileBytesAreAnError(t *testing.T) {
 		for range rapid.IntRange(1, 5).Draw(t, "changes") {
 			b[rapid.IntRange(12, len(b)-1).Draw(t, "position")] = rapid.Byte().Draw(t, "byte")
 		}
-		records := b.Records(batch.Limits{DecompressedMax: 1 << 20, Codecs: &working})
+		records := b.Records(batch.Limits{DecompressedMax: 1 << 20, Codecs: &sharedCodecs})
 		for records.Next() {
 		}
 		if err := records.Err(); err != nil && !errors.Is(err, batch.ErrCorrupt) &&

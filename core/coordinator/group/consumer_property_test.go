@@ -12,21 +12,21 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// playConsumer is a member of the consumer protocol as its client knows it.
-type playConsumer struct {
+// fakeConsumer is the client-side state of a member that uses the consumer protocol.
+type fakeConsumer struct {
 	group, id string
 	instance  *string
 	epoch     int32
-	// owned is what it was last told to have.
-	owned []kmsg.ConsumerGroupHeartbeatRequestTopic
-	waits coordinator.Ticket
+	// owned is the last assignment received.
+	owned   []kmsg.ConsumerGroupHeartbeatRequestTopic
+	pending coordinator.Ticket
 }
 
-// consumer draws a member of the consumer protocol, or makes one.
-func (p *play) consumer(t *rapid.T) *playConsumer {
+// consumer picks a random consumer-protocol member, creating it if needed.
+func (p *play) consumer(t *rapid.T) *fakeConsumer {
 	i := rapid.IntRange(0, 3).Draw(t, "consumer")
 	for len(p.consumers) <= i {
-		m := playConsumer{group: drawGroup(t), id: string(rune('p' + len(p.consumers)))}
+		m := fakeConsumer{group: drawGroup(t), id: string(rune('p' + len(p.consumers)))}
 		if rapid.IntRange(0, 2).Draw(t, "static") == 0 {
 			instance := rapid.SampledFrom([]string{"i", "j"}).Draw(t, "instance")
 			m.instance = &instance
@@ -36,7 +36,7 @@ func (p *play) consumer(t *rapid.T) *playConsumer {
 	return &p.consumers[i]
 }
 
-// beat is a heartbeat of a member of the consumer protocol: as it shall be, or anything.
+// beat sends a ConsumerGroupHeartbeat, which may be invalid.
 func (p *play) beat(t *rapid.T) {
 	m := p.consumer(t)
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
@@ -59,14 +59,14 @@ func (p *play) beat(t *rapid.T) {
 		q.SubscribedTopicRegex = &regex
 	}
 	p.expire(t)
-	ticket, d := p.ask(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	m.waits = ticket
-	p.settle(t, d)
+	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
+	m.pending = ticket
+	p.applyDecision(t, d)
 }
 
-func (m *playConsumer) hear(answer kmsg.Response) {
-	r := answer.(*kmsg.ConsumerGroupHeartbeatResponse)
-	m.waits = 0
+func (m *fakeConsumer) onResponse(response kmsg.Response) {
+	r := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	m.pending = 0
 	if r.ErrorCode != 0 || r.MemberEpoch < 0 {
 		m.epoch, m.owned = 0, nil
 		return
@@ -81,7 +81,7 @@ func (m *playConsumer) hear(answer kmsg.Response) {
 	}
 }
 
-// commitAsConsumer commits by a member epoch.
+// commitAsConsumer commits an offset with a member epoch.
 func (p *play) commitAsConsumer(t *rapid.T) {
 	m := p.consumer(t)
 	q := kmsg.NewPtrOffsetCommitRequest()
@@ -90,10 +90,10 @@ func (p *play) commitAsConsumer(t *rapid.T) {
 	topic.Topic, partition.Offset = "t", rapid.Int64Range(0, 99).Draw(t, "offset")
 	topic.Partitions = append(topic.Partitions, partition)
 	q.Topics = append(q.Topics, topic)
-	p.from(&playMember{}, t, q)
+	p.sendAs(&fakeMember{}, t, q)
 }
 
-// changePolicy changes what may become of groups, and how soon targets are replaced.
+// changePolicy changes the migration policy, the assignment interval and the maximum group size.
 func (p *play) changePolicy(t *rapid.T) {
 	p.settings.Consumer.MigrationPolicy = rapid.SampledFrom([]consumer.MigrationPolicy{
 		consumer.MigrationBidirectional, consumer.MigrationBidirectional, consumer.MigrationDisabled,
@@ -103,44 +103,43 @@ func (p *play) changePolicy(t *rapid.T) {
 	p.settings.Consumer.MaxSize = rapid.IntRange(2, 9).Draw(t, "max size")
 }
 
-// A classic member of a consumer group reads what it is told to have, and nobody else
-// does, whatever protocol they speak. A group of both settles when all do what they are
-// told: classic members join anew when their heartbeats say so.
-func TestMixedGroupSettles(t *testing.T) {
+// A group with both classic and consumer-protocol members becomes Stable if all follow their
+// protocol. Classic members rejoin when a heartbeat fails.
+func TestMixedGroupConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPlay(t)
 		p.badLeaders = 1
 		p.settings.Classic.GroupMaxSize = 10
 		p.settings.Consumer.AssignmentInterval = 0
-		p.topics.make("v", 5)
+		p.topics.create("v", 5)
 		for range rapid.IntRange(1, 4).Draw(t, "classic members") {
-			p.members = append(p.members, playMember{group: "a", generation: -1})
+			p.members = append(p.members, fakeMember{group: "a", generation: -1})
 		}
-		p.settleGroup(t, "a")
+		p.stabiliseGroup(t, "a")
 		for i := range rapid.IntRange(1, 3).Draw(t, "consumers") {
-			p.consumers = append(p.consumers, playConsumer{group: "a", id: string(rune('p' + i))})
+			p.consumers = append(p.consumers, fakeConsumer{group: "a", id: string(rune('p' + i))})
 		}
 		for range 12 {
 			for i := range p.consumers {
-				p.beatHonestly(t, &p.consumers[i])
+				p.validHeartbeat(t, &p.consumers[i])
 			}
 			for i := range p.members {
-				p.followHonestly(t, &p.members[i])
+				p.stepClassicMember(t, &p.members[i])
 			}
 			p.pass(time.Second)
 			p.expire(t)
 		}
 		q := kmsg.NewPtrListGroupsRequest()
 		q.Version, q.StatesFilter, q.TypesFilter = 5, []string{"stable"}, []string{"consumer"}
-		_, d := p.ask(t, coordinator.Client{}, q)
-		_, answers := p.write(t, d)
-		if groups := answers[0].Response.(*kmsg.ListGroupsResponse).Groups; len(groups) != 1 {
+		_, d := p.send(t, coordinator.Client{}, q)
+		_, responses := p.write(t, d)
+		if groups := responses[0].Response.(*kmsg.ListGroupsResponse).Groups; len(groups) != 1 {
 			t.Fatalf("the group has not settled: %v", stored(t, p.coordinator))
 		}
 	})
 }
 
-func (p *play) beatHonestly(t *rapid.T, m *playConsumer) {
+func (p *play) validHeartbeat(t *rapid.T, m *fakeConsumer) {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.MemberEpoch = 1, m.group, m.id, m.epoch
 	q.Topics = m.owned
@@ -148,19 +147,19 @@ func (p *play) beatHonestly(t *rapid.T, m *playConsumer) {
 		q.RebalanceTimeoutMillis, q.SubscribedTopicNames = 8000, []string{"v"}
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	}
-	ticket, d := p.ask(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	m.waits = ticket
-	p.settle(t, d)
+	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
+	m.pending = ticket
+	p.applyDecision(t, d)
 }
 
-// followHonestly is what a classic member does in a second: its heartbeat, and if that
-// says so, joining and coming for its assignment. It has given up all before it joins.
-func (p *play) followHonestly(t *rapid.T, m *playMember) {
+// stepClassicMember sends a heartbeat and, if it fails, rejoins and syncs. The member owns no
+// partitions when it joins.
+func (p *play) stepClassicMember(t *rapid.T, m *fakeMember) {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 4, m.group, m.id, m.generation
-	_, d := p.ask(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	_, answers := p.write(t, d)
-	if answers[0].Response.(*kmsg.HeartbeatResponse).ErrorCode == 0 {
+	_, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
+	_, responses := p.write(t, d)
+	if responses[0].Response.(*kmsg.HeartbeatResponse).ErrorCode == 0 {
 		return
 	}
 	join := kmsg.NewPtrJoinGroupRequest()
@@ -170,6 +169,6 @@ func (p *play) followHonestly(t *rapid.T, m *playMember) {
 	protocol := kmsg.NewJoinGroupRequestProtocol()
 	protocol.Name, protocol.Metadata = "range", subscription("v")
 	join.Protocols = append(join.Protocols, protocol)
-	p.from(m, t, join)
+	p.sendAs(m, t, join)
 	p.syncMember(t, m, 4, m.generation)
 }

@@ -23,12 +23,12 @@ type ending int
 const (
 	killed ending = iota
 	closed
-	// quiet is killed after nothing has come for a while.
+	// quiet is a kill after an idle period.
 	quiet
 )
 
-// written makes a disk whose journal has n commits of one entry of size bytes
-// each. fill, when not nil, is the entries' data.
+// written returns a disk whose journal has n commits of one entry each. The entries hold fill or,
+// if that is nil, size zero bytes.
 func written(t *testing.T, n, size int, fill []byte, end ending) *disktest.Disk {
 	t.Helper()
 	disk, loop := disktest.New(), task.NewLoop(0)
@@ -59,25 +59,25 @@ func written(t *testing.T, n, size int, fill []byte, end ending) *disktest.Disk 
 	return disk.Kill()
 }
 
-// damageTest is damage to a journal of some commits, and what becomes of it.
-type damageTest struct {
+// corruptionTest describes a corrupted journal and the expected result of replay.
+type corruptionTest struct {
 	name    string
 	commits int
 	ending  ending
-	// size is that of an entry's data; 100 if it is 0.
+	// size is the data size of each entry. 0 means 100.
 	size   int
 	damage map[string][]kafka.Position
 	remove string
-	// empty: what is removed is there again, without anything in it.
+	// empty recreates the removed file with no contents.
 	empty    bool
 	corrupt  string // part of the error, or ""
 	survived int
 	torn     bool
 }
 
-func damageTests() []damageTest {
+func corruptionTests() []corruptionTest {
 	const block = env.BlockSize
-	return []damageTest{
+	return []corruptionTest{
 		{name: "none", commits: 5, survived: 5},
 		{name: "the header of the last frame", commits: 5, survived: 4,
 			damage: map[string][]kafka.Position{"journal/0-1": {4*block + 9}}},
@@ -102,10 +102,10 @@ func damageTests() []damageTest {
 			damage: map[string][]kafka.Position{"journal/0-1": {5*block + 9}}},
 		{name: "the padding of a frame", commits: 5, survived: 5,
 			damage: map[string][]kafka.Position{"journal/0-1": {2*block + 4000}}},
-		{name: "the header of a frame with others behind it", commits: 5,
+		{name: "the header of a middle frame", commits: 5,
 			corrupt: "journal/0-1 at 8192: corrupt frame is followed by entry 4 at 12288",
 			damage:  map[string][]kafka.Position{"journal/0-1": {2*block + 30}}},
-		{name: "an entry of a frame with others behind it", commits: 5,
+		{name: "an entry of a middle frame", commits: 5,
 			corrupt: "journal/0-1 at 4096: corrupt frame",
 			damage:  map[string][]kafka.Position{"journal/0-1": {block + 100}}},
 		{name: "the first header of the only file", commits: 5, corrupt: "starts with a corrupt frame",
@@ -129,10 +129,10 @@ func damageTests() []damageTest {
 		{name: "the first entry of the second file, and the first is not full", commits: 8, size: 9000,
 			corrupt: "journal/0-2 starts with a corrupt frame, followed by entry 7",
 			damage:  map[string][]kafka.Position{"journal/0-2": {70}}},
-		{name: "the last frame before the mark of the end", commits: 8, size: 9000,
+		{name: "the last frame before the end frame", commits: 8, size: 9000,
 			remove: "journal/0-2", corrupt: "journal/0-1 at 49152: corrupt frame",
 			damage: map[string][]kafka.Position{"journal/0-1": {12*block + 70}}},
-		{name: "the mark of the end", commits: 8, size: 9000, survived: 8,
+		{name: "the end frame", commits: 8, size: 9000, survived: 8,
 			damage: map[string][]kafka.Position{"journal/0-1": {15*block + 8}}},
 		{name: "the base", commits: 5, corrupt: "checksum mismatch in journal/base",
 			damage: map[string][]kafka.Position{"journal/base": {12}}},
@@ -141,10 +141,10 @@ func damageTests() []damageTest {
 	}
 }
 
-// missingTests have a mark that names a file which is not as it was.
-func missingTests() []damageTest {
-	return []damageTest{
-		{name: "the file that the mark of the end names", commits: 8, size: 9000,
+// missingTests returns cases in which an end frame names a missing or empty file.
+func missingTests() []corruptionTest {
+	return []corruptionTest{
+		{name: "the file that the end frame names", commits: 8, size: 9000,
 			remove:  "journal/0-2",
 			corrupt: "journal/0-1 continues in journal/0-2, which is missing"},
 		{name: "the file that follows a full one", commits: 20, remove: "journal/0-2",
@@ -155,8 +155,8 @@ func missingTests() []damageTest {
 	}
 }
 
-func TestDamage(t *testing.T) {
-	for _, test := range slices.Concat(damageTests(), missingTests()) {
+func TestCorruption(t *testing.T) {
+	for _, test := range slices.Concat(corruptionTests(), missingTests()) {
 		t.Run(test.name, func(t *testing.T) {
 			disk := written(t, test.commits, cmp.Or(test.size, 100), nil, test.ending)
 			for name, positions := range test.damage {
@@ -190,9 +190,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// Of files behind the last one no more is read than their first block: there can
-// be many, and they are large.
-func TestReplayReadsOnlyWhatCounts(t *testing.T) {
+// Replay reads only the first block of unused files, which can be numerous and large.
+func TestReplaySkipsUnusedFiles(t *testing.T) {
 	disk := written(t, 5, 100, nil, killed)
 	read := map[string]int64{}
 	disk.Before = func(op disktest.Op) error {
@@ -209,8 +208,8 @@ func TestReplayReadsOnlyWhatCounts(t *testing.T) {
 	}
 }
 
-// A survey reads the journals of several shards together, not one after the other.
-func TestASurveyReadsJournalsTogether(t *testing.T) {
+// Survey reads the journals of several shards concurrently.
+func TestSurveyReadsJournalsConcurrently(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	var order []string
 	run(loop, 0, func(tt *task.Task) {
@@ -261,21 +260,21 @@ func TestASurveyReadsJournalsTogether(t *testing.T) {
 	}
 }
 
-// A client may store whatever it likes, also the bytes of a journal's frame.
-func TestAForgedFrameInsideAnEntryIsNoFrame(t *testing.T) {
+// A client's record may contain the bytes of a journal frame.
+func TestForgedFrameInsideEntryIsIgnored(t *testing.T) {
 	const block = env.BlockSize
 	victim := written(t, 3, 100, nil, killed)
 	stolen, err := victim.Bytes("journal/0-1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The forger has seen a frame of another run and numbers it to come next.
+	// The forger copies a frame from another run and gives it the next sequence.
 	forged := stolen[:block]
 	binary.LittleEndian.PutUint64(forged[24:], 4)
 	data := make([]byte, 2*block)
 	copy(data[block-64-48:], forged)
 	disk := written(t, 3, 0, data, killed)
-	// The last commit is torn: its first block is lost, the forged one is not.
+	// Tear the last commit: its first block is lost, but the forged one survives.
 	if err := disk.Damage("journal/0-1", 2*3*block+3); err != nil {
 		t.Fatal(err)
 	}
@@ -285,7 +284,7 @@ func TestAForgedFrameInsideAnEntryIsNoFrame(t *testing.T) {
 	}
 }
 
-// What is asked of the disk, in order: a missing sync is a line that is missing.
+// The golden file lists the disk operations in order, so a missing sync shows up in the diff.
 func TestTranscript(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	var lines []string
@@ -295,42 +294,42 @@ func TestTranscript(t *testing.T) {
 		}
 		return nil
 	}
-	say := func(line string) { lines = append(lines, "# "+line) }
+	annotate := func(line string) { lines = append(lines, "# "+line) }
 	log := &counter{}
 	run(loop, 0, func(tt *task.Task) {
-		say("begin and open in an empty directory")
+		annotate("begin and open in an empty directory")
 		j, err := start(tt, disk, loop)
 		if err != nil {
 			t.Fatal(err)
 		}
 		log.writer = j.NewWriter(logOf(0), log)
-		say("one entry")
+		annotate("one entry")
 		log.append(100)
 		if err := j.Await(tt, 1, kafka.Never); err != nil {
 			t.Fatal(err)
 		}
-		say("three entries in one turn")
+		annotate("three entries in one turn")
 		log.append(100)
 		log.append(3000)
 		log.append(3000)
 		if err := j.Await(tt, 4, kafka.Never); err != nil {
 			t.Fatal(err)
 		}
-		say("an hour in which nothing comes")
+		annotate("an hour in which nothing comes")
 		tt.Sleep(time.Hour)
-		say("an entry larger than a staging buffer, then small ones until a file is given up")
+		annotate("an entry larger than a staging buffer, then small ones until a file is given up")
 		log.append(5 * env.BlockSize)
-		for log.checked == 0 || j.Committed() < j.Appended() {
-			if log.checked == 0 {
+		for log.checkpoints == 0 || j.Committed() < j.Appended() {
+			if log.checkpoints == 0 {
 				log.append(7000)
 			}
 			tt.Yield()
 		}
-		say("close")
+		annotate("close")
 		if err := j.Close(tt); err != nil {
 			t.Fatal(err)
 		}
-		say("the next run takes the files over")
+		annotate("the next run takes the files over")
 		if _, err := start(tt, disk, tt.Loop()); err != nil {
 			t.Fatal(err)
 		}

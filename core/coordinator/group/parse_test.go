@@ -10,7 +10,7 @@ import (
 	"odradek/internal/base/script"
 )
 
-// parse reads a request:
+// parse parses a request:
 //
 //	join GROUP [v=] [member=] [instance=] [session=] [rebalance=] [type=]
 //	     [protocols=range:t+u,sticky:t] [owns=t/0+t/1]
@@ -30,19 +30,19 @@ import (
 //	describe-share GROUP,GROUP
 //	describe-streams GROUP,GROUP
 //
-// The group "unnamed" is that with the empty name. What is left out is what a client of
-// the newest version would say.
+// The group "unnamed" stands for the empty group ID. Omitted arguments default to the values that a
+// current client sends.
 func (s *scenario) parse(c *script.Command) kmsg.Request {
-	a := asked{Command: c, s: s}
+	a := args{Command: c, s: s}
 	if c.Arg(0) != "list" && c.Arg(1) != "unnamed" {
 		a.subject = c.Arg(1)
 	}
-	read, ok := map[string]func(asked) kmsg.Request{
-		"join": asked.join, "sync": asked.sync, "heartbeat": asked.heartbeat, "leave": asked.leave,
-		"commit": asked.commit, "fetch": asked.fetch, "describe": asked.describe, "list": asked.list,
-		"delete": asked.delete, "offset-delete": asked.offsetDelete,
-		"beat": asked.beat, "describe-consumer": asked.describeConsumer,
-		"describe-share": asked.describeShare, "describe-streams": asked.describeStreams,
+	read, ok := map[string]func(args) kmsg.Request{
+		"join": args.join, "sync": args.sync, "heartbeat": args.heartbeat, "leave": args.leave,
+		"commit": args.commit, "fetch": args.fetch, "describe": args.describe, "list": args.list,
+		"delete": args.delete, "offset-delete": args.offsetDelete,
+		"beat": args.beat, "describe-consumer": args.describeConsumer,
+		"describe-share": args.describeShare, "describe-streams": args.describeStreams,
 	}[c.Arg(0)]
 	if !ok {
 		c.Fatalf("unknown request")
@@ -50,27 +50,27 @@ func (s *scenario) parse(c *script.Command) kmsg.Request {
 	return read(a)
 }
 
-// asked builds a request from a command.
-type asked struct {
+// args builds a request from a command.
+type args struct {
 	*script.Command
 	s       *scenario
 	subject string
 }
 
-func (a asked) nullable(name string) *string {
+func (a args) nullable(name string) *string {
 	if value, ok := a.Lookup(name); ok {
 		return &value
 	}
 	return nil
 }
 
-func (a asked) number(name string, otherwise int32) int32 {
-	return int32(a.IntOption(name, int(otherwise)))
+func (a args) number(name string, fallback int32) int32 {
+	return int32(a.IntOption(name, int(fallback)))
 }
 
-func (a asked) version(newest int16) int16 { return int16(a.number("v", int32(newest))) }
+func (a args) version(newest int16) int16 { return int16(a.number("v", int32(newest))) }
 
-func (a asked) texts(name string) []string {
+func (a args) texts(name string) []string {
 	text := a.Option(name, "")
 	if text == "" {
 		return nil
@@ -78,7 +78,7 @@ func (a asked) texts(name string) []string {
 	return strings.Split(text, ",")
 }
 
-func (a asked) join() kmsg.Request {
+func (a args) join() kmsg.Request {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group = a.version(9), a.subject
 	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
@@ -98,7 +98,7 @@ func (a asked) join() kmsg.Request {
 	return q
 }
 
-// subscription is what a consumer says of the topics t+u; "!x" is the bytes x.
+// subscription encodes a consumer subscription to topics such as t+u. "!x" yields the raw bytes x.
 func subscription(topics string) []byte {
 	if raw, ok := strings.CutPrefix(topics, "!"); ok {
 		return []byte(raw)
@@ -112,7 +112,7 @@ func subscription(topics string) []byte {
 	return append(raw, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0)
 }
 
-// topicsOf is subscription read back.
+// topicsOf is the inverse of subscription.
 func topicsOf(raw []byte) string {
 	if len(raw) < 6 || raw[0] != 0 || raw[1] != 1 {
 		return "!" + string(raw)
@@ -128,7 +128,7 @@ func topicsOf(raw []byte) string {
 	return strings.Join(names, "+")
 }
 
-func (a asked) sync() kmsg.Request {
+func (a args) sync() kmsg.Request {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group = a.version(5), a.subject
 	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
@@ -153,7 +153,7 @@ func (a asked) sync() kmsg.Request {
 	return q
 }
 
-func (a asked) heartbeat() kmsg.Request {
+func (a args) heartbeat() kmsg.Request {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.Version, q.Group = a.version(4), a.subject
 	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
@@ -161,7 +161,7 @@ func (a asked) heartbeat() kmsg.Request {
 	return q
 }
 
-func (a asked) leave() kmsg.Request {
+func (a args) leave() kmsg.Request {
 	q := kmsg.NewPtrLeaveGroupRequest()
 	q.Version, q.Group = a.version(5), a.subject
 	for _, words := range a.texts("members") {
@@ -177,7 +177,7 @@ func (a asked) leave() kmsg.Request {
 	return q
 }
 
-func (a asked) commit() kmsg.Request {
+func (a args) commit() kmsg.Request {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group = a.version(10), a.subject
 	q.MemberID, q.InstanceID = a.s.ids.real(a.Option("member", "")), a.nullable("instance")
@@ -205,15 +205,15 @@ func (a asked) commit() kmsg.Request {
 	return q
 }
 
-// id is a topic's; one that is not there has an id that nobody has.
-func (a asked) id(name string) [16]byte {
+// id returns a topic's ID, or an unused ID for an unknown topic.
+func (a args) id(name string) [16]byte {
 	if id, ok := a.s.topics.TopicID(name); ok {
 		return id
 	}
 	return [16]byte{0: 0xff}
 }
 
-func (a asked) fetch() kmsg.Request {
+func (a args) fetch() kmsg.Request {
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.Version, q.Group = a.version(10), a.subject
 	q.RequireStable = a.Option("stable", "") == "yes"
@@ -246,26 +246,26 @@ func (a asked) fetch() kmsg.Request {
 	return q
 }
 
-func (a asked) describe() kmsg.Request {
+func (a args) describe() kmsg.Request {
 	q := kmsg.NewPtrDescribeGroupsRequest()
 	q.Version, q.Groups = a.version(6), strings.Split(a.subject, ",")
 	q.IncludeAuthorizedOperations = a.Has("operations")
 	return q
 }
 
-func (a asked) list() kmsg.Request {
+func (a args) list() kmsg.Request {
 	q := kmsg.NewPtrListGroupsRequest()
 	q.Version, q.StatesFilter, q.TypesFilter = a.version(5), a.texts("states"), a.texts("types")
 	return q
 }
 
-func (a asked) delete() kmsg.Request {
+func (a args) delete() kmsg.Request {
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.Version, q.Groups = a.version(3), strings.Split(a.subject, ",")
 	return q
 }
 
-func (a asked) offsetDelete() kmsg.Request {
+func (a args) offsetDelete() kmsg.Request {
 	q := kmsg.NewPtrOffsetDeleteRequest()
 	q.Group = a.subject
 	for _, words := range a.texts("topics") {

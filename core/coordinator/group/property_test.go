@@ -15,22 +15,21 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestLoadedIsLive does anything to a coordinator, in any order, and after each step
-// loads others from its log: as it is, compacted, and compacted without tombstones. They
-// are all to have stored what the live one has.
-func TestLoadedIsLive(t *testing.T) {
+// TestReplayMatchesLiveState runs random operations. After each one it replays the log as written,
+// compacted, and compacted without tombstones, and compares each result with the live state.
+func TestReplayMatchesLiveState(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		p := newPlay(t)
 		t.Repeat(map[string]func(*rapid.T){
 			"join":      p.join,
 			"sync":      p.sync,
-			"settle":    p.settleDown,
+			"settle":    p.stabilise,
 			"heartbeat": p.heartbeat,
 			"leave":     p.leave,
 			"commit":    p.commit,
 			"delete":    p.delete,
-			"look":      p.look,
+			"look":      p.readOnly,
 			"pass":      p.passTime,
 			"clean up":  p.cleanUp,
 			"topics":    p.changeTopics,
@@ -45,56 +44,56 @@ func TestLoadedIsLive(t *testing.T) {
 	})
 }
 
-// play is a world in which anything happens. Members do what clients do, and sometimes
-// what none does: they name generations and ids that are not theirs.
+// play applies random operations to a world. Members mostly follow the protocol, but sometimes send
+// wrong generations and member IDs.
 type play struct {
 	*world
-	members   []playMember
-	consumers []playConsumer
-	// badLeaders is how badly leaders may divide: 0 not at all, 1 by giving a partition to
-	// two, 2 by writing what no consumer can read.
+	members   []fakeMember
+	consumers []fakeConsumer
+	// badLeaders selects the worst assignment a leader may send: 0 a valid one, 1 a partition assigned
+	// twice, 2 unparsable bytes.
 	badLeaders int
 }
 
-// playMember is a member as its client knows it.
-type playMember struct {
+// fakeMember is the client-side state of a classic member.
+type fakeMember struct {
 	group, id  string
 	instance   *string
 	generation int32
 	leader     bool
 	all        []string
-	// waits is the ticket of its request.
-	waits coordinator.Ticket
+	// pending is the ticket of the request in flight.
+	pending coordinator.Ticket
 }
 
 func newPlay(t *rapid.T) *play {
 	p := &play{world: newWorld(), badLeaders: 2}
 	p.settings.Classic.GroupMaxSize = 4
-	p.topics.make("t", 2)
-	p.topics.make("u", 2)
+	p.topics.create("t", 2)
+	p.topics.create("u", 2)
 	return p
 }
 
-// settle writes what was decided and lets the members hear of it.
-func (p *play) settle(t *rapid.T, d coordinator.Decision) {
-	_, answers := p.write(t, d)
-	for _, a := range answers {
+// applyDecision writes the records and delivers the responses to the members.
+func (p *play) applyDecision(t *rapid.T, d coordinator.Decision) {
+	_, responses := p.write(t, d)
+	for _, a := range responses {
 		for i := range p.members {
-			if m := &p.members[i]; m.waits == a.Ticket {
-				m.hear(a.Response)
+			if m := &p.members[i]; m.pending == a.Ticket {
+				m.onResponse(a.Response)
 			}
 		}
 		for i := range p.consumers {
-			if m := &p.consumers[i]; m.waits == a.Ticket {
-				m.hear(a.Response)
+			if m := &p.consumers[i]; m.pending == a.Ticket {
+				m.onResponse(a.Response)
 			}
 		}
 	}
 }
 
-func (m *playMember) hear(answer kmsg.Response) {
-	m.waits = 0
-	switch r := answer.(type) {
+func (m *fakeMember) onResponse(response kmsg.Response) {
+	m.pending = 0
+	switch r := response.(type) {
 	case *kmsg.JoinGroupResponse:
 		if m.id = r.MemberID; r.ErrorCode != 0 {
 			return
@@ -110,14 +109,14 @@ func (m *playMember) hear(answer kmsg.Response) {
 	}
 }
 
-// drawGroup draws one of few groups.
+// drawGroup picks one of two group IDs.
 func drawGroup(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "b"}).Draw(t, "group") }
 
-// member draws a member, or makes one.
-func (p *play) member(t *rapid.T) *playMember {
+// member picks a random member, creating it if needed.
+func (p *play) member(t *rapid.T) *fakeMember {
 	i := rapid.IntRange(0, 6).Draw(t, "member")
 	for len(p.members) <= i {
-		m := playMember{group: drawGroup(t), generation: -1}
+		m := fakeMember{group: drawGroup(t), generation: -1}
 		if rapid.Bool().Draw(t, "static") {
 			instance := rapid.SampledFrom([]string{"i", "j"}).Draw(t, "instance")
 			m.instance = &instance
@@ -127,10 +126,10 @@ func (p *play) member(t *rapid.T) *playMember {
 	return &p.members[i]
 }
 
-func (p *play) from(m *playMember, t *rapid.T, q kmsg.Request) {
-	ticket, d := p.ask(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	m.waits = ticket
-	p.settle(t, d)
+func (p *play) sendAs(m *fakeMember, t *rapid.T, q kmsg.Request) {
+	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
+	m.pending = ticket
+	p.applyDecision(t, d)
 }
 
 func (p *play) join(t *rapid.T) {
@@ -153,47 +152,47 @@ func (p *play) join(t *rapid.T) {
 		protocol.Metadata = subscription(rapid.SampledFrom([]string{"t", "t+u", "!"}).Draw(t, "topics"))
 		q.Protocols = append(q.Protocols, protocol)
 	}
-	p.from(m, t, q)
+	p.sendAs(m, t, q)
 }
 
 func (p *play) sync(t *rapid.T) {
 	m := p.member(t)
-	behind := int32(rapid.IntRange(0, 9).Draw(t, "generations behind") / 9)
-	p.syncMember(t, m, rapid.SampledFrom([]int16{0, 4}).Draw(t, "version"), m.generation-behind)
+	lag := int32(rapid.IntRange(0, 9).Draw(t, "generations behind") / 9)
+	p.syncMember(t, m, rapid.SampledFrom([]int16{0, 4}).Draw(t, "version"), m.generation-lag)
 }
 
-func (p *play) syncMember(t *rapid.T, m *playMember, version int16, generation int32) {
+func (p *play) syncMember(t *rapid.T, m *fakeMember, version int16, generation int32) {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = version, m.group, m.id, generation
 	if m.leader {
-		divide := func(i int) []byte { return assigned("t", int32(i)) }
+		assign := func(i int) []byte { return assigned("t", int32(i)) }
 		switch rapid.IntRange(0, p.badLeaders).Draw(t, "assignment") {
 		case 1:
-			divide = func(i int) []byte { return assigned("t", int32(i/2)) }
+			assign = func(i int) []byte { return assigned("t", int32(i/2)) }
 		case 2:
-			divide = func(int) []byte { return []byte(m.group + fmt.Sprint(m.generation)) }
+			assign = func(int) []byte { return []byte(m.group + fmt.Sprint(m.generation)) }
 		}
 		for i, id := range m.all {
 			assignment := kmsg.NewSyncGroupRequestGroupAssignment()
-			assignment.MemberID, assignment.MemberAssignment = id, divide(i)
+			assignment.MemberID, assignment.MemberAssignment = id, assign(i)
 			q.GroupAssignment = append(q.GroupAssignment, assignment)
 		}
 	}
-	p.from(m, t, q)
+	p.sendAs(m, t, q)
 }
 
-// settleDown is what members do that have nothing else in mind: all of a group join, with
-// the ids they are told, and sync. Without it a group is rarely Stable.
-func (p *play) settleDown(t *rapid.T) {
+// stabilise makes all members of a group join and sync correctly. Without it a group would rarely
+// become Stable.
+func (p *play) stabilise(t *rapid.T) {
 	p.member(t)
-	p.settleGroup(t, drawGroup(t))
+	p.stabiliseGroup(t, drawGroup(t))
 }
 
-func (p *play) settleGroup(t *rapid.T, group string) {
+func (p *play) stabiliseGroup(t *rapid.T, group string) {
 	for range 3 {
 		for i := range p.members {
 			m := &p.members[i]
-			if m.group != group || m.waits != 0 {
+			if m.group != group || m.pending != 0 {
 				continue
 			}
 			q := kmsg.NewPtrJoinGroupRequest()
@@ -202,13 +201,13 @@ func (p *play) settleGroup(t *rapid.T, group string) {
 			protocol := kmsg.NewJoinGroupRequestProtocol()
 			protocol.Name, protocol.Metadata = "range", subscription("t")
 			q.Protocols = append(q.Protocols, protocol)
-			p.from(m, t, q)
+			p.sendAs(m, t, q)
 		}
 	}
 	p.pass(3 * time.Second)
 	p.expire(t)
 	for i := range p.members {
-		if m := &p.members[i]; m.group == group && m.waits == 0 {
+		if m := &p.members[i]; m.group == group && m.pending == 0 {
 			p.syncMember(t, m, 4, m.generation)
 		}
 	}
@@ -218,7 +217,7 @@ func (p *play) heartbeat(t *rapid.T) {
 	m := p.member(t)
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 4, m.group, m.id, m.generation
-	p.from(m, t, q)
+	p.sendAs(m, t, q)
 }
 
 func (p *play) leave(t *rapid.T) {
@@ -230,7 +229,7 @@ func (p *play) leave(t *rapid.T) {
 		member.MemberID, member.InstanceID = "", m.instance
 	}
 	q.Members = append(q.Members, member)
-	p.from(m, t, q)
+	p.sendAs(m, t, q)
 }
 
 func (p *play) commit(t *rapid.T) {
@@ -253,14 +252,14 @@ func (p *play) commit(t *rapid.T) {
 		topic.Partitions = append(topic.Partitions, partition)
 	}
 	q.Topics = append(q.Topics, topic)
-	p.from(m, t, q)
+	p.sendAs(m, t, q)
 }
 
 func (p *play) delete(t *rapid.T) {
 	if rapid.Bool().Draw(t, "a group") {
 		q := kmsg.NewPtrDeleteGroupsRequest()
 		q.Groups = []string{drawGroup(t), drawGroup(t)}
-		p.from(&playMember{}, t, q)
+		p.sendAs(&fakeMember{}, t, q)
 		return
 	}
 	q := kmsg.NewPtrOffsetDeleteRequest()
@@ -269,11 +268,11 @@ func (p *play) delete(t *rapid.T) {
 	topic.Topic, partition.Partition = "t", rapid.Int32Range(0, 2).Draw(t, "partition")
 	topic.Partitions = append(topic.Partitions, partition)
 	q.Topics = append(q.Topics, topic)
-	p.from(&playMember{}, t, q)
+	p.sendAs(&fakeMember{}, t, q)
 }
 
-// look asks what changes nothing.
-func (p *play) look(t *rapid.T) {
+// readOnly sends read-only requests and checks that they write nothing.
+func (p *play) readOnly(t *rapid.T) {
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	describe.Version, describe.Groups = 6, []string{drawGroup(t)}
 	fetch := kmsg.NewPtrOffsetFetchRequest()
@@ -284,7 +283,7 @@ func (p *play) look(t *rapid.T) {
 	consumers.Version, consumers.Groups = 1, []string{drawGroup(t)}
 	for _, q := range []kmsg.Request{describe, fetch, list, consumers} {
 		before := len(p.log)
-		p.from(&playMember{}, t, q)
+		p.sendAs(&fakeMember{}, t, q)
 		if len(p.log) != before {
 			t.Fatalf("%T has written", q)
 		}
@@ -299,7 +298,7 @@ func (p *play) passTime(t *rapid.T) {
 
 func (p *play) expire(t *rapid.T) {
 	for p.coordinator.NextDeadline() <= p.now {
-		p.settle(t, p.coordinator.Expire(p.moment()))
+		p.applyDecision(t, p.coordinator.Expire(p.moment()))
 		p.check(t)
 	}
 }
@@ -311,30 +310,30 @@ func (p *play) cleanUp(t *rapid.T) {
 	for more := true; more; {
 		d := p.coordinator.CleanUp(p.moment())
 		more = d.More
-		p.settle(t, d)
+		p.applyDecision(t, d)
 	}
 }
 
 func (p *play) changeTopics(t *rapid.T) {
 	p.topics.drop("u")
 	if rapid.Bool().Draw(t, "again") {
-		p.topics.make("u", 1)
+		p.topics.create("u", 1)
 	}
 	deleted := group.Deletion{Topics: []string{"u"}}
 	for more := true; more; {
 		d := p.coordinator.TopicsDeleted(p.moment(), &deleted)
 		more = d.More
-		p.settle(t, d)
+		p.applyDecision(t, d)
 	}
 }
 
-// restart goes on with another coordinator: what it was not told in records is lost.
+// restart loads a new coordinator from the log. In-memory state is lost.
 func (p *play) restart(t *rapid.T) {
 	if rapid.Bool().Draw(t, "compacted") {
 		p.log = compact(p.log, rapid.Bool().Draw(t, "tombstones too"))
 	}
-	clear(p.asked)
-	p.settle(t, p.load(p.log))
+	clear(p.inFlight)
+	p.applyDecision(t, p.load(p.log))
 }
 
 func (p *play) changeSettings(t *rapid.T) {
@@ -343,7 +342,7 @@ func (p *play) changeSettings(t *rapid.T) {
 	p.settings.Classic.GroupInitialRebalanceDelayMs = delay
 }
 
-// check is the law.
+// check asserts that replaying the log reproduces the live state.
 func (p *play) check(t *rapid.T) {
 	p.coordinator.Verify()
 	live := stored(t, p.coordinator)

@@ -14,7 +14,7 @@ import (
 	"odradek/internal/base/script"
 )
 
-func (a asked) beat() kmsg.Request {
+func (a args) beat() kmsg.Request {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID = a.version(1), a.subject, a.s.ids.real(a.Option("member", ""))
 	q.MemberEpoch, q.InstanceID = a.number("epoch", 0), a.nullable("instance")
@@ -41,48 +41,47 @@ func (a asked) beat() kmsg.Request {
 	return q
 }
 
-func (a asked) describeConsumer() kmsg.Request {
+func (a args) describeConsumer() kmsg.Request {
 	q := kmsg.NewPtrConsumerGroupDescribeRequest()
 	q.Version, q.Groups = a.version(1), strings.Split(a.subject, ",")
 	q.IncludeAuthorizedOperations = a.Has("operations")
 	return q
 }
 
-func (a asked) describeShare() kmsg.Request {
+func (a args) describeShare() kmsg.Request {
 	q := kmsg.NewPtrShareGroupDescribeRequest()
 	q.Version, q.GroupIDs = a.version(1), strings.Split(a.subject, ",")
 	return q
 }
 
-func (a asked) describeStreams() kmsg.Request {
+func (a args) describeStreams() kmsg.Request {
 	q := kmsg.NewPtrStreamsGroupDescribeRequest()
 	q.Version, q.Groups = a.version(0), strings.Split(a.subject, ",")
 	return q
 }
 
-// sayOthers says what was told of groups of the kinds that there are none of.
-func sayOthers(r kmsg.Response) []string {
+// formatOtherDescribe formats a ShareGroupDescribe or StreamsGroupDescribe response.
+func formatOtherDescribe(r kmsg.Response) []string {
 	var lines []string
-	say := func(kind, group string, errorCode int16, message *string) {
+	add := func(kind, group string, errorCode int16, message *string) {
 		lines = append(lines, fmt.Sprintf("describe-%s %s %v (%s)", kind, group, code(errorCode),
 			text(message)))
 	}
 	switch r := r.(type) {
 	case *kmsg.ShareGroupDescribeResponse:
 		for _, g := range r.Groups {
-			say("share", g.GroupID, g.ErrorCode, g.ErrorMessage)
+			add("share", g.GroupID, g.ErrorCode, g.ErrorMessage)
 		}
 	case *kmsg.StreamsGroupDescribeResponse:
 		for _, g := range r.Groups {
-			say("streams", g.Group, g.ErrorCode, g.ErrorMessage)
+			add("streams", g.Group, g.ErrorCode, g.ErrorMessage)
 		}
 	}
 	return lines
 }
 
-// sayAssignment says what a member was assigned: as the assignors of consumers write it,
-// or the bytes.
-func sayAssignment(raw []byte) string {
+// formatAssignment formats a consumer assignment, or quotes the bytes if they do not parse.
+func formatAssignment(raw []byte) string {
 	assignment := kmsg.NewConsumerMemberAssignment()
 	if assignment.ReadFrom(raw) != nil || len(raw) < 6 || raw[0] != 0 {
 		return fmt.Sprintf("%q", raw)
@@ -96,7 +95,7 @@ func sayAssignment(raw []byte) string {
 	return fmt.Sprint(held)
 }
 
-func (s *scenario) sayBeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
+func (s *scenario) formatHeartbeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
 	line := code(r.ErrorCode).String()
 	if r.ErrorMessage != nil {
 		line += " (" + *r.ErrorMessage + ")"
@@ -117,7 +116,7 @@ func (s *scenario) sayBeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
 	return line + fmt.Sprintf(" has=%v", held)
 }
 
-func (s *scenario) sayConsumers(r *kmsg.ConsumerGroupDescribeResponse) []string {
+func (s *scenario) formatConsumerDescribe(r *kmsg.ConsumerGroupDescribeResponse) []string {
 	var lines []string
 	for _, g := range r.Groups {
 		line := fmt.Sprintf("describe-consumer %s %v", g.Group, code(g.ErrorCode))
@@ -136,14 +135,14 @@ func (s *scenario) sayConsumers(r *kmsg.ConsumerGroupDescribeResponse) []string 
 				line += "/" + *m.InstanceID
 			}
 			lines = append(lines, line+fmt.Sprintf(" epoch %d protocol %d topics=%v has=%v shall=%v",
-				m.MemberEpoch, m.MemberType, m.SubscribedTopics, saySet(m.Assignment),
-				saySet(m.TargetAssignment)))
+				m.MemberEpoch, m.MemberType, m.SubscribedTopics, formatSet(m.Assignment),
+				formatSet(m.TargetAssignment)))
 		}
 	}
 	return lines
 }
 
-func saySet(a kmsg.Assignment) (held []string) {
+func formatSet(a kmsg.Assignment) (held []string) {
 	for _, t := range a.TopicPartitions {
 		for _, p := range t.Partitions {
 			held = append(held, fmt.Sprintf("%s/%d", t.Topic, p))
@@ -152,8 +151,8 @@ func saySet(a kmsg.Assignment) (held []string) {
 	return held
 }
 
-// sayConsumerRecord says a record of KIP-848 in words.
-func (s *scenario) sayConsumerRecord(t *testing.T, r record.Record) string {
+// formatConsumerRecord formats a consumer group record.
+func (s *scenario) formatConsumerRecord(t *testing.T, r record.Record) string {
 	t.Helper()
 	if r.AppendValue(nil) == nil {
 		switch r := r.(type) {
@@ -222,8 +221,8 @@ func (s *scenario) partitions(id kafka.TopicID, partitions []kafka.Partition) (h
 	return held
 }
 
-// heldByTopic reads t/0+t/1.
-func heldByTopic(c *script.Command, words string) []kmsg.ConsumerMemberAssignmentTopic {
+// parsePartitions parses a list such as t/0+t/1.
+func parsePartitions(c *script.Command, words string) []kmsg.ConsumerMemberAssignmentTopic {
 	var held []kmsg.ConsumerMemberAssignmentTopic
 	for _, word := range strings.FieldsFunc(words, func(r rune) bool { return r == '+' }) {
 		name, text, _ := strings.Cut(word, "/")
@@ -240,14 +239,14 @@ func heldByTopic(c *script.Command, words string) []kmsg.ConsumerMemberAssignmen
 	return held
 }
 
-// assignment is what a leader's assignor writes.
+// assignment encodes a list of partitions as a consumer assignment.
 func assignment(c *script.Command, words string) []byte {
 	a := kmsg.NewConsumerMemberAssignment()
-	a.Topics = heldByTopic(c, words)
+	a.Topics = parsePartitions(c, words)
 	return a.AppendTo(nil)
 }
 
-// assigned is what an assignor writes for one partition.
+// assigned encodes a consumer assignment of one partition.
 func assigned(topic string, partition int32) []byte {
 	a := kmsg.NewConsumerMemberAssignment()
 	held := kmsg.NewConsumerMemberAssignmentTopic()
@@ -256,7 +255,7 @@ func assigned(topic string, partition int32) []byte {
 	return a.AppendTo(nil)
 }
 
-// withOwned adds to a subscription what the member owns.
+// withOwned adds owned partitions to an encoded subscription.
 func withOwned(c *script.Command, raw []byte, words string) []byte {
 	if words == "" {
 		return raw
@@ -265,7 +264,7 @@ func withOwned(c *script.Command, raw []byte, words string) []byte {
 	if err := m.ReadFrom(raw); err != nil {
 		c.Fatalf("%v", err)
 	}
-	for _, held := range heldByTopic(c, words) {
+	for _, held := range parsePartitions(c, words) {
 		m.OwnedPartitions = append(m.OwnedPartitions, kmsg.ConsumerMemberMetadataOwnedPartition(held))
 	}
 	return m.AppendTo(nil)

@@ -18,30 +18,30 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// client is a member as a client is one: it takes what it is told to have, and gives up
-// the rest when it comes to it. What it was told may be lost on the way.
+// client simulates a consumer that adopts each assignment it receives. Responses may be lost.
 type client struct {
 	id, instance string
 	names        []string
 	regex        string
 	epoch        int32
-	// owned is what it reads from, shall what it was last told to have.
-	owned, shall map[place]bool
-	// full is set when an answer was lost: it says everything with its next heartbeat.
+	// owned is the set being consumed, and assigned the last assignment received.
+	owned, assigned map[topicPartition]bool
+	// full makes the next heartbeat carry all fields, as after a lost response.
 	full bool
 }
 
-type place struct {
+type topicPartition struct {
 	topic     kafka.TopicID
 	partition int32
 }
 
-// join makes it begin anew.
+// join resets the client so that its next heartbeat joins.
 func (c *client) join() {
-	c.epoch, c.owned, c.shall, c.full = 0, map[place]bool{}, map[place]bool{}, true
+	c.epoch, c.full = 0, true
+	c.owned, c.assigned = map[topicPartition]bool{}, map[topicPartition]bool{}
 }
 
-// request is its next heartbeat.
+// request returns the client's next heartbeat.
 func (c *client) request() *kmsg.ConsumerGroupHeartbeatRequest {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.MemberEpoch = 1, "g", c.id, c.epoch
@@ -63,8 +63,8 @@ func (c *client) request() *kmsg.ConsumerGroupHeartbeatRequest {
 	return q
 }
 
-// hear takes an answer in.
-func (c *client) hear(a *kmsg.ConsumerGroupHeartbeatResponse) {
+// onResponse handles a heartbeat response.
+func (c *client) onResponse(a *kmsg.ConsumerGroupHeartbeatResponse) {
 	switch kafka.ErrorCode(a.ErrorCode) {
 	case kafka.None:
 	case kafka.ErrUnreleasedInstanceID:
@@ -77,38 +77,37 @@ func (c *client) hear(a *kmsg.ConsumerGroupHeartbeatResponse) {
 	if a.Assignment == nil {
 		return
 	}
-	c.shall = map[place]bool{}
+	c.assigned = map[topicPartition]bool{}
 	for _, t := range a.Assignment.Topics {
 		for _, p := range t.Partitions {
-			c.shall[place{t.TopicID, p}] = true
+			c.assigned[topicPartition{t.TopicID, p}] = true
 		}
 	}
-	c.move()
+	c.adoptAssignment()
 }
 
-// move gives up what it shall not have, and takes what it shall.
-func (c *client) move() {
-	c.owned = map[place]bool{}
-	for at := range c.shall {
+// adoptAssignment replaces the owned partitions with the assigned ones.
+func (c *client) adoptAssignment() {
+	c.owned = map[topicPartition]bool{}
+	for at := range c.assigned {
 		c.owned[at] = true
 	}
 }
 
-// beat sends a heartbeat and hears the answer, unless it is lost.
+// beat sends a heartbeat and delivers the response, unless lost is set.
 func (w *world) beat(c *client, lost bool) {
 	d := w.send(c.request())
 	if lost {
-		// It neither takes nor gives up anything, and will say all that it knows.
+		// The client keeps its partitions and sends a full heartbeat next.
 		c.full = true
 		return
 	}
-	c.hear(d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse))
+	c.onResponse(d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse))
 }
 
-// holders are who has each partition as the group knows it, assigned or to be revoked, and
-// at which epochs.
-func holders(w *world) map[place][]string {
-	held := map[place][]string{}
+// holders returns each partition's owners according to the log, including pending revocations.
+func holders(w *world) map[topicPartition][]string {
+	held := map[topicPartition][]string{}
 	members := map[string]*record.ConsumerGroupCurrentMemberAssignmentValue{}
 	for _, r := range compacted(w.log, false) {
 		if r, ok := r.(*record.ConsumerGroupCurrentMemberAssignment); ok {
@@ -120,7 +119,7 @@ func holders(w *world) map[place][]string {
 			value.AssignedPartitions, value.PartitionsPendingRevocation} {
 			for _, t := range topics {
 				for _, p := range t.Partitions {
-					at := place{t.TopicID, int32(p)}
+					at := topicPartition{t.TopicID, int32(p)}
 					held[at] = append(held[at], id)
 				}
 			}
@@ -129,8 +128,8 @@ func holders(w *world) map[place][]string {
 	return held
 }
 
-// checkSingleOwner is G-SingleOwner: nobody has what another one has, as the group knows
-// it, and as clients do who are at the epoch the group knows of them.
+// checkSingleOwner checks G-SingleOwner: no partition has two owners, either in the log or among
+// the clients that are at their current epoch.
 func checkSingleOwner(t *rapid.T, w *world, clients []*client) {
 	t.Helper()
 	held := holders(w)
@@ -143,7 +142,7 @@ func checkSingleOwner(t *rapid.T, w *world, clients []*client) {
 	for _, m := range w.group.Describe(w.call()).Members {
 		epochs[m.MemberID] = m.MemberEpoch
 	}
-	owners := map[place]string{}
+	owners := map[topicPartition]string{}
 	for _, c := range clients {
 		if epoch, member := epochs[c.id]; !member || epoch != c.epoch {
 			continue
@@ -157,7 +156,7 @@ func checkSingleOwner(t *rapid.T, w *world, clients []*client) {
 	}
 }
 
-// state is all that a log says of a group, in words.
+// state dumps a group's persistent state.
 func state(w *world, g *consumer.Group) string {
 	var out strings.Builder
 	described := g.Describe(w.call())
@@ -173,8 +172,7 @@ func state(w *world, g *consumer.Group) string {
 	return out.String()
 }
 
-// checkLoaded holds that a group which is read from its log is the one that is live, also
-// when the log was compacted.
+// checkLoaded checks that replaying the log, compacted or not, reproduces the live group.
 func checkLoaded(t *rapid.T, w *world) {
 	t.Helper()
 	live := state(w, w.group)
@@ -186,8 +184,8 @@ func checkLoaded(t *rapid.T, w *world) {
 	}
 }
 
-// settle lets all clients beat until nothing changes any more.
-func settle(t *rapid.T, w *world, clients []*client) {
+// converge lets all clients heartbeat, and checks that the group becomes Stable.
+func converge(t *rapid.T, w *world, clients []*client) {
 	for range 60 {
 		w.pass(w.now.Plus(11*time.Second), nil)
 		for _, c := range clients {
@@ -199,22 +197,21 @@ func settle(t *rapid.T, w *world, clients []*client) {
 	}
 }
 
-// checkSettled holds that every partition that somebody wants is read from by one client
-// who wants it.
-func checkSettled(t *rapid.T, w *world, clients []*client) {
+// checkConverged checks that every subscribed partition is owned by exactly one subscriber.
+func checkConverged(t *rapid.T, w *world, clients []*client) {
 	for name, size := range w.topics.sizes {
 		wanted := 0
 		for _, c := range clients {
-			if c.wants(name) {
+			if c.subscribes(name) {
 				wanted++
 			}
 		}
 		for p := range size {
 			owners := 0
 			for _, c := range clients {
-				if c.owned[place{w.topics.ids[name], p}] {
+				if c.owned[topicPartition{w.topics.ids[name], p}] {
 					owners++
-					if !c.wants(name) {
+					if !c.subscribes(name) {
 						t.Fatalf("%s reads %s, which it does not want", c.id, name)
 					}
 				}
@@ -226,50 +223,50 @@ func checkSettled(t *rapid.T, w *world, clients []*client) {
 	}
 }
 
-func (c *client) wants(name string) bool {
+func (c *client) subscribes(name string) bool {
 	return slices.Contains(c.names, name) || c.regex == "a.*" && strings.HasPrefix(name, "a") ||
 		c.regex == "b|ab" && (name == "b" || name == "ab")
 }
 
-// drawWants gives a client another subscription.
-func (c *client) drawWants(t *rapid.T) {
+// drawSubscription gives a client a random subscription.
+func (c *client) drawSubscription(t *rapid.T) {
 	c.names = rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "ab", "b", "none"}), 0, 3,
 		rapid.ID[string]).Draw(t, "names")
 	c.regex = rapid.SampledFrom([]string{"", "", "a.*", "b|ab"}).Draw(t, "regex")
 	c.full = true
 }
 
-// cast is the clients of a story.
-type cast struct {
+// clientSet holds the clients of one run.
+type clientSet struct {
 	w       *world
 	clients []*client
 	joined  int
 }
 
-func (s *cast) pick(t *rapid.T) *client {
+func (s *clientSet) pick(t *rapid.T) *client {
 	if len(s.clients) == 0 {
 		t.Skip("nobody is there")
 	}
 	return s.clients[rapid.IntRange(0, len(s.clients)-1).Draw(t, "who")]
 }
 
-func (s *cast) drop(c *client) {
+func (s *clientSet) drop(c *client) {
 	s.clients = slices.DeleteFunc(s.clients, func(o *client) bool { return o == c })
 }
 
-func (s *cast) join(t *rapid.T) {
+func (s *clientSet) join(t *rapid.T) {
 	s.joined++
 	c := &client{id: fmt.Sprintf("m%d", s.joined)}
 	if rapid.IntRange(0, 3).Draw(t, "static") == 0 {
 		c.instance = rapid.SampledFrom([]string{"one", "two"}).Draw(t, "instance")
 	}
-	c.drawWants(t)
+	c.drawSubscription(t)
 	c.join()
 	s.w.beat(c, rapid.IntRange(0, 9).Draw(t, "lost") == 0)
 	s.clients = append(s.clients, c)
 }
 
-func (s *cast) leave(t *rapid.T) {
+func (s *clientSet) leave(t *rapid.T) {
 	c := s.pick(t)
 	q := c.request()
 	q.MemberEpoch = -1
@@ -280,7 +277,7 @@ func (s *cast) leave(t *rapid.T) {
 	s.drop(c)
 }
 
-func (s *cast) changeTopics(t *rapid.T) {
+func (s *clientSet) changeTopics(t *rapid.T) {
 	name := rapid.SampledFrom([]string{"a", "ab", "b"}).Draw(t, "topic")
 	size := s.w.topics.sizes[name] + 1
 	if rapid.IntRange(0, 2).Draw(t, "gone") == 0 {
@@ -289,14 +286,14 @@ func (s *cast) changeTopics(t *rapid.T) {
 	s.w.topics = s.w.topics.with(map[string]int32{name: size})
 }
 
-func (s *cast) reload(t *rapid.T) {
+func (s *clientSet) reload(t *rapid.T) {
 	s.w.log = compacted(s.w.log, rapid.Bool().Draw(t, "tombstones"))
 	s.w.group = loaded(s.w.log)
 	s.w.group.Resume(s.w.call())
 }
 
-// onePerInstance drops all clients of an instance id but the first.
-func (s *cast) onePerInstance() {
+// onePerInstance keeps only the first client of each instance ID.
+func (s *clientSet) onePerInstance() {
 	seen := map[string]bool{}
 	s.clients = slices.DeleteFunc(s.clients, func(c *client) bool {
 		taken := c.instance != "" && seen[c.instance]
@@ -305,10 +302,10 @@ func (s *cast) onePerInstance() {
 	})
 }
 
-// The laws hold after every step of any story: members come, go, are lost, want other
-// things, come back under their instance ids, answers are lost, topics come and go, the
-// broker starts anew. And when all members do what they are told, the group settles.
-func TestLaws(t *testing.T) {
+// The invariants hold after every step of a random run with joins, leaves, crashes, subscription
+// changes, static rejoins, lost responses, topic changes and broker restarts. Once the faults stop,
+// the group converges.
+func TestInvariants(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
@@ -318,13 +315,13 @@ func TestLaws(t *testing.T) {
 		}
 		w.settings.Assignors = rapid.SampledFrom([][]string{{"uniform", "range"},
 			{"range", "uniform"}}).Draw(t, "assignors")
-		s := &cast{w: w}
+		s := &clientSet{w: w}
 		t.Repeat(map[string]func(*rapid.T){
 			"join":        s.join,
 			"beat":        func(t *rapid.T) { w.beat(s.pick(t), false) },
 			"beat again":  func(t *rapid.T) { w.beat(s.pick(t), false) },
 			"beat lost":   func(t *rapid.T) { w.beat(s.pick(t), true) },
-			"want others": func(t *rapid.T) { s.pick(t).drawWants(t) },
+			"want others": func(t *rapid.T) { s.pick(t).drawSubscription(t) },
 			"leave":       s.leave,
 			"die":         func(t *rapid.T) { s.drop(s.pick(t)) },
 			"restart":     func(t *rapid.T) { s.pick(t).join() },
@@ -341,9 +338,9 @@ func TestLaws(t *testing.T) {
 		})
 		s.onePerInstance()
 		w.pass(w.now.Plus(2*time.Minute), nil)
-		settle(t, w, s.clients)
+		converge(t, w, s.clients)
 		checkSingleOwner(t, w, s.clients)
-		checkSettled(t, w, s.clients)
+		checkConverged(t, w, s.clients)
 		checkLoaded(t, w)
 	})
 }

@@ -1,0 +1,137 @@
+package assign
+
+import (
+	"cmp"
+	"slices"
+)
+
+// roundsMax limits the balancing rounds for heterogeneous subscriptions. If each topic's
+// subscribers share a subscription, one round suffices and a second moves nothing. If subscriptions
+// overlap in a chain, each round roughly halves the imbalance. Source: Kafka,
+// UniformHeterogeneousAssignmentBuilder.
+const roundsMax = 16
+
+// balanceHeterogeneous balances members with different subscriptions. It gives each unassigned
+// partition to the least loaded subscriber. It then moves partitions from the most to the least
+// loaded, topic by topic, until a round moves nothing.
+func (o *owners) balanceHeterogeneous() {
+	subscribers := o.subscribers()
+	byLoad := o.byLoad(subscribers)
+	for _, t := range byLoad {
+		o.assignToLeastLoaded(t, subscribers[t])
+	}
+	for range roundsMax {
+		moved := false
+		for _, t := range byLoad {
+			if o.balanceTopic(t, subscribers[t]) {
+				moved = true
+			}
+		}
+		if !moved {
+			return
+		}
+	}
+}
+
+// subscribers returns the subscribers of each topic.
+func (o *owners) subscribers() [][]int32 {
+	subscribers := make([][]int32, len(o.spec.Topics))
+	for m := range o.spec.Members {
+		for _, id := range o.spec.Members[m].Topics {
+			if t, known := o.spec.topicIndex(id); known {
+				subscribers[t] = append(subscribers[t], int32(m))
+			}
+		}
+	}
+	return subscribers
+}
+
+// byLoad sorts the subscribed topics. Those with the most partitions per subscriber come first,
+// because they leave the least choice. Ties go to fewer subscribers, then to the lower ID.
+func (o *owners) byLoad(subscribers [][]int32) []int {
+	var topics []int
+	for t := range o.spec.Topics {
+		if len(subscribers[t]) > 0 {
+			topics = append(topics, t)
+		}
+	}
+	slices.SortFunc(topics, func(a, b int) int {
+		// Cross-multiply to compare the ratios.
+		perA := o.spec.Topics[a].Partitions * len(subscribers[b])
+		perB := o.spec.Topics[b].Partitions * len(subscribers[a])
+		return cmp.Or(cmp.Compare(perB, perA),
+			cmp.Compare(len(subscribers[a]), len(subscribers[b])), cmp.Compare(a, b))
+	})
+	return topics
+}
+
+// assignToLeastLoaded gives each unassigned partition of a topic to the least loaded subscriber.
+func (o *owners) assignToLeastLoaded(t int, subscribers []int32) {
+	var least *memberHeap
+	for p, owner := range o.of[t] {
+		if owner != unassigned {
+			continue
+		}
+		if least == nil {
+			least = newMemberHeap(subscribers, func(a, b int32) bool { return o.lessLoaded(a, b) })
+		}
+		o.assign(t, p, int(least.first()))
+		least.fixFirst()
+	}
+}
+
+// balanceTopic moves a topic's partitions from its most loaded owner to its least loaded subscriber
+// for as long as that improves the balance. It reports whether any moved.
+func (o *owners) balanceTopic(t int, subscribers []int32) (moved bool) {
+	if o.spread(subscribers) <= 1 {
+		return false
+	}
+	held := make(map[int32][]int, len(subscribers))
+	var donors []int32
+	for p, owner := range o.of[t] {
+		if len(held[owner]) == 0 {
+			donors = append(donors, owner)
+		}
+		held[owner] = append(held[owner], p)
+	}
+	least := newMemberHeap(subscribers, func(a, b int32) bool { return o.lessLoaded(a, b) })
+	most := newMemberHeap(donors, func(a, b int32) bool { return o.lessLoaded(b, a) })
+	for most.len() > 0 {
+		from, to := most.first(), least.first()
+		if o.counts[from]-o.counts[to] <= 1 {
+			break
+		}
+		// Each heap is fixed for one member only. The receiver is at most one above the minimum, so it
+		// never has to give. The donor is at most one below the maximum, so it never receives.
+		last := len(held[from]) - 1
+		o.unassign(t, held[from][last])
+		o.assign(t, held[from][last], int(to))
+		held[from] = held[from][:last]
+		moved = true
+		least.fixFirst()
+		if last == 0 {
+			most.pop()
+		} else {
+			most.fixFirst()
+		}
+	}
+	return moved
+}
+
+// spread returns the difference between the highest and lowest partition count.
+func (o *owners) spread(subscribers []int32) int {
+	least, most := o.counts[subscribers[0]], o.counts[subscribers[0]]
+	for _, m := range subscribers {
+		least = min(least, o.counts[m])
+		most = max(most, o.counts[m])
+	}
+	return most - least
+}
+
+// lessLoaded orders members by partition count, then by index.
+func (o *owners) lessLoaded(a, b int32) bool {
+	if o.counts[a] != o.counts[b] {
+		return o.counts[a] < o.counts[b]
+	}
+	return a < b
+}
