@@ -13,7 +13,7 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// A request about ACLs that is over a limit changes nothing by the part that is.
+// The part of an ACL request that exceeds a limit has no effect.
 func TestLimitsOfACLRequests(t *testing.T) {
 	v := newNode(t).view
 	var err error

@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	// quotasMax bounds the quotas of the cluster: every shard keeps an index of them.
+	// quotasMax limits the number of quotas, because every shard keeps an index of them.
 	quotasMax = 100_000
-	// quotaNamesBytesMax bounds the sum of their entities' names: each may have 32 KB.
+	// quotaNamesBytesMax limits the total size of entity names, each of which may be 32 KB.
 	quotaNamesBytesMax = 32 << 20
 	// The bits of 2^63 and of 2^31 - 1 as doubles. Positive doubles are ordered as their bits are.
 	longMaxDouble, intMaxDouble = 0x43e0000000000000, 0x41dfffffffc00000
 )
 
-// AlterClientQuotas decides an AlterClientQuotas request, versions 0 to 1 (KIP-546).
+// AlterClientQuotas handles an AlterClientQuotas request, versions 0 to 1 (KIP-546).
 //
-// An entity is altered as a whole or not at all. What is wrong with it is INVALID_REQUEST, in
-// Kafka's words; one quota too many is POLICY_VIOLATION. An entity that is named twice is refused
-// and answered once. An ip must be an address: host names are not resolved. With validate_only the
-// answer is the same and there are no records.
+// Each entity is altered atomically. An invalid entity gets INVALID_REQUEST with Kafka's message,
+// and one that exceeds the quota limit gets POLICY_VIOLATION. A duplicate entity is rejected and
+// appears once in the response. An ip must be an address: host names are not resolved. With
+// validate_only the response is the same, but there are no records.
 func AlterClientQuotas(v View, _ *kafka.Caller, request *kmsg.AlterClientQuotasRequest) (
 	[]record.Record, *kmsg.AlterClientQuotasResponse) {
 	response := request.ResponseKind().(*kmsg.AlterClientQuotasResponse)
@@ -38,22 +38,22 @@ func AlterClientQuotas(v View, _ *kafka.Caller, request *kmsg.AlterClientQuotasR
 		entities[i] = newQuotaEntity(request.Entries[i].Entity)
 		names.add(entities[i].format("%q"))
 	}
-	answered := map[string]bool{}
+	seen := map[string]bool{}
 	for i, entity := range entities {
 		name, ops := entity.format("%q"), request.Entries[i].Ops
 		switch {
-		case answered[name]:
+		case seen[name]:
 		case names.isDuplicate(name) || repeatsKey(ops):
-			response.Entries = append(response.Entries, entity.answer(faultf(kafka.ErrInvalidRequest,
+			response.Entries = append(response.Entries, entity.responseEntry(faultf(kafka.ErrInvalidRequest,
 				"Ignoring duplicate entity ClientQuotaEntity(entries={%s})", entity.format("%s"))))
 		default:
-			response.Entries = append(response.Entries, entity.answer(a.alter(entity, ops)))
+			response.Entries = append(response.Entries, entity.responseEntry(a.alter(entity, ops)))
 		}
-		answered[name] = true
+		seen[name] = true
 	}
 	if problem := checkRecords(a.records); problem != nil {
 		for i := range response.Entries {
-			response.Entries[i].ErrorCode, response.Entries[i].ErrorMessage = problem.answer()
+			response.Entries[i].ErrorCode, response.Entries[i].ErrorMessage = problem.fields()
 		}
 		return nil, response
 	}
@@ -71,11 +71,11 @@ func repeatsKey(ops []kmsg.AlterClientQuotasRequestEntryOp) bool {
 	return len(keys.duplicates()) > 0
 }
 
-// quotaAlteration is one request in work.
+// quotaAlteration is the state of one AlterClientQuotas request.
 type quotaAlteration struct {
 	image   *image.Image
 	records []record.Record
-	// count and bytes are the quotas that there are or that were added, and their names' length.
+	// count and bytes are the number of existing and added quotas, and the size of their names.
 	count, bytes int
 }
 
@@ -87,7 +87,7 @@ func newQuotaAlteration(img *image.Image) *quotaAlteration {
 	return a
 }
 
-// alter decides one entity. A record that would change nothing is left out.
+// alter validates and applies the operations on one entity. It omits records that change nothing.
 func (a *quotaAlteration) alter(e quotaEntity, ops []kmsg.AlterClientQuotasRequestEntryOp) *fault {
 	if problem := e.check(); problem != nil {
 		return problem
@@ -121,8 +121,8 @@ func (a *quotaAlteration) alter(e quotaEntity, ops []kmsg.AlterClientQuotasReque
 	return nil
 }
 
-// checkQuota checks a record that sets a quota. A host name that Kafka has accepted as an ip can
-// therefore still be removed.
+// checkQuota validates a record that sets a quota. Removals are not validated, so a host name that
+// Kafka accepted as an ip can still be removed.
 func checkQuota(r *record.ClientQuotaRecord) *fault {
 	const code = kafka.ErrInvalidRequest
 	byAddress := r.Entity[0].Type == quota.IP
@@ -149,7 +149,7 @@ func checkQuota(r *record.ClientQuotaRecord) *fault {
 	return nil
 }
 
-// quotaEntity has each type once, in order.
+// quotaEntity is a list of entity parts, sorted by type and with each type at most once.
 type quotaEntity []record.QuotaEntity
 
 // newQuotaEntity keeps the last name of a type that is given twice, as Kafka does.
@@ -189,7 +189,7 @@ func (e quotaEntity) check() *fault {
 	return nil
 }
 
-// format writes types and names with a verb of fmt.
+// format formats the types and names with a fmt verb.
 func (e quotaEntity) format(verb string) string {
 	parts := make([]string, len(e))
 	for i, part := range e {
@@ -211,9 +211,9 @@ func (e quotaEntity) bytes() (sum int) {
 	return sum
 }
 
-func (e quotaEntity) answer(problem *fault) kmsg.AlterClientQuotasResponseEntry {
+func (e quotaEntity) responseEntry(problem *fault) kmsg.AlterClientQuotasResponseEntry {
 	entry := kmsg.NewAlterClientQuotasResponseEntry()
-	entry.ErrorCode, entry.ErrorMessage = problem.answer()
+	entry.ErrorCode, entry.ErrorMessage = problem.fields()
 	for _, part := range e {
 		entry.Entity = append(entry.Entity,
 			kmsg.AlterClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})

@@ -13,9 +13,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// AlterConfigs decides an AlterConfigs request, versions 0 to 2: the old way, in
-// which what is listed replaces everything that was set for the resource.
-// Otherwise it is as IncrementalAlterConfigs.
+// AlterConfigs handles an AlterConfigs request, versions 0 to 2. The listed settings replace all of
+// the resource's overrides. Otherwise it behaves like IncrementalAlterConfigs.
 func AlterConfigs(v View, _ *kafka.Caller,
 	request *kmsg.AlterConfigsRequest) ([]record.Record, *kmsg.AlterConfigsResponse) {
 	response := request.ResponseKind().(*kmsg.AlterConfigsResponse)
@@ -29,7 +28,7 @@ func AlterConfigs(v View, _ *kafka.Caller,
 		result := kmsg.NewAlterConfigsResponseResource()
 		result.ResourceType = request.Resources[i].ResourceType
 		result.ResourceName = request.Resources[i].ResourceName
-		result.ErrorCode, result.ErrorMessage = problem.answer()
+		result.ErrorCode, result.ErrorMessage = problem.fields()
 		response.Resources = append(response.Resources, result)
 	}
 	if request.ValidateOnly {
@@ -38,19 +37,21 @@ func AlterConfigs(v View, _ *kafka.Caller,
 	return records, response
 }
 
-// IncrementalAlterConfigs decides an IncrementalAlterConfigs request, versions 0
-// to 1: keys are set, deleted, or items added to and taken from lists (KIP-339).
+// IncrementalAlterConfigs handles an IncrementalAlterConfigs request, versions 0 to 1, which sets
+// or deletes keys, and appends to or subtracts from lists (KIP-339).
 //
-// A resource is altered as a whole or not at all. Topics, brokers and groups can
-// be. The errors are those of Kafka: INVALID_CONFIG for a topic's or group's bad
-// setting, INVALID_REQUEST for a broker's, UNKNOWN_TOPIC_OR_PARTITION for a topic
-// that is not there, INVALID_REQUEST for what is asked in the wrong way. A group
-// need not be there; POLICY_VIOLATION is for one too many that has settings.
-// Loggers (see ValidateLoggers), and client metrics without telemetry.enable, are refused with
-// INVALID_REQUEST. Settings of brokers that nobody knows are kept, as Kafka keeps them for
-// its plug-ins, unless they are one that is not served here, or nearly one that is.
+// Each topic, broker or group is altered atomically. A group need not exist. The errors are
+// Kafka's:
+//   - INVALID_CONFIG: an invalid topic or group setting.
+//   - INVALID_REQUEST: an invalid broker setting, a malformed request, a logger (see
+//     ValidateLoggers), or client metrics without telemetry.enable.
+//   - UNKNOWN_TOPIC_OR_PARTITION: the topic does not exist.
+//   - POLICY_VIOLATION: too many groups have overrides.
 //
-// With validate_only the answer is the same and there are no records.
+// Unknown broker settings are stored, as Kafka stores them for plug-ins, unless they name an
+// unsupported setting or closely resemble a supported one.
+//
+// With validate_only the response is the same, but there are no records.
 func IncrementalAlterConfigs(v View, _ *kafka.Caller,
 	request *kmsg.IncrementalAlterConfigsRequest) (
 	[]record.Record, *kmsg.IncrementalAlterConfigsResponse) {
@@ -65,7 +66,7 @@ func IncrementalAlterConfigs(v View, _ *kafka.Caller,
 		result := kmsg.NewIncrementalAlterConfigsResponseResource()
 		result.ResourceType = request.Resources[i].ResourceType
 		result.ResourceName = request.Resources[i].ResourceName
-		result.ErrorCode, result.ErrorMessage = problem.answer()
+		result.ErrorCode, result.ErrorMessage = problem.fields()
 		response.Resources = append(response.Resources, result)
 	}
 	if request.ValidateOnly {
@@ -74,8 +75,8 @@ func IncrementalAlterConfigs(v View, _ *kafka.Caller,
 	return records, response
 }
 
-// alterEach alters the resources of a request, each as a whole or not at all. It returns the
-// records, and what is wrong with each resource, nil for nothing.
+// alterEach alters each resource of a request atomically. It returns the records and one error per
+// resource, which is nil on success.
 func alterEach(v View, count int, at func(i int) (int8, string),
 	alter func(a *alteration, i int) *fault) (records []record.Record, faults []*fault) {
 	var budget groupBudget
@@ -120,7 +121,7 @@ func duplicateResources(count int, at func(i int) (int8, string)) []*fault {
 	return faults
 }
 
-// alteration is one resource in work.
+// alteration is the state of the change to one resource.
 type alteration struct {
 	view     View
 	resource image.Resource
@@ -129,10 +130,10 @@ type alteration struct {
 	records []record.Record
 }
 
-// replace makes the settings exactly those given.
+// replace replaces all of the resource's overrides.
 func (a *alteration) replace(settings []kmsg.AlterConfigsRequestResourceConfig) *fault {
 	if a.resource.Type == record.BrokerLoggerResource {
-		return unknownResource(a.resource.Type) // the old way never knew them
+		return unknownResource(a.resource.Type) // only IncrementalAlterConfigs supports loggers
 	}
 	names, nulls := newNames(len(settings)), []string(nil)
 	for _, setting := range settings {
@@ -155,7 +156,7 @@ func (a *alteration) replace(settings []kmsg.AlterConfigsRequestResourceConfig) 
 	return a.checkResult()
 }
 
-// change applies operations one by one.
+// change applies incremental operations in order.
 func (a *alteration) change(settings []kmsg.IncrementalAlterConfigsRequestResourceConfig) *fault {
 	if problem := a.check(changedKeys(settings)); problem != nil {
 		return problem
@@ -177,7 +178,7 @@ func (a *alteration) change(settings []kmsg.IncrementalAlterConfigsRequestResour
 	return a.checkResult()
 }
 
-// changedKeys returns the keys of some changes, and those that lack a value.
+// changedKeys returns the keys of the changes, and the keys that lack a required value.
 func changedKeys(settings []kmsg.IncrementalAlterConfigsRequestResourceConfig) (*names, []string) {
 	names, nulls := newNames(len(settings)), []string(nil)
 	for _, setting := range settings {
@@ -200,7 +201,7 @@ func checkKeys(names *names, nulls []string) *fault {
 	return nil
 }
 
-// check refuses what is wrong whatever the values are.
+// check validates the keys and the resource, but not the values.
 func (a *alteration) check(names *names, nulls []string) *fault {
 	if problem := checkKeys(names, nulls); problem != nil {
 		return problem
@@ -215,11 +216,11 @@ func (a *alteration) check(names *names, nulls []string) *fault {
 	case record.BrokerResource:
 		return a.view.checkBrokerName(a.resource.Name, "Node id", "expected %d, but received %s")
 	}
-	return unservedResource(a.resource.Type)
+	return unsupportedResource(a.resource.Type)
 }
 
-// unservedResource is the answer about resources that have no settings here.
-func unservedResource(kind record.ResourceType) *fault {
+// unsupportedResource returns the error for a resource type that the controller cannot alter.
+func unsupportedResource(kind record.ResourceType) *fault {
 	const code = kafka.ErrInvalidRequest
 	switch kind {
 	case record.ClientMetricsResource:
@@ -234,8 +235,8 @@ func unknownResource(kind record.ResourceType) *fault {
 	return faultf(kafka.ErrInvalidRequest, "Unknown resource type %d", kind)
 }
 
-// checkBrokerName takes the empty name and this node's id. A request about
-// another broker has to be sent to that one.
+// checkBrokerName accepts the empty name and this node's ID. A request about another broker must be
+// sent to that broker or to the controller.
 func (v View) checkBrokerName(name, what, unexpected string) *fault {
 	if name == "" {
 		return nil
@@ -244,25 +245,24 @@ func (v View) checkBrokerName(name, what, unexpected string) *fault {
 	if err != nil {
 		return faultf(kafka.ErrInvalidRequest, "%s must be an integer, but it is: %s", what, name)
 	}
-	// The controller of a cluster decides for all brokers.
-	decides := v.Random != nil && v.Layers().Clustered() && name == strconv.FormatInt(id, 10)
-	if decides && v.Image.Broker(kafka.BrokerID(id)) != nil {
+	// A cluster's controller handles requests for all brokers.
+	isController := v.Random != nil && v.Layers().Clustered() && name == strconv.FormatInt(id, 10)
+	if isController && v.Image.Broker(kafka.BrokerID(id)) != nil {
 		return nil
 	}
-	if decides && kafka.BrokerID(id) != v.NodeID {
+	if isController && kafka.BrokerID(id) != v.NodeID {
 		return faultf(kafka.ErrBrokerIDNotRegistered, "No node with id %d found.", id)
 	}
-	// One way to write it only: "01" would be a resource of its own.
+	// Require the canonical form: "01" would be a separate resource.
 	if kafka.BrokerID(id) != v.NodeID || name != strconv.FormatInt(id, 10) {
 		return faultf(kafka.ErrInvalidRequest, "Unexpected broker id, "+unexpected, v.NodeID, name)
 	}
 	return nil
 }
 
-// put adds the record that sets a key, or removes it when value is nil. A
-// record that would change nothing is left out, except a broker's,
-// since it makes the broker look again at what the setting names, as Kafka's
-// does (KAFKA-14136).
+// put adds the record that sets a key, or removes it if value is nil. It omits a record that
+// changes nothing, except for brokers: as in Kafka, that record makes the broker reload the file
+// that the setting names (KAFKA-14136).
 func (a *alteration) put(name string, value *string) {
 	current, isSet := a.view.Image.Config(a.resource).Get(name)
 	same := value == nil && !isSet || value != nil && isSet && *value == current
@@ -273,8 +273,8 @@ func (a *alteration) put(name string, value *string) {
 		ResourceName: a.resource.Name, Name: name, Value: value})
 }
 
-// changeList adds items to a list, those that are not in it yet, or takes some
-// away. A list that was not set is its default.
+// changeList appends missing items to a list, or subtracts items from it. An unset list starts from
+// its default.
 func (a *alteration) changeList(setting kmsg.IncrementalAlterConfigsRequestResourceConfig) *fault {
 	definition, known := a.definition(setting.Name)
 	appends := setting.Op == kmsg.IncrementalAlterConfigOpAppend
@@ -297,7 +297,7 @@ func (a *alteration) changeList(setting kmsg.IncrementalAlterConfigsRequestResou
 	return nil
 }
 
-// withAll appends what a list does not have yet. Either may be long.
+// withAll appends the elements of more that items lacks. Both lists may be long.
 func withAll(items, more []string) []string {
 	has := make(map[string]bool, len(items)+len(more))
 	for _, item := range items {
@@ -312,11 +312,10 @@ func withAll(items, more []string) []string {
 	return items
 }
 
-// withoutAll takes items out of a list: for each time that one is named, its first that
-// is left.
-func withoutAll(items, fewer []string) []string {
-	named := make(map[string]int, len(fewer))
-	for _, item := range fewer {
+// withoutAll removes from items the first remaining occurrence of each element of removed.
+func withoutAll(items, removed []string) []string {
+	named := make(map[string]int, len(removed))
+	for _, item := range removed {
 		named[item]++
 	}
 	return slices.DeleteFunc(items, func(item string) bool {
@@ -353,7 +352,7 @@ func (a *alteration) definition(name string) (*config.Definition, bool) {
 	return config.Broker(name)
 }
 
-// checkResult checks what the resource's settings would be.
+// checkResult validates the resource's settings after the change.
 func (a *alteration) checkResult() *fault {
 	result := a.view.Image.Config(a.resource)
 	for _, entry := range a.records {
@@ -387,8 +386,7 @@ func (a *alteration) checkResult() *fault {
 	return nil
 }
 
-// checkBroker checks what was set for a broker, or for all of them. Source:
-// Kafka, DynamicBrokerConfig.
+// checkBroker validates per-broker or cluster-wide settings. Source: Kafka, DynamicBrokerConfig.
 func (a *alteration) checkBroker(result *image.Config) *fault {
 	const code = kafka.ErrInvalidRequest
 	for _, entry := range a.records {
@@ -441,12 +439,12 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 	return nil
 }
 
-// readOnlySetting refuses in Kafka's words, and says why where Kafka would not
-// refuse.
+// readOnlySetting returns Kafka's error for a read-only setting. It adds a reason if Kafka would
+// allow the change.
 func readOnlySetting(definition *config.Definition) *fault {
-	const refusal = "Cannot update these configs dynamically: [%s]"
+	const format = "Cannot update these configs dynamically: [%s]"
 	if definition.FixedHere != "" {
-		return faultf(kafka.ErrInvalidRequest, refusal+": %s", definition.Name, definition.FixedHere)
+		return faultf(kafka.ErrInvalidRequest, format+": %s", definition.Name, definition.FixedHere)
 	}
-	return faultf(kafka.ErrInvalidRequest, refusal, definition.Name)
+	return faultf(kafka.ErrInvalidRequest, format, definition.Name)
 }

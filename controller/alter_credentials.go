@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// credentialsFrom is the metadata.version that brought records of SCRAM, 3.5-IV2.
+	// credentialsFrom is the first metadata.version with SCRAM records, 3.5-IV2.
 	credentialsFrom = 11
-	// saltBytesMax bounds what is sent to everybody who begins a login.
+	// saltBytesMax limits the salt, which is sent to any client that starts to authenticate.
 	saltBytesMax = 1024
 )
 
-// AlterCredentials decides an AlterUserScramCredentials request (KIP-554). Clients send the salted
-// password, and only keys derived from it are kept. Each user is answered once, and may be named
-// once, whatever the mechanisms.
+// AlterCredentials handles an AlterUserScramCredentials request (KIP-554). Clients send the salted
+// password, and only keys derived from it are stored. A user may appear only once in the request,
+// regardless of mechanism, and has one result in the response.
 func AlterCredentials(v View, _ *kafka.Caller, request *kmsg.AlterUserSCRAMCredentialsRequest) (
 	[]record.Record, *kmsg.AlterUserSCRAMCredentialsResponse) {
 	changes := credentialChanges{byUser: map[string]*credentialChange{}}
@@ -40,20 +40,20 @@ func AlterCredentials(v View, _ *kafka.Caller, request *kmsg.AlterUserSCRAMCrede
 			records = append(records, change.record)
 		}
 	}
-	tooMuch := checkRecords(records)
+	tooLarge := checkRecords(records)
 	response := request.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
 	for _, change := range changes.inOrder {
-		if tooMuch != nil {
-			records, change.problem = nil, tooMuch
+		if tooLarge != nil {
+			records, change.problem = nil, tooLarge
 		}
 		result := kmsg.AlterUserSCRAMCredentialsResponseResult{User: change.user}
-		result.ErrorCode, result.ErrorMessage = change.problem.answer()
+		result.ErrorCode, result.ErrorMessage = change.problem.fields()
 		response.Results = append(response.Results, result)
 	}
 	return records, response
 }
 
-// credentialChange is what a request does to one user.
+// credentialChange is a request's change to one user.
 type credentialChange struct {
 	user    string
 	record  record.Record
@@ -65,7 +65,7 @@ type credentialChanges struct {
 	byUser  map[string]*credentialChange
 }
 
-// add enters a change. A user's first problem counts.
+// add records a change. Only a user's first error is kept.
 func (c *credentialChanges) add(user string, change record.Record, problem *fault) {
 	switch earlier := c.byUser[user]; {
 	case earlier == nil:
@@ -101,7 +101,7 @@ func (v View) newCredential(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (
 		return nil, faultf(code, "Too many iterations")
 	case len(u.Salt) > saltBytesMax:
 		return nil, faultf(code, "The salt is longer than %d bytes", saltBytesMax)
-	case len(u.SaltedPassword) == 0: // anybody could log in with that
+	case len(u.SaltedPassword) == 0: // any client could authenticate with it
 		return nil, faultf(code, "The salted password must not be empty")
 	}
 	return sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, u.Salt, u.Iterations), nil

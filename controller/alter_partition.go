@@ -10,20 +10,20 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// AlterPartition decides an AlterPartition request, versions 2 to 3: a leader says who is in sync
-// with it. The whole request is refused with STALE_BROKER_EPOCH if it comes from a process that has
-// a successor. The errors of a partition, in this order:
-//
+// AlterPartition handles an AlterPartition request, versions 2 to 3, in which a leader proposes a
+// new ISR. The whole request fails with STALE_BROKER_EPOCH if the broker has registered again
+// since. Partition errors are checked in this order:
 //   - UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION;
-//   - NOT_CONTROLLER: the leader knows of epochs that this controller does not (KAFKA-14154);
-//   - FENCED_LEADER_EPOCH, INVALID_REQUEST for who does not lead, INVALID_UPDATE_VERSION;
-//   - INVALID_REQUEST for replicas that cannot be in sync;
-//   - INELIGIBLE_REPLICA for one that is fenced, stopping, impaired, or another process by now;
-//   - NEW_LEADER_ELECTED: done, and with that another one leads.
+//   - NOT_CONTROLLER: the leader has newer epochs than this controller (KAFKA-14154);
+//   - FENCED_LEADER_EPOCH, INVALID_REQUEST if the sender is not the leader, INVALID_UPDATE_VERSION;
+//   - INVALID_REQUEST for an invalid ISR;
+//   - INELIGIBLE_REPLICA for a member that is fenced, shutting down, impaired or restarted;
+//   - NEW_LEADER_ELECTED: the change succeeded and moved the leadership.
 //
-// A leader that is not in its own list hands over, as it can't read its log. A replica that
-// MayDisqualify itself does so by an empty list. Apache Kafka has no such requests: there,
-// a broker reports a whole log directory. An entry with a LogReport is for unclean recovery.
+// A leader that cannot read its log gives up leadership by omitting itself from the ISR. A replica
+// for which MayDisqualify holds disqualifies itself by sending an empty ISR. Apache Kafka has
+// neither request: its brokers report whole log directories. An entry with a LogReport is for
+// unclean recovery.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,
@@ -39,12 +39,12 @@ func AlterPartition(v View, _ *kafka.Caller,
 	}
 	var records []record.Record
 	for i := range request.Topics {
-		asked := &request.Topics[i]
-		topic := v.Image.TopicByID(asked.TopicID)
-		answer := kmsg.NewAlterPartitionResponseTopic()
-		answer.TopidID = asked.TopicID
-		for j := range asked.Partitions {
-			p := &asked.Partitions[j]
+		proposed := &request.Topics[i]
+		topic := v.Image.TopicByID(proposed.TopicID)
+		topicResult := kmsg.NewAlterPartitionResponseTopic()
+		topicResult.TopidID = proposed.TopicID
+		for j := range proposed.Partitions {
+			p := &proposed.Partitions[j]
 			result := kmsg.NewAlterPartitionResponseTopicPartition()
 			result.Partition = p.Partition
 			change, code := v.alterPartition(from.ID, topic, p)
@@ -54,25 +54,27 @@ func AlterPartition(v View, _ *kafka.Caller,
 			if result.ErrorCode = int16(code); code == kafka.None || code == kafka.ErrNewLeaderElected {
 				fillAltered(&result, topic.Partition(kafka.Partition(p.Partition)), change)
 			}
-			answer.Partitions = append(answer.Partitions, result)
+			topicResult.Partitions = append(topicResult.Partitions, result)
 		}
-		response.Topics = append(response.Topics, answer)
+		response.Topics = append(response.Topics, topicResult)
 	}
 	return records, response
 }
 
 func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
-	asked *kmsg.AlterPartitionRequestTopicPartition) (*record.PartitionChangeRecord, kafka.ErrorCode) {
+	proposed *kmsg.AlterPartitionRequestTopicPartition) (
+	*record.PartitionChangeRecord, kafka.ErrorCode) {
 	if topic == nil {
 		return nil, kafka.ErrUnknownTopicID
 	}
-	id := kafka.Partition(asked.Partition)
+	id := kafka.Partition(proposed.Partition)
 	old := topic.Partition(id)
 	if old == nil {
 		return nil, kafka.ErrUnknownTopicOrPartition
 	}
-	epoch, version := kafka.LeaderEpoch(asked.LeaderEpoch), kafka.PartitionEpoch(asked.PartitionEpoch)
-	report, reports := logReportOf(asked)
+	epoch, version := kafka.LeaderEpoch(proposed.LeaderEpoch),
+		kafka.PartitionEpoch(proposed.PartitionEpoch)
+	report, reports := logReportOf(proposed)
 	switch {
 	case epoch > old.LeaderEpoch || version > old.PartitionEpoch:
 		return nil, kafka.ErrNotController
@@ -80,9 +82,9 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrFencedLeaderEpoch
 	case reports:
 		return v.changeOf(topic.ID, id, old).recoverPartition(from, report), kafka.None
-	case resigns(from, old, asked):
+	case resigns(from, old, proposed):
 		return v.changeOf(topic.ID, id, old).resign(from), kafka.None
-	case len(asked.NewISR)+len(asked.NewEpochISR) == 0 && MayDisqualify(old, from):
+	case len(proposed.NewISR)+len(proposed.NewEpochISR) == 0 && MayDisqualify(old, from):
 		c := v.changeOf(topic.ID, id, old)
 		c.disqualify(from)
 		return c.record(), kafka.None
@@ -92,7 +94,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 		return nil, kafka.ErrInvalidUpdateVersion
 	}
 	c := v.changeOf(topic.ID, id, old)
-	c.isr = requestedISR(asked)
+	c.isr = requestedISR(proposed)
 	stays := slices.Contains(c.isr, from)
 	for i, member := range c.isr {
 		if !slices.Contains(old.Replicas, member) || slices.Contains(c.isr[:i], member) ||
@@ -100,7 +102,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 			return nil, kafka.ErrInvalidRequest
 		}
 	}
-	recovering := record.LeaderRecoveryState(asked.LeaderRecoveryState) == record.Recovering
+	recovering := record.LeaderRecoveryState(proposed.LeaderRecoveryState) == record.Recovering
 	if len(c.isr) == 0 || recovering && (!stays || len(c.isr) > 1 ||
 		old.RecoveryState == record.Recovered) {
 		return nil, kafka.ErrInvalidRequest
@@ -108,7 +110,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 	if !stays {
 		c.gone, c.disqualified = from, from
 	}
-	for _, member := range asked.NewEpochISR {
+	for _, member := range proposed.NewEpochISR {
 		b := v.Image.Broker(kafka.BrokerID(member.BrokerID))
 		if b == nil || !b.Active() || member.BrokerEpoch != -1 &&
 			kafka.BrokerEpoch(member.BrokerEpoch) != b.Epoch {
@@ -121,7 +123,7 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 	c.recovered = !recovering
 	change := c.record()
 	if !stays && (change == nil || change.Leader == kafka.NoBroker) {
-		return nil, kafka.ErrIneligibleReplica // rather a leader with a damaged log than none
+		return nil, kafka.ErrIneligibleReplica // a leader with a corrupt log is better than none
 	}
 	if change != nil && change.Leader != record.LeaderUnchanged && change.Leader != from {
 		return change, kafka.ErrNewLeaderElected
@@ -129,18 +131,18 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 	return change, kafka.None
 }
 
-func requestedISR(asked *kmsg.AlterPartitionRequestTopicPartition) (isr []kafka.BrokerID) {
-	for _, member := range asked.NewISR {
+func requestedISR(proposed *kmsg.AlterPartitionRequestTopicPartition) (isr []kafka.BrokerID) {
+	for _, member := range proposed.NewISR {
 		isr = append(isr, kafka.BrokerID(member))
 	}
-	for _, member := range asked.NewEpochISR {
+	for _, member := range proposed.NewEpochISR {
 		isr = append(isr, kafka.BrokerID(member.BrokerID))
 	}
 	return isr
 }
 
-// fillAltered tells how a partition is after a change, or is if there was none. The epochs follow
-// from the record as they do when it is applied.
+// fillAltered sets result to the partition's state after change, which may be nil. It advances the
+// epochs as applying the record does.
 func fillAltered(result *kmsg.AlterPartitionResponseTopicPartition, old *image.Partition,
 	change *record.PartitionChangeRecord) {
 	leader, epoch, version, isr := old.Leader, old.LeaderEpoch, old.PartitionEpoch, old.ISR

@@ -10,21 +10,19 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// reassignmentMessageBytesMax bounds the messages of one answer, as electionMessageBytesMax.
+// reassignmentMessageBytesMax limits the messages in one response; see electionMessageBytesMax.
 const reassignmentMessageBytesMax = 16 << 20
 
-// AlterPartitionReassignments decides an AlterPartitionReassignments request, versions 0 to 1. The
-// brokers of a cluster copy what they are to have, and only then those that are to lose it do: see
-// move. A node that is its cluster copies no partition to another: one that it leads stays where it
-// is, and may lose replicas on brokers that are gone. Such ones are in a directory that was Apache
-// Kafka's.
-//
-//   - INVALID_REPLICA_ASSIGNMENT: replicas that cannot be, and those that would have to be
-//     copied or to go on without this node;
-//   - INVALID_REPLICATION_FACTOR: another number of replicas, where that is not allowed (v1);
-//   - NO_REASSIGNMENT_IN_PROGRESS: null, which ends a reassignment;
-//   - UNKNOWN_TOPIC_OR_PARTITION, REQUEST_TIMED_OUT for a request whose time was over before
-//     it began.
+// AlterPartitionReassignments handles an AlterPartitionReassignments request, versions 0 to 1. In a
+// cluster, old replicas are removed only after the new ones have caught up; see move. A standalone
+// node cannot add replicas. It can only reorder those of a partition that it leads, or remove those
+// on absent brokers, which a log directory from Apache Kafka may list.
+//   - INVALID_REPLICA_ASSIGNMENT: the replicas are invalid or, on a standalone node, include a new
+//     broker or exclude this one;
+//   - INVALID_REPLICATION_FACTOR: the request changes the replication factor but forbids that (v1);
+//   - NO_REASSIGNMENT_IN_PROGRESS: there is no reassignment to cancel;
+//   - UNKNOWN_TOPIC_OR_PARTITION;
+//   - REQUEST_TIMED_OUT: the timeout is not positive.
 //
 // Source: KIP-455; v1: KIP-860.
 func AlterPartitionReassignments(v View, _ *kafka.Caller,
@@ -32,26 +30,26 @@ func AlterPartitionReassignments(v View, _ *kafka.Caller,
 	[]record.Record, *kmsg.AlterPartitionAssignmentsResponse) {
 	response := request.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
 	response.AllowReplicationFactorChange = request.AllowReplicationFactorChange
-	var late *fault
+	var timedOut *fault
 	if request.TimeoutMillis <= 0 {
-		late = &fault{code: kafka.ErrRequestTimedOut}
-		response.ErrorCode = int16(late.code)
+		timedOut = &fault{code: kafka.ErrRequestTimedOut}
+		response.ErrorCode = int16(timedOut.code)
 	}
 	if len(request.Topics) == 0 {
-		response.ErrorMessage = new(string) // empty, as Kafka's is
+		response.ErrorMessage = new(string) // empty, as in Kafka
 	}
 	var records []record.Record
 	changed := map[kafka.TopicPartition]bool{}
 	messageBytes := 0
 	for i := range request.Topics {
-		asked := &request.Topics[i]
-		answer := kmsg.NewAlterPartitionAssignmentsResponseTopic()
-		answer.Topic = asked.Topic
-		topic := v.Image.Topic(asked.Topic)
-		for _, p := range asked.Partitions {
-			change, problem := (*record.PartitionChangeRecord)(nil), late
+		requested := &request.Topics[i]
+		topicResult := kmsg.NewAlterPartitionAssignmentsResponseTopic()
+		topicResult.Topic = requested.Topic
+		topic := v.Image.Topic(requested.Topic)
+		for _, p := range requested.Partitions {
+			change, problem := (*record.PartitionChangeRecord)(nil), timedOut
 			if problem == nil {
-				change, problem = v.reassign(asked.Topic, topic, &p, request)
+				change, problem = v.reassign(requested.Topic, topic, &p, request)
 			}
 			if change != nil {
 				id := kafka.TopicPartition{Topic: topic.ID, Partition: change.PartitionID}
@@ -64,38 +62,38 @@ func AlterPartitionReassignments(v View, _ *kafka.Caller,
 			}
 			result := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
 			result.Partition = p.Partition
-			result.ErrorCode, result.ErrorMessage = problem.answer()
+			result.ErrorCode, result.ErrorMessage = problem.fields()
 			if result.ErrorMessage != nil {
 				messageBytes += len(*result.ErrorMessage)
 			}
 			if messageBytes > reassignmentMessageBytesMax {
 				result.ErrorMessage = nil
 			}
-			answer.Partitions = append(answer.Partitions, result)
+			topicResult.Partitions = append(topicResult.Partitions, result)
 		}
-		response.Topics = append(response.Topics, answer)
+		response.Topics = append(response.Topics, topicResult)
 	}
 	return records, response
 }
 
-// reassign decides what becomes of one partition: a change, nothing, or a refusal.
+// reassign returns the change or the error for one partition. Both are nil if nothing changes.
 func (v View) reassign(name string, topic *image.Topic,
-	asked *kmsg.AlterPartitionAssignmentsRequestTopicPartition,
+	requested *kmsg.AlterPartitionAssignmentsRequestTopicPartition,
 	request *kmsg.AlterPartitionAssignmentsRequest) (*record.PartitionChangeRecord, *fault) {
 	if topic == nil {
 		return nil, faultf(kafka.ErrUnknownTopicOrPartition, "Unable to find a topic named %s.", name)
 	}
-	id := kafka.Partition(asked.Partition)
+	id := kafka.Partition(requested.Partition)
 	p := topic.Partition(id)
 	if p == nil {
 		return nil, faultf(kafka.ErrUnknownTopicOrPartition, "Unable to find partition %s:%d.", name,
-			asked.Partition)
+			requested.Partition)
 	}
-	if asked.Replicas == nil {
+	if requested.Replicas == nil {
 		return v.cancelReassignment(topic.ID, id, p)
 	}
-	replicas := make([]kafka.BrokerID, len(asked.Replicas))
-	for i, replica := range asked.Replicas {
+	replicas := make([]kafka.BrokerID, len(requested.Replicas))
+	for i, replica := range requested.Replicas {
 		replicas[i] = kafka.BrokerID(replica)
 	}
 	if problem := checkAssignment(v.Image, replicas, 0); problem != nil {
@@ -112,14 +110,14 @@ func (v View) reassign(name string, topic *image.Topic,
 	if slices.Equal(replicas, p.Replicas) {
 		return nil, nil
 	}
-	if problem := v.checkStays(p, replicas); problem != nil {
+	if problem := v.checkStandaloneAssignment(p, replicas); problem != nil {
 		return nil, problem
 	}
-	return moved(p, record.NewPartitionChange(topic.ID, id), replicas), nil
+	return shrinkReplicas(p, record.NewPartitionChange(topic.ID, id), replicas), nil
 }
 
-// checkStays refuses replicas that would have to be copied from one node to another.
-func (v View) checkStays(p *image.Partition, replicas []kafka.BrokerID) *fault {
+// checkStandaloneAssignment rejects an assignment that requires replication to another node.
+func (v View) checkStandaloneAssignment(p *image.Partition, replicas []kafka.BrokerID) *fault {
 	const code = kafka.ErrInvalidReplicaAssignment
 	for _, id := range replicas {
 		if !slices.Contains(p.Replicas, id) {
@@ -134,9 +132,9 @@ func (v View) checkStays(p *image.Partition, replicas []kafka.BrokerID) *fault {
 	return nil
 }
 
-// moved fills in what changes when a partition has fewer replicas, or the same in another
-// order. Its leader is among them.
-func moved(p *image.Partition, change *record.PartitionChangeRecord,
+// shrinkReplicas fills in change for an assignment that only removes or reorders replicas. The
+// leader must remain a replica.
+func shrinkReplicas(p *image.Partition, change *record.PartitionChangeRecord,
 	replicas []kafka.BrokerID) *record.PartitionChangeRecord {
 	among := func(ids []kafka.BrokerID) []kafka.BrokerID {
 		return slices.DeleteFunc(append([]kafka.BrokerID{}, ids...),

@@ -10,7 +10,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// assignReplicasToDirs decides an AssignReplicasToDirs request, in which a broker reports the log
+// assignReplicasToDirs handles an AssignReplicasToDirs request, in which a broker reports the log
 // directories of its replicas. A replica goes offline or online with its new directory.
 //
 // The request fails with UNSUPPORTED_VERSION before metadata.version 3.7-IV2, or with

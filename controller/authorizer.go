@@ -5,7 +5,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Authorizer decides by the ACLs of the view's image. It is nil if the node has none.
+// Authorizer returns an authorizer for the image's ACLs, or nil if none is configured.
 func (v View) Authorizer() *acl.Authorizer {
 	settings := v.Layers().Authorization()
 	if settings == nil {
@@ -14,18 +14,18 @@ func (v View) Authorizer() *acl.Authorizer {
 	return &acl.Authorizer{Settings: settings.Settings, Entries: v.Image.ACLs()}
 }
 
-// Allows returns a function that reports whether a caller may do an operation on the resource of a
-// name. Without an authorizer everybody may. It is for decisions that depend on rights in their
-// middle; what a request needs as a whole was checked before it came here.
+// Allows returns a function that reports whether the caller may perform an operation on a named
+// resource. Without an authorizer it allows everything. It is for handlers that check permissions
+// as they run; the request as a whole has already been authorized.
 func (v View) Allows(caller *kafka.Caller, operation acl.Operation,
 	resource acl.ResourceType) func(name string) bool {
 	authorizer := v.Authorizer()
 	if authorizer == nil {
 		return func(string) bool { return true }
 	}
-	who := acl.NewSubject(caller.Principal, caller.Host)
+	subject := acl.NewSubject(caller.Principal, caller.Host)
 	return func(name string) bool {
 		action := acl.Action{Operation: operation, Resource: resource, Name: name}
-		return authorizer.Authorize(&who, action).Allowed
+		return authorizer.Authorize(&subject, action).Allowed
 	}
 }

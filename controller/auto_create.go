@@ -7,26 +7,24 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// AutoCreation is what a broker does about topics that a Metadata request asked for
-// and that do not exist: it asks the controller to create them, and tells the client
-// meanwhile why they are not there.
+// AutoCreation tracks the automatic creation of missing topics named in a Metadata request. It
+// holds the CreateTopics request for the controller and the error codes for the client.
 type AutoCreation struct {
-	// names are those asked for, each once.
+	// names are the requested topics, without duplicates.
 	names []string
-	// Codes has for each name what to answer while the topic is not there:
-	//
-	//   - UNKNOWN_TOPIC_OR_PARTITION: it is not created, or it is being created and
-	//     the client shall ask again, as with Kafka;
-	//   - INVALID_TOPIC_EXCEPTION: it cannot have that name;
-	//   - INVALID_REPLICATION_FACTOR: there are not enough brokers for it.
+	// Codes holds the error to return for each name until the topic exists:
+	//   - UNKNOWN_TOPIC_OR_PARTITION: the topic is not being created, or is being created and the
+	//     client should retry, as with Kafka;
+	//   - INVALID_TOPIC_EXCEPTION: the name is invalid;
+	//   - INVALID_REPLICATION_FACTOR: there are too few brokers.
 	Codes []kafka.ErrorCode
-	// Request is for the controller; nil when there is nothing to create.
+	// Request is the request for the controller, or nil if there is nothing to create.
 	Request *kmsg.CreateTopicsRequest
 }
 
-// NewAutoCreation looks at the names that a request asked for in vain, each once.
-// Nothing is created unless the request allows it (Metadata v4) and the node's
-// auto.create.topics.enable is on. Internal topics get their own settings.
+// NewAutoCreation prepares the creation of missing topics, whose names must be distinct. It creates
+// nothing unless the request allows it (Metadata v4) and auto.create.topics.enable is set. Internal
+// topics get their own settings.
 func NewAutoCreation(v View, names []string, allowed bool) *AutoCreation {
 	a := &AutoCreation{names: names, Codes: make([]kafka.ErrorCode, len(names))}
 	var topics []kmsg.CreateTopicsRequestTopic
@@ -39,12 +37,12 @@ func NewAutoCreation(v View, names []string, allowed bool) *AutoCreation {
 		}
 	}
 	if len(topics) > 0 {
-		a.Request = creationOf(topics...)
+		a.Request = newCreateTopicsRequest(topics...)
 	}
 	return a
 }
 
-// Answered takes in what the controller answered to Request.
+// Answered updates Codes from the controller's response to Request.
 func (a *AutoCreation) Answered(response *kmsg.CreateTopicsResponse) {
 	for _, topic := range response.Topics {
 		code := kafka.ErrorCode(topic.ErrorCode)
@@ -59,8 +57,8 @@ func (a *AutoCreation) Answered(response *kmsg.CreateTopicsResponse) {
 	}
 }
 
-// creationOf is a CreateTopics request that a broker makes itself.
-func creationOf(topics ...kmsg.CreateTopicsRequestTopic) *kmsg.CreateTopicsRequest {
+// newCreateTopicsRequest returns a CreateTopics request on the broker's own behalf.
+func newCreateTopicsRequest(topics ...kmsg.CreateTopicsRequestTopic) *kmsg.CreateTopicsRequest {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Version, request.Topics = 7, topics
 	return request

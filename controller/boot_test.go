@@ -72,9 +72,8 @@ func (n *node) makeTopic(t testing.TB, name string, partitions int32) {
 	n.apply(t, records)
 }
 
-// TestARestartBeginsNewEpochs: a broker that comes back is another incarnation
-// with a higher epoch, and leads its partitions under higher leader epochs.
-func TestARestartBeginsNewEpochs(t *testing.T) {
+// A restarted broker has a new incarnation ID and broker epoch, and leads in new leader epochs.
+func TestRestartBumpsEpochs(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 2)
 	before := n.view.Image.Broker(1)
@@ -92,9 +91,8 @@ func TestARestartBeginsNewEpochs(t *testing.T) {
 	}
 }
 
-// TestALeaderlessPartitionIsLedAgain: a broker that Kafka shut down in an orderly
-// way left its partitions without a leader.
-func TestALeaderlessPartitionIsLedAgain(t *testing.T) {
+// A controlled shutdown of Kafka leaves the broker's partitions without a leader.
+func TestRegistrationElectsLeaderOfLeaderlessPartition(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 1)
 	change := record.NewPartitionChange(n.view.Image.Topic("a").ID, 0)
@@ -107,9 +105,9 @@ func TestALeaderlessPartitionIsLedAgain(t *testing.T) {
 	}
 }
 
-// TestAnEligibleReplicaLeads: a partition with one replica that Kafka 4.3 has stopped has
-// nobody in sync, and the replica is eligible, or at least known to be the last in sync.
-func TestAnEligibleReplicaLeads(t *testing.T) {
+// After Kafka 4.3 stops, a partition with one replica has an empty ISR, and the replica is in the
+// ELR or at least the last known ELR.
+func TestRegistrationElectsEligibleReplica(t *testing.T) {
 	one, other := []kafka.BrokerID{1}, []kafka.BrokerID{2}
 	none := []kafka.BrokerID{}
 	for name, c := range map[string]struct {
@@ -118,12 +116,12 @@ func TestAnEligibleReplicaLeads(t *testing.T) {
 	}{
 		"stopped":                  {none, one, one, 1},
 		"eligible":                 {none, one, none, 1},
-		"killed and begun again":   {none, none, one, 1},
+		"killed and restarted":     {none, none, one, 1},
 		"another one is eligible":  {none, other, one, kafka.NoBroker},
 		"another one was the last": {none, none, other, kafka.NoBroker},
 		"another one is in sync":   {other, one, none, 1},
 		"only another one":         {other, none, one, kafka.NoBroker},
-		"nobody is known":          {none, none, none, kafka.NoBroker},
+		"no known replica":         {none, none, none, kafka.NoBroker},
 	} {
 		n := newNode(t)
 		n.makeTopic(t, "a", 1)
@@ -142,9 +140,8 @@ func TestAnEligibleReplicaLeads(t *testing.T) {
 	}
 }
 
-// TestAPartitionThatWasMoved: the metadata follow a partition into the broker's log directory,
-// and not one that is missing there.
-func TestAPartitionThatWasMoved(t *testing.T) {
+// Registration assigns a partition to the broker's log directory, unless it is missing there.
+func TestRegistrationUpdatesPartitionDirectory(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 2)
 	topic := n.view.Image.Topic("a").ID
@@ -164,7 +161,7 @@ func TestAPartitionThatWasMoved(t *testing.T) {
 	}
 }
 
-func TestProducerIDsAreGivenOnce(t *testing.T) {
+func TestProducerIDBlocksDoNotOverlap(t *testing.T) {
 	n := newNode(t)
 	epoch := n.view.Image.Broker(1).Epoch
 	end := int64(0)
@@ -178,13 +175,13 @@ func TestProducerIDsAreGivenOnce(t *testing.T) {
 	}
 	for broker, want := range map[kafka.BrokerID]kafka.ErrorCode{1: kafka.ErrStaleBrokerEpoch,
 		2: kafka.ErrStaleBrokerEpoch} {
-		records, refused := n.allocateProducerIDs(broker, epoch+1)
-		if refused.ErrorCode != int16(want) || len(records) != 0 {
-			t.Errorf("broker %d: %+v", broker, refused)
+		records, rejected := n.allocateProducerIDs(broker, epoch+1)
+		if rejected.ErrorCode != int16(want) || len(records) != 0 {
+			t.Errorf("broker %d: %+v", broker, rejected)
 		}
 	}
 	n.apply(t, []record.Record{&record.ProducerIDsRecord{NextProducerID: math.MaxInt64 - 999}})
-	if records, refused := n.allocateProducerIDs(1, epoch); refused.ErrorCode == 0 ||
+	if records, rejected := n.allocateProducerIDs(1, epoch); rejected.ErrorCode == 0 ||
 		len(records) != 0 {
 		t.Error("ids beyond 2^63 were given")
 	}
@@ -232,7 +229,7 @@ func TestAutoCreation(t *testing.T) {
 	}
 }
 
-func TestSettingsOfATopic(t *testing.T) {
+func TestTopicConfig(t *testing.T) {
 	n := newNode(t, config.Entry{Name: "log.segment.bytes", Value: "2000000"})
 	n.makeTopic(t, "a", 1)
 	value := "7"
@@ -247,7 +244,7 @@ func TestSettingsOfATopic(t *testing.T) {
 	}
 }
 
-// TestPlacement spreads replicas over racks and leaders over brokers.
+// Placement spreads replicas over racks and leaders over brokers.
 func TestPlacement(t *testing.T) {
 	n := newNode(t, config.Entry{Name: "broker.rack", Value: "r1"})
 	for id, rack := range []string{"r1", "r2", "r2", "r3", "r3"} {
@@ -285,8 +282,7 @@ func TestPlacement(t *testing.T) {
 	}
 }
 
-// TestDescribeClusterByListener: a broker without the listener is left out, and
-// one that is fenced is shown only on request.
+// A broker without the listener is omitted, and a fenced broker is listed only on request.
 func TestDescribeClusterByListener(t *testing.T) {
 	n := newNode(t)
 	n.addBrokers(t, 3)
@@ -306,8 +302,7 @@ func TestDescribeClusterByListener(t *testing.T) {
 	}
 }
 
-// BenchmarkOneOfTenThousand measures a request that alters one of many topics:
-// it must cost about the change.
+// BenchmarkOneOfTenThousand alters one of many topics. The cost must be proportional to the change.
 func BenchmarkOneOfTenThousand(b *testing.B) {
 	n := newNode(b)
 	delta := n.view.Image.Begin()

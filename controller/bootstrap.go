@@ -9,30 +9,27 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// The features that are finalized here. Others tell clients to use protocols that this broker does
-// not serve, and are not claimed. Source: KIP-584, KIP-778, KIP-1022.
+// The features that are finalized here. Other features would make clients use protocols that this
+// broker does not support. Source: KIP-584, KIP-778, KIP-1022.
 const (
-	// MetadataVersionFeature is what the metadata records may look like.
+	// MetadataVersionFeature determines the format of metadata records.
 	MetadataVersionFeature = "metadata.version"
-	// MetadataVersionMin and MetadataVersionMax are the levels that can be
-	// worked with, 3.3-IV3 to 4.3-IV0.
+	// MetadataVersionMin and MetadataVersionMax are the supported levels, 3.3-IV3 to 4.3-IV0.
 	MetadataVersionMin = 7
 	MetadataVersionMax = 30
-	// GroupVersionFeature is at GroupVersionMax where there may be groups of the consumer
-	// protocol (KIP-848). Apache Kafka refuses their members at level 0, also when it is given
-	// a directory that has such groups.
+	// GroupVersionFeature enables the consumer group protocol (KIP-848) at GroupVersionMax. At level 0
+	// Apache Kafka rejects members of such groups, even if its log directory already has the groups.
 	GroupVersionFeature = "group.version"
 	GroupVersionMax     = 1
-	// TransactionVersionFeature is at 2 where clients may leave it to the partitions to enter a
-	// transaction, and each transaction has an epoch of its own (KIP-890). At 0 and 1 they do as
-	// they always have.
+	// TransactionVersionFeature at level 2 adds partitions to a transaction implicitly and bumps the
+	// producer epoch for each transaction (KIP-890). Levels 0 and 1 use the original protocol.
 	TransactionVersionFeature = "transaction.version"
 	TransactionVersionMax     = 2
-	// transactionVersionFrom is the metadata.version from which on that may be, 4.0-IV2.
+	// transactionVersionFrom is the first metadata.version that supports it, 4.0-IV2.
 	transactionVersionFrom = 24
 )
 
-// Features are the ranges that a broker registers and ApiVersions reports, by name.
+// Features returns the version ranges that a broker registers and ApiVersions reports, by name.
 func Features() []record.Feature {
 	return []record.Feature{
 		{Name: GroupVersionFeature, Min: 0, Max: GroupVersionMax},
@@ -43,11 +40,11 @@ func Features() []record.Feature {
 	}
 }
 
-// Bootstrap returns the records that a metadata log has to begin with and does not have yet.
-// An existing log gets group.version and transaction.version only if this node last ran an Odradek
-// version without them. The levels of a cluster that Apache Kafka created are never raised.
-// Only a new log gets the first users: one who was deleted must not come back. An existing log gets
-// share.version and streams.version from completeUpgrade.
+// Bootstrap returns the bootstrap records that the metadata log still lacks. An existing log gets
+// group.version and transaction.version only if this node last ran an Odradek version without them,
+// and gets share.version and streams.version from completeUpgrade. The levels of a cluster that
+// Apache Kafka created are never raised. Only a new log gets firstUsers, so that a deleted user
+// does not reappear.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
 	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
 	var missing []record.Record
@@ -66,7 +63,7 @@ func Bootstrap(img *image.Image, self kafka.BrokerID,
 			&record.FeatureLevelRecord{Name: GroupVersionFeature, Level: GroupVersionMax})
 	}
 	if (!ok || predates(img, self, TransactionVersionFeature)) &&
-		othersHave(img, self, TransactionVersionFeature) {
+		othersSupport(img, self, TransactionVersionFeature) {
 		missing = append(missing,
 			&record.FeatureLevelRecord{Name: TransactionVersionFeature, Level: TransactionVersionMax})
 	}
@@ -85,8 +82,8 @@ func predates(img *image.Image, id kafka.BrokerID, feature string) bool {
 	return !on && b != nil && rangeOf(b.Features, feature).Max == 0 && !comesFromKafka(img)
 }
 
-// othersHave reports whether all other brokers have a feature, those that may come back, too.
-func othersHave(img *image.Image, self kafka.BrokerID, feature string) bool {
+// othersSupport reports whether all other registered brokers, even fenced ones, support a feature.
+func othersSupport(img *image.Image, self kafka.BrokerID, feature string) bool {
 	for b := range img.Brokers() {
 		if b.ID != self &&
 			!slices.ContainsFunc(b.Features, func(f record.Feature) bool { return f.Name == feature }) {
@@ -96,28 +93,29 @@ func othersHave(img *image.Image, self kafka.BrokerID, feature string) bool {
 	return true
 }
 
-// Registration is what a broker says of itself when it starts.
+// Registration describes a starting broker.
 type Registration struct {
 	BrokerID kafka.BrokerID
-	// LogDir is the id of its log directory.
+	// LogDir is its log directory's ID.
 	LogDir record.UUID
 	// LogDirs replaces LogDir on a broker with several log directories. It lists the online ones.
 	LogDirs []record.UUID
-	// Listeners are where it listens, with the ports that are really open.
+	// Listeners are its listeners, with the ports that are actually bound.
 	Listeners []config.Listener
 	Rack      *string
-	// Missing are partitions that should be in LogDir and are not.
+	// Missing lists the partitions that should be in LogDir but are not.
 	Missing []kafka.TopicPartition
 }
 
-// RegisterBroker returns the records that make a starting broker known and let
-// it lead. The record will be written at offset next, which is the broker's
-// epoch from then on. A node that is its own controller is never fenced: what it
-// leads, it leads as long as it runs. Partitions that it led before, or that
-// it may lead now, it leads under a new leader epoch, so that no batch of this
-// incarnation can be taken for one of the last. Other brokers are in a directory
-// that was Apache Kafka's. They are not there any more, and are fenced: nobody
-// else would do so, and new partitions would be placed on them.
+// RegisterBroker returns the records that register a standalone node and make it the leader of its
+// partitions. The first record will be written at offset next, which becomes the broker epoch. A
+// standalone node is never fenced.
+//
+// Each partition that the node led before, or may lead now, gets a new leader epoch, so that the
+// batches of this incarnation cannot be confused with those of the previous one.
+//
+// A log directory from Apache Kafka may list other brokers. They no longer exist, and are fenced
+// here because nothing else would fence them and new partitions would be placed on them.
 func RegisterBroker(v View, registration Registration, next kafka.Offset,
 	random Random) []record.Record {
 	epoch := kafka.BrokerEpoch(next)
@@ -173,9 +171,9 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 	return records
 }
 
-// directories says where a partition is, if it is in the broker's log directory and the
-// metadata say something else: it was moved or linked there. Without that, Kafka would take it
-// for lost with the other directory. Metadata without directories stay so.
+// directories returns the partition's corrected directory assignment if it was moved or linked into
+// the broker's log directory, and otherwise nil. Without the correction, Kafka would consider the
+// partition lost with its old directory. Metadata without directories is left unchanged.
 func (r *Registration) directories(topic kafka.TopicID, p kafka.Partition,
 	partition *image.Partition) []record.UUID {
 	if r.LogDirs != nil {
@@ -191,10 +189,10 @@ func (r *Registration) directories(topic kafka.TopicID, p kafka.Partition,
 	return next
 }
 
-// mayLead reports whether a partition whose leader is not there can be led by a broker without
-// losing what was committed: it is in sync, or eligible, or the only one that was the last in sync.
-// The last two are what Apache Kafka leaves of a partition with one replica when it stops,
-// cleanly and otherwise. Source: KIP-966.
+// mayLead reports whether a broker can replace a partition's absent leader without losing committed
+// records: it is in the ISR or the ELR, or is the sole last known ELR member. Apache Kafka leaves a
+// single replica in the ELR after a clean shutdown, and in the last known ELR after an unclean one.
+// Source: KIP-966.
 func mayLead(p *image.Partition, id kafka.BrokerID) bool {
 	if len(p.ISR) > 0 || len(p.ELR) > 0 {
 		return slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id)

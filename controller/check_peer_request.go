@@ -10,7 +10,7 @@ import (
 // registrationBytesMax bounds a registration, whose record has to fit into one metadata batch.
 const registrationBytesMax = 1 << 20
 
-// checkingPeers makes decisions reject requests that no correct node sends.
+// checkingPeers wraps decisions so that they reject requests that no correct node sends.
 func checkingPeers(decisions []Decision) []Decision {
 	for i, d := range decisions {
 		decisions[i].Decide = func(v View, caller *kafka.Caller, q kmsg.Request) (

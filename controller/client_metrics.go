@@ -8,7 +8,7 @@ import (
 	"odradek/core/telemetry"
 )
 
-// subscriptionsMax bounds the subscriptions to client metrics: every client is matched against all.
+// subscriptionsMax limits client metrics subscriptions, as each client is matched against all.
 const subscriptionsMax = 100
 
 // Subscriptions lists the client-metrics resources in order; none without telemetry.enable.
@@ -24,7 +24,7 @@ func (v View) Subscriptions() (all []image.Resource) {
 	return all
 }
 
-// checkSubscription refuses settings that a client-metrics resource cannot have.
+// checkSubscription validates the settings of a client-metrics resource.
 func (a *alteration) checkSubscription(result *image.Config) *fault {
 	const code = kafka.ErrInvalidRequest
 	if a.resource.Name == "" {

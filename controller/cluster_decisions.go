@@ -7,28 +7,28 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Decisions lists the APIs by which the nodes of a cluster speak to the active controller, beside
-// those of the package's Decisions. now tells the time.
+// Decisions lists the APIs that cluster nodes send to the active controller, in addition to those
+// of the package-level Decisions. now returns the current time.
 func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 	return checkingPeers([]Decision{
-		decides(AlterPartition, func(r *kmsg.AlterPartitionResponse, each func(*int16)) {
+		newDecision(AlterPartition, func(r *kmsg.AlterPartitionResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
-		decides(func(v View, _ *kafka.Caller, q *kmsg.BrokerRegistrationRequest) (
+		newDecision(func(v View, _ *kafka.Caller, q *kmsg.BrokerRegistrationRequest) (
 			[]record.Record, *kmsg.BrokerRegistrationResponse) {
 			return s.register(now(), v, q)
 		}, func(r *kmsg.BrokerRegistrationResponse, each func(*int16)) { each(&r.ErrorCode) }),
-		decides(func(v View, _ *kafka.Caller, q *kmsg.BrokerHeartbeatRequest) (
+		newDecision(func(v View, _ *kafka.Caller, q *kmsg.BrokerHeartbeatRequest) (
 			[]record.Record, *kmsg.BrokerHeartbeatResponse) {
 			return v.heartbeatWithDirs(s, now(), q)
 		}, func(r *kmsg.BrokerHeartbeatResponse, each func(*int16)) { each(&r.ErrorCode) }),
-		decides(RegisterController, func(r *kmsg.ControllerRegistrationResponse, each func(*int16)) {
+		newDecision(RegisterController, func(r *kmsg.ControllerRegistrationResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
 	})
 }
 
-// Refuse answers a request of a node's with an error of the whole.
+// Refuse returns a response with a top-level error for a node's request, or nil for other APIs.
 func Refuse(request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {

@@ -11,24 +11,24 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// aclsMax bounds the ACLs of a cluster: every node has all of them in memory.
+// aclsMax limits the number of ACLs, because every node keeps them all in memory.
 const aclsMax = 1_000_000
 
-// CreateACLs decides a CreateAcls request, versions 1 to 3.
+// CreateACLs handles a CreateAcls request, versions 1 to 3.
 //
-// Each entry is created or gets an error of its own, INVALID_REQUEST or POLICY_VIOLATION. One that
-// exists is a success without a record. A value that only filters may have makes the whole request
-// UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer all is SECURITY_DISABLED.
+// Each entry is created or fails with INVALID_REQUEST or POLICY_VIOLATION. An existing entry
+// succeeds without a record. A value that is valid only in filters fails the whole request with
+// UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer every entry gets SECURITY_DISABLED.
 func CreateACLs(v View, _ *kafka.Caller,
 	request *kmsg.CreateACLsRequest) ([]record.Record, *kmsg.CreateACLsResponse) {
-	whole := v.checkAuthorizer()
-	if whole == nil && slices.ContainsFunc(request.Creations, isFilter) {
-		whole = &fault{code: kafka.ErrUnknownServerError}
+	requestErr := v.checkAuthorizer()
+	if requestErr == nil && slices.ContainsFunc(request.Creations, isFilter) {
+		requestErr = &fault{code: kafka.ErrUnknownServerError}
 	}
 	var records []record.Record
 	var size recordsSize
 	faults, created := make([]*fault, len(request.Creations)), map[acl.Entry]bool{}
-	for i := 0; i < len(faults) && whole == nil; i++ {
+	for i := 0; i < len(faults) && requestErr == nil; i++ {
 		e := CreatedACL(&request.Creations[i])
 		if faults[i] = checkACL(&e); faults[i] != nil || created[e] || v.hasACL(e) {
 			continue
@@ -42,23 +42,23 @@ func CreateACLs(v View, _ *kafka.Caller,
 			ResourceType: int8(e.Resource), ResourceName: e.Name, PatternType: int8(e.Type),
 			Principal: e.Principal, Host: e.Host, Operation: int8(e.Operation),
 			PermissionType: int8(e.Permission)})
-		whole = size.check(records)
+		requestErr = size.check(records)
 	}
 	response := request.ResponseKind().(*kmsg.CreateACLsResponse)
 	for _, problem := range faults {
-		if whole != nil {
-			problem, records = whole, nil
+		if requestErr != nil {
+			problem, records = requestErr, nil
 		}
 		result := kmsg.NewCreateACLsResponseResult()
-		if result.ErrorCode, result.ErrorMessage = problem.answer(); problem == nil {
-			result.ErrorMessage = new(string) // empty, not null, as Kafka's is
+		if result.ErrorCode, result.ErrorMessage = problem.fields(); problem == nil {
+			result.ErrorMessage = new(string) // empty rather than null, as in Kafka
 		}
 		response.Results = append(response.Results, result)
 	}
 	return records, response
 }
 
-// CreatedACL is the entry that a part of a CreateAcls request asks for.
+// CreatedACL converts one creation of a CreateAcls request to an entry.
 func CreatedACL(c *kmsg.CreateACLsRequestCreation) acl.Entry {
 	pattern := acl.Pattern{Resource: acl.ResourceType(c.ResourceType),
 		Type: acl.PatternType(c.ResourcePatternType), Name: c.ResourceName}
@@ -66,7 +66,7 @@ func CreatedACL(c *kmsg.CreateACLsRequestCreation) acl.Entry {
 		Operation: acl.Operation(c.Operation), Permission: acl.Permission(c.PermissionType)}
 }
 
-// checkAuthorizer refuses a change of ACLs that nothing would apply.
+// checkAuthorizer rejects ACL changes if no authorizer is configured.
 func (v View) checkAuthorizer() *fault {
 	if v.Authorizer() == nil {
 		return faultf(kafka.ErrSecurityDisabled, "No Authorizer is configured.")

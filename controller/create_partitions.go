@@ -7,16 +7,15 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// CreatePartitions decides a CreatePartitions request, versions 0 to 3.
+// CreatePartitions handles a CreatePartitions request, versions 0 to 3.
 //
-// A topic can only grow. Each topic grows or gets an error of its own:
+// A partition count can only increase. Each topic succeeds or fails with
 // UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS, INVALID_REPLICA_ASSIGNMENT,
-// INVALID_REPLICATION_FACTOR, POLICY_VIOLATION, or INVALID_REQUEST for one that
-// is named twice. New partitions get as many replicas as the first one has. With
-// validate_only the answer is the same and there are no records.
+// INVALID_REPLICATION_FACTOR, POLICY_VIOLATION, or INVALID_REQUEST if it is a duplicate. New
+// partitions get the replication factor of partition 0. With validate_only the response is the
+// same, but there are no records.
 //
-// Answers are in the order of the request, those of topics named twice at the
-// end.
+// Results are in request order, with duplicates last.
 func CreatePartitions(v View, _ *kafka.Caller,
 	request *kmsg.CreatePartitionsRequest) ([]record.Record, *kmsg.CreatePartitionsResponse) {
 	response := request.ResponseKind().(*kmsg.CreatePartitionsResponse)
@@ -24,20 +23,20 @@ func CreatePartitions(v View, _ *kafka.Caller,
 	for i := range request.Topics {
 		names.add(request.Topics[i].Topic)
 	}
-	answer := func(name string, problem *fault) {
+	addResult := func(name string, problem *fault) {
 		result := kmsg.NewCreatePartitionsResponseTopic()
 		result.Topic = name
-		result.ErrorCode, result.ErrorMessage = problem.answer()
+		result.ErrorCode, result.ErrorMessage = problem.fields()
 		response.Topics = append(response.Topics, result)
 	}
-	g := growth{view: v, placer: newPlacer(v)}
+	g := partitionCreation{view: v, placer: newPlacer(v)}
 	for i := range request.Topics {
 		if topic := &request.Topics[i]; !names.isDuplicate(topic.Topic) {
-			answer(topic.Topic, g.grow(topic))
+			addResult(topic.Topic, g.grow(topic))
 		}
 	}
 	for _, name := range names.duplicates() {
-		answer(name, faultf(kafka.ErrInvalidRequest, "Duplicate topic name."))
+		addResult(name, faultf(kafka.ErrInvalidRequest, "Duplicate topic name."))
 	}
 	if request.ValidateOnly {
 		return nil, response
@@ -45,16 +44,16 @@ func CreatePartitions(v View, _ *kafka.Caller,
 	return g.records, response
 }
 
-// growth is one request in work.
-type growth struct {
+// partitionCreation is the state of one CreatePartitions request.
+type partitionCreation struct {
 	view    View
 	placer  *placer
 	records []record.Record
 }
 
-// grow decides one topic.
-func (g *growth) grow(request *kmsg.CreatePartitionsRequestTopic) *fault {
-	topic := g.view.Image.Topic(request.Topic)
+// grow adds partitions to one topic.
+func (c *partitionCreation) grow(request *kmsg.CreatePartitionsRequestTopic) *fault {
+	topic := c.view.Image.Topic(request.Topic)
 	if topic == nil || topic.PartitionCount() == 0 {
 		return &fault{code: kafka.ErrUnknownTopicOrPartition}
 	}
@@ -70,53 +69,53 @@ func (g *growth) grow(request *kmsg.CreatePartitionsRequestTopic) *fault {
 		return faultf(kafka.ErrInvalidReplicaAssignment, "Attempted to add %d additional"+
 			" partition(s), but only %d assignment(s) were specified.", additional,
 			len(request.Assignment))
-	case len(g.records)+additional > partitionsPerRequestMax:
+	case len(c.records)+additional > partitionsPerRequestMax:
 		return faultf(kafka.ErrPolicyViolation,
 			"Excessively large number of partitions per request.")
 	case int(request.Count) > partitionsPerTopicMax: //sim:unreached it takes 90,000 partitions
 		return faultf(kafka.ErrPolicyViolation, "A topic cannot have more than %d partitions.",
 			partitionsPerTopicMax)
 	//sim:unreached it takes 190,000 partitions
-	case g.view.Image.PartitionCount()+len(g.records)+additional > partitionsMax:
+	case c.view.Image.PartitionCount()+len(c.records)+additional > partitionsMax:
 		return faultf(kafka.ErrPolicyViolation, "The cluster has %d partitions; adding %d would exceed"+
-			" the limit of %d.", g.view.Image.PartitionCount()+len(g.records), additional,
+			" the limit of %d.", c.view.Image.PartitionCount()+len(c.records), additional,
 			partitionsMax)
 	}
-	assignments, problem := g.assign(request, count, additional,
+	assignments, problem := c.assign(request, count, additional,
 		len(topic.Partition(0).Replicas))
 	if problem != nil {
 		return problem
 	}
-	if problem := g.view.Mutations.charge(additional); problem != nil {
+	if problem := c.view.Mutations.charge(additional); problem != nil {
 		return problem
 	}
 	for i, replicas := range assignments {
-		g.records = append(g.records, newPartition(g.view, topic.ID,
-			kafka.Partition(count+i), replicas, inSync(g.view.Image, replicas)))
+		c.records = append(c.records, newPartition(c.view, topic.ID,
+			kafka.Partition(count+i), replicas, initialISR(c.view.Image, replicas)))
 	}
 	return nil
 }
 
 // assign returns the replicas of each new partition.
-func (g *growth) assign(request *kmsg.CreatePartitionsRequestTopic,
+func (c *partitionCreation) assign(request *kmsg.CreatePartitionsRequestTopic,
 	first, additional, replicationFactor int) ([][]kafka.BrokerID, *fault) {
 	assignments := make([][]kafka.BrokerID, additional)
 	if request.Assignment == nil {
-		if problem := g.placer.check(replicationFactor); problem != nil {
+		if problem := c.placer.check(replicationFactor); problem != nil {
 			return nil, problem
 		}
 		for i := range assignments {
-			assignments[i] = g.placer.place(replicationFactor)
+			assignments[i] = c.placer.place(replicationFactor)
 		}
 		return assignments, nil
 	}
 	for i := range assignments {
 		assignments[i] = brokerIDs(request.Assignment[i].Replicas)
-		problem := checkAssignment(g.view.Image, assignments[i], replicationFactor)
+		problem := checkAssignment(c.view.Image, assignments[i], replicationFactor)
 		if problem != nil {
 			return nil, problem
 		}
-		if len(inSync(g.view.Image, assignments[i])) == 0 {
+		if len(initialISR(c.view.Image, assignments[i])) == 0 {
 			return nil, faultf(kafka.ErrInvalidReplicaAssignment, "All brokers specified in the manual"+
 				" partition assignment for partition %d are fenced or in controlled shutdown.", first+i)
 		}

@@ -11,24 +11,22 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// CreateTopics decides a CreateTopics request, versions 2 to 7.
+// CreateTopics handles a CreateTopics request, versions 2 to 7.
 //
-// Topics are decided one by one: those that can be made are, the others get an
-// error each, INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_PARTITIONS,
-// INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG,
-// INVALID_REQUEST or POLICY_VIOLATION. With validate_only the answer is the same
-// and there are no records. The answers are in the order of the request, except
-// that topics named twice are answered once, at the end, as Kafka does.
+// Each topic is created or fails with INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS,
+// INVALID_PARTITIONS, INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT, INVALID_CONFIG,
+// INVALID_REQUEST or POLICY_VIOLATION. With validate_only the response is the same, but there are
+// no records. Results are in request order, except that a duplicate topic has one result at the
+// end, as in Kafka.
+//   - v4: -1 partitions or replicas selects the default (KIP-464).
+//   - v5: the response has the topic's size and configuration (KIP-525).
+//   - v6: a topic may fail with THROTTLING_QUOTA_EXCEEDED; see MutationQuota.
+//   - v7: the response has the topic ID (KIP-516).
 //
-//   - v4: -1 partitions or replicas take the defaults (KIP-464).
-//   - v5: the answer has the topic's size and configuration (KIP-525).
-//   - v6: the answer may be THROTTLING_QUOTA_EXCEEDED; see MutationQuota.
-//   - v7: the answer has the topic's id (KIP-516).
+// Names are checked for collisions only against existing topics. As in Kafka, one request can
+// create both a.b and a_b.
 //
-// Names are compared with the topics there are, not with each other: one request
-// can make both a.b and a_b, as it can with Kafka.
-//
-// A topic's records are one TopicRecord, its ConfigRecords, its PartitionRecords.
+// Each topic produces a TopicRecord, then its ConfigRecords, then its PartitionRecords.
 func CreateTopics(v View, _ *kafka.Caller,
 	request *kmsg.CreateTopicsRequest) ([]record.Record, *kmsg.CreateTopicsResponse) {
 	response := request.ResponseKind().(*kmsg.CreateTopicsResponse)
@@ -51,17 +49,17 @@ func CreateTopics(v View, _ *kafka.Caller,
 			problem = c.create(topic, &result)
 			tooMany = size.check(c.records)
 		}
-		response.Topics = append(response.Topics, topicAnswer(result, topic.Topic, problem))
+		response.Topics = append(response.Topics, creationResult(result, topic.Topic, problem))
 	}
 	if problem := size.check(c.records); problem != nil {
-		// What came before the limit was reached is refused, too.
+		// Also reject the topics that were accepted before the limit was reached.
 		for i, topic := range response.Topics {
-			response.Topics[i] = topicAnswer(topic, topic.Topic, problem)
+			response.Topics[i] = creationResult(topic, topic.Topic, problem)
 		}
 		c.records = nil
 	}
 	for _, name := range names.duplicates() {
-		response.Topics = append(response.Topics, topicAnswer(kmsg.NewCreateTopicsResponseTopic(),
+		response.Topics = append(response.Topics, creationResult(kmsg.NewCreateTopicsResponseTopic(),
 			name, faultf(kafka.ErrInvalidRequest, "Duplicate topic name.")))
 	}
 	if request.ValidateOnly {
@@ -70,29 +68,29 @@ func CreateTopics(v View, _ *kafka.Caller,
 	return c.records, response
 }
 
-// topicAnswer is a topic's answer; with a fault it says nothing else.
-func topicAnswer(result kmsg.CreateTopicsResponseTopic, name string,
+// creationResult completes a topic's result. A failed result has only the name and the error.
+func creationResult(result kmsg.CreateTopicsResponseTopic, name string,
 	problem *fault) kmsg.CreateTopicsResponseTopic {
 	if problem != nil {
 		result = kmsg.NewCreateTopicsResponseTopic()
 		result.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // empty, not null
 	}
 	result.Topic = name
-	result.ErrorCode, result.ErrorMessage = problem.answer()
+	result.ErrorCode, result.ErrorMessage = problem.fields()
 	return result
 }
 
-// topicCreation is one request in work.
+// topicCreation is the state of one CreateTopics request.
 type topicCreation struct {
 	view    View
 	version int16
 	placer  *placer
 	records []record.Record
-	// partitions counts those that this request made so far.
+	// partitions counts the partitions that the request has created so far.
 	partitions int
 }
 
-// checkSize refuses a request that is too large as a whole.
+// checkSize rejects a request that creates too many partitions.
 func (c *topicCreation) checkSize(request *kmsg.CreateTopicsRequest) *fault {
 	var partitions int64
 	for i := range request.Topics {
@@ -113,7 +111,7 @@ func (c *topicCreation) checkSize(request *kmsg.CreateTopicsRequest) *fault {
 	return nil
 }
 
-// create decides one topic.
+// create validates one topic and adds its records.
 func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	result *kmsg.CreateTopicsResponseTopic) *fault {
 	if problem := c.checkName(topic.Topic); problem != nil {
@@ -132,7 +130,7 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 		return faultf(kafka.ErrPolicyViolation, "The cluster has %d partitions; adding %d would exceed"+
 			" the limit of %d.", existing, len(assignments), partitionsMax)
 	}
-	if !IsInternal(topic.Topic) { // the first client of a coordinator does not pay for its topic
+	if !IsInternal(topic.Topic) { // internal topics do not count against the client's quota
 		if problem := c.view.Mutations.charge(len(assignments)); problem != nil {
 			return problem
 		}
@@ -146,7 +144,7 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	}
 	for p, replicas := range assignments {
 		c.records = append(c.records, newPartition(c.view, id, kafka.Partition(p), replicas,
-			inSync(c.view.Image, replicas)))
+			initialISR(c.view.Image, replicas)))
 	}
 	result.TopicID = id
 	result.NumPartitions = int32(len(assignments))
@@ -164,7 +162,7 @@ func (c *topicCreation) checkName(name string) *fault {
 	if problem := CheckTopicName(name); problem != "" {
 		return faultf(kafka.ErrInvalidTopicException, "%s", problem)
 	}
-	// A topic collides with itself too, but that it exists says more.
+	// A topic also collides with itself, so check for the more specific error first.
 	if c.view.Image.Topic(name) != nil {
 		return faultf(kafka.ErrTopicAlreadyExists, "Topic '%s' already exists.", name)
 	}
@@ -175,7 +173,7 @@ func (c *topicCreation) checkName(name string) *fault {
 	return nil
 }
 
-// configs checks what the request sets for a topic.
+// configs validates and returns the topic's configuration overrides.
 func (c *topicCreation) configs(topic *kmsg.CreateTopicsRequestTopic) (*image.Config, *fault) {
 	var nulls []string
 	overrides := &image.Config{}
@@ -212,7 +210,7 @@ func (c *topicCreation) assign(topic *kmsg.CreateTopicsRequestTopic) ([][]kafka.
 		partitions = int32(c.view.setting(config.NumPartitions))
 	}
 	if factor == -1 {
-		factor = c.view.replicasOf(config.DefaultReplication, 1)
+		factor = c.view.replicationFactor(config.DefaultReplication, 1)
 	}
 	return c.assignByPlacer(int(partitions), int(factor))
 }
@@ -229,7 +227,7 @@ func (c *topicCreation) assignByPlacer(partitions, factor int) ([][]kafka.Broker
 	return assignments, nil
 }
 
-// assignManually takes the replicas that the request lists.
+// assignManually validates and returns the request's explicit replica assignment.
 func (c *topicCreation) assignManually(
 	topic *kmsg.CreateTopicsRequestTopic) ([][]kafka.BrokerID, *fault) {
 	if topic.ReplicationFactor != -1 {
@@ -240,7 +238,7 @@ func (c *topicCreation) assignManually(
 		return nil, faultf(kafka.ErrInvalidRequest, "A manual partition assignment was specified,"+
 			" but numPartitions was not set to -1.")
 	}
-	// The map is only looked up, by indices from 0 on.
+	// The map is never iterated, only indexed from 0 upwards.
 	given := make(map[int32][]kafka.BrokerID, len(topic.ReplicaAssignment))
 	factor := 0
 	for _, assignment := range topic.ReplicaAssignment {
@@ -252,7 +250,7 @@ func (c *topicCreation) assignManually(
 		if problem := checkAssignment(c.view.Image, replicas, factor); problem != nil {
 			return nil, problem
 		}
-		if len(inSync(c.view.Image, replicas)) == 0 {
+		if len(initialISR(c.view.Image, replicas)) == 0 {
 			return nil, faultf(kafka.ErrInvalidReplicaAssignment, "All brokers specified in the manual"+
 				" partition assignment for partition %d are fenced or in controlled shutdown.",
 				assignment.Partition)
@@ -280,7 +278,7 @@ func brokerIDs(raw []int32) []kafka.BrokerID {
 	return ids
 }
 
-// describe is the new topic's whole configuration, as v5 answers it.
+// describe returns the new topic's full configuration for a v5 response.
 func (c *topicCreation) describe(overrides *image.Config) []kmsg.CreateTopicsResponseTopicConfig {
 	var configs []kmsg.CreateTopicsResponseTopicConfig
 	layers := c.view.Layers()

@@ -12,7 +12,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// counter is a Random whose numbers can be told apart.
+// counter is a Random that returns distinct numbers.
 type counter uint64
 
 func (c *counter) Uint64() uint64 {
@@ -20,7 +20,7 @@ func (c *counter) Uint64() uint64 {
 	return uint64(*c) * 0x9e3779b97f4a7c15
 }
 
-// node is one node that decides and applies at once.
+// node is a standalone node that applies its records immediately.
 type node struct {
 	view   controller.View
 	random counter
@@ -47,7 +47,7 @@ func newNode(t testing.TB, settings ...config.Entry) *node {
 	return n
 }
 
-// client is who sends the requests of these tests.
+// client returns the caller of the test requests.
 func client() *kafka.Caller {
 	return &kafka.Caller{Principal: kafka.Anonymous(), Host: "127.0.0.1", Listener: "PLAINTEXT"}
 }
@@ -56,7 +56,7 @@ func plaintext() []config.Listener {
 	return []config.Listener{{Name: "PLAINTEXT", AdvertisedHost: "localhost", AdvertisedPort: 9092}}
 }
 
-// apply takes records in as the log would: through their bytes.
+// apply encodes, parses and applies records, as if they had passed through the log.
 func (n *node) apply(t testing.TB, records []record.Record) {
 	t.Helper()
 	delta := n.view.Image.Begin()
@@ -89,18 +89,18 @@ func TestCreateAndDelete(t *testing.T) {
 		t.Fatalf("%d records, %+v", len(records), response)
 	}
 	n.apply(t, records)
-	if made := n.view.Image.Topic("orders"); made == nil || made.PartitionCount() != 3 ||
-		made.Partition(2).Leader != 1 || made.ID != response.Topics[0].TopicID {
-		t.Fatalf("%+v", made)
+	if created := n.view.Image.Topic("orders"); created == nil || created.PartitionCount() != 3 ||
+		created.Partition(2).Leader != 1 || created.ID != response.Topics[0].TopicID {
+		t.Fatalf("%+v", created)
 	}
 	deletion := kmsg.NewPtrDeleteTopicsRequest()
 	deletion.Version = 6
 	gone := kmsg.NewDeleteTopicsRequestTopic()
 	gone.TopicID = response.Topics[0].TopicID
 	deletion.Topics = append(deletion.Topics, gone)
-	records, answer := controller.DeleteTopics(n.view, client(), deletion)
-	if answer.Topics[0].ErrorCode != 0 || *answer.Topics[0].Topic != "orders" {
-		t.Fatalf("%+v", answer)
+	records, deleted := controller.DeleteTopics(n.view, client(), deletion)
+	if deleted.Topics[0].ErrorCode != 0 || *deleted.Topics[0].Topic != "orders" {
+		t.Fatalf("%+v", deleted)
 	}
 	n.apply(t, records)
 	if n.view.Image.TopicCount() != 0 {

@@ -7,71 +7,69 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Decision is how requests of one API are decided. A request and its caller are all
-// that there is to know of it, so that any node can forward them to the one that
-// decides (Kafka's Envelope).
+// Decision is the controller's handler for one API. It needs only the request and its caller, so
+// any node can forward them to the active controller in an Envelope.
 type Decision struct {
-	// Key is the API's.
+	// Key is the API key.
 	Key int16
-	// Decide returns the records to be written and the answer to be given once they
-	// are committed.
+	// Decide returns the records to append and the response to send once they are committed.
 	Decide func(v View, caller *kafka.Caller, request kmsg.Request) ([]record.Record, kmsg.Response)
-	// Fail puts an error where an answer speaks of success: the records could not be
-	// written. What was refused before keeps its own error.
+	// Fail replaces every success in a response with code, because the records could not be written.
+	// Existing errors are kept.
 	Fail func(response kmsg.Response, code kafka.ErrorCode)
 }
 
-// Decisions lists the APIs whose requests the controller decides. AllocateProducerIds and
+// Decisions lists the APIs that the controller handles. AllocateProducerIds and
 // AssignReplicasToDirs come from brokers, the others from clients.
 func Decisions() []Decision {
 	createACLs, deleteACLs := aclDecisions()
 	return append(credentialDecisions(), []Decision{createACLs, deleteACLs,
-		decides(CreateTopics, func(r *kmsg.CreateTopicsResponse, each func(*int16)) {
+		newDecision(CreateTopics, func(r *kmsg.CreateTopicsResponse, each func(*int16)) {
 			for i := range r.Topics {
 				each(&r.Topics[i].ErrorCode)
 			}
 		}),
-		decides(DeleteTopics, func(r *kmsg.DeleteTopicsResponse, each func(*int16)) {
+		newDecision(DeleteTopics, func(r *kmsg.DeleteTopicsResponse, each func(*int16)) {
 			for i := range r.Topics {
 				each(&r.Topics[i].ErrorCode)
 			}
 		}),
-		decides(CreatePartitions, func(r *kmsg.CreatePartitionsResponse, each func(*int16)) {
+		newDecision(CreatePartitions, func(r *kmsg.CreatePartitionsResponse, each func(*int16)) {
 			for i := range r.Topics {
 				each(&r.Topics[i].ErrorCode)
 			}
 		}),
-		decides(AlterConfigs, func(r *kmsg.AlterConfigsResponse, each func(*int16)) {
+		newDecision(AlterConfigs, func(r *kmsg.AlterConfigsResponse, each func(*int16)) {
 			for i := range r.Resources {
 				each(&r.Resources[i].ErrorCode)
 			}
 		}),
-		decides(IncrementalAlterConfigs,
+		newDecision(IncrementalAlterConfigs,
 			func(r *kmsg.IncrementalAlterConfigsResponse, each func(*int16)) {
 				for i := range r.Resources {
 					each(&r.Resources[i].ErrorCode)
 				}
 			}),
-		decides(ElectLeaders, electionCodes),
-		decides(AlterPartitionReassignments, reassignmentCodes),
-		decides(AlterClientQuotas, func(r *kmsg.AlterClientQuotasResponse, each func(*int16)) {
+		newDecision(ElectLeaders, electionCodes),
+		newDecision(AlterPartitionReassignments, reassignmentCodes),
+		newDecision(AlterClientQuotas, func(r *kmsg.AlterClientQuotasResponse, each func(*int16)) {
 			for i := range r.Entries {
 				each(&r.Entries[i].ErrorCode)
 			}
 		}),
-		decides(UpdateFeatures, func(r *kmsg.UpdateFeaturesResponse, each func(*int16)) {
+		newDecision(UpdateFeatures, func(r *kmsg.UpdateFeaturesResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 			for i := range r.Results {
 				each(&r.Results[i].ErrorCode)
 			}
 		}),
-		decides(UnregisterBroker, func(r *kmsg.UnregisterBrokerResponse, each func(*int16)) {
+		newDecision(UnregisterBroker, func(r *kmsg.UnregisterBrokerResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
-		decides(AllocateProducerIDs, func(r *kmsg.AllocateProducerIDsResponse, each func(*int16)) {
+		newDecision(AllocateProducerIDs, func(r *kmsg.AllocateProducerIDsResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
-		decides(assignReplicasToDirs, assignmentCodes),
+		newDecision(assignReplicasToDirs, assignmentCodes),
 	}...)
 }
 
@@ -106,29 +104,29 @@ func assignmentCodes(r *kmsg.AssignReplicasToDirsResponse, each func(*int16)) {
 
 func credentialDecisions() []Decision {
 	return []Decision{
-		decides(AlterCredentials, func(r *kmsg.AlterUserSCRAMCredentialsResponse, each func(*int16)) {
+		newDecision(AlterCredentials, func(r *kmsg.AlterUserSCRAMCredentialsResponse, each func(*int16)) {
 			for i := range r.Results {
 				each(&r.Results[i].ErrorCode)
 			}
 		}),
-		decides(CreateToken, func(r *kmsg.CreateDelegationTokenResponse, each func(*int16)) {
+		newDecision(CreateToken, func(r *kmsg.CreateDelegationTokenResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
-		decides(RenewToken, func(r *kmsg.RenewDelegationTokenResponse, each func(*int16)) {
+		newDecision(RenewToken, func(r *kmsg.RenewDelegationTokenResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
-		decides(ExpireToken, func(r *kmsg.ExpireDelegationTokenResponse, each func(*int16)) {
+		newDecision(ExpireToken, func(r *kmsg.ExpireDelegationTokenResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
 	}
 }
 
-// decides makes the row of a function that decides requests of type Q. codes calls each
-// with every error code of an answer.
-func decides[Q kmsg.Request, R kmsg.Response](
+// newDecision wraps a handler for requests of type Q. codes must call each with every error code in
+// a response.
+func newDecision[Q kmsg.Request, R kmsg.Response](
 	decide func(View, *kafka.Caller, Q) ([]record.Record, R),
 	codes func(response R, each func(code *int16))) Decision {
-	var request Q // its Key needs no value
+	var request Q // Key works on a nil request
 	return Decision{
 		Key: request.Key(),
 		Decide: func(v View, caller *kafka.Caller, q kmsg.Request) ([]record.Record, kmsg.Response) {

@@ -10,9 +10,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// When the records of an answer can't be written, none of its parts speaks of success, and
-// what was refused before says why as it did.
-func TestWhatIsNotWrittenIsNoSuccess(t *testing.T) {
+// If the records cannot be written, no part of the response reports success. Earlier errors remain.
+func TestFailedWriteReportsNoSuccess(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "there", 1)
 	creation := kmsg.NewPtrCreateTopicsRequest()
@@ -51,12 +50,12 @@ func TestWhatIsNotWrittenIsNoSuccess(t *testing.T) {
 		}
 	}
 	if len(requests) > 0 {
-		t.Errorf("nobody decides %v", requests)
+		t.Errorf("no decision for %v", requests)
 	}
 }
 
-// Clients look at different error codes of an answer, and ElectLeaders 0 has none for the whole.
-func TestAFailureIsInEveryPartOfAnAnswer(t *testing.T) {
+// Clients check different error codes of a response, and ElectLeaders v0 has no top-level code.
+func TestFailSetsEveryErrorCode(t *testing.T) {
 	for _, decision := range controller.Decisions() {
 		response := kmsg.ResponseForKey(decision.Key)
 		whole := reflect.ValueOf(response).Elem()
@@ -70,13 +69,13 @@ func TestAFailureIsInEveryPartOfAnAnswer(t *testing.T) {
 		decision.Fail(response, kafka.ErrKafkaStorageError)
 		eachPart(whole, func(part reflect.Value) {
 			if code := part.FieldByName("ErrorCode"); code.IsValid() && code.IsZero() {
-				t.Errorf("%s speaks of success", part.Type().Name())
+				t.Errorf("%s reports success", part.Type().Name())
 			}
 		})
 	}
 }
 
-// eachPart visits a structure, and then those in its lists.
+// eachPart visits a struct and, recursively, the structs in its slices.
 func eachPart(part reflect.Value, visit func(reflect.Value)) {
 	visit(part)
 	for _, field := range part.Fields() {

@@ -9,15 +9,15 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// aclsExaminedMax bounds the entries that the filters of one request are compared with, all
-// together: that is done in one step of the loop.
+// aclsExaminedMax limits the total number of entries that one request's filters scan, because the
+// scan runs in a single step of the event loop.
 const aclsExaminedMax = 4 * aclsMax
 
-// DeleteACLs decides a DeleteAcls request, versions 1 to 3.
+// DeleteACLs handles a DeleteAcls request, versions 1 to 3.
 //
-// Each filter is answered with the entries that it deletes. It deletes none, and is
-// INVALID_REQUEST, if it has an unknown value or takes the request over a limit: 10,000 matches, or
-// aclsExaminedMax. Without an authorizer all is SECURITY_DISABLED.
+// Each filter's result lists the entries that it deletes. A filter fails with INVALID_REQUEST and
+// deletes nothing if it has an unknown value, or takes the request beyond 10,000 matches or
+// aclsExaminedMax. Without an authorizer every filter gets SECURITY_DISABLED.
 func DeleteACLs(v View, _ *kafka.Caller,
 	request *kmsg.DeleteACLsRequest) (records []record.Record, response *kmsg.DeleteACLsResponse) {
 	response = request.ResponseKind().(*kmsg.DeleteACLsResponse)
@@ -29,7 +29,7 @@ func DeleteACLs(v View, _ *kafka.Caller,
 			Host: f.Host, Operation: acl.Operation(f.Operation),
 			Permission: acl.Permission(f.PermissionType)})
 		result := kmsg.NewDeleteACLsResponseResult()
-		result.ErrorCode, result.ErrorMessage = problem.answer()
+		result.ErrorCode, result.ErrorMessage = problem.fields()
 		for _, one := range found {
 			result.MatchingACLs = append(result.MatchingACLs, kmsg.DeleteACLsResponseResultMatchingACL{
 				ResourceType: kmsg.ACLResourceType(one.Resource), ResourceName: one.Name,
@@ -46,7 +46,7 @@ func DeleteACLs(v View, _ *kafka.Caller,
 	return records, response
 }
 
-// aclDeletion is one request in work.
+// aclDeletion is the state of one DeleteAcls request.
 type aclDeletion struct {
 	view     View
 	disabled *fault
@@ -82,14 +82,14 @@ func (d *aclDeletion) find(f *acl.Filter) (found []*image.ACL, problem *fault) {
 	return found, nil
 }
 
-// aclDecisions are the rows of Decisions for CreateAcls and DeleteAcls.
+// aclDecisions returns the Decisions for CreateAcls and DeleteAcls.
 func aclDecisions() (create, remove Decision) {
-	create = decides(CreateACLs, func(r *kmsg.CreateACLsResponse, each func(*int16)) {
+	create = newDecision(CreateACLs, func(r *kmsg.CreateACLsResponse, each func(*int16)) {
 		for i := range r.Results {
 			each(&r.Results[i].ErrorCode)
 		}
 	})
-	return create, decides(DeleteACLs, func(r *kmsg.DeleteACLsResponse, each func(*int16)) {
+	return create, newDecision(DeleteACLs, func(r *kmsg.DeleteACLsResponse, each func(*int16)) {
 		for i := range r.Results {
 			each(&r.Results[i].ErrorCode)
 			r.Results[i].MatchingACLs = nil

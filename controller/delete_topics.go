@@ -8,20 +8,18 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// DeleteTopics decides a DeleteTopics request, versions 1 to 6.
+// DeleteTopics handles a DeleteTopics request, versions 1 to 6.
 //
-// Each topic is deleted or gets an error of its own: UNKNOWN_TOPIC_OR_PARTITION,
-// UNKNOWN_TOPIC_ID or INVALID_REQUEST. When delete.topic.enable is off, all of
-// them get TOPIC_DELETION_DISABLED (INVALID_REQUEST before v3).
+// Each topic is deleted or fails with UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID or
+// INVALID_REQUEST. If delete.topic.enable is off, all topics get TOPIC_DELETION_DISABLED
+// (INVALID_REQUEST before v3).
+//   - v5: the response has error messages.
+//   - v6: a topic is identified by either name or ID (KIP-516).
 //
-//   - v5: the answer has messages.
-//   - v6: topics may be named by id (KIP-516), but not by both.
+// Kafka shuffles the results so that their order does not reveal unauthorized topics. Here they are
+// in request order, with duplicates last.
 //
-// Kafka shuffles the answers, so that nobody learns from their order what they
-// may not see. Here they are in the order of the request, with those that were
-// named twice at the end.
-//
-// One topic's record is a RemoveTopicRecord: its configuration goes with it.
+// Each topic produces one RemoveTopicRecord, which also removes its configuration.
 func DeleteTopics(v View, _ *kafka.Caller,
 	request *kmsg.DeleteTopicsRequest) ([]record.Record, *kmsg.DeleteTopicsResponse) {
 	response := request.ResponseKind().(*kmsg.DeleteTopicsResponse)
@@ -29,7 +27,7 @@ func DeleteTopics(v View, _ *kafka.Caller,
 	d := topicDeletion{view: v, names: newNames(len(wanted)), ids: newNames(len(wanted))}
 	if !v.enabled(config.DeleteTopicEnable) {
 		for _, topic := range wanted {
-			response.Topics = append(response.Topics, deletionAnswer(topic.Topic, topic.TopicID,
+			response.Topics = append(response.Topics, deletionResult(topic.Topic, topic.TopicID,
 				deletionDisabled(request.Version)))
 		}
 		return nil, response
@@ -43,21 +41,21 @@ func DeleteTopics(v View, _ *kafka.Caller,
 		}
 	}
 	for _, topic := range wanted {
-		if answer, ok := d.delete(topic); ok {
-			response.Topics = append(response.Topics, answer)
+		if result, ok := d.delete(topic); ok {
+			response.Topics = append(response.Topics, result)
 		}
 	}
-	response.Topics = append(response.Topics, d.answerDuplicates()...)
+	response.Topics = append(response.Topics, d.duplicateResults()...)
 	if problem := checkRecords(d.records); problem != nil { //sim:unreached it takes 10,000 topics
 		for i, topic := range response.Topics {
-			response.Topics[i] = deletionAnswer(topic.Topic, topic.TopicID, problem)
+			response.Topics[i] = deletionResult(topic.Topic, topic.TopicID, problem)
 		}
 		return nil, response
 	}
 	return d.records, response
 }
 
-// deletionDisabled: before v3 there was no code of its own.
+// deletionDisabled returns the error for delete.topic.enable=false, which has its own code from v3.
 func deletionDisabled(version int16) *fault {
 	if version < 3 {
 		return faultf(kafka.ErrInvalidRequest, "Topic deletion is disabled.")
@@ -65,7 +63,7 @@ func deletionDisabled(version int16) *fault {
 	return &fault{code: kafka.ErrTopicDeletionDisabled}
 }
 
-// topicsToDelete is the request's list, in the form of v6.
+// topicsToDelete returns the request's topics in the v6 format.
 func topicsToDelete(request *kmsg.DeleteTopicsRequest) []kmsg.DeleteTopicsRequestTopic {
 	topics := request.Topics
 	for i := range request.TopicNames {
@@ -76,7 +74,7 @@ func topicsToDelete(request *kmsg.DeleteTopicsRequest) []kmsg.DeleteTopicsReques
 	return topics
 }
 
-// topicDeletion is one request in work.
+// topicDeletion is the state of one DeleteTopics request.
 type topicDeletion struct {
 	view    View
 	names   *names
@@ -84,16 +82,16 @@ type topicDeletion struct {
 	records []record.Record
 }
 
-// delete decides one topic. There is no answer for one that was named twice.
+// delete handles one topic. It reports false for a duplicate, whose result is added elsewhere.
 func (d *topicDeletion) delete(
 	topic kmsg.DeleteTopicsRequestTopic) (kmsg.DeleteTopicsResponseTopic, bool) {
 	img := d.view.Image
 	switch {
 	case topic.Topic == nil && isZero(topic.TopicID):
-		return deletionAnswer(nil, topic.TopicID, faultf(kafka.ErrInvalidRequest,
+		return deletionResult(nil, topic.TopicID, faultf(kafka.ErrInvalidRequest,
 			"Neither topic name nor id were specified.")), true
 	case topic.Topic != nil && !isZero(topic.TopicID):
-		return deletionAnswer(topic.Topic, topic.TopicID, faultf(kafka.ErrInvalidRequest,
+		return deletionResult(topic.Topic, topic.TopicID, faultf(kafka.ErrInvalidRequest,
 			"You may not specify both topic name and topic id.")), true
 	case topic.Topic == nil:
 		if d.ids.isDuplicate(string(topic.TopicID[:])) {
@@ -101,10 +99,10 @@ func (d *topicDeletion) delete(
 		}
 		found := img.TopicByID(topic.TopicID)
 		if found == nil {
-			return deletionAnswer(nil, topic.TopicID, plainFault(kafka.ErrUnknownTopicID)), true
+			return deletionResult(nil, topic.TopicID, plainFault(kafka.ErrUnknownTopicID)), true
 		}
 		if d.names.count[found.Name] == 1 {
-			return kmsg.DeleteTopicsResponseTopic{}, false // the name is answered for both
+			return kmsg.DeleteTopicsResponseTopic{}, false // the entry with the name reports the error
 		}
 		return d.remove(found.Name, found.ID), true
 	}
@@ -113,11 +111,11 @@ func (d *topicDeletion) delete(
 	}
 	found := img.Topic(*topic.Topic)
 	if found == nil {
-		return deletionAnswer(topic.Topic, kafka.TopicID{},
+		return deletionResult(topic.Topic, kafka.TopicID{},
 			plainFault(kafka.ErrUnknownTopicOrPartition)), true
 	}
 	if d.ids.count[string(found.ID[:])] > 0 {
-		return deletionAnswer(topic.Topic, found.ID, faultf(kafka.ErrInvalidRequest,
+		return deletionResult(topic.Topic, found.ID, faultf(kafka.ErrInvalidRequest,
 			"The provided topic name maps to an ID that was already supplied.")), true
 	}
 	return d.remove(found.Name, found.ID), true
@@ -126,31 +124,31 @@ func (d *topicDeletion) delete(
 func (d *topicDeletion) remove(name string, id kafka.TopicID) kmsg.DeleteTopicsResponseTopic {
 	partitions := d.view.Image.TopicByID(id).PartitionCount()
 	if problem := d.view.Mutations.charge(partitions); problem != nil {
-		return deletionAnswer(&name, id, problem)
+		return deletionResult(&name, id, problem)
 	}
 	d.records = append(d.records, &record.RemoveTopicRecord{TopicID: id})
-	return deletionAnswer(&name, id, nil)
+	return deletionResult(&name, id, nil)
 }
 
-func (d *topicDeletion) answerDuplicates() []kmsg.DeleteTopicsResponseTopic {
-	var answers []kmsg.DeleteTopicsResponseTopic
+func (d *topicDeletion) duplicateResults() []kmsg.DeleteTopicsResponseTopic {
+	var results []kmsg.DeleteTopicsResponseTopic
 	for _, name := range d.names.duplicates() {
-		answers = append(answers, deletionAnswer(&name, kafka.TopicID{},
+		results = append(results, deletionResult(&name, kafka.TopicID{},
 			faultf(kafka.ErrInvalidRequest, "Duplicate topic name.")))
 	}
 	for _, id := range d.ids.duplicates() {
-		answers = append(answers, deletionAnswer(nil, kafka.TopicID([]byte(id)),
+		results = append(results, deletionResult(nil, kafka.TopicID([]byte(id)),
 			faultf(kafka.ErrInvalidRequest, "Duplicate topic id.")))
 	}
-	return answers
+	return results
 }
 
-func deletionAnswer(name *string, id kafka.TopicID,
+func deletionResult(name *string, id kafka.TopicID,
 	problem *fault) kmsg.DeleteTopicsResponseTopic {
-	answer := kmsg.NewDeleteTopicsResponseTopic()
-	answer.Topic, answer.TopicID = name, id
-	answer.ErrorCode, answer.ErrorMessage = problem.answer()
-	return answer
+	result := kmsg.NewDeleteTopicsResponseTopic()
+	result.Topic, result.TopicID = name, id
+	result.ErrorCode, result.ErrorMessage = problem.fields()
+	return result
 }
 
 func isZero(id [16]byte) bool { return id == [16]byte{} }

@@ -10,17 +10,17 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// DescribeACLs answers a DescribeAcls request, versions 1 to 3: the entries that a filter selects,
-// grouped by pattern. Without an authorizer it is SECURITY_DISABLED.
+// DescribeACLs handles a DescribeAcls request, versions 1 to 3. It returns the entries that match
+// the filter, grouped by pattern, or SECURITY_DISABLED if there is no authorizer.
 func DescribeACLs(v View, _ *kafka.Caller,
 	request *kmsg.DescribeACLsRequest) *kmsg.DescribeACLsResponse {
 	response := request.ResponseKind().(*kmsg.DescribeACLsResponse)
 	if v.Authorizer() == nil {
 		response.ErrorCode, response.ErrorMessage = faultf(kafka.ErrSecurityDisabled,
-			"No Authorizer is configured on the broker").answer()
+			"No Authorizer is configured on the broker").fields()
 		return response
 	}
-	response.ErrorMessage = new(string) // empty, not null, as Kafka's is
+	response.ErrorMessage = new(string) // empty rather than null, as in Kafka
 	filter := acl.Filter{Resource: acl.ResourceType(request.ResourceType),
 		Type: acl.PatternType(request.ResourcePatternType), Name: request.ResourceName,
 		Principal: request.Principal, Host: request.Host, Operation: acl.Operation(request.Operation),
@@ -44,8 +44,7 @@ func DescribeACLs(v View, _ *kafka.Caller,
 	return response
 }
 
-// candidateACLs yields the entries that a filter may select: those of one pattern if it names one,
-// else all.
+// candidateACLs yields the entries of the filter's pattern if it is exact, and otherwise all.
 func (v View) candidateACLs(f *acl.Filter) iter.Seq[*image.ACL] {
 	if f.Resource == acl.AnyResource || f.Type < acl.Literal || f.Name == nil {
 		return v.Image.ACLs().From(acl.Entry{})

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Authorized operations, as bits, of one who may do everything; broker/authorize reduces
-// them. Source: KIP-430, Kafka's AclEntry.supportedOperations.
+// Bit sets of all supported operations. broker/authorize reduces them to the caller's authorized
+// operations. Source: KIP-430, Kafka's AclEntry.supportedOperations.
 const (
 	// ClusterOperations: create, alter, describe, cluster action, describe and
 	// alter configs, idempotent write.
@@ -17,24 +17,22 @@ const (
 	TopicOperations = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11
 )
 
-// Kinds of endpoints that DescribeCluster may ask for (KIP-919).
+// The endpoint types of DescribeCluster (KIP-919).
 const (
 	brokerEndpoints     = 1
 	controllerEndpoints = 2
 )
 
-// DescribeCluster answers a DescribeCluster request, versions 0 to 2, with the
-// addresses that belong to the listener by which it came. A broker that has no
-// such listener is left out.
-//
-//   - v1: the kind of endpoints that is wanted. Controllers are told at their own listeners:
-//     MISMATCHED_ENDPOINT_TYPE or UNSUPPORTED_ENDPOINT_TYPE here.
-//   - v2: fenced brokers are among them on request (KIP-1073).
+// DescribeCluster handles a DescribeCluster request, versions 0 to 2. It returns each broker's
+// address for the listener that received the request, and omits brokers without that listener.
+//   - v1: the request has an endpoint type. Controllers are described only at controller listeners,
+//     so other types get MISMATCHED_ENDPOINT_TYPE or UNSUPPORTED_ENDPOINT_TYPE.
+//   - v2: fenced brokers are included on request (KIP-1073).
 func DescribeCluster(v View, caller *kafka.Caller,
 	request *kmsg.DescribeClusterRequest) *kmsg.DescribeClusterResponse {
 	response := request.ResponseKind().(*kmsg.DescribeClusterResponse)
 	if problem := checkEndpointType(request, brokerEndpoints); problem != nil {
-		response.ErrorCode, response.ErrorMessage = problem.answer()
+		response.ErrorCode, response.ErrorMessage = problem.fields()
 		return response
 	}
 	response.EndpointType = brokerEndpoints
@@ -58,14 +56,14 @@ func DescribeCluster(v View, caller *kafka.Caller,
 	return response
 }
 
-// DescribeControllers is DescribeCluster at a listener for controllers: it tells who votes in the
-// quorum, so that tools can begin there (KIP-919).
+// DescribeControllers handles DescribeCluster at a controller listener. It returns the voters, so
+// that admin tools can bootstrap from the controllers (KIP-919).
 func DescribeControllers(clusterID string, leader kafka.BrokerID,
 	voters []kmsg.DescribeQuorumResponseNode,
 	request *kmsg.DescribeClusterRequest) *kmsg.DescribeClusterResponse {
 	response := request.ResponseKind().(*kmsg.DescribeClusterResponse)
 	if problem := checkEndpointType(request, controllerEndpoints); problem != nil {
-		response.ErrorCode, response.ErrorMessage = problem.answer()
+		response.ErrorCode, response.ErrorMessage = problem.fields()
 		return response
 	}
 	response.EndpointType, response.ClusterID = controllerEndpoints, clusterID
@@ -78,18 +76,18 @@ func DescribeControllers(clusterID string, leader kafka.BrokerID,
 			entry := kmsg.NewDescribeClusterResponseBroker()
 			entry.NodeID, entry.Host, entry.Port = voter.NodeID, at.Host, int32(at.Port)
 			response.Brokers = append(response.Brokers, entry)
-			break // the first is the one for tools
+			break // tools use the first listener
 		}
 	}
 	return response
 }
 
-// checkEndpointType refuses to tell of other endpoints than those of a kind.
+// checkEndpointType rejects a request for an endpoint type other than have.
 func checkEndpointType(request *kmsg.DescribeClusterRequest, have int8) *fault {
 	wanted := request.EndpointType
 	mismatch := kafka.ErrMismatchedEndpointType
 	if request.Version == 0 {
-		mismatch = kafka.ErrInvalidRequest // the other error came with the field
+		mismatch = kafka.ErrInvalidRequest // v0 predates MISMATCHED_ENDPOINT_TYPE
 	}
 	names := map[int8]string{brokerEndpoints: "BROKER", controllerEndpoints: "CONTROLLER"}
 	switch {

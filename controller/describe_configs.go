@@ -14,23 +14,21 @@ import (
 	"odradek/core/order"
 )
 
-// repeatedConfigBytesMax bounds what an answer says of resources that the request has named
-// before, in bytes: a request of some kilobytes may name the broker 200,000 times, and each
-// time takes 16 KB.
+// repeatedConfigBytesMax limits the response bytes for repeated resources. A small request can name
+// the broker 200,000 times, and each description takes 16 KB.
 const repeatedConfigBytesMax = 16 << 20
 
-// DescribeConfigs answers a DescribeConfigs request, versions 0 to 4.
+// DescribeConfigs handles a DescribeConfigs request, versions 0 to 4.
 //
-// Topics, groups and this broker show every setting there is, a group even if it does not
-// exist; the resource "" of type broker shows what was set for all brokers. Settings come in
-// the order of their names. The broker adds its log level. Client metrics have settings only with
-// telemetry.enable. Errors are per
-// resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST for
-// another broker. A resource of a type that does not exist makes the whole request
-// INVALID_REQUEST. A resource that is named again is described again, as by Kafka, until that
-// is too much: then it is INVALID_REQUEST.
+// For a topic, a group (even a missing one) or this broker it lists all settings, sorted by name.
+// For the broker resource "" it lists the cluster-wide overrides. The broker adds its log level.
+// Client metrics have settings only with telemetry.enable.
 //
-//   - v1: where a value comes from, and synonyms on request (KIP-226).
+// Errors are per resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST
+// for another broker. An unknown resource type fails the whole request with INVALID_REQUEST. As in
+// Kafka, a repeated resource is described again, but beyond repeatedConfigBytesMax it gets
+// INVALID_REQUEST.
+//   - v1: each value's source, and synonyms on request (KIP-226).
 //   - v3: the type, and documentation on request (KIP-569).
 func DescribeConfigs(v View, _ *kafka.Caller,
 	request *kmsg.DescribeConfigsRequest) *kmsg.DescribeConfigsResponse {
@@ -59,9 +57,9 @@ func DescribeConfigs(v View, _ *kafka.Caller,
 			repeatedBytes += d.bytes
 		}
 		seen[key] = true
-		result.ErrorCode, result.ErrorMessage = problem.answer()
+		result.ErrorCode, result.ErrorMessage = problem.fields()
 		if result.ErrorMessage == nil {
-			result.ErrorMessage = new(string) // empty, not null, as Kafka's is
+			result.ErrorMessage = new(string) // empty rather than null, as in Kafka
 		}
 		if problem == nil {
 			result.Configs = d.configs
@@ -71,8 +69,7 @@ func DescribeConfigs(v View, _ *kafka.Caller,
 	return response
 }
 
-// hasUnknownType reports whether a request names a type of resource that no
-// broker has.
+// hasUnknownType reports whether a request has an unknown resource type.
 func hasUnknownType(request *kmsg.DescribeConfigsRequest) bool {
 	return slices.ContainsFunc(request.Resources,
 		func(r kmsg.DescribeConfigsRequestResource) bool {
@@ -80,7 +77,7 @@ func hasUnknownType(request *kmsg.DescribeConfigsRequest) bool {
 		})
 }
 
-// isResourceType reports whether there is such a type of resource in Kafka.
+// isResourceType reports whether Kafka defines the resource type.
 func isResourceType(kind record.ResourceType) bool {
 	switch kind {
 	case record.TopicResource, record.BrokerResource, record.BrokerLoggerResource,
@@ -90,14 +87,14 @@ func isResourceType(kind record.ResourceType) bool {
 	return false
 }
 
-// description is one resource in work.
+// description builds the result for one resource.
 type description struct {
 	view     View
 	layers   config.Layers
 	request  *kmsg.DescribeConfigsRequest
 	resource *kmsg.DescribeConfigsRequestResource
 	configs  []kmsg.DescribeConfigsResponseResourceConfig
-	// bytes is about how long the strings in configs are.
+	// bytes is the approximate size of the strings in configs.
 	bytes int
 }
 
@@ -145,14 +142,13 @@ func (d *description) describe() *fault {
 	return nil
 }
 
-// wanted reports whether the request asks for a setting: for all when it lists
-// none.
+// wanted reports whether the request selects a setting. An empty list selects all.
 func (d *description) wanted(name string) bool {
 	return len(d.resource.ConfigNames) == 0 || slices.Contains(d.resource.ConfigNames, name)
 }
 
-// describeOwn shows the settings of a topic or group, own being the source of
-// what was set for itself.
+// describeOwn adds the settings of a topic, group or subscription. own is the source to report for
+// its overrides.
 func (d *description) describeOwn(definitions []config.Definition, overrides *image.Config,
 	own config.Source) {
 	for i := range definitions {
@@ -171,7 +167,7 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 			for i, synonym := range definition.Synonyms {
 				names[i] = synonym.Name
 			}
-			sets = append(sets, d.standIns(names[0], names)...)
+			sets = append(sets, d.synonyms(names[0], names)...)
 		} else if own == config.FromGroup {
 			// Unlike a topic setting, a group setting without a synonym lists its own default.
 			sets = append(sets, config.Set{Name: definition.Name, Value: definition.Default,
@@ -181,7 +177,7 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 	}
 }
 
-// describeBroker shows this broker's settings, or those that were set for all.
+// describeBroker adds this broker's settings, or the cluster-wide overrides.
 func (d *description) describeBroker(allBrokers bool) {
 	definitions := slices.Concat(config.Brokers(), d.listenerSettings())
 	for i := range definitions {
@@ -189,7 +185,7 @@ func (d *description) describeBroker(allBrokers bool) {
 		if !d.wanted(definition.Name) {
 			continue
 		}
-		sets := d.standIns(definition.Name, familyOf(definition.Name))
+		sets := d.synonyms(definition.Name, familyOf(definition.Name))
 		if allBrokers {
 			sets = slices.DeleteFunc(sets, func(s config.Set) bool {
 				return s.Source != config.FromAllBrokers
@@ -207,13 +203,13 @@ func (d *description) describeBroker(allBrokers bool) {
 		}
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)
 		if d.view.Static.Sensitive(definition) {
-			d.hideLast()
+			d.redactLast()
 		}
 	}
-	d.describeKept(allBrokers)
+	d.describeExtra(allBrokers)
 }
 
-// listenerSettings are the definitions of what was set with a listener's prefix.
+// listenerSettings returns the definitions of the configured settings that have a listener prefix.
 func (d *description) listenerSettings() (definitions []config.Definition) {
 	var names []string
 	for _, entry := range d.view.Static.Entries() {
@@ -233,8 +229,8 @@ func (d *description) listenerSettings() (definitions []config.Definition) {
 	return definitions
 }
 
-// hideLast takes the values out of the setting that was added last.
-func (d *description) hideLast() {
+// redactLast marks the last added setting as sensitive and removes its values.
+func (d *description) redactLast() {
 	entry := &d.configs[len(d.configs)-1]
 	entry.IsSensitive, entry.Value = true, nil
 	for i := range entry.ConfigSynonyms {
@@ -242,9 +238,9 @@ func (d *description) hideLast() {
 	}
 }
 
-// describeKept shows what was set for this broker, or for all, and is none of config.Brokers.
-// Of settings that nobody knows only the name is told, since the value may be a secret.
-func (d *description) describeKept(allBrokers bool) {
+// describeExtra adds the per-broker and cluster-wide overrides that are not in config.Brokers. The
+// values of unknown settings are redacted, because they may be secrets.
+func (d *description) describeExtra(allBrokers bool) {
 	own := d.view.Image.Config(image.BrokerResource(d.view.NodeID))
 	all := d.view.Image.Config(image.ClusterResource())
 	if allBrokers {
@@ -272,7 +268,7 @@ func (d *description) describeKept(allBrokers bool) {
 		d.add(definition, &sets[0].Value, sets, !known)
 		d.configs[len(d.configs)-1].Documentation = nil
 		if !known {
-			d.hideLast()
+			d.redactLast()
 		}
 	}
 	order.Sort(d.configs, func(a, b kmsg.DescribeConfigsResponseResourceConfig) int {
@@ -280,9 +276,9 @@ func (d *description) describeKept(allBrokers bool) {
 	})
 }
 
-// standIns returns every place that sets one of the names, from the first that
-// sets name itself: what only a stand-in sets, Kafka does not show.
-func (d *description) standIns(name string, names []string) []config.Set {
+// synonyms returns the sources that set any of names, starting at the first that sets name itself.
+// Kafka does not show a value that only a synonym sets.
+func (d *description) synonyms(name string, names []string) []config.Set {
 	sets := d.layers.Find(names...)
 	at := slices.IndexFunc(sets, func(s config.Set) bool { return s.Name == name })
 	if at < 0 {
@@ -291,8 +287,7 @@ func (d *description) standIns(name string, names []string) []config.Set {
 	return sets[at:]
 }
 
-// familyOf returns the settings among which this one is, each standing in for
-// those before it.
+// familyOf returns a setting and its synonyms, in order of precedence.
 func familyOf(name string) []string {
 	for _, family := range [][]string{
 		{"log.roll.ms", "log.roll.hours"},

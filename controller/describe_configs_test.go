@@ -9,9 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestResourcesAreRepeatedWithinBounds: a resource that is named twice is described twice,
-// as by Kafka, but not so often that a request of some kilobytes fills the memory.
-func TestResourcesAreRepeatedWithinBounds(t *testing.T) {
+// A repeated resource is described again, as in Kafka, but a small request cannot exhaust memory.
+func TestRepeatedResourcesAreLimited(t *testing.T) {
 	const mentions = 2000
 	n := newNode(t)
 	n.makeTopic(t, "a", 1)
@@ -31,17 +30,17 @@ func TestResourcesAreRepeatedWithinBounds(t *testing.T) {
 		t.Errorf("an answer of %d bytes", size)
 	}
 	settings := len(response.Resources[0].Configs)
-	refused := 0
+	rejected := 0
 	for i, r := range response.Resources[:mentions] {
 		switch {
 		case r.ErrorCode == int16(kafka.ErrInvalidRequest) && i > 300:
-			refused++
+			rejected++
 		case r.ErrorCode != 0 || len(r.Configs) != settings:
 			t.Fatalf("mention %d: code %d, %d settings", i, r.ErrorCode, len(r.Configs))
 		}
 	}
 	topic := response.Resources[mentions]
-	if refused == 0 || topic.ErrorCode != 0 || len(topic.Configs) == 0 {
-		t.Errorf("%d refused; the topic behind them: code %d", refused, topic.ErrorCode)
+	if rejected == 0 || topic.ErrorCode != 0 || len(topic.Configs) == 0 {
+		t.Errorf("%d refused; the topic behind them: code %d", rejected, topic.ErrorCode)
 	}
 }

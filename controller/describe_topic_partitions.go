@@ -11,15 +11,13 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// DescribeTopicPartitions answers a DescribeTopicPartitions request, version 0:
-// topics and their partitions in pages. Topics come in the order of their names,
-// all of them when none is named. A page ends after response_partition_limit
-// partitions, or after max.request.partition.size.limit; its cursor says where
-// the next one begins.
+// DescribeTopicPartitions handles a DescribeTopicPartitions request, version 0. It returns one page
+// of the requested topics, or of all topics if none is named, sorted by name. A page has at most
+// response_partition_limit and max.request.partition.size.limit partitions, and a cursor to the
+// next page.
 //
-// A cursor that names none of the topics asked for, or no partition, is
-// INVALID_REQUEST, which every topic of the request gets: the response has no
-// other place for it. Source: KIP-966.
+// A cursor with an unrequested topic or a negative partition is INVALID_REQUEST. Every topic gets
+// that error, because the response has no top-level error code. Source: KIP-966.
 func DescribeTopicPartitions(v View, caller *kafka.Caller,
 	request *kmsg.DescribeTopicPartitionsRequest) *kmsg.DescribeTopicPartitionsResponse {
 	first, firstPartition := "", kafka.Partition(0)
@@ -27,7 +25,7 @@ func DescribeTopicPartitions(v View, caller *kafka.Caller,
 		first, firstPartition = request.Cursor.Topic, kafka.Partition(request.Cursor.Partition)
 	}
 	if firstPartition < 0 {
-		return refusePage(request)
+		return rejectPage(request)
 	}
 	p := topicPage{view: v, first: first, firstPartition: firstPartition,
 		response: request.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)}
@@ -52,7 +50,7 @@ func DescribeTopicPartitions(v View, caller *kafka.Caller,
 	slices.Sort(names)
 	names = slices.Compact(names)
 	if request.Cursor != nil && (len(names) == 0 || names[0] != first) {
-		return refusePage(request)
+		return rejectPage(request)
 	}
 	for _, name := range names {
 		if !p.add(name, v.Image.Topic(name)) {
@@ -62,8 +60,8 @@ func DescribeTopicPartitions(v View, caller *kafka.Caller,
 	return p.response
 }
 
-// refusePage answers every topic of a request with INVALID_REQUEST.
-func refusePage(
+// rejectPage fails every topic of a request with INVALID_REQUEST.
+func rejectPage(
 	request *kmsg.DescribeTopicPartitionsRequest) *kmsg.DescribeTopicPartitionsResponse {
 	response := request.ResponseKind().(*kmsg.DescribeTopicPartitionsResponse)
 	for i := range request.Topics {
@@ -75,7 +73,7 @@ func refusePage(
 	return response
 }
 
-// topicPage is one answer in work.
+// topicPage builds one response.
 type topicPage struct {
 	view     View
 	response *kmsg.DescribeTopicPartitionsResponse
@@ -88,8 +86,7 @@ type topicPage struct {
 	visible func(name string) bool
 }
 
-// add puts a topic on the page; topic is nil when there is none of that name. It
-// reports whether there is room for another.
+// add adds a topic to the page and reports whether to continue. topic is nil if it does not exist.
 func (p *topicPage) add(name string, topic *image.Topic) (more bool) {
 	if !p.visible(name) {
 		return true

@@ -8,41 +8,40 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Kinds of elections that ElectLeaders may ask for (KIP-460).
+// The election types of ElectLeaders (KIP-460).
 const (
 	preferredElection = 0
 	uncleanElection   = 1
 )
 
-// electionMessageBytesMax bounds the messages of one answer, in bytes: partitions behind them
-// have the code alone. A request of some kilobytes may have 200,000 partitions of an unknown
-// topic whose name is long.
+// electionMessageBytesMax limits the total size of the messages in one response. Later partitions
+// get only an error code. A small request can list 200,000 partitions of an unknown topic with a
+// long name.
 const electionMessageBytesMax = 16 << 20
 
-// ElectLeaders answers an ElectLeaders request, versions 0 to 2: the preferred leader takes over,
-// if it is in sync; or, in an unclean election, a partition without a leader gets one that may lack
-// records. Each partition is told what came of it:
-//
-//   - NONE: another broker leads it now;
-//   - ELECTION_NOT_NEEDED: it has the leader that was asked for;
-//   - PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE: nobody is there who could;
+// ElectLeaders handles an ElectLeaders request, versions 0 to 2. A preferred election moves
+// leadership to the preferred leader if it is in the ISR. An unclean election gives a leaderless
+// partition a leader that may lack records. Each partition gets one of:
+//   - NONE: it has a new leader;
+//   - ELECTION_NOT_NEEDED: it already has the requested leader;
+//   - PREFERRED_LEADER_NOT_AVAILABLE, ELIGIBLE_LEADERS_NOT_AVAILABLE: no replica qualifies;
 //   - UNKNOWN_TOPIC_OR_PARTITION;
-//   - INVALID_REQUEST, REQUEST_TIMED_OUT: all of them, for an election of another kind and for a
-//     request whose time was over before it began.
+//   - INVALID_REQUEST, for all partitions: the election type is unknown;
+//   - REQUEST_TIMED_OUT, for all partitions: the timeout is not positive.
 //
-// When all partitions are asked for (Topics is nil), those that need no election are left out, and
-// every topic is named.
+// If Topics is nil, the request covers all partitions. The response then lists every topic, but
+// omits the partitions that need no election.
 //
-//   - v1: unclean elections, an error of the whole request (KIP-460).
+// Version 1 adds unclean elections and a top-level error (KIP-460).
 func ElectLeaders(v View, _ *kafka.Caller,
 	request *kmsg.ElectLeadersRequest) ([]record.Record, *kmsg.ElectLeadersResponse) {
 	response := request.ResponseKind().(*kmsg.ElectLeadersResponse)
 	problem := checkElection(request)
-	response.ErrorCode, _ = problem.answer()
+	response.ErrorCode, _ = problem.fields()
 	e := &election{view: v, kind: request.ElectionType}
 	if request.Topics == nil {
 		if problem == nil {
-			response.Topics = e.everywhere()
+			response.Topics = e.electAll()
 		}
 		return e.records, response
 	}
@@ -59,21 +58,21 @@ func ElectLeaders(v View, _ *kafka.Caller,
 			if reason == nil {
 				reason = e.elect(found, kafka.Partition(p))
 			}
-			answer := electionAnswer(p, reason)
-			if answer.ErrorMessage != nil {
-				messageBytes += len(*answer.ErrorMessage)
+			result := electionResult(p, reason)
+			if result.ErrorMessage != nil {
+				messageBytes += len(*result.ErrorMessage)
 			}
 			if messageBytes > electionMessageBytesMax {
-				answer.ErrorMessage = nil
+				result.ErrorMessage = nil
 			}
-			topic.Partitions = append(topic.Partitions, answer)
+			topic.Partitions = append(topic.Partitions, result)
 		}
 		response.Topics = append(response.Topics, topic)
 	}
 	return e.records, response
 }
 
-// checkElection returns what is wrong with the request as a whole.
+// checkElection returns the request's top-level error, if any.
 func checkElection(request *kmsg.ElectLeadersRequest) *fault {
 	if kind := request.ElectionType; kind != preferredElection && kind != uncleanElection {
 		return faultf(kafka.ErrInvalidRequest, "Unknown election type %d", kind)
@@ -84,15 +83,15 @@ func checkElection(request *kmsg.ElectLeadersRequest) *fault {
 	return nil
 }
 
-// election is the elections of one request.
+// election is the state of one ElectLeaders request.
 type election struct {
 	view    View
 	kind    int8
 	records []record.Record
 }
 
-// everywhere elects leaders of all partitions that need one.
-func (e *election) everywhere() []kmsg.ElectLeadersResponseTopic {
+// electAll elects leaders for all partitions that need one.
+func (e *election) electAll() []kmsg.ElectLeadersResponseTopic {
 	var topics []kmsg.ElectLeadersResponseTopic
 	for found := range e.view.Image.Topics() {
 		topic := kmsg.NewElectLeadersResponseTopic()
@@ -100,7 +99,7 @@ func (e *election) everywhere() []kmsg.ElectLeadersResponseTopic {
 		for p := range found.Partitions() {
 			problem := e.elect(found, kafka.Partition(p))
 			if problem == nil || problem.code != kafka.ErrElectionNotNeeded {
-				topic.Partitions = append(topic.Partitions, electionAnswer(int32(p), problem))
+				topic.Partitions = append(topic.Partitions, electionResult(int32(p), problem))
 			}
 		}
 		topics = append(topics, topic)
@@ -108,7 +107,7 @@ func (e *election) everywhere() []kmsg.ElectLeadersResponseTopic {
 	return topics
 }
 
-// elect gives a partition another leader, or says why not.
+// elect elects a new leader for a partition, or returns an error.
 func (e *election) elect(topic *image.Topic, id kafka.Partition) *fault {
 	p := topic.Partition(id)
 	switch {
@@ -122,8 +121,7 @@ func (e *election) elect(topic *image.Topic, id kafka.Partition) *fault {
 	}
 	c := e.view.changeOf(topic.ID, id, p)
 	c.preferred, c.unclean = e.kind == preferredElection, e.kind == uncleanElection
-	// A change that gives it no other leader, such as the end of what is known of eligible ones, is
-	// not what was asked for.
+	// Ignore a change that does not elect the requested leader, such as one that only clears the ELR.
 	if change := c.record(); change != nil && change.Leader >= 0 &&
 		(c.unclean || change.Leader == c.replicas[0]) {
 		e.records = append(e.records, change)
@@ -135,9 +133,9 @@ func (e *election) elect(topic *image.Topic, id kafka.Partition) *fault {
 	return plainFault(kafka.ErrPreferredLeaderNotAvailable)
 }
 
-func electionAnswer(p int32, problem *fault) kmsg.ElectLeadersResponseTopicPartition {
-	answer := kmsg.NewElectLeadersResponseTopicPartition()
-	answer.Partition = p
-	answer.ErrorCode, answer.ErrorMessage = problem.answer()
-	return answer
+func electionResult(p int32, problem *fault) kmsg.ElectLeadersResponseTopicPartition {
+	result := kmsg.NewElectLeadersResponseTopicPartition()
+	result.Partition = p
+	result.ErrorCode, result.ErrorMessage = problem.fields()
+	return result
 }

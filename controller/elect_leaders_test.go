@@ -11,9 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Broker 1 is there and broker 2 is not. What is as it should be is compared with Kafka itself, by
-// the script electleaders of jepsen/oracle.
-func TestElectsWhoIsThere(t *testing.T) {
+// Broker 1 is live and broker 2 is not. The script electleaders in jepsen/oracle compares the
+// healthy cases with Kafka.
+func TestElectsOnlyLiveBrokers(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 5)
 	id := n.view.Image.Topic("a").ID
@@ -23,10 +23,10 @@ func TestElectsWhoIsThere(t *testing.T) {
 	leaderless.Leader = kafka.NoBroker
 	lost := record.NewPartitionChange(id, 3)
 	lost.Leader, lost.Replicas, lost.ISR = kafka.NoBroker, []kafka.BrokerID{2}, []kafka.BrokerID{2}
-	behind := record.NewPartitionChange(id, 4)
-	behind.Leader, behind.Replicas = kafka.NoBroker, []kafka.BrokerID{2, 1}
-	behind.ISR = []kafka.BrokerID{2}
-	n.apply(t, []record.Record{elsewhere, leaderless, lost, behind})
+	outOfSync := record.NewPartitionChange(id, 4)
+	outOfSync.Leader, outOfSync.Replicas = kafka.NoBroker, []kafka.BrokerID{2, 1}
+	outOfSync.ISR = []kafka.BrokerID{2}
+	n.apply(t, []record.Record{elsewhere, leaderless, lost, outOfSync})
 	for _, c := range []struct {
 		kind int8
 		want map[int32]kafka.ErrorCode
@@ -48,7 +48,7 @@ func TestElectsWhoIsThere(t *testing.T) {
 					c.want[p.Partition])
 			}
 		}
-		q.Topics = nil // only what needs a leader
+		q.Topics = nil // all partitions that need an election
 		_, response = controller.ElectLeaders(n.view, client(), q)
 		for _, p := range response.Topics[0].Partitions {
 			if kafka.ErrorCode(p.ErrorCode) == kafka.ErrElectionNotNeeded {
@@ -58,9 +58,8 @@ func TestElectsWhoIsThere(t *testing.T) {
 	}
 }
 
-// TestALongNameIsNotQuotedWithoutEnd: a request of some kilobytes has no answer that fills
-// the memory.
-func TestALongNameIsNotQuotedWithoutEnd(t *testing.T) {
+// A small request must not produce a response that exhausts memory.
+func TestElectionMessagesAreLimited(t *testing.T) {
 	n := newNode(t)
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.Version, q.TimeoutMillis = 2, 1000

@@ -10,29 +10,29 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A partition that has fewer replicas in sync than min.insync.replicas takes no records with
-// acks=all. So a replica that leaves then lacks nothing that was acknowledged, and may lead if the
-// others are lost: it is one of the eligible leader replicas, the ELR.
+// A partition whose ISR is smaller than min.insync.replicas rejects writes with acks=all. A replica
+// that leaves the ISR then has every acknowledged record, and may lead if the others are lost. It
+// joins the eligible leader replicas (ELR).
 //
-//	                      leader   in sync   eligible      replicas 1,2,3, min.insync.replicas 2
+//	                      leader   ISR       ELR           replicas 1,2,3, min.insync.replicas 2
 //	2 falls behind        1        1,3
 //	3 falls behind        1        1         3
-//	1 is fenced           3        3         1             without the ELR nobody would lead
+//	1 is fenced           3        3         1             no leader without the ELR
 //	2 catches up          3        2,3
 //
-// A leader commits nothing that an eligible replica lacks. It needs no setting for that, so nothing
-// is lost where nodes disagree on min.insync.replicas. Source: KIP-966.
+// A leader commits no record that an ELR member lacks. That rule depends on no setting, so no data
+// is lost if nodes disagree on min.insync.replicas. Source: KIP-966.
 const (
-	// EligibleFeature is at 1 where the controller keeps the ELR.
+	// EligibleFeature at level 1 makes the controller maintain the ELR.
 	EligibleFeature = "eligible.leader.replicas.version"
-	// eligibleFrom is the metadata.version from which on that may be, 4.0-IV1.
+	// eligibleFrom is the first metadata.version that supports it, 4.0-IV1.
 	eligibleFrom = 23
-	// DurableFeature is registered by a broker that has on disk what it acknowledges. A crash does
-	// not cost it its eligibility. It is never finalized.
+	// DurableFeature is registered by a broker that flushes records before acknowledging them, and so
+	// stays in the ELR after a crash. It is never finalized.
 	DurableFeature = "odradek.durable.acknowledgements"
 )
 
-// ClusterFeatures are Features, and those that only the nodes of a cluster have.
+// ClusterFeatures returns Features plus the features that only cluster nodes support.
 func ClusterFeatures() []record.Feature {
 	return append([]record.Feature{{Name: EligibleFeature, Min: 0, Max: 1}}, Features()...)
 }
@@ -55,14 +55,14 @@ func BootstrapCluster(img *image.Image) []record.Record {
 	return []record.Record{&record.FeatureLevelRecord{Name: EligibleFeature, Level: 1}}
 }
 
-// eligible is the ELR after the change, of which who is in sync is decided.
+// eligible returns the ELR after the change. The new ISR must already be set.
 func (c *partitionChange) eligible(unclean bool) []kafka.BrokerID {
 	next := []kafka.BrokerID{}
-	if unclean || len(c.isr) > 0 && !c.lacksReplicas() {
+	if unclean || len(c.isr) > 0 && !c.underMinISR() {
 		return next
 	}
 	for _, id := range slices.Concat(c.old.ELR, c.old.ISR) {
-		// Where Apache Kafka has left nobody in sync, its word about the others holds.
+		// If Apache Kafka left the ISR empty, keep its ELR regardless of the brokers' features.
 		if c.mayBeEligible(id) && !slices.Contains(c.isr, id) &&
 			(len(c.isr) == 0 || c.view.hasFeature(id, DurableFeature) ||
 				c.view.hasFeature(id, RecoveryFeature)) {
@@ -72,8 +72,8 @@ func (c *partitionChange) eligible(unclean bool) []kafka.BrokerID {
 	return next
 }
 
-// lacksReplicas reports whether an ELR is kept, and fewer are to be in sync than the topic wants.
-func (c *partitionChange) lacksReplicas() bool {
+// underMinISR reports whether the ELR is enabled and the new ISR is below min.insync.replicas.
+func (c *partitionChange) underMinISR() bool {
 	level, _ := c.view.Image.Feature(EligibleFeature)
 	if level == 0 || len(c.isr) == len(c.replicas) {
 		return false
@@ -81,11 +81,11 @@ func (c *partitionChange) lacksReplicas() bool {
 	return len(c.isr) < c.minISR() && c.view.Layers().Clustered()
 }
 
-// minISR is the topic's min.insync.replicas.
+// minISR returns the topic's min.insync.replicas.
 func (c *partitionChange) minISR() int {
 	layers := c.view.Layers()
 	own := c.view.Image.Config(image.TopicResource(c.view.Image.TopicByID(c.topic).Name))
-	wanted, _ := strconv.Atoi(layers.TopicValue(own, config.MinInsyncReplicas)) // it is canonical
+	wanted, _ := strconv.Atoi(layers.TopicValue(own, config.MinInsyncReplicas)) // already validated
 	return wanted
 }
 
@@ -100,8 +100,8 @@ func (v View) hasFeature(id kafka.BrokerID, name string) bool {
 		func(f record.Feature) bool { return f.Name == name })
 }
 
-// electEligible makes the first eligible replica that can lead the only one in sync, and reports
-// whether there is one.
+// electEligible makes the first ELR member that can lead the sole ISR member, and reports whether
+// it found one.
 func (c *partitionChange) electEligible() bool {
 	at := slices.IndexFunc(c.replicas, func(id kafka.BrokerID) bool {
 		return slices.Contains(c.old.ELR, id) && c.mayBeEligible(id) && c.mayLead(id)
@@ -112,8 +112,8 @@ func (c *partitionChange) electEligible() bool {
 	return at >= 0
 }
 
-// disqualify takes in that a replica has lost records: it is not eligible. If it is the last one in
-// sync, an eligible one takes its place; disqualify reports false if there is none.
+// disqualify removes a replica that has lost records from the ISR and the ELR. If it is the last
+// ISR member, an ELR member replaces it; disqualify reports false if there is none.
 func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	c.disqualified = id
 	if NeedsRecovery(c.old) {
@@ -129,16 +129,16 @@ func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	return len(c.old.ELR) > 0
 }
 
-// MayDisqualify reports whether a partition counts on a broker that does not lead it, and could do
-// without: the broker is eligible, or the last one in sync beside one that is.
+// MayDisqualify reports whether a non-leader may disqualify itself: it is in the ELR, or it is the
+// last ISR member and the ELR is not empty.
 func MayDisqualify(p *image.Partition, id kafka.BrokerID) bool {
 	return p.Leader != id && len(p.ELR) > 0 &&
 		(slices.Contains(p.ELR, id) || slices.Equal(p.ISR, []kafka.BrokerID{id}))
 }
 
-// SettleEligible returns the records by which replicas are eligible no more that need not be: after
-// a change of min.insync.replicas or of the feature, or when a broker is unregistered. Their
-// leaders would go on waiting for them.
+// SettleEligible returns the records that remove unneeded ELR members, for which leaders would
+// otherwise keep waiting. It is needed after min.insync.replicas or the feature changes, or a
+// broker is unregistered.
 func (v View) SettleEligible() (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {

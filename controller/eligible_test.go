@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// withEligible is a cluster that keeps the ELR, with min.insync.replicas=2. The brokers that are
-// named acknowledge what is on disk.
+// withEligible returns a cluster with the ELR enabled and min.insync.replicas=2. The given brokers
+// register DurableFeature.
 func withEligible(t *testing.T, durable ...kafka.BrokerID) *threeBrokers {
 	c := newThreeBrokers(t)
 	c.apply(&record.FeatureLevelRecord{Name: EligibleFeature, Level: 1})
-	c.wantInSync("2")
+	c.setMinISR("2")
 	for _, id := range durable {
 		c.apply(&record.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: kafka.BrokerEpoch(id),
 			LogDirs:  []record.UUID{{15: 100 + byte(id)}},
@@ -25,13 +25,13 @@ func withEligible(t *testing.T, durable ...kafka.BrokerID) *threeBrokers {
 	return c
 }
 
-func (c *threeBrokers) wantInSync(count string) {
+func (c *threeBrokers) setMinISR(count string) {
 	c.apply(&record.ConfigRecord{ResourceType: record.TopicResource, ResourceName: "t",
 		Name: config.MinInsyncReplicas, Value: &count})
 	c.apply(c.view.SettleEligible()...)
 }
 
-// do is one step of a story: a verb, and a broker.
+// do applies one scenario step to a broker.
 func (c *threeBrokers) do(verb string, id kafka.BrokerID) {
 	p := c.partition()
 	switch verb {
@@ -43,7 +43,7 @@ func (c *threeBrokers) do(verb string, id kafka.BrokerID) {
 		if verb == "joins" {
 			members = append(members, int32(id))
 		}
-		c.inSync(members...)
+		c.setISR(members...)
 	case "ends":
 		c.apply(c.view.Fence(id)...)
 	case "returns":
@@ -59,15 +59,15 @@ func (c *threeBrokers) do(verb string, id kafka.BrokerID) {
 		records, _ := UnregisterBroker(c.view, nil, &kmsg.UnregisterBrokerRequest{BrokerID: int32(id)})
 		c.apply(records...)
 	case "is enough in sync":
-		c.wantInSync(fmt.Sprint(id))
+		c.setMinISR(fmt.Sprint(id))
 	}
 }
 
-func TestWhoIsEligible(t *testing.T) {
+func TestELRMembership(t *testing.T) {
 	type step struct {
 		broker kafka.BrokerID
 		verb   string
-		// want is the leader, who is in sync, and who is eligible.
+		// want is the leader, the ISR and the ELR.
 		want string
 	}
 	twoLag := []step{{2, "lags", "1 [1 3] []"}, {3, "lags", "1 [1] [3]"}}
@@ -75,12 +75,12 @@ func TestWhoIsEligible(t *testing.T) {
 		"an eligible one takes over": {{1, "ends", "3 [3] [1]"}, {2, "joins", "3 [3 2] []"}},
 		"the first of the two that returns leads, and never the third": {{3, "ends", "1 [1] [3]"},
 			{1, "ends", "-1 [1] [3]"}, {3, "returns", "3 [3] [1]"}},
-		"a new disk is not eligible": {{3, "gets a new disk", "1 [1] []"}, {1, "ends", "-1 [1] []"}},
-		"nor is a damaged replica":   {{2, "is damaged", "1 [1] [3]"}, {3, "is damaged", "1 [1] []"}},
-		"nor who is forgotten":       {{3, "is unregistered", "1 [1] []"}},
+		"a new disk":             {{3, "gets a new disk", "1 [1] []"}, {1, "ends", "-1 [1] []"}},
+		"a corrupt replica":      {{2, "is damaged", "1 [1] [3]"}, {3, "is damaged", "1 [1] []"}},
+		"an unregistered broker": {{3, "is unregistered", "1 [1] []"}},
 		"the last one in sync loses its disk": {{3, "ends", "1 [1] [3]"}, {1, "ends", "-1 [1] [3]"},
 			{1, "gets a new disk", "-1 [3] []"}, {3, "returns", "3 [3] []"}},
-		"a person wants fewer in sync": {{1, "is enough in sync", "1 [1] []"}},
+		"min.insync.replicas is lowered": {{1, "is enough in sync", "1 [1] []"}},
 	} {
 		c := withEligible(t, 1, 2, 3)
 		for _, s := range append(twoLag, steps...) {
@@ -93,7 +93,7 @@ func TestWhoIsEligible(t *testing.T) {
 	}
 }
 
-func TestWhoDoesNotFlushIsNeverEligible(t *testing.T) {
+func TestNonDurableBrokerIsNeverEligible(t *testing.T) {
 	c := withEligible(t, 1, 2)
 	c.do("lags", 2)
 	c.do("lags", 3)

@@ -8,8 +8,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// ErrorResponse fails a whole request for the controller or the quorum leader: the error is in
-// every place of the response where a client looks for one. It returns nil for other APIs.
+// ErrorResponse fails a whole request for the controller or the quorum leader. It sets every error
+// field that a client may check, and returns nil for other APIs.
 func ErrorResponse(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorCode,
 	message *string) kmsg.Response {
 	e := requestError{int16(code), message}
@@ -138,9 +138,9 @@ func (e requestError) credentials(q *kmsg.AlterUserSCRAMCredentialsRequest) kmsg
 
 func (e requestError) quotas(q *kmsg.AlterClientQuotasRequest) kmsg.Response {
 	r := kmsg.NewPtrAlterClientQuotasResponse()
-	for _, asked := range q.Entries {
+	for _, requested := range q.Entries {
 		entry := kmsg.AlterClientQuotasResponseEntry{ErrorCode: e.code, ErrorMessage: e.message}
-		for _, part := range asked.Entity {
+		for _, part := range requested.Entity {
 			entry.Entity = append(entry.Entity,
 				kmsg.AlterClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})
 		}

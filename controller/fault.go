@@ -7,15 +7,15 @@ import (
 	"odradek/core/kafka"
 )
 
-// fault is a client's mistake: the code and the sentence it is answered with.
+// fault is an error code and message for a client.
 type fault struct {
 	code kafka.ErrorCode
-	// message is nil where Kafka's answer has none.
+	// message is nil if Kafka's response has none.
 	message *string
 }
 
-// messageBytesMax bounds a message, which may repeat what the client sent: in
-// old versions of a response a string's length has 16 bits.
+// messageBytesMax limits a message, which may quote client input. Old response versions encode
+// string lengths in 16 bits.
 const messageBytesMax = 8 << 10
 
 func faultf(code kafka.ErrorCode, format string, arguments ...any) *fault {
@@ -26,20 +26,20 @@ func faultf(code kafka.ErrorCode, format string, arguments ...any) *fault {
 	return &fault{code, &message}
 }
 
-// plainFault has the code's own sentence for a message.
-func plainFault(code kafka.ErrorCode) *fault { return faultf(code, "%s", sentence(code)) }
+// plainFault returns a fault with the code's default message.
+func plainFault(code kafka.ErrorCode) *fault { return faultf(code, "%s", defaultMessage(code)) }
 
-// answer returns what goes into a response: NONE and no message without fault.
-func (f *fault) answer() (code int16, message *string) {
+// fields returns the code and message for a response: NONE and nil if f is nil.
+func (f *fault) fields() (code int16, message *string) {
 	if f == nil {
 		return int16(kafka.None), nil
 	}
 	return int16(f.code), f.message
 }
 
-// sentence is what Kafka says of a code when there is no more to say. Source:
-// Kafka, Errors; only those codes that this package answers so.
-func sentence(code kafka.ErrorCode) string {
+// defaultMessage returns Kafka's default message for the codes that this package needs. Source:
+// Kafka, Errors.
+func defaultMessage(code kafka.ErrorCode) string {
 	switch code {
 	case kafka.ErrUnknownTopicOrPartition:
 		return "This server does not host this topic-partition."

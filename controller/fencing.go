@@ -9,10 +9,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A fenced broker leads nothing and is in sync with nothing, unless it is the last that was. So is
-// one that is about to stop.
+// A broker that is fenced or in controlled shutdown leads no partition, and leaves every ISR of
+// which it is not the last member.
 
-// leaveAll are the changes of all partitions when a broker is not there any more.
+// leaveAll returns the changes that remove a broker from all leaderships and ISRs.
 func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		unclean := v.unclean(topic)
@@ -33,14 +33,14 @@ func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
 	return records
 }
 
-// unclean reports whether a topic rather loses records than to have no leader.
+// unclean reports whether a topic allows unclean leader election.
 func (v View) unclean(topic *image.Topic) bool {
 	overrides := v.Image.Config(image.TopicResource(topic.Name))
 	return v.Layers().TopicValue(overrides, config.UncleanLeaderElection) == "true"
 }
 
-// Fence returns the records by which a broker is fenced that has not been heard of for too long, or
-// is known to be gone. They are nil if it is fenced already.
+// Fence returns the records that fence a broker whose session has expired or that is known to be
+// down. It returns nil if the broker is already fenced.
 func (v View) Fence(id kafka.BrokerID) []record.Record {
 	b := v.Image.Broker(id)
 	if b == nil || b.Fenced {
@@ -50,7 +50,7 @@ func (v View) Fence(id kafka.BrokerID) []record.Record {
 		BrokerEpoch: b.Epoch, Fenced: record.Set})
 }
 
-// unfence returns the records by which a broker may lead, and does so where nobody else can.
+// unfence returns the records that unfence a broker and elect leaders for its offline partitions.
 func (v View) unfence(b *image.Broker) []record.Record {
 	records := []record.Record{&record.BrokerRegistrationChangeRecord{BrokerID: b.ID,
 		BrokerEpoch: b.Epoch, Fenced: record.Clear}}
@@ -70,12 +70,12 @@ func (v View) unfence(b *image.Broker) []record.Record {
 	return records
 }
 
-// with is the view once records have been applied.
+// with returns the view after applying records.
 func (v View) with(records []record.Record) View {
 	delta := v.Image.Begin()
 	for _, r := range records {
 		if delta.Apply(r) != nil {
-			return v // the records are refused where they are written
+			return v // the records will be rejected when they are written
 		}
 	}
 	if next, _, err := delta.Finish(v.Image.Provenance()); err == nil {
@@ -84,11 +84,10 @@ func (v View) with(records []record.Record) View {
 	return v
 }
 
-// partitionsPerPass is how many partitions get their preferred leader at a time.
+// partitionsPerPass limits the preferred leader elections of one PreferLeaders call.
 const partitionsPerPass = 1000
 
-// PreferLeaders returns the records by which partitions are led by their first replica again, where
-// that is in sync.
+// PreferLeaders returns the records that move leadership back to preferred leaders in the ISR.
 func (v View) PreferLeaders() (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {
@@ -108,9 +107,9 @@ func (v View) PreferLeaders() (records []record.Record) {
 	return records
 }
 
-// replicasOf is the number of replicas that a setting says for new topics. Where nobody has set it,
-// it follows the size of the cluster: three if as many brokers have registered, or are expected.
-func (v View) replicasOf(setting string, expected int) int16 {
+// replicationFactor returns the value of a replication factor setting for new topics. In a cluster,
+// an unset one defaults to the number of registered or expected brokers, up to 3.
+func (v View) replicationFactor(setting string, expected int) int16 {
 	layers := v.Layers()
 	if _, source, _ := layers.BrokerValue(setting); source != config.FromDefault ||
 		!layers.Clustered() {

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// newRemainder is what is left of a cluster of three brokers of Apache Kafka's once node 1 has
-// started alone. Its topic had partitions that were led by 1, 2 and 3, the last without 1 in sync.
-func newRemainder(t *testing.T) *node {
+// newSurvivor returns node 1 of a three-broker Apache Kafka cluster, restarted as a standalone
+// node. Its topic's partitions were led by 1, 2 and 3, and the last ISR excludes 1.
+func newSurvivor(t *testing.T) *node {
 	n := newNode(t)
 	n.addBrokers(t, 3)
 	n.makeTopic(t, "a", 3)
@@ -34,9 +34,9 @@ func newRemainder(t *testing.T) *node {
 	return n
 }
 
-// A node that starts alone leads what it is in sync with, and takes the others for gone.
-func TestOtherBrokersAreGone(t *testing.T) {
-	n := newRemainder(t)
+// A standalone node leads the partitions whose ISR contains it, and fences the other brokers.
+func TestStandaloneNodeFencesOtherBrokers(t *testing.T) {
+	n := newSurvivor(t)
 	for p, want := range []struct{ leader, inSync kafka.BrokerID }{{1, 1}, {1, 1}, {-1, 3}} {
 		got := n.partition(kafka.Partition(p))
 		if got.Leader != want.leader || !slices.Equal(got.ISR, []kafka.BrokerID{want.inSync}) {
@@ -64,9 +64,8 @@ func reassignment(version int16, to ...int32) *kmsg.AlterPartitionAssignmentsReq
 	return q
 }
 
-// Replicas on brokers that are gone can be given up, and nothing else can be done to where a
-// partition is.
-func TestReplicasAreGivenUp(t *testing.T) {
+// A standalone node can remove or reorder replicas on absent brokers, but cannot move a partition.
+func TestReplicasOnAbsentBrokersCanBeRemoved(t *testing.T) {
 	for _, c := range []struct {
 		partition int32
 		to        []int32
@@ -80,7 +79,7 @@ func TestReplicasAreGivenUp(t *testing.T) {
 		{2, []int32{1}, kafka.ErrInvalidReplicaAssignment},
 		{0, []int32{1, 4}, kafka.ErrInvalidReplicaAssignment},
 	} {
-		n := newRemainder(t)
+		n := newSurvivor(t)
 		before := n.partition(kafka.Partition(c.partition))
 		q := reassignment(0, c.to...)
 		q.Topics[0].Partitions[0].Partition = c.partition
@@ -112,10 +111,10 @@ func TestReplicasAreGivenUp(t *testing.T) {
 	}
 }
 
-// The number of replicas changes only if the request allows it, and a partition that is named
-// twice changes once.
+// The replication factor changes only if the request allows it, and a duplicate partition changes
+// only once.
 func TestReassignmentsAreGuarded(t *testing.T) {
-	n := newRemainder(t)
+	n := newSurvivor(t)
 	q := reassignment(1, 1)
 	q.AllowReplicationFactorChange = false
 	_, response := controller.AlterPartitionReassignments(n.view, client(), q)
@@ -142,10 +141,10 @@ func TestReassignmentsAreGuarded(t *testing.T) {
 	}
 }
 
-// A broker that is unregistered is in sync with nothing but what nobody else has, and leads
-// nothing: this node does, where it is in sync.
+// An unregistered broker leads nothing, and stays in an ISR only as its last member. This node
+// takes over the partitions whose ISR contains it.
 func TestABrokerIsUnregistered(t *testing.T) {
-	n := newRemainder(t)
+	n := newSurvivor(t)
 	unregister := func(id int32) kafka.ErrorCode {
 		q := kmsg.NewPtrUnregisterBrokerRequest()
 		q.BrokerID = id
@@ -176,7 +175,7 @@ func TestABrokerIsUnregistered(t *testing.T) {
 	}
 }
 
-// A directory of an older Apache Kafka's has an older metadata.version, which can be raised.
+// The metadata.version of a directory from an older Apache Kafka can be raised.
 func TestMetadataVersionIsRaised(t *testing.T) {
 	n := newNode(t)
 	n.apply(t, []record.Record{&record.FeatureLevelRecord{Name: "metadata.version", Level: 21}})
@@ -199,27 +198,27 @@ func TestMetadataVersionIsRaised(t *testing.T) {
 	}
 }
 
-// What UpdateFeatures has answered holds when the next controller starts.
+// The result of UpdateFeatures survives a controller restart.
 func TestALoweredTransactionVersionStays(t *testing.T) {
-	for asked, want := range []int16{2, 1} {
+	for requested, want := range []int16{2, 1} {
 		n := newNode(t)
 		q := kmsg.NewPtrUpdateFeaturesRequest()
 		q.Version, q.FeatureUpdates = 2, []kmsg.UpdateFeaturesRequestFeatureUpdate{
-			{Feature: "transaction.version", MaxVersionLevel: int16(asked), UpgradeType: 2}}
+			{Feature: "transaction.version", MaxVersionLevel: int16(requested), UpgradeType: 2}}
 		records, response := controller.UpdateFeatures(n.view, client(), q)
 		n.apply(t, records)
 		n.apply(t, controller.Bootstrap(n.view.Image, 1))
 		level, _ := n.view.Image.Feature("transaction.version")
-		if level != want || (response.ErrorCode == 0) != (level == int16(asked)) {
-			t.Errorf("to %d: level %d, error %d", asked, level, response.ErrorCode)
+		if level != want || (response.ErrorCode == 0) != (level == int16(requested)) {
+			t.Errorf("to %d: level %d, error %d", requested, level, response.ErrorCode)
 		}
 	}
 }
 
-// A broker that registered at a metadata.version without directories tells of none, and an election
-// must not take its partitions from it.
+// A broker that registered before metadata.version supported directories lists none. An election
+// must not take its partitions away.
 func TestAnElectionAfterAnUpgrade(t *testing.T) {
-	n := newRemainder(t)
+	n := newSurvivor(t)
 	b := n.view.Image.Broker(1)
 	other := record.NewPartitionChange(n.view.Image.Topic("a").ID, 1)
 	other.Replicas, other.Directories = []kafka.BrokerID{2, 1}, []record.UUID{{2}, {1}}
@@ -227,12 +226,12 @@ func TestAnElectionAfterAnUpgrade(t *testing.T) {
 		Endpoints: b.Endpoints, Features: b.Features}})
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.Version, q.TimeoutMillis = 2, 1000
-	records, answer := controller.ElectLeaders(n.view, nil, q)
+	records, response := controller.ElectLeaders(n.view, nil, q)
 	n.apply(t, records)
 	if got := n.partition(1).Leader; got != 1 {
-		t.Errorf("partition 1 is led by %d: %+v", got, answer)
+		t.Errorf("partition 1 is led by %d: %+v", got, response)
 	}
-	for _, p := range answer.Topics[0].Partitions {
+	for _, p := range response.Topics[0].Partitions {
 		if code := kafka.ErrorCode(p.ErrorCode); code != kafka.ErrPreferredLeaderNotAvailable {
 			t.Errorf("partition %d: %v", p.Partition, code)
 		}

@@ -10,8 +10,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// checkGroupConfig refuses settings that a group cannot have. The group need not
-// exist: settings may be made for one that is to come. Source: Kafka,
+// checkGroupConfig validates a group's settings. The group need not exist yet. Source: Kafka,
 // ControllerConfigurationValidator.
 func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 	name := a.resource.Name
@@ -22,8 +21,8 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 		return faultf(kafka.ErrInvalidRequest, "The group name must be valid UTF-8 of at most %d bytes.",
 			configValueBytesMax)
 	}
-	// Only what the request sets must be known: a directory of Kafka's may hold
-	// settings of a newer version.
+	// Only the keys that the request sets must be known: a directory from Kafka may hold settings of a
+	// newer version.
 	for _, entry := range a.records {
 		change := entry.(*record.ConfigRecord)
 		if change.Value == nil {
@@ -55,7 +54,7 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 	return nil
 }
 
-// CheckDeadLetterName returns why a dead-letter topic cannot have a name, or "" if it can.
+// CheckDeadLetterName returns why a dead-letter topic name is invalid, or "" if it is valid.
 func (v View) CheckDeadLetterName(topic string) string {
 	prefix, _, _ := v.Layers().BrokerValue(config.DeadLetterTopicPrefix)
 	switch {
@@ -67,17 +66,16 @@ func (v View) CheckDeadLetterName(topic string) string {
 	return CheckTopicName(topic)
 }
 
-// groupBudget counts, for one request, how many groups have settings, and how long their
-// names are.
+// groupBudget counts, for one request, the groups with overrides and the size of their names.
 type groupBudget struct {
 	counted bool
 	groups  int
 	bytes   int
-	// subscriptions counts those to client metrics in the same way.
+	// subscriptions counts client metrics subscriptions in the same way.
 	subscriptions int
 }
 
-// take counts one more group, and reports whether it is one too many.
+// take counts one more group, and reports whether that exceeds a limit.
 func (b *groupBudget) take(img *image.Image, name string) (tooMany bool) {
 	if !b.counted {
 		b.counted = true

@@ -15,7 +15,7 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// setForGroups is a request that sets one setting for each group.
+// setForGroups returns a request that sets one setting on each group.
 func setForGroups(name, value string, groups ...string) *kmsg.IncrementalAlterConfigsRequest {
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	for _, group := range groups {
@@ -29,7 +29,7 @@ func setForGroups(name, value string, groups ...string) *kmsg.IncrementalAlterCo
 	return request
 }
 
-func TestSettingsOfAGroup(t *testing.T) {
+func TestGroupConfig(t *testing.T) {
 	n := newNode(t, config.Entry{Name: "group.consumer.heartbeat.interval.ms", Value: "7000"})
 	records, response := controller.IncrementalAlterConfigs(n.view, client(),
 		setForGroups("consumer.session.timeout.ms", "50000", "g"))
@@ -48,8 +48,8 @@ func TestSettingsOfAGroup(t *testing.T) {
 	}
 }
 
-// TestGroupNamesThatCannotBeKept: the metadata log has no room for them.
-func TestGroupNamesThatCannotBeKept(t *testing.T) {
+// The metadata log cannot store names that are too long or not UTF-8.
+func TestUnstorableGroupNamesAreRejected(t *testing.T) {
 	n := newNode(t)
 	longest := strings.Repeat("g", 1<<15-1)
 	records, response := controller.IncrementalAlterConfigs(n.view, client(), setForGroups(
@@ -69,9 +69,8 @@ func TestGroupNamesThatCannotBeKept(t *testing.T) {
 	}
 }
 
-// TestSoManyGroupsHaveSettings: one more than the limit is refused, and those
-// that have some may be changed.
-func TestSoManyGroupsHaveSettings(t *testing.T) {
+// A new group beyond the limit is rejected, but groups that have overrides can still be changed.
+func TestConfiguredGroupsLimit(t *testing.T) {
 	suite.LongOnly(t)
 	n := newNode(t)
 	value := "50000"

@@ -57,7 +57,7 @@ func (v View) completeUpgrade(previous []record.Feature,
 			comesFromKafka(v.Image) {
 			continue
 		}
-		if v.with([]record.Record{registration}).whoLacks(name, 1) == "" {
+		if v.with([]record.Record{registration}).unsupportedReason(name, 1) == "" {
 			records = append(records, &record.FeatureLevelRecord{Name: name, Level: 1})
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// alter sets one setting of one resource.
+// alter returns a request that changes one setting of one resource.
 func alter(kind kmsg.ConfigResourceType, resource, name, value string,
 	op kmsg.IncrementalAlterConfigOp) *kmsg.IncrementalAlterConfigsRequest {
 	request := setForGroups(name, value, resource)
@@ -22,9 +22,8 @@ func alter(kind kmsg.ConfigResourceType, resource, name, value string,
 	return request
 }
 
-// Each way to write the node's id would be a resource of its own, with as many settings
-// as a broker has, and stay in the metadata.
-func TestABrokerHasOneName(t *testing.T) {
+// Each spelling of the node ID would be a separate resource, with its own settings in the metadata.
+func TestBrokerResourceNameIsCanonical(t *testing.T) {
 	n := newNode(t)
 	for name, want := range map[string]kafka.ErrorCode{
 		"1": kafka.None, "": kafka.None, "01": kafka.ErrInvalidRequest, "+1": kafka.ErrInvalidRequest,
@@ -39,9 +38,8 @@ func TestABrokerHasOneName(t *testing.T) {
 	}
 }
 
-// A batch of the metadata log has to fit into the journal: else the node takes it for a
-// disk that failed.
-func TestTooManyBytesAtOnce(t *testing.T) {
+// A metadata batch must fit into the journal, or the node would treat it as a disk failure.
+func TestRecordBytesLimit(t *testing.T) {
 	n := newNode(t)
 	var groups []string
 	for i := range 300 {
@@ -53,8 +51,8 @@ func TestTooManyBytesAtOnce(t *testing.T) {
 	if len(records) != 0 || response.Resources[0].ErrorCode != int16(kafka.ErrPolicyViolation) {
 		t.Errorf("%d records, code %d", len(records), response.Resources[0].ErrorCode)
 	}
-	// Nor may they come one after the other without end.
-	refused := 0
+	// The total over many requests is also limited.
+	rejected := 0
 	for from := 0; from < 1500; from += 100 {
 		for i := range 100 {
 			groups[i] = fmt.Sprint(from+i, strings.Repeat("g", 30_000))
@@ -64,17 +62,17 @@ func TestTooManyBytesAtOnce(t *testing.T) {
 		n.apply(t, records)
 		for _, resource := range response.Resources {
 			if resource.ErrorCode == int16(kafka.ErrPolicyViolation) {
-				refused++
+				rejected++
 			}
 		}
 	}
-	if refused < 100 || refused > 1000 {
-		t.Errorf("%d of 1500 long names were refused", refused)
+	if rejected < 100 || rejected > 1000 {
+		t.Errorf("%d of 1500 long names were refused", rejected)
 	}
 }
 
-// As many settings as a request may have, none of which there is, cost no more than a few
-// of them do. Minutes went by when the settings were gathered before their names counted.
+// A request full of unknown settings must be cheap. It took minutes when all settings were
+// collected before their names were checked.
 func TestManyUnknownSettings(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "there", 1)
@@ -122,8 +120,8 @@ func TestListsAreChangedItemByItem(t *testing.T) {
 	}
 }
 
-// The directory of partition 100000 could not be made, at any start.
-func TestATopicHasSoManyPartitions(t *testing.T) {
+// The directory of partition 100000 might be impossible to create, on every startup.
+func TestPartitionsPerTopicLimit(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "t", 1)
 	grow := func(count int32) kafka.ErrorCode {

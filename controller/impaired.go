@@ -22,8 +22,8 @@ const diskFullTag = 10_000
 // ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
 func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(diskFullTag, nil) }
 
-// noteDisk stores what a heartbeat reports about the directories.
-func (s *Sessions) noteDisk(q *kmsg.BrokerHeartbeatRequest) {
+// recordDirStates stores the directory states in a heartbeat.
+func (s *Sessions) recordDirStates(q *kmsg.BrokerHeartbeatRequest) {
 	s.reports[kafka.BrokerID(q.BrokerID)] = reportIn(q)
 }
 
@@ -85,8 +85,8 @@ func (s *Sessions) isLastResort(img *image.Image, id kafka.BrokerID) bool {
 	return s.Impaired(id).Of(dirstate.Node) != 0
 }
 
-// RelieveFullBrokers returns the records that take leadership and ISR membership from replicas in
-// full or stalled directories, for a bounded number of partitions.
+// RelieveFullBrokers returns the records that remove replicas in full or stalled directories from
+// leadership and the ISR, for a bounded number of partitions.
 func (v View) RelieveFullBrokers() (records []record.Record) {
 	s := v.Sessions
 	for topic := range v.Image.Topics() {
@@ -133,9 +133,9 @@ func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 	})
 }
 
-// rejectsImpairedJoiners removes impaired replicas from those that a healthy leader adds to the
-// ISR. It reports whether that leaves nothing of the request, or whether this controller is too new
-// to know the state of a joining replica.
+// rejectsImpairedJoiners removes the impaired replicas that a healthy leader tries to add to the
+// ISR. It reports whether the request must fail: either no change remains, or this controller has
+// not yet had a heartbeat from a joining replica.
 func (c *partitionChange) rejectsImpairedJoiners() bool {
 	requested := len(c.isr)
 	if !c.isImpaired(c.old.Leader) {
@@ -162,8 +162,8 @@ func (v View) firstLeader(isr []kafka.BrokerID) kafka.BrokerID {
 	return isr[max(0, slices.IndexFunc(isr, healthy))]
 }
 
-// placeable returns the test for brokers that new replicas prefer: the active ones that have a
-// healthy directory, or all active ones if there is none.
+// placeable returns a predicate for the preferred brokers of new replicas: active brokers with a
+// healthy directory, or all active brokers if none is healthy.
 func (v View) placeable() func(*image.Broker) bool {
 	healthy := func(b *image.Broker) bool { return b.Active() && v.Sessions.brokerState(b.ID) == 0 }
 	for b := range v.Image.Brokers() {

@@ -9,22 +9,20 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// OffsetsTopicRequest asks the controller to create __consumer_offsets, with the
-// partitions, replicas and segment size that the node's offsets.topic settings say. A
-// broker sends it when somebody first looks for a group's coordinator; it does not need
-// auto.create.topics.enable. The errors to expect:
-//
-//   - TOPIC_ALREADY_EXISTS: it stays as it is;
+// OffsetsTopicRequest returns the request that creates __consumer_offsets from the node's
+// offsets.topic settings. A broker sends it when a client first looks up a group coordinator,
+// regardless of auto.create.topics.enable. The expected errors are:
+//   - TOPIC_ALREADY_EXISTS: the topic is left unchanged;
 //   - INVALID_REPLICATION_FACTOR: there are not enough brokers;
-//   - INVALID_TOPIC_EXCEPTION: a topic is in the way whose name differs in dots
-//     and underscores only;
+//   - INVALID_TOPIC_EXCEPTION: an existing topic's name differs only in dots and underscores;
 //   - POLICY_VIOLATION: the cluster has too many partitions.
 //
 // Source: Kafka, AutoTopicCreationManager.
-func OffsetsTopicRequest(v View) *kmsg.CreateTopicsRequest { return creationOf(offsetsTopic(v)) }
+func OffsetsTopicRequest(v View) *kmsg.CreateTopicsRequest {
+	return newCreateTopicsRequest(offsetsTopic(v))
+}
 
-// offsetsTopic is what __consumer_offsets is made with. Its batches stay as the
-// coordinator compressed them.
+// offsetsTopic describes __consumer_offsets. Its batches keep the coordinator's compression.
 func offsetsTopic(v View) kmsg.CreateTopicsRequestTopic {
 	settings := v.Layers().GroupSettings().Offsets
 	return internalTopic(kafka.ConsumerOffsetsTopic, settings.TopicPartitions,
@@ -34,11 +32,11 @@ func offsetsTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.SegmentBytes, strconv.Itoa(settings.TopicSegmentBytes)})
 }
 
-// TransactionTopicRequest is OffsetsTopicRequest for __transaction_state, of which the
-// transaction.state.log settings speak. What it keeps must not be lost, so nobody leads it who was
-// not in sync.
+// TransactionTopicRequest is like OffsetsTopicRequest, for __transaction_state and the
+// transaction.state.log settings. Unclean election is disabled, because its records must not be
+// lost.
 func TransactionTopicRequest(v View) *kmsg.CreateTopicsRequest {
-	return creationOf(transactionTopic(v))
+	return newCreateTopicsRequest(transactionTopic(v))
 }
 
 func transactionTopic(v View) kmsg.CreateTopicsRequestTopic {
@@ -52,10 +50,11 @@ func transactionTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.UncleanLeaderElection, "false"})
 }
 
-// ShareStateTopicRequest is OffsetsTopicRequest for __share_group_state. Only the share coordinator
-// may delete its records, so the topic overrides the broker's compaction and retention defaults.
+// ShareStateTopicRequest is like OffsetsTopicRequest, for __share_group_state. Only the share
+// coordinator may delete its records, so the topic overrides the broker's compaction and retention
+// defaults.
 func ShareStateTopicRequest(v View) *kmsg.CreateTopicsRequest {
-	return creationOf(shareStateTopic(v))
+	return newCreateTopicsRequest(shareStateTopic(v))
 }
 
 func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
@@ -71,14 +70,14 @@ func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.UncleanLeaderElection, "false"})
 }
 
-// coordinatorReplicas is replicasOf for the topic of a coordinator, which the first client calls
-// into being. Voters that the settings name count before they have registered: clients ask again
-// until they have, and the topic would otherwise keep too few replicas for ever.
+// coordinatorReplicas returns the replication factor of a coordinator's topic, whose creation the
+// first client triggers. Configured voters count even before they register, and clients retry until
+// they have. Otherwise the topic would permanently have too few replicas.
 func (v View) coordinatorReplicas(setting string) int16 {
-	return v.replicasOf(setting, v.Layers().StaticVoterCount())
+	return v.replicationFactor(setting, v.Layers().StaticVoterCount())
 }
 
-// setting is one of a topic that is made.
+// setting is a configuration override of a new topic.
 type setting struct{ name, value string }
 
 func internalTopic(name string, partitions int32, replicas int16,
@@ -93,7 +92,7 @@ func internalTopic(name string, partitions int32, replicas int16,
 	return topic
 }
 
-// autoTopic is what a topic is made with that was asked for and does not exist.
+// autoTopic describes a topic that is created automatically.
 func autoTopic(v View, name string) kmsg.CreateTopicsRequestTopic {
 	switch name {
 	case kafka.ConsumerOffsetsTopic:

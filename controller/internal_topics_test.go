@@ -15,9 +15,8 @@ func (n *node) createOffsetsTopic() ([]record.Record, kafka.ErrorCode) {
 	return records, kafka.ErrorCode(response.Topics[0].ErrorCode)
 }
 
-// TestTheOffsetsTopicIsMadeOnce: with what the node was started with, and never
-// again while it exists.
-func TestTheOffsetsTopicIsMadeOnce(t *testing.T) {
+// The offsets topic is created from the node's static settings, and only if it does not exist.
+func TestOffsetsTopicIsCreatedOnce(t *testing.T) {
 	n := newNode(t, config.Entry{Name: "offsets.topic.num.partitions", Value: "7"},
 		config.Entry{Name: "offsets.topic.segment.bytes", Value: "2000000"},
 		config.Entry{Name: "auto.create.topics.enable", Value: "false"},
@@ -40,7 +39,7 @@ func TestTheOffsetsTopicIsMadeOnce(t *testing.T) {
 	}
 }
 
-func TestWhyTheOffsetsTopicIsNotMade(t *testing.T) {
+func TestOffsetsTopicCreationErrors(t *testing.T) {
 	few := newNode(t, config.Entry{Name: "offsets.topic.replication.factor", Value: "2"})
 	if records, code := few.createOffsetsTopic(); len(records) != 0 ||
 		code != kafka.ErrInvalidReplicationFactor {
@@ -63,9 +62,8 @@ func TestWhyTheOffsetsTopicIsNotMade(t *testing.T) {
 	}
 }
 
-// TestTheLargestOffsetsTopicCanBeMade: what the setting allows, one request
-// writes.
-func TestTheLargestOffsetsTopicCanBeMade(t *testing.T) {
+// The largest allowed offsets.topic.num.partitions fits into one request.
+func TestLargestOffsetsTopicCanBeCreated(t *testing.T) {
 	n := newNode(t, config.Entry{Name: "offsets.topic.num.partitions", Value: "9996"})
 	records, code := n.createOffsetsTopic()
 	if code != kafka.None || len(records) != 10_000 {
@@ -73,7 +71,7 @@ func TestTheLargestOffsetsTopicCanBeMade(t *testing.T) {
 	}
 }
 
-// The first client may come before most nodes have registered.
+// The first client may arrive before most nodes have registered.
 func TestTheOffsetsTopicWaitsForTheVoters(t *testing.T) {
 	settings := []config.Entry{
 		{Name: config.Listeners, Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},

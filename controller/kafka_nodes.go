@@ -13,7 +13,7 @@ import (
 
 // Registered features that describe a node. They are never finalized.
 const (
-	// OwnFeaturePrefix begins the names of features that Apache Kafka does not have.
+	// OwnFeaturePrefix is the name prefix of features that Apache Kafka does not have.
 	OwnFeaturePrefix = "odradek."
 	// ControllerFeature distinguishes an Odradek controller from one of Apache Kafka.
 	ControllerFeature = OwnFeaturePrefix + "controller"
@@ -22,8 +22,9 @@ const (
 	SlowHeartbeatFeature = OwnFeaturePrefix + "slow.heartbeats"
 )
 
-// RunsKafka reports whether a node's latest registration is that of Apache Kafka. A node with both
-// roles is judged as a broker, because Odradek does not replace its controller registration.
+// RunsKafka reports whether a node's latest registration is from Apache Kafka. For a node with both
+// roles it uses the broker registration, because Odradek does not replace its controller
+// registration.
 func RunsKafka(img *image.Image, id kafka.BrokerID) bool {
 	if b := img.Broker(id); b != nil {
 		return registeredByKafka(b.Features)
@@ -47,7 +48,7 @@ func registeredByKafka(features []record.Feature) bool {
 // hasKafkaVoter reports whether Apache Kafka may become the active controller.
 func (v View) hasKafkaVoter() bool {
 	for c := range v.Image.Controllers() {
-		if RunsKafka(v.Image, c.ControllerID) && v.votes(c.ControllerID) {
+		if RunsKafka(v.Image, c.ControllerID) && v.isVoter(c.ControllerID) {
 			return true
 		}
 	}

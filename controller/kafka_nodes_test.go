@@ -49,7 +49,7 @@ func TestSessionTimeoutDependsOnTheBroker(t *testing.T) {
 	}
 }
 
-// The log is idle after the failover, and Kafka waits five minutes for the grant.
+// The log is idle after the failover, and Kafka waits five minutes for permission to shut down.
 func TestANewControllerCompletesTheShutdownOfAKafkaBroker(t *testing.T) {
 	v := View{Image: image.Empty(), Next: 10}.with([]record.Record{
 		&record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1},

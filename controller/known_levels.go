@@ -9,29 +9,30 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// whoLacks says which node of a cluster does not know a level of a feature, by its registration;
-// "" if all do. A controller counts only while it votes, as nothing unregisters one.
-func (v View) whoLacks(feature string, level int16) string {
+// unsupportedReason returns a message that names a registered node without support for a feature
+// level, or "" if all nodes support it. Only controllers that are voters count, because controllers
+// are never unregistered.
+func (v View) unsupportedReason(feature string, level int16) string {
 	if !v.Layers().Clustered() {
 		return ""
 	}
 	for b := range v.Image.Brokers() {
-		if known := rangeOf(b.Features, feature); level < known.Min || level > known.Max {
-			return onlySupports("Broker", b.ID, known)
+		if supported := rangeOf(b.Features, feature); level < supported.Min || level > supported.Max {
+			return onlySupports("Broker", b.ID, supported)
 		}
 	}
 	for c := range v.Image.Controllers() {
-		if v.Image.Broker(c.ControllerID) != nil || !v.votes(c.ControllerID) {
+		if v.Image.Broker(c.ControllerID) != nil || !v.isVoter(c.ControllerID) {
 			continue
 		}
-		if known := rangeOf(c.Features, feature); level < known.Min || level > known.Max {
-			return onlySupports("Controller", c.ControllerID, known)
+		if supported := rangeOf(c.Features, feature); level < supported.Min || level > supported.Max {
+			return onlySupports("Controller", c.ControllerID, supported)
 		}
 	}
 	return ""
 }
 
-// rangeOf is what a node knows of a feature: level 0 alone, if it does not name it.
+// rangeOf returns a feature's supported range, which is only level 0 if features lacks it.
 func rangeOf(features []record.Feature, name string) record.Feature {
 	for _, f := range features {
 		if f.Name == name {
@@ -41,16 +42,16 @@ func rangeOf(features []record.Feature, name string) record.Feature {
 	return record.Feature{Name: name}
 }
 
-func onlySupports(role string, id kafka.BrokerID, known record.Feature) string {
-	if known.Max == 0 {
+func onlySupports(role string, id kafka.BrokerID, supported record.Feature) string {
+	if supported.Max == 0 {
 		return fmt.Sprintf("%s %d does not support this feature.", role, id)
 	}
-	return fmt.Sprintf("%s %d only supports versions %d-%d", role, id, known.Min, known.Max)
+	return fmt.Sprintf("%s %d only supports versions %d-%d", role, id, supported.Min, supported.Max)
 }
 
-// votes reports whether a node is a voter: by the metadata log, or where that does not say, by the
-// settings.
-func (v View) votes(id kafka.BrokerID) bool {
+// isVoter reports whether a node is a voter, according to the metadata log in a dynamic quorum and
+// otherwise the configuration.
+func (v View) isVoter(id kafka.BrokerID) bool {
 	if quorum := v.Image.Quorum(); quorum.KRaftVersion > 0 {
 		return slices.ContainsFunc(quorum.Voters, func(n record.VoterNode) bool { return n.ID == id })
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// newOlderCluster is node 1 of the voters 1 to 3, with transaction.version at level 1.
+// newOlderCluster returns node 1 of the voters 1 to 3, with transaction.version at level 1.
 func newOlderCluster(t *testing.T) *node {
 	n := newNode(t, config.Entry{Name: config.QuorumVoters, Value: "1@a:9093,2@b:9093,3@c:9093"},
 		config.Entry{Name: config.Listeners, Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},
@@ -21,11 +21,11 @@ func newOlderCluster(t *testing.T) *node {
 	return n
 }
 
-// registerController has a process of a controller say up to where it knows transaction.version.
-// It returns how many records that took.
-func (n *node) registerController(t *testing.T, id int32, process byte, upTo int16) int {
+// registerController registers a controller incarnation that supports transaction.version up to
+// upTo, and returns the number of records written.
+func (n *node) registerController(t *testing.T, id int32, incarnation byte, upTo int16) int {
 	q := kmsg.NewPtrControllerRegistrationRequest()
-	q.ControllerID, q.IncarnationID = id, [16]byte{process}
+	q.ControllerID, q.IncarnationID = id, [16]byte{incarnation}
 	q.Features = []kmsg.ControllerRegistrationRequestFeature{
 		{Name: controller.TransactionVersionFeature, MaxSupportedVersion: upTo}}
 	records, response := controller.RegisterController(n.view, client(), q)
@@ -36,8 +36,8 @@ func (n *node) registerController(t *testing.T, id int32, process byte, upTo int
 	return len(records)
 }
 
-// wantUpgrade checks why transaction.version cannot be raised to 2; "" is that it can.
-func (n *node) wantUpgrade(t *testing.T, refusal string) {
+// wantUpgrade checks the error for raising transaction.version to 2; "" means success.
+func (n *node) wantUpgrade(t *testing.T, wantErr string) {
 	t.Helper()
 	q := kmsg.NewPtrUpdateFeaturesRequest()
 	q.Version, q.FeatureUpdates = 2, []kmsg.UpdateFeaturesRequestFeatureUpdate{
@@ -47,15 +47,15 @@ func (n *node) wantUpgrade(t *testing.T, refusal string) {
 	if response.ErrorCode != 0 {
 		got = *response.ErrorMessage
 	}
-	if !strings.HasSuffix(got, refusal) || (len(records) == 1) != (refusal == "") {
-		t.Errorf("%d records and %q, want %q", len(records), got, refusal)
+	if !strings.HasSuffix(got, wantErr) || (len(records) == 1) != (wantErr == "") {
+		t.Errorf("%d records and %q, want %q", len(records), got, wantErr)
 	}
 }
 
 func TestALevelWaitsForEveryVoter(t *testing.T) {
 	n := newOlderCluster(t)
-	n.registerController(t, 9, 1, 0) // it has no vote
-	n.registerController(t, 1, 1, 0) // it has become a broker since
+	n.registerController(t, 9, 1, 0) // not a voter
+	n.registerController(t, 1, 1, 0) // also registered as a broker
 	n.wantUpgrade(t, "")
 	n.registerController(t, 2, 1, 0)
 	n.wantUpgrade(t, "Controller 2 does not support this feature.")
@@ -74,7 +74,7 @@ func TestALevelWaitsForEveryBroker(t *testing.T) {
 	n.wantUpgrade(t, "")
 }
 
-func TestAControllerThatAsksAgainIsRegisteredOnce(t *testing.T) {
+func TestRetriedControllerRegistrationIsIdempotent(t *testing.T) {
 	n := newOlderCluster(t)
 	first, again := n.registerController(t, 2, 1, 2), n.registerController(t, 2, 1, 2)
 	if first != 1 || again != 0 {

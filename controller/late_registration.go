@@ -21,7 +21,7 @@ type replacedIncarnations struct {
 	at  kafka.Instant
 }
 
-// register is RegisterRequest with the rules that depend on sessions.
+// register calls RegisterRequest after applying the rules that depend on sessions.
 func (s *Sessions) register(now kafka.Instant, v View, q *kmsg.BrokerRegistrationRequest) (
 	[]record.Record, *kmsg.BrokerRegistrationResponse) {
 	id := kafka.BrokerID(q.BrokerID)

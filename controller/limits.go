@@ -5,53 +5,51 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Limits of what one request and one cluster may ask for.
+// Per-request and per-cluster limits.
 const (
-	// partitionsPerRequestMax bounds the partitions that one request makes, all
-	// topics together: they are decided in one step of one loop, and one batch of
-	// the metadata log must hold their records. It is Kafka's own limit.
+	// partitionsPerRequestMax limits the partitions that one request creates across all topics. They
+	// are handled in one step of the event loop, and their records must fit into one metadata batch.
+	// Kafka has the same limit.
 	partitionsPerRequestMax = 10_000
-	// recordsPerRequestMax bounds what one request writes, since its records are
-	// committed together. It is Kafka's own limit.
+	// recordsPerRequestMax limits the records of one request, which are committed together. Kafka has
+	// the same limit.
 	recordsPerRequestMax = 10_000
-	// recordBytesPerRequestMax bounds the same in bytes: names may be long, and a batch of
-	// the metadata log must fit into the journal.
+	// recordBytesPerRequestMax limits their size. Names may be long, and a metadata batch must fit
+	// into the journal.
 	recordBytesPerRequestMax = 8 << 20
-	// partitionsPerTopicMax: the directory of partition 100000 of a topic whose name is as
-	// long as it may be would have a name that no file system takes.
+	// partitionsPerTopicMax keeps directory names within file system limits, which partition 100000 of
+	// a topic with the longest name would exceed.
 	partitionsPerTopicMax = 100_000
-	// partitionsMax bounds the partitions of the cluster: each has a directory,
-	// open files and a state in memory on the one node that there is.
+	// partitionsMax limits the cluster's partitions. Each needs a directory, open files and memory,
+	// possibly all on one node.
 	partitionsMax = 200_000
-	// configuredGroupsMax bounds the groups that have settings: anybody may name any
-	// number of them, whether they exist or not, and each stays in the metadata.
+	// configuredGroupsMax limits the groups with overrides. Clients can configure groups that do not
+	// exist, and each stays in the metadata.
 	configuredGroupsMax = 100_000
-	// configuredNamesBytesMax bounds the sum of their names: each may have 32 KB.
+	// configuredNamesBytesMax limits the total size of their names, each of which may be 32 KB.
 	configuredNamesBytesMax = 32 << 20
-	// settingsMax is more than any resource has settings. Who sets more for a topic or group has
-	// some that are unknown among the first ones, and is refused for that: the rest is not looked
-	// at. A broker may have unknown ones, and is refused as many.
+	// settingsMax exceeds the number of known settings of any resource. A topic or group with that
+	// many must have an unknown one and is rejected, so further settings need no check. A broker may
+	// have unknown settings, and is rejected when it reaches this number.
 	settingsMax = 1000
-	// configValueBytesMax is the longest value of one setting: longer strings
-	// cannot be written into the metadata log. No request has one, but what it
-	// adds to a list may make that longer.
+	// configValueBytesMax is the longest value that the metadata log can store. A request cannot
+	// contain a longer one, but can build one by appending to a list.
 	configValueBytesMax = 1<<15 - 1
 )
 
-// checkRecords refuses a request that would write too much at once, as a whole.
+// checkRecords rejects a whole request whose records are too many or too large.
 func checkRecords(records []record.Record) *fault {
 	var size recordsSize
 	return size.check(records)
 }
 
-// recordsSize bounds records that grow while a request is decided: each is encoded once, however
-// often they are checked.
+// recordsSize checks the limits on a growing list of records, and encodes each record only once.
 type recordsSize struct {
 	records, bytes int
 	encoded        []byte
 }
 
-// check looks at what was appended to records since it was called last.
+// check adds the records appended since the last call, and checks the limits.
 func (s *recordsSize) check(records []record.Record) *fault {
 	for len(records) <= recordsPerRequestMax && s.bytes <= recordBytesPerRequestMax &&
 		s.records < len(records) {

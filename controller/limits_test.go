@@ -12,9 +12,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestTooMuchAtOnce: a request that would write too many records is refused as a
-// whole and writes none.
-func TestTooMuchAtOnce(t *testing.T) {
+// A request with too many records is rejected as a whole and writes none.
+func TestRecordCountLimit(t *testing.T) {
 	n := newNode(t)
 	creation := kmsg.NewPtrCreateTopicsRequest()
 	creation.Version = 7
@@ -57,9 +56,8 @@ func TestTooMuchAtOnce(t *testing.T) {
 	}
 }
 
-// TestTheLastTopicIsOneTooMany: the topic with which a request writes too many bytes has all of
-// them refused, also when none comes after it.
-func TestTheLastTopicIsOneTooMany(t *testing.T) {
+// If the last topic exceeds the size limit, all topics of the request are still rejected.
+func TestLastTopicExceedsSizeLimit(t *testing.T) {
 	suite.LongOnly(t)
 	n := newNode(t)
 	value := strings.Repeat(" ", 32_000) + "5"
@@ -90,8 +88,8 @@ func TestTheLastTopicIsOneTooMany(t *testing.T) {
 	t.Error("9 MB of records are not refused")
 }
 
-// TestLongValuesAreRefused: the metadata log has no room for them.
-func TestLongValuesAreRefused(t *testing.T) {
+// The metadata log cannot store long values.
+func TestLongValuesAreRejected(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 1)
 	value := strings.Repeat("0:1,", 10_000) + "0:1"
@@ -117,7 +115,7 @@ func TestLongValuesAreRefused(t *testing.T) {
 	}
 }
 
-// TestDocumentationOnRequest: it comes when it is asked for and not otherwise.
+// Documentation is returned only on request.
 func TestDocumentationOnRequest(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 1)

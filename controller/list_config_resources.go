@@ -10,12 +10,11 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// ListConfigResources answers a ListConfigResources request, versions 0 to 1:
-// the resources that can be configured, by type, then name. Version 0 lists
-// client metrics only; from version 1 on the request says
-// which types it wants, all when it lists none. A type that does not exist is
-// UNSUPPORTED_VERSION. Groups are those that have settings, whether they exist or
-// not. Source: KIP-1000, KIP-1142.
+// ListConfigResources handles a ListConfigResources request, versions 0 to 1. It returns the
+// configurable resources by type, then name. Version 0 lists only client metrics. From version 1
+// the request selects the types, and an empty list selects all. An unknown type is
+// UNSUPPORTED_VERSION. A group is listed if it has overrides, whether or not it exists. Source:
+// KIP-1000, KIP-1142.
 func ListConfigResources(v View, _ *kafka.Caller,
 	request *kmsg.ListConfigResourcesRequest) *kmsg.ListConfigResourcesResponse {
 	response := request.ResponseKind().(*kmsg.ListConfigResourcesResponse)

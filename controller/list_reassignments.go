@@ -7,8 +7,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// ListPartitionReassignments answers a ListPartitionReassignments request, version 0, with the
-// requested partitions that are being reassigned, or with all of them if Topics is nil. Unknown
+// ListPartitionReassignments handles a ListPartitionReassignments request, version 0. It returns
+// the requested partitions that are being reassigned, or all of them if Topics is nil. Unknown
 // topics and partitions are omitted, as in Kafka. Source: KIP-455.
 func ListPartitionReassignments(v View, _ *kafka.Caller,
 	request *kmsg.ListPartitionReassignmentsRequest) *kmsg.ListPartitionReassignmentsResponse {

@@ -27,7 +27,7 @@ func TracksDirectories(img *image.Image) bool {
 	return level >= directoriesFrom
 }
 
-// defaultDirectory is the directory of a new replica on a broker, which may be nil.
+// defaultDirectory returns the directory of a new replica on a broker, which may be nil.
 func defaultDirectory(b *image.Broker) record.UUID {
 	switch {
 	case b == nil || len(b.LogDirs) == 0:
@@ -66,8 +66,8 @@ func hasAnyDir(b *image.Broker, dirs []record.UUID) bool {
 }
 
 // registerDirs returns the partition changes for a broker that registers without directories that
-// held replicas. A broker that may have other, failed directories chooses their new places itself:
-// recreating the replicas of a failed disk could fill the remaining ones.
+// held replicas. A broker that may have other, failed directories chooses their new directories
+// itself: recreating the replicas of a failed disk could fill the remaining ones.
 func (v View) registerDirs(r *record.RegisterBrokerRecord) []record.Record {
 	replaced := !hasAnyDir(v.Image.Broker(r.BrokerID), r.LogDirs)
 	if len(r.LogDirs) == 1 && (replaced || isSingleDir(r.Features)) {

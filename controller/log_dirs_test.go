@@ -62,7 +62,7 @@ func (c *threeBrokers) doWithDir(id byte, verb string, dir byte) {
 					Partitions: make([]kmsg.AssignReplicasToDirsRequestDirectoryTopicPartition, 1)}}}}})
 		c.apply(records...)
 	case "is proposed":
-		c.ask(append(rawIDs(c.partition().ISR), int32(id))...)
+		c.proposeISR(append(rawIDs(c.partition().ISR), int32(id))...)
 	default:
 		c.do(verb, kafka.BrokerID(id))
 	}

@@ -27,7 +27,7 @@ func ValidateLoggers(v View,
 		}
 		result := kmsg.NewIncrementalAlterConfigsResponseResource()
 		result.ResourceType, result.ResourceName = r.ResourceType, r.ResourceName
-		result.ErrorCode, result.ErrorMessage = faults[i].answer()
+		result.ErrorCode, result.ErrorMessage = faults[i].fields()
 		response.Resources = append(response.Resources, result)
 	}
 	return response

@@ -8,28 +8,27 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A partition moves in steps, so that it always has as many replicas in sync as before:
-//
+// A reassignment proceeds in steps, so that the ISR does not shrink meanwhile:
 //	1,2,3 -> 4,2,3    replicas 4,2,3,1, adding 4, removing 1
-//	                  4 fetches; its leader asks for it to be in sync
-//	                  replicas 4,2,3, under a new leader epoch; 1 deletes its log
+//	                  4 fetches, and the leader adds it to the ISR
+//	                  replicas 4,2,3, in a new leader epoch; 1 deletes its log
 //
-// The last step is any change of the partition that finds it possible: see
-// partitionChange.complete. Source: KIP-455.
+// The first partition change that allows the last step performs it; see partitionChange.complete.
+// Source: KIP-455.
 
-// move begins to move a partition. It is nil if there is nothing to do.
+// move returns the record that starts a reassignment, or nil if nothing changes.
 func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 	replicas []kafka.BrokerID) *record.PartitionChangeRecord {
 	c := v.changeOf(topic, id, p)
 	c.adding, c.removing = nil, nil
-	had := settledReplicas(p)
-	had = append(had, lastHolders(p, slices.Concat(replicas, had))...)
+	original := originalReplicas(p)
+	original = append(original, lastHolders(p, slices.Concat(replicas, original))...)
 	for _, next := range replicas {
-		if !slices.Contains(had, next) {
+		if !slices.Contains(original, next) {
 			c.adding = append(c.adding, next)
 		}
 	}
-	for _, old := range had {
+	for _, old := range original {
 		if !slices.Contains(replicas, old) {
 			c.removing = append(c.removing, old)
 		}
@@ -41,18 +40,18 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 	return c.record()
 }
 
-// settledReplicas are those that a partition had before the reassignment that goes on.
-func settledReplicas(p *image.Partition) []kafka.BrokerID {
+// originalReplicas returns a partition's replicas from before the current reassignment.
+func originalReplicas(p *image.Partition) []kafka.BrokerID {
 	return slices.DeleteFunc(slices.Clone(p.Replicas),
 		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
 }
 
-// lastHolders are the replicas that have all committed records, if none of those that stay has: an
-// earlier reassignment has added them, and the others have fallen behind. They are removed only
-// when somebody else is in sync.
+// lastHolders returns the replicas that have all committed records, unless one of them is in stay.
+// That happens if an earlier reassignment added them and the others fell behind. They are removed
+// only after another replica has joined the ISR.
 func lastHolders(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
 	holders := p.ISR
-	if len(holders) == 0 { // Apache Kafka leaves it so
+	if len(holders) == 0 { // Apache Kafka can leave the ISR empty
 		holders = slices.Concat(p.ELR, p.LastKnownELR)
 	}
 	holds := func(id kafka.BrokerID) bool { return slices.Contains(holders, id) }
@@ -63,27 +62,27 @@ func lastHolders(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return !holds(id) })
 }
 
-// directoriesOf are the log directories of replicas: where they are, or the broker's default.
+// directoriesOf returns each replica's current log directory, or its broker's default if it is new.
 func (v View) directoriesOf(p *image.Partition, replicas []kafka.BrokerID) []record.UUID {
 	if len(p.Directories) != len(p.Replicas) && !TracksDirectories(v.Image) {
 		return nil
 	}
-	places := make([]record.UUID, len(replicas))
+	dirs := make([]record.UUID, len(replicas))
 	for i, id := range replicas {
 		if slices.Contains(p.Replicas, id) {
-			places[i] = p.Directory(id)
+			dirs[i] = p.Directory(id)
 		} else {
-			places[i] = defaultDirectory(v.Image.Broker(id))
+			dirs[i] = defaultDirectory(v.Image.Broker(id))
 		}
 	}
-	return places
+	return dirs
 }
 
-// cancelReassignment has a partition stay where it was.
+// cancelReassignment reverts a partition to its original replicas.
 func (v View) cancelReassignment(topic kafka.TopicID, id kafka.Partition, p *image.Partition) (
 	*record.PartitionChangeRecord, *fault) {
 	if len(p.AddingReplicas)+len(p.RemovingReplicas) == 0 {
 		return nil, &fault{code: kafka.ErrNoReassignmentInProgress}
 	}
-	return v.move(topic, id, p, settledReplicas(p)), nil
+	return v.move(topic, id, p, originalReplicas(p)), nil
 }

@@ -14,8 +14,8 @@ import (
 type MutationQuota struct {
 	bucket *quota.Bucket
 	now    kafka.Instant
-	// strict: the request's version knows THROTTLING_QUOTA_EXCEEDED. Older requests are carried out
-	// and throttled afterwards.
+	// strict is set if the request version supports THROTTLING_QUOTA_EXCEEDED. Older requests are
+	// executed and throttled afterwards.
 	strict bool
 	// Throttle is the throttle time for the response.
 	Throttle time.Duration
@@ -35,7 +35,7 @@ func NewMutationQuota(b *quota.Bucket, now kafka.Instant, request kmsg.Request) 
 	return m
 }
 
-// charge counts the partitions of one topic, or refuses it if the quota is exceeded already.
+// charge charges one topic's partitions. A strict quota that is already exceeded rejects the topic.
 func (m *MutationQuota) charge(partitions int) *fault {
 	if m == nil {
 		return nil

@@ -2,11 +2,11 @@ package controller
 
 import "slices"
 
-// names notices which of a request's names come more than once.
+// names detects duplicate names in a request.
 type names struct {
 	// count is looked up, never ranged over.
 	count map[string]int
-	// twice are those that do, in the order in which that was noticed.
+	// twice lists the duplicates in order of detection.
 	twice []string
 }
 
@@ -21,5 +21,5 @@ func (n *names) add(name string) {
 
 func (n *names) isDuplicate(name string) bool { return n.count[name] > 1 }
 
-// duplicates returns the names that came more than once, in order.
+// duplicates returns the duplicate names, sorted.
 func (n *names) duplicates() []string { return slices.Sorted(slices.Values(n.twice)) }

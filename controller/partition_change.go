@@ -8,40 +8,39 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// partitionChange works out the record of a change of a partition: who leads it follows from who is
-// in sync. Its order is Kafka's:
+// partitionChange builds a PartitionChangeRecord from a target ISR and replica set. It follows
+// Kafka's order:
 //
-//	a reassignment that can be completed is -> who leads -> the leader epoch -> who is in sync
-//	  -> who is eligible
+//	complete the reassignment if possible -> leader -> leader epoch -> ISR -> ELR
 //
-// The leader epoch rises with each record that names a leader, also the same one. The last replica
-// in sync stays so, without a leader if need be: nobody else has all that was committed, unless
-// it is eligible. Source: Kafka, PartitionChangeBuilder.
+// Every record that names a leader bumps the leader epoch, even if the leader is the same. The last
+// ISR member stays in the ISR, even without a leader, because only ELR members also have all
+// committed records. Source: Kafka, PartitionChangeBuilder.
 type partitionChange struct {
 	view  View
 	topic kafka.TopicID
 	id    kafka.Partition
 	old   *image.Partition
-	// isr is who is to be in sync, replicas who is to have the partition.
+	// isr and replicas are the target ISR and replica set.
 	isr, replicas []kafka.BrokerID
-	// gone may not lead, although the metadata do not say so yet; NoBroker for nobody.
+	// gone is a broker that must not lead although the image does not show that yet, or NoBroker.
 	gone kafka.BrokerID
-	// disqualified has lost records, and is not to be eligible; NoBroker for nobody.
+	// disqualified is a broker that has lost records and must not be in the ELR, or NoBroker.
 	disqualified kafka.BrokerID
-	// preferred has the first replica lead if it can; unclean anybody who is there if nobody in
-	// sync can.
+	// preferred elects the preferred leader if possible. unclean allows electing any live replica if
+	// no ISR member can lead.
 	preferred, unclean bool
 	// needsHealthy keeps replicas in full or stalled directories from leading.
 	needsHealthy bool
-	// directories, if not nil, are where the replicas are.
+	// directories, if not nil, holds the replicas' new log directories.
 	directories []record.UUID
-	// recovered: the leader has made up for what an unclean election may have lost.
+	// recovered is set if the leader has recovered from an unclean election.
 	recovered bool
-	// adding and removing are those of a reassignment that goes on.
+	// adding and removing describe the current reassignment.
 	adding, removing []kafka.BrokerID
 }
 
-// changeOf begins a change that changes nothing.
+// changeOf returns an empty change to a partition.
 func (v View) changeOf(topic kafka.TopicID, id kafka.Partition,
 	old *image.Partition) *partitionChange {
 	return &partitionChange{view: v, topic: topic, id: id, old: old, isr: old.ISR,
@@ -49,7 +48,7 @@ func (v View) changeOf(topic kafka.TopicID, id kafka.Partition,
 		removing: old.RemovingReplicas, disqualified: kafka.NoBroker}
 }
 
-// without drops a broker from a list.
+// without returns a copy of list without id.
 func without(list []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
 	return slices.DeleteFunc(slices.Clone(list),
 		func(other kafka.BrokerID) bool { return other == id })
@@ -108,17 +107,18 @@ func (c *partitionChange) record() *record.PartitionChangeRecord {
 	return change
 }
 
-// losesReplica reports whether a broker that had the partition is not to have it any more, be it
-// that a reassignment was called off that had added it. The leader epoch rises then: that broker
-// deletes its log, and if it is added again, the leader must not go by what it had before.
+// losesReplica reports whether the change removes a replica, including one that a cancelled
+// reassignment had added. That bumps the leader epoch: the broker deletes its log, and if it is
+// added again, the leader must not rely on its old fetch position.
 func (c *partitionChange) losesReplica() bool {
 	return slices.ContainsFunc(c.old.Replicas,
 		func(id kafka.BrokerID) bool { return !slices.Contains(c.replicas, id) })
 }
 
-// complete ends a reassignment once those that are added are in sync, and somebody is who stays.
-// One that leaves fewer replicas waits for all of them, or it could leave too few in sync to take
-// records (KAFKA-15665). Others do not wait for an old replica that is away (KAFKA-19975).
+// complete completes a reassignment once the ISR has all added replicas and at least one target
+// replica. A reassignment that lowers the replication factor waits for all target replicas, or the
+// ISR could become too small for writes (KAFKA-15665). Other reassignments do not wait for an old
+// replica that is offline (KAFKA-19975).
 func (c *partitionChange) complete() {
 	if len(c.adding)+len(c.removing) == 0 {
 		return
@@ -140,25 +140,25 @@ func (c *partitionChange) complete() {
 			directories = c.old.Directories
 		}
 		var kept []kafka.BrokerID
-		var places []record.UUID
+		var dirs []record.UUID
 		for i, id := range c.replicas {
 			if slices.Contains(c.removing, id) {
 				continue
 			}
 			kept = append(kept, id)
 			if i < len(directories) {
-				places = append(places, directories[i])
+				dirs = append(dirs, directories[i])
 			}
 		}
-		c.replicas, c.directories = kept, places
+		c.replicas, c.directories = kept, dirs
 	}
 	c.isr, c.adding, c.removing = stay, nil, nil
 }
 
-// elect chooses who leads. unclean is set when that is somebody who may lack committed records.
+// elect chooses the leader. unclean is set if that replica may lack committed records.
 func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 	inSync := c.isr
-	if len(inSync) == 0 { // Apache Kafka leaves it so, with the eligible ones beside it
+	if len(inSync) == 0 { // Apache Kafka can leave the ISR empty, with candidates in the ELR
 		inSync = c.old.ELR
 		if len(inSync) == 0 && len(c.old.LastKnownELR) == 1 &&
 			!c.view.hasFeature(c.old.LastKnownELR[0], RecoveryFeature) {

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// threeBrokers is a cluster of three that has a topic with one partition on all of them.
+// threeBrokers is a cluster with one partition, replicated on brokers 1 to 3.
 type threeBrokers struct {
 	t    *testing.T
 	view View
@@ -59,15 +59,15 @@ func (c *threeBrokers) partition() *image.Partition {
 	return c.view.Image.Partition(kafka.TopicPartition{Topic: kafka.TopicID{1}})
 }
 
-// inSync has the leader get an isr.
-func (c *threeBrokers) inSync(members ...int32) {
-	if code := c.ask(members...); code != kafka.None && code != kafka.ErrNewLeaderElected {
+// setISR makes the leader change the ISR, and expects success.
+func (c *threeBrokers) setISR(members ...int32) {
+	if code := c.proposeISR(members...); code != kafka.None && code != kafka.ErrNewLeaderElected {
 		c.t.Errorf("AlterPartition: %v", code)
 	}
 }
 
-// ask has the leader ask for an isr.
-func (c *threeBrokers) ask(members ...int32) kafka.ErrorCode {
+// proposeISR sends an AlterPartition request from the leader.
+func (c *threeBrokers) proposeISR(members ...int32) kafka.ErrorCode {
 	p := c.partition()
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.Version, q.BrokerID, q.BrokerEpoch = 3, int32(p.Leader), int64(p.Leader)
@@ -91,8 +91,8 @@ func (c *threeBrokers) state() string {
 		p.PartitionEpoch, p.LeaderEpoch)
 }
 
-// What becomes of a partition as its brokers come and go. The epochs are Kafka's: that of the
-// partition rises with every change, that of the leader when the record names one.
+// The test follows a partition as its brokers are fenced and unfenced. As in Kafka, every change
+// bumps the partition epoch, and a record that names a leader bumps the leader epoch.
 func TestPartitionOutlivesItsBrokers(t *testing.T) {
 	c := newThreeBrokers(t)
 	fence := func(id kafka.BrokerID) func() { return func() { c.apply(c.view.Fence(id)...) } }
@@ -105,17 +105,17 @@ func TestPartitionOutlivesItsBrokers(t *testing.T) {
 		want string
 	}{
 		{"start", func() {}, "leader 1 isr [1 2 3] replicas [1 2 3] epochs 0 0"},
-		{"the leader drops 2", func() { c.inSync(1, 3) },
+		{"the leader drops 2", func() { c.setISR(1, 3) },
 			"leader 1 isr [1 3] replicas [1 2 3] epochs 1 0"},
 		{"1 is fenced", fence(1), "leader 3 isr [3] replicas [1 2 3] epochs 2 1"},
 		{"3 is fenced, and 2 lacks records", fence(3), "leader -1 isr [3] replicas [1 2 3] epochs 3 2"},
 		{"1 is back, and may lack some, too", unfence(1),
 			"leader -1 isr [3] replicas [1 2 3] epochs 3 2"},
 		{"3 is back", unfence(3), "leader 3 isr [3] replicas [1 2 3] epochs 4 3"},
-		{"1 has caught up", func() { c.inSync(3, 1) }, "leader 3 isr [3 1] replicas [1 2 3] epochs 5 3"},
+		{"1 has caught up", func() { c.setISR(3, 1) }, "leader 3 isr [3 1] replicas [1 2 3] epochs 5 3"},
 		{"1 is preferred", func() { c.apply(c.view.PreferLeaders()...) },
 			"leader 1 isr [3 1] replicas [1 2 3] epochs 6 4"},
-		{"1 can't read its log, and hands over", func() { c.inSync(3) },
+		{"1 can't read its log, and hands over", func() { c.setISR(3) },
 			"leader 3 isr [3] replicas [1 2 3] epochs 7 5"},
 	} {
 		step.do()
@@ -125,30 +125,30 @@ func TestPartitionOutlivesItsBrokers(t *testing.T) {
 	}
 }
 
-// A leader with a damaged log hands over to who is in sync, and to nobody else.
+// A leader with a corrupt log can transfer leadership only to an ISR member.
 func TestLeaderHandsOverWithinTheISR(t *testing.T) {
 	c := newThreeBrokers(t)
-	c.inSync(1, 2)
+	c.setISR(1, 2)
 	for _, isr := range [][]int32{{3}, {2, 3}, {}} {
-		if code := c.ask(isr...); code != kafka.ErrInvalidRequest {
+		if code := c.proposeISR(isr...); code != kafka.ErrInvalidRequest {
 			t.Errorf("%v is answered with %v", isr, code)
 		}
 	}
-	c.inSync(2)
+	c.setISR(2)
 	if got := c.state(); got != "leader 2 isr [2] replicas [1 2 3] epochs 2 1" {
 		t.Error(got)
 	}
 }
 
-// A partition moves from 1, 2, 3 to 4, 2, 3: 1 stays until 4 is in sync. Then the newest replica
-// leads, as it is the first one.
+// In a reassignment from 1, 2, 3 to 4, 2, 3, broker 1 stays until 4 joins the ISR. Then 4 leads,
+// because it is the preferred leader.
 func TestPartitionMoves(t *testing.T) {
 	c := newThreeBrokers(t)
 	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{4, 2, 3}))
 	if got := c.state(); got != "leader 1 isr [1 2 3] replicas [4 2 3 1] epochs 1 0" {
 		t.Error(got)
 	}
-	c.inSync(1, 2, 3, 4)
+	c.setISR(1, 2, 3, 4)
 	if got := c.state(); got != "leader 4 isr [2 3 4] replicas [4 2 3] epochs 2 1" {
 		t.Error(got)
 	}
@@ -158,51 +158,51 @@ func TestPartitionMoves(t *testing.T) {
 	}
 }
 
-// 2 is behind when the partition is to be on 1 and 2 only. 3 stays until 2 has caught up: 1 would
-// be the only one in sync.
+// Broker 2 is lagging when the partition is reassigned to 1 and 2. Broker 3 stays until 2 has
+// caught up, or 1 would be the only ISR member.
 func TestMoveToFewerReplicasWaitsForAll(t *testing.T) {
 	c := newThreeBrokers(t)
-	c.inSync(1, 3)
+	c.setISR(1, 3)
 	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{1, 2}))
 	if got := c.state(); got != "leader 1 isr [1 3] replicas [1 2 3] epochs 2 0" {
 		t.Error(got)
 	}
-	c.inSync(1, 2, 3)
+	c.setISR(1, 2, 3)
 	if got := c.state(); got != "leader 1 isr [1 2] replicas [1 2] epochs 3 1" {
 		t.Error(got)
 	}
 }
 
-// 2 is behind, and need not catch up for 4 to take the place of 3.
+// Broker 2 is lagging, and need not catch up for 4 to replace 3.
 func TestMoveDoesNotWaitForAnOldReplica(t *testing.T) {
 	c := newThreeBrokers(t)
-	c.inSync(1, 3)
+	c.setISR(1, 3)
 	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{1, 2, 4}))
-	c.inSync(1, 3, 4)
+	c.setISR(1, 3, 4)
 	if got := c.state(); got != "leader 1 isr [1 4] replicas [1 2 4] epochs 3 1" {
 		t.Error(got)
 	}
 }
 
-// A partition is on its way to 4 and 5, and only 4 has its records when it is sent elsewhere. It
-// goes there, and 4 stays until then.
+// During a reassignment to 4 and 5, only 4 has all records when the partition is reassigned again.
+// Broker 4 stays until the second reassignment completes.
 func TestMoveAwayFromTheOnlyReplicaInSync(t *testing.T) {
 	c := newThreeBrokers(t)
 	c.apply(&record.RegisterBrokerRecord{BrokerID: 5, BrokerEpoch: 5, LogDirs: []record.UUID{{1}}})
 	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{4, 5}))
-	c.inSync(1, 4)
-	c.inSync(4)
+	c.setISR(1, 4)
+	c.setISR(4)
 	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{2, 3}))
 	if got := c.state(); got != "leader 4 isr [4] replicas [2 3 1 4] epochs 4 2" {
 		t.Error(got)
 	}
-	c.inSync(4, 2, 3)
+	c.setISR(4, 2, 3)
 	if got := c.state(); got != "leader 2 isr [2 3] replicas [2 3] epochs 5 3" {
 		t.Error(got)
 	}
 }
 
-// Who has lost its disk comes back with another log directory, and does not lead what it has lost.
+// A broker that has lost its disk returns with a new log directory, and leads no lost partition.
 func TestReplacedDiskIsNotInSync(t *testing.T) {
 	c := newThreeBrokers(t)
 	q := kmsg.NewPtrBrokerRegistrationRequest()
@@ -227,8 +227,9 @@ func TestReplacedDiskIsNotInSync(t *testing.T) {
 	}
 }
 
-// A directory of Apache Kafka's has features that no node here knows. They keep nobody out.
-func TestABrokerHasToKnowOnlyOurFeatures(t *testing.T) {
+// A directory from Apache Kafka may have features that no node here supports. They do not block a
+// registration.
+func TestRegistrationChecksOnlyKnownFeatures(t *testing.T) {
 	for feature, want := range map[string]kafka.ErrorCode{"share.version": kafka.None,
 		GroupVersionFeature: kafka.ErrUnsupportedVersion} {
 		c := newThreeBrokers(t)

@@ -10,10 +10,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// placer chooses brokers for partitions: the replicas of one partition lie in
-// as many racks as possible, and leaders go round over racks and over the
-// brokers of each rack. It begins at a random place, so that topics of one
-// partition do not all land on the first broker. Source: Kafka, StripedReplicaPlacer.
+// placer assigns replicas to brokers. It spreads a partition's replicas over as many racks as
+// possible, and assigns leaders round-robin over racks and over each rack's brokers. It starts at a
+// random position, so that single-partition topics do not all land on the first broker. Source:
+// Kafka, StripedReplicaPlacer.
 type placer struct {
 	racks []*rack
 	// next is the rack that gets the next partition's leader.
@@ -22,12 +22,12 @@ type placer struct {
 	total  int
 }
 
-// rack is the brokers of one rack; those without one share the rack of no name.
+// rack holds the brokers of one rack. Brokers without a rack share the one named "".
 type rack struct {
 	name   string
 	active []kafka.BrokerID
 	fenced []kafka.BrokerID
-	// nextActive and nextFenced go round.
+	// nextActive and nextFenced are round-robin positions.
 	nextActive int
 	nextFenced int
 }
@@ -52,10 +52,10 @@ func newPlacer(v View) *placer {
 		return p
 	}
 	slices.SortFunc(p.racks, func(a, b *rack) int { return strings.Compare(a.name, b.name) })
-	p.next = below(random, len(p.racks))
+	p.next = randomBelow(random, len(p.racks))
 	for _, r := range p.racks {
-		r.nextActive = below(random, max(len(r.active), 1))
-		r.nextFenced = below(random, max(len(r.fenced), 1))
+		r.nextActive = randomBelow(random, max(len(r.active), 1))
+		r.nextFenced = randomBelow(random, max(len(r.fenced), 1))
 	}
 	return p
 }
@@ -75,8 +75,7 @@ func (p *placer) rackOf(broker *image.Broker) *rack {
 	return r
 }
 
-// check tells why partitions with so many replicas cannot be placed, empty when
-// they can.
+// check returns an error if partitions with this replication factor cannot be placed.
 func (p *placer) check(replicationFactor int) *fault {
 	switch {
 	case p.active == 0:
@@ -89,8 +88,7 @@ func (p *placer) check(replicationFactor int) *fault {
 	return nil
 }
 
-// place chooses the brokers of one more partition, the leader first. The caller
-// has checked that it can.
+// place chooses the replicas of the next partition, leader first. check must have succeeded.
 func (p *placer) place(replicationFactor int) []kafka.BrokerID {
 	assert.That(p.active > 0, "at least one broker is active")
 	assert.That(replicationFactor <= p.total, "there are enough brokers for the replicas")
@@ -99,27 +97,26 @@ func (p *placer) place(replicationFactor int) []kafka.BrokerID {
 	for len(p.racks[first].active) == 0 {
 		first = (first + 1) % len(p.racks)
 	}
-	replicas = append(replicas, p.racks[first].lead())
+	replicas = append(replicas, p.racks[first].nextLeader())
 	p.next = (p.next + 1) % len(p.racks)
 	for at := first; len(replicas) < replicationFactor; {
 		at = (at + 1) % len(p.racks)
-		if id, ok := p.racks[at].follow(replicas); ok {
+		if id, ok := p.racks[at].nextFollower(replicas); ok {
 			replicas = append(replicas, id)
 		}
 	}
 	return replicas
 }
 
-// lead gives the rack's next leader.
-func (r *rack) lead() kafka.BrokerID {
+// nextLeader returns the rack's next leader.
+func (r *rack) nextLeader() kafka.BrokerID {
 	id := r.active[r.nextActive]
 	r.nextActive = (r.nextActive + 1) % len(r.active)
 	return id
 }
 
-// follow gives a broker of the rack that has no replica yet, an active one if
-// it can.
-func (r *rack) follow(replicas []kafka.BrokerID) (kafka.BrokerID, bool) {
+// nextFollower returns a broker of the rack that is not in replicas, preferring an active one.
+func (r *rack) nextFollower(replicas []kafka.BrokerID) (kafka.BrokerID, bool) {
 	for i := range r.active {
 		id := r.active[(r.nextActive+i)%len(r.active)]
 		if !slices.Contains(replicas, id) {
@@ -136,12 +133,11 @@ func (r *rack) follow(replicas []kafka.BrokerID) (kafka.BrokerID, bool) {
 	return 0, false
 }
 
-// below returns a number from 0 to n-1. The slight bias does not matter here.
-func below(random Random, n int) int { return int(random.Uint64() % uint64(n)) }
+// randomBelow returns a random number in [0, n). The slight bias does not matter here.
+func randomBelow(random Random, n int) int { return int(random.Uint64() % uint64(n)) }
 
-// checkAssignment refuses replicas that a person assigned to one partition and
-// that cannot be. The replication factor is that of the other partitions, 0
-// when there is none yet. Source: Kafka, ReplicationControlManager.
+// checkAssignment validates a manual replica assignment for one partition. replicationFactor is
+// that of the other partitions, or 0 if there are none. Source: Kafka, ReplicationControlManager.
 func checkAssignment(img *image.Image, replicas []kafka.BrokerID, replicationFactor int) *fault {
 	const code = kafka.ErrInvalidReplicaAssignment
 	if len(replicas) == 0 {
@@ -170,8 +166,8 @@ func checkAssignment(img *image.Image, replicas []kafka.BrokerID, replicationFac
 	return nil
 }
 
-// inSync returns those of the replicas that can be in sync at once.
-func inSync(img *image.Image, replicas []kafka.BrokerID) []kafka.BrokerID {
+// initialISR returns the replicas whose brokers are active.
+func initialISR(img *image.Image, replicas []kafka.BrokerID) []kafka.BrokerID {
 	var isr []kafka.BrokerID
 	for _, id := range replicas {
 		if broker := img.Broker(id); broker != nil && broker.Active() {
@@ -181,7 +177,7 @@ func inSync(img *image.Image, replicas []kafka.BrokerID) []kafka.BrokerID {
 	return isr
 }
 
-// newPartition is the record of a partition that has never been led.
+// newPartition returns the record that creates a partition.
 func newPartition(v View, topic kafka.TopicID, partition kafka.Partition,
 	replicas, isr []kafka.BrokerID) *record.PartitionRecord {
 	assert.That(len(isr) > 0, "a new partition has a non-empty ISR")

@@ -9,16 +9,15 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// producerIDBlock is how many producer ids a broker gets at once, so that most
-// producers cost no write to the metadata log. It is Kafka's number.
+// producerIDBlock is the number of producer IDs that a broker gets at once, as in Kafka. Most
+// producers then need no write to the metadata log.
 const producerIDBlock = 1000
 
-// AllocateProducerIDs decides an AllocateProducerIds request, version 0: it gives
-// a broker the next block of producer ids. The block may be used once the record is
-// committed; ids of a block that was not used up when the broker stopped are lost,
-// never given again. The error is STALE_BROKER_EPOCH for a broker
-// that is not who it was, or none at all, or UNKNOWN_SERVER_ERROR when 2^63 ids have
-// been given. Source: KIP-730.
+// AllocateProducerIDs handles an AllocateProducerIds request, version 0, by giving a broker the
+// next block of producer IDs. The block is usable once the record is committed. IDs that are unused
+// when the broker stops are never reissued. The errors are STALE_BROKER_EPOCH for an unregistered
+// broker or an old epoch, and UNKNOWN_SERVER_ERROR once all 2^63 IDs are allocated. Source:
+// KIP-730.
 func AllocateProducerIDs(v View, _ *kafka.Caller,
 	request *kmsg.AllocateProducerIDsRequest) ([]record.Record, *kmsg.AllocateProducerIDsResponse) {
 	response := request.ResponseKind().(*kmsg.AllocateProducerIDsResponse)

@@ -10,15 +10,15 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// RegisterRequest decides a BrokerRegistration request, versions 0 to 4, by which a broker of a
-// cluster of several nodes begins each of its processes. It is fenced until its heartbeats say that
-// it has the metadata. live tells whether the process before it may still be there.
-//
+// RegisterRequest handles a BrokerRegistration request, versions 0 to 4, which a broker in a
+// cluster sends at startup. The broker stays fenced until its heartbeats show that it has caught up
+// with the metadata. live is set if its previous incarnation may still be running.
 //   - INCONSISTENT_CLUSTER_ID;
-//   - DUPLICATE_BROKER_REGISTRATION: another process has the same id and has been heard of. One
-//     that shares a log directory is its successor: nobody else can have opened that;
-//   - INVALID_REGISTRATION: log directories that cannot be, or are another broker's;
-//   - UNSUPPORTED_VERSION: a feature is finalized at a level that the broker does not know.
+//   - DUPLICATE_BROKER_REGISTRATION: another process with the same ID has a live session. A process
+//     that shares a log directory with it is its successor, because only one can open the
+//     directory;
+//   - INVALID_REGISTRATION: the log directories are invalid or belong to another broker;
+//   - UNSUPPORTED_VERSION: the broker does not support a finalized feature level.
 //
 // Source: KIP-631, KIP-858, KIP-966; Kafka's ClusterControlManager.
 func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool) (
@@ -29,7 +29,7 @@ func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool
 	before := v.Image.Broker(id)
 	dirs := directoryIDs(request.LogDirs)
 	if before != nil && before.IncarnationID == record.UUID(request.IncarnationID) {
-		response.BrokerEpoch = int64(before.Epoch) // the answer was lost
+		response.BrokerEpoch = int64(before.Epoch) // a retry after a lost response
 		return nil, response
 	}
 	if code := v.checkRegistration(request, before, dirs, live); code != kafka.None {
@@ -81,7 +81,7 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 			}
 		}
 	}
-	// Metadata that were Apache Kafka's may have other features, which no node here acts on.
+	// Metadata from Apache Kafka may have other features, which this implementation ignores.
 	for _, feature := range ClusterFeatures() {
 		level, finalized := v.Image.Feature(feature.Name)
 		known := slices.ContainsFunc(request.Features,
@@ -98,10 +98,10 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 	return kafka.None
 }
 
-// moveDirectories are the changes when a broker comes with another log directory than it had: its
-// disk was replaced. Its replicas are empty, and out of sync until they have caught up. Where it
-// was the last in sync and nobody is eligible, it stays so, in the directory that is gone: it can't
-// lead without that.
+// moveDirectories returns the changes for a broker that registers with a new log directory because
+// its disk was replaced. Its replicas are empty, and leave the ISR until they catch up. If it is
+// the last ISR member and the ELR is empty, it stays in the ISR with the lost directory, so it
+// cannot lead.
 func (v View) moveDirectories(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {

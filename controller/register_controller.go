@@ -10,15 +10,15 @@ import (
 // controllerRecordFrom is the first metadata.version with controller registrations, 3.7-IV0.
 const controllerRecordFrom = 15
 
-// RegisterController decides a ControllerRegistration request, version 0, by which a controller
-// tells where it listens and which levels of features it knows. The newest one of an id counts. A
-// node that is a broker, too, sends none: its registration as a broker says as much.
+// RegisterController handles a ControllerRegistration request, version 0, in which a controller
+// reports its endpoints and supported features. The latest registration of an ID wins. A node that
+// is also a broker sends none, because its broker registration has the same information.
 //
 // Source: KIP-919.
 func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistrationRequest) (
 	[]record.Record, *kmsg.ControllerRegistrationResponse) {
 	response := request.ResponseKind().(*kmsg.ControllerRegistrationResponse)
-	response.ErrorMessage = kmsg.StringPtr("") // as Kafka's is
+	response.ErrorMessage = kmsg.StringPtr("") // as in Kafka
 	if level, ok := v.Image.Feature(MetadataVersionFeature); ok && level < controllerRecordFrom {
 		response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
 		response.ErrorMessage = kmsg.StringPtr("Controller registration requires metadata.version 3.7.")
@@ -27,7 +27,7 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 	id := kafka.BrokerID(request.ControllerID)
 	before := v.Image.Controller(id)
 	if before != nil && before.IncarnationID == record.UUID(request.IncarnationID) {
-		return nil, response // the answer was lost
+		return nil, response // a retry after a lost response
 	}
 	controller := &record.RegisterControllerRecord{ControllerID: id,
 		IncarnationID: request.IncarnationID}
@@ -41,7 +41,7 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 			Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
 	}
 	records := []record.Record{controller}
-	if before != nil && v.votes(id) {
+	if before != nil && v.isVoter(id) {
 		records = append(records, v.completeUpgrade(before.Features, controller)...)
 	}
 	return records, response

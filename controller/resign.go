@@ -13,9 +13,9 @@ import (
 // resigns reports whether a follower announces that it will delete its corrupt log: it sends an
 // empty ISR with the recovery state RECOVERING. Another broker must be the leader.
 func resigns(from kafka.BrokerID, p *image.Partition,
-	asked *kmsg.AlterPartitionRequestTopicPartition) bool {
-	return len(asked.NewISR)+len(asked.NewEpochISR) == 0 &&
-		record.LeaderRecoveryState(asked.LeaderRecoveryState) == record.Recovering &&
+	proposed *kmsg.AlterPartitionRequestTopicPartition) bool {
+	return len(proposed.NewISR)+len(proposed.NewEpochISR) == 0 &&
+		record.LeaderRecoveryState(proposed.LeaderRecoveryState) == record.Recovering &&
 		p.Leader != from && p.Leader != kafka.NoBroker && slices.Contains(p.Replicas, from)
 }
 

@@ -12,8 +12,8 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// Sessions are what the active controller knows of brokers beside the metadata: when it has heard
-// of each, and how far each has the metadata. The next controller begins with new ones.
+// Sessions is the active controller's in-memory state of each broker: its last heartbeat and its
+// metadata offset. It is not replicated, so a new controller starts with new sessions.
 type Sessions struct {
 	timeout time.Duration
 	// slowTimeout replaces timeout for brokers with a long heartbeat interval.
@@ -26,26 +26,26 @@ type Sessions struct {
 }
 
 type session struct {
-	id    kafka.BrokerID
-	epoch kafka.BrokerEpoch
-	heard kafka.Instant
+	id          kafka.BrokerID
+	epoch       kafka.BrokerEpoch
+	lastContact kafka.Instant
 	// slow is set for Apache Kafka and for a broker with SlowHeartbeatFeature.
 	slow bool
-	// silent is set while a broker that this controller found unfenced has not contacted it.
+	// silent is set until a broker that was unfenced at failover contacts this controller.
 	silent bool
-	// asking counts the heartbeats that wait for an answer: who waits can't send the next one.
-	asking int
-	// metadata is up to where the broker has applied the metadata.
+	// inFlight counts the heartbeats that await a response. The broker cannot send another meanwhile.
+	inFlight int
+	// metadata is the broker's last applied metadata offset.
 	metadata kafka.Offset
-	// leaves is where the metadata ended when the broker wanted to stop, NoOffset if it does not:
-	// it may go when all others have come there, and know who leads instead of it.
-	leaves kafka.Offset
+	// shutdownOffset is the metadata offset at which controlled shutdown began, or NoOffset. The
+	// broker may exit once all active brokers have reached it and so know the new leaders.
+	shutdownOffset kafka.Offset
 }
 
-// NewSessions gives every broker that is not fenced half a session from now on: who died while
-// there was no controller would lead for ever otherwise (KAFKA-18138). Those who live speak to a
-// new controller at once, and the one who is silent may be the last controller, for which the
-// others have waited already. A broker with slow heartbeats gets a whole session.
+// NewSessions gives each unfenced broker half a session timeout. Without a session, a broker that
+// died while there was no controller would lead forever (KAFKA-18138). Half is enough: live brokers
+// contact a new controller at once, and a silent one may be the previous controller, whose timeout
+// the cluster has already waited for. A broker with slow heartbeats gets a full session timeout.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
 	s := &Sessions{timeout: timeout, slowTimeout: timeout,
 		reports:    map[kafka.BrokerID]dirstate.Report{},
@@ -54,9 +54,9 @@ func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Se
 	for b := range img.Brokers() {
 		if !b.Fenced {
 			inherited := s.of(b)
-			inherited.heard, inherited.silent = now.Plus(-timeout/2), true
+			inherited.lastContact, inherited.silent = now.Plus(-timeout/2), true
 			if inherited.slow {
-				inherited.heard = now
+				inherited.lastContact = now
 			}
 		}
 	}
@@ -70,12 +70,12 @@ func (s *Sessions) SetSlowTimeout(timeout time.Duration) { s.slowTimeout = timeo
 // expiry returns when a session ends unless a heartbeat arrives.
 func (s *Sessions) expiry(b *session) kafka.Instant {
 	if b.slow {
-		return b.heard.Plus(s.slowTimeout)
+		return b.lastContact.Plus(s.slowTimeout)
 	}
-	return b.heard.Plus(s.timeout)
+	return b.lastContact.Plus(s.timeout)
 }
 
-// of finds a broker's session, and begins one for another epoch of it.
+// of returns a broker's session, and starts a new one if the broker epoch has changed.
 func (s *Sessions) of(broker *image.Broker) *session {
 	id, epoch := broker.ID, broker.Epoch
 	at := slices.IndexFunc(s.brokers, func(b session) bool { return b.id == id })
@@ -84,32 +84,32 @@ func (s *Sessions) of(broker *image.Broker) *session {
 		s.brokers = append(s.brokers, session{id: id, epoch: -1})
 	}
 	if b := &s.brokers[at]; b.epoch != epoch {
-		*b = session{id: id, epoch: epoch, metadata: kafka.NoOffset, leaves: kafka.NoOffset}
+		*b = session{id: id, epoch: epoch, metadata: kafka.NoOffset, shutdownOffset: kafka.NoOffset}
 		b.slow = registeredByKafka(broker.Features) ||
 			rangeOf(broker.Features, SlowHeartbeatFeature).Max > 0
 	}
 	return &s.brokers[at]
 }
 
-// Hears takes in that a heartbeat of a broker has come, and Answers that it is answered: the
-// controller may have much to decide before.
+// Hears records the arrival of a heartbeat. The session does not expire until the caller calls
+// Answers, because the heartbeat may be queued behind other requests.
 func (s *Sessions) Hears(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
-	if b := s.known(q); b != nil {
-		b.heard, b.silent = now, false
-		b.asking++
+	if b := s.find(q); b != nil {
+		b.lastContact, b.silent = now, false
+		b.inFlight++
 	}
 }
 
-// Answers ends what Hears began.
+// Answers records the response to a heartbeat that was passed to Hears.
 func (s *Sessions) Answers(now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) {
-	if b := s.known(q); b != nil && b.asking > 0 {
-		b.heard = now
-		b.asking--
+	if b := s.find(q); b != nil && b.inFlight > 0 {
+		b.lastContact = now
+		b.inFlight--
 	}
 }
 
-// known is the session that a heartbeat belongs to; nil if there is none.
-func (s *Sessions) known(q *kmsg.BrokerHeartbeatRequest) *session {
+// find returns the session that a heartbeat belongs to, or nil.
+func (s *Sessions) find(q *kmsg.BrokerHeartbeatRequest) *session {
 	for i := range s.brokers {
 		if b := &s.brokers[i]; b.id == kafka.BrokerID(q.BrokerID) &&
 			b.epoch == kafka.BrokerEpoch(q.BrokerEpoch) {
@@ -119,15 +119,15 @@ func (s *Sessions) known(q *kmsg.BrokerHeartbeatRequest) *session {
 	return nil
 }
 
-// Excuse gives all brokers more time, as the controller itself was busy for so long: it may not
-// have heard what they said meanwhile.
+// Excuse extends all sessions by the time for which the controller was busy, because it may have
+// missed heartbeats meanwhile.
 func (s *Sessions) Excuse(busy time.Duration) {
 	for i := range s.brokers {
-		s.brokers[i].heard = s.brokers[i].heard.Plus(busy)
+		s.brokers[i].lastContact = s.brokers[i].lastContact.Plus(busy)
 	}
 }
 
-// Live reports whether a broker has been heard of.
+// Live reports whether a broker has an unexpired session.
 func (s *Sessions) Live(now kafka.Instant, id kafka.BrokerID) bool {
 	return slices.ContainsFunc(s.brokers, func(b session) bool {
 		return b.id == id && now < s.expiry(&b)
@@ -151,31 +151,30 @@ func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
 		return other.silent && b != nil && b.Epoch == other.epoch && !b.Fenced
 	})
 	if defers {
-		own.heard = now // the silent broker must expire first
+		own.lastContact = now // the silent broker must expire first
 	}
 	return defers
 }
 
-// Expired is a broker that is not fenced and was not heard of for too long. It is one at a time:
-// what becomes of its partitions decides what can become of those of the next (KAFKA-13173).
+// Expired returns an unfenced broker whose session has expired. Brokers are fenced one at a time,
+// because each one's partition changes depend on those of the previous one (KAFKA-13173).
 func (s *Sessions) Expired(now kafka.Instant, img *image.Image) (id kafka.BrokerID, ok bool) {
 	for b := range img.Brokers() {
-		if at := s.of(b); !b.Fenced && at.asking == 0 && now >= s.expiry(at) {
+		if session := s.of(b); !b.Fenced && session.inFlight == 0 && now >= s.expiry(session) {
 			return b.ID, true
 		}
 	}
 	return kafka.NoBroker, false
 }
 
-// Heartbeat decides a BrokerHeartbeat request, versions 0 to 2: what a broker wants to be and what
-// it may be.
+// Heartbeat handles a BrokerHeartbeat request, versions 0 to 2, and advances the broker's state:
 //
-//	fenced                 has the metadata up to its registration, and wants to serve -> unfenced
-//	unfenced               wants to stop -> controlled shutdown: others lead what it led
-//	controlled shutdown    leads nothing, and all others know -> may stop
+//	fenced                 has caught up to its registration and wants to serve -> unfenced
+//	unfenced               wants to shut down -> controlled shutdown: its leaderships move
+//	controlled shutdown    leads nothing, and all active brokers have applied that -> may exit
 //
-// STALE_BROKER_EPOCH is for a process that has a successor, or is not registered. Source: KIP-631;
-// Kafka's BrokerHeartbeatManager.
+// An unregistered broker or an old incarnation gets STALE_BROKER_EPOCH. Source: KIP-631; Kafka's
+// BrokerHeartbeatManager.
 func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHeartbeatRequest) (
 	[]record.Record, *kmsg.BrokerHeartbeatResponse) {
 	response := request.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
@@ -184,10 +183,10 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 		response.ErrorCode = int16(kafka.ErrStaleBrokerEpoch)
 		return nil, response
 	}
-	s.noteDisk(request)
-	at := s.of(b)
-	at.heard, at.metadata = now, kafka.Offset(request.CurrentMetadataOffset)
-	response.IsCaughtUp = at.metadata >= kafka.Offset(b.Epoch)
+	s.recordDirStates(request)
+	session := s.of(b)
+	session.lastContact, session.metadata = now, kafka.Offset(request.CurrentMetadataOffset)
+	response.IsCaughtUp = session.metadata >= kafka.Offset(b.Epoch)
 	response.IsFenced = b.Fenced
 	switch {
 	case b.Fenced && request.WantShutdown:
@@ -199,14 +198,15 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 		response.IsFenced = true
 		return v.Fence(b.ID), response
 	case !b.Fenced && request.WantShutdown && !b.InControlledShutdown:
-		at.leaves = v.Next
+		session.shutdownOffset = v.Next
 		return append(v.leaveAll(b.ID), &record.BrokerRegistrationChangeRecord{BrokerID: b.ID,
 			BrokerEpoch: b.Epoch, InControlledShutdown: record.Set}), response
 	case b.InControlledShutdown:
-		if at.leaves == kafka.NoOffset {
-			at.leaves = v.Next - 1 // another controller began it, and no record may follow
+		if session.shutdownOffset == kafka.NoOffset {
+			// the previous controller started the shutdown, and the log may be idle
+			session.shutdownOffset = v.Next - 1
 		}
-		response.ShouldShutdown = !v.leads(b.ID) && s.know(v.Image, at.leaves)
+		response.ShouldShutdown = !v.leads(b.ID) && s.allApplied(v.Image, session.shutdownOffset)
 		// The probe misses a JVM that is slow to exit, and a Kafka controller has no probe.
 		if response.ShouldShutdown && (RunsKafka(v.Image, b.ID) || v.hasKafkaVoter()) {
 			response.IsFenced = true
@@ -221,29 +221,29 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 // be called during another decision. It returns nil if the request needs View.Heartbeat.
 func (s *Sessions) Renew(now kafka.Instant, committed, proposed *image.Image,
 	q *kmsg.BrokerHeartbeatRequest) *kmsg.BrokerHeartbeatResponse {
-	at := s.known(q)
-	if at == nil || q.WantFence || q.WantShutdown {
+	session := s.find(q)
+	if session == nil || q.WantFence || q.WantShutdown {
 		return nil
 	}
-	if !s.hasReported(at.id) || !slices.Equal(s.reports[at.id], reportIn(q)) {
+	if !s.hasReported(session.id) || !slices.Equal(s.reports[session.id], reportIn(q)) {
 		return nil
 	}
 	if changedDirs(committed, q) != nil || changedDirs(proposed, q) != nil {
 		return nil
 	}
-	for _, b := range []*image.Broker{committed.Broker(at.id), proposed.Broker(at.id)} {
-		if b == nil || b.Epoch != at.epoch || !b.Active() {
+	for _, b := range []*image.Broker{committed.Broker(session.id), proposed.Broker(session.id)} {
+		if b == nil || b.Epoch != session.epoch || !b.Active() {
 			return nil
 		}
 	}
-	at.heard, at.metadata = now, kafka.Offset(q.CurrentMetadataOffset)
+	session.lastContact, session.metadata = now, kafka.Offset(q.CurrentMetadataOffset)
 	response := q.ResponseKind().(*kmsg.BrokerHeartbeatResponse)
-	response.IsFenced, response.IsCaughtUp = false, at.metadata >= kafka.Offset(at.epoch)
+	response.IsFenced, response.IsCaughtUp = false, session.metadata >= kafka.Offset(session.epoch)
 	return response
 }
 
-// know reports whether all brokers that serve have the metadata up to an offset.
-func (s *Sessions) know(img *image.Image, upTo kafka.Offset) bool {
+// allApplied reports whether all active brokers have applied the metadata up to an offset.
+func (s *Sessions) allApplied(img *image.Image, upTo kafka.Offset) bool {
 	for b := range img.Brokers() {
 		if b.Active() && s.of(b).metadata < upTo {
 			return false
@@ -252,7 +252,7 @@ func (s *Sessions) know(img *image.Image, upTo kafka.Offset) bool {
 	return true
 }
 
-// leads reports whether a broker leads anything.
+// leads reports whether a broker leads any partition.
 func (v View) leads(id kafka.BrokerID) bool {
 	for topic := range v.Image.Topics() {
 		for _, p := range topic.Partitions() {

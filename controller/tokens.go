@@ -15,28 +15,29 @@ import (
 	"odradek/core/sasl"
 )
 
-// A delegation token (KIP-48) lets others log in as its owner for a while. The metadata have its id
-// and its times; its HMAC, which is the password, is derived from the id and a secret of the nodes.
+// A delegation token (KIP-48) lets a client authenticate as the token's owner for a limited time.
+// The metadata stores its ID and timestamps. Its password is an HMAC of the ID under the nodes'
+// shared secret.
 
 const (
-	// tokensFrom is the metadata.version that brought records of tokens, 3.6-IV2.
+	// tokensFrom is the first metadata.version with token records, 3.6-IV2.
 	tokensFrom = 14
-	// tokensMax bounds the tokens that have not expired, and tokensPerRequesterMax those that one
-	// user has asked for: any user may, and finding one by its HMAC looks at all.
+	// tokensMax and tokensPerRequesterMax limit the unexpired tokens, in total and per user. Any user
+	// can create tokens, and a lookup by HMAC scans them all.
 	tokensMax             = 20_000
 	tokensPerRequesterMax = 5_000
 	// tokenNamesBytesMax bounds the names in one token, for the same reason.
 	tokenNamesBytesMax = 8 << 10
-	// expiredPerRequestMax is how many expired tokens are removed when a new one is made.
+	// expiredPerRequestMax limits the expired tokens that each token creation removes.
 	expiredPerRequestMax = 100
 )
 
-// CreateToken decides a CreateDelegationToken request. A token for somebody else takes
+// CreateToken handles a CreateDelegationToken request. Creating a token for another user requires
 // CREATE_TOKENS on that user.
 func CreateToken(v View, caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) (
 	[]record.Record, *kmsg.CreateDelegationTokenResponse) {
 	token, code := v.newToken(caller, request)
-	records, full := v.roomForToken(caller.Principal.String())
+	records, full := v.pruneTokens(caller.Principal.String())
 	if code == kafka.None && full {
 		code = kafka.ErrPolicyViolation
 	}
@@ -71,13 +72,14 @@ func (v View) newToken(caller *kafka.Caller, request *kmsg.CreateDelegationToken
 	case bytes > tokenNamesBytesMax:
 		return nil, kafka.ErrPolicyViolation
 	}
-	token.MaxTimestamp = v.in(v.atMost(config.TokenLifetimeMs, request.MaxLifetimeMillis))
-	token.ExpirationTimestamp = min(token.MaxTimestamp, v.in(v.setting(config.TokenExpiryMs)))
+	token.MaxTimestamp = v.wallAfter(v.cappedPeriod(config.TokenLifetimeMs, request.MaxLifetimeMillis))
+	token.ExpirationTimestamp = min(token.MaxTimestamp, v.wallAfter(v.setting(config.TokenExpiryMs)))
 	return token, v.checkTokens()
 }
 
-// roomForToken removes tokens that have expired, and reports whether too many have not.
-func (v View) roomForToken(requester string) (removals []record.Record, full bool) {
+// pruneTokens returns records that remove expired tokens, and reports whether a limit on unexpired
+// tokens has been reached.
+func (v View) pruneTokens(requester string) (removals []record.Record, full bool) {
 	all, own := 0, 0
 	for token := range v.Image.Tokens() {
 		if token.ExpirationTimestamp >= v.Wall {
@@ -91,8 +93,8 @@ func (v View) roomForToken(requester string) (removals []record.Record, full boo
 	return removals, all >= tokensMax || own >= tokensPerRequesterMax
 }
 
-// RenewToken decides a RenewDelegationToken request: the token holds for another period, but never
-// beyond its lifetime.
+// RenewToken handles a RenewDelegationToken request. It extends the token by another period, up to
+// its maximum lifetime.
 func RenewToken(v View, caller *kafka.Caller, request *kmsg.RenewDelegationTokenRequest) (
 	[]record.Record, *kmsg.RenewDelegationTokenResponse) {
 	var records []record.Record
@@ -100,13 +102,13 @@ func RenewToken(v View, caller *kafka.Caller, request *kmsg.RenewDelegationToken
 	token, code := v.ownToken(caller, request.HMAC)
 	if code == kafka.None {
 		records, response.ExpiryTimestamp, code = v.expireIn(token,
-			v.atMost(config.TokenExpiryMs, request.RenewTimeMillis))
+			v.cappedPeriod(config.TokenExpiryMs, request.RenewTimeMillis))
 	}
 	response.ErrorCode = int16(code)
 	return records, response
 }
 
-// ExpireToken decides an ExpireDelegationToken request. A period below 0 removes the token.
+// ExpireToken handles an ExpireDelegationToken request. A negative period removes the token.
 func ExpireToken(v View, caller *kafka.Caller, request *kmsg.ExpireDelegationTokenRequest) (
 	[]record.Record, *kmsg.ExpireDelegationTokenResponse) {
 	var records []record.Record
@@ -122,18 +124,18 @@ func ExpireToken(v View, caller *kafka.Caller, request *kmsg.ExpireDelegationTok
 	return records, response
 }
 
-// expireIn moves the end of a token that has not ended yet.
+// expireIn changes the expiry time of an unexpired token.
 func (v View) expireIn(token *record.DelegationTokenRecord, periodMs int64) (
 	records []record.Record, expires int64, code kafka.ErrorCode) {
 	if token.ExpirationTimestamp < v.Wall {
 		return nil, 0, kafka.ErrDelegationTokenExpired
 	}
 	moved := *token
-	moved.ExpirationTimestamp = min(token.MaxTimestamp, v.in(periodMs))
+	moved.ExpirationTimestamp = min(token.MaxTimestamp, v.wallAfter(periodMs))
 	return []record.Record{&moved}, int64(moved.ExpirationTimestamp), kafka.None
 }
 
-// ownToken finds a token by its HMAC, for a caller who may change it.
+// ownToken finds a token by its HMAC. The caller must be its owner or a renewer.
 func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationTokenRecord,
 	kafka.ErrorCode) {
 	if code := v.checkTokens(); code != kafka.None {
@@ -144,8 +146,8 @@ func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationToke
 		if !hmac.Equal(mac, sasl.TokenHMAC(secret, token.TokenID)) {
 			continue
 		}
-		who := caller.Principal.String()
-		if who != token.Owner && !slices.Contains(token.Renewers, who) {
+		principal := caller.Principal.String()
+		if principal != token.Owner && !slices.Contains(token.Renewers, principal) {
 			return nil, kafka.ErrDelegationTokenOwnerMismatch
 		}
 		return token, kafka.None
@@ -153,8 +155,8 @@ func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationToke
 	return nil, kafka.ErrDelegationTokenNotFound
 }
 
-// DescribeTokens answers a DescribeDelegationToken request with the tokens, HMACs included, that
-// the caller holds or is allowed to see.
+// DescribeTokens handles a DescribeDelegationToken request. It returns the tokens, HMACs included,
+// that the caller holds or is allowed to see.
 func DescribeTokens(v View, caller *kafka.Caller,
 	request *kmsg.DescribeDelegationTokenRequest) kmsg.Response {
 	if v.tokenSecret() == "" {
@@ -196,7 +198,7 @@ func (v View) describeToken(
 	return d
 }
 
-// RefuseTokens answers one of the four requests about tokens with a code and nothing else.
+// RefuseTokens returns an error response for any of the four delegation token APIs.
 func RefuseTokens(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := request.ResponseKind()
 	switch r := response.(type) {
@@ -224,7 +226,7 @@ func ownerOf(caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) k
 	return kafka.Principal{Type: *kind, Name: *name}
 }
 
-// checkTokens says why the cluster has no tokens, if so.
+// checkTokens returns an error if the cluster does not support tokens.
 func (v View) checkTokens() kafka.ErrorCode {
 	if v.tokenSecret() == "" {
 		return kafka.ErrDelegationTokenAuthDisabled
@@ -240,15 +242,15 @@ func (v View) tokenSecret() string {
 	return secret
 }
 
-// atMost is a period that a client asks for, bounded by a setting; 0 or less asks for all of that.
-func (v View) atMost(setting string, askedMs int64) int64 {
-	if askedMs <= 0 {
+// cappedPeriod caps a requested period at a setting. A period of 0 or less selects the maximum.
+func (v View) cappedPeriod(setting string, requestedMs int64) int64 {
+	if requestedMs <= 0 {
 		return v.setting(setting)
 	}
-	return min(askedMs, v.setting(setting))
+	return min(requestedMs, v.setting(setting))
 }
 
-// in is the time so many milliseconds from now, or the last that there is.
-func (v View) in(periodMs int64) kafka.Timestamp {
+// wallAfter returns the wall-clock time periodMs from now, saturating on overflow.
+func (v View) wallAfter(periodMs int64) kafka.Timestamp {
 	return v.Wall + min(kafka.Timestamp(periodMs), math.MaxInt64-max(v.Wall, 0))
 }

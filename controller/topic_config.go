@@ -8,8 +8,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// checkTopicConfig refuses settings that a topic cannot have, one alone or
-// together. Source: Kafka, LogConfig.validate.
+// checkTopicConfig validates a topic's overrides, individually and in combination. Source: Kafka,
+// LogConfig.validate.
 func checkTopicConfig(layers config.Layers, overrides *image.Config) *fault {
 	for _, entry := range overrides.Entries() {
 		if _, known := config.Topic(entry.Name); !known {
@@ -40,7 +40,7 @@ func checkTopicConfig(layers config.Layers, overrides *image.Config) *fault {
 	return nil
 }
 
-// invalidConfig is the answer to a value that a setting cannot have.
+// invalidConfig converts a validation error to INVALID_CONFIG.
 func invalidConfig(err error) *fault {
 	var invalid *config.InvalidValue
 	if errors.As(err, &invalid) {
@@ -49,9 +49,8 @@ func invalidConfig(err error) *fault {
 	return faultf(kafka.ErrInvalidConfig, "%v", err)
 }
 
-// effectiveTopicSetting is a topic's setting as it holds, and from where, the
-// way a new topic's answer and DescribeConfigs show it: what was set for the
-// topic itself stands as it was written.
+// effectiveTopicSetting returns a topic setting's effective value and source, as CreateTopics and
+// DescribeConfigs report them. A topic override is returned verbatim.
 func effectiveTopicSetting(layers config.Layers, overrides *image.Config,
 	definition *config.Definition) config.Set {
 	if value, ok := overrides.Get(definition.Name); ok {

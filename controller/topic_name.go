@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// CheckTopicName returns what is wrong with a topic's name, empty when nothing
-// is. The sentence is Kafka's. Source: Kafka, Topic.
+// CheckTopicName returns Kafka's error message for an invalid topic name, or "" if the name is
+// valid. Source: Kafka, Topic.
 func CheckTopicName(name string) (problem string) {
 	switch {
 	case name == "":
@@ -32,8 +32,8 @@ func isTopicNameRune(r rune) bool {
 		r == '.' || r == '_' || r == '-'
 }
 
-// IsInternal reports whether a topic belongs to the brokers themselves, so that
-// Metadata marks it and consumers that subscribe to all topics pass it over.
+// IsInternal reports whether a topic is internal. Metadata responses mark such topics, and
+// consumers that subscribe to all topics skip them.
 func IsInternal(name string) bool {
 	return name == kafka.ConsumerOffsetsTopic || name == kafka.TransactionStateTopic ||
 		name == kafka.ShareGroupStateTopic

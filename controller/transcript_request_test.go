@@ -20,7 +20,7 @@ func resourceName(c *script.Command) string {
 	return c.Arg(0)
 }
 
-// setting is a KEY=VALUE or a bare KEY, whose value is null.
+// parseSetting parses KEY=VALUE, or a bare KEY, whose value is null.
 func parseSetting(c *script.Command) (name string, value *string) {
 	for key, text := range c.Options() {
 		return key, &text
@@ -28,7 +28,7 @@ func parseSetting(c *script.Command) (name string, value *string) {
 	return c.Arg(0), nil
 }
 
-// replicas reads 1,2,3.
+// replicas parses an option that is a list of integers, such as 1,2,3.
 func replicas(c *script.Command, key string) []int32 {
 	ids := []int32{}
 	for word := range strings.FieldsFuncSeq(c.Option(key, ""), func(r rune) bool { return r == ',' }) {
@@ -159,7 +159,7 @@ func parseCreatePartitions(head *script.Command, lines block) kmsg.Request {
 	return r
 }
 
-// resourceTypes are the words for them; any other word is a number.
+// resourceTypes maps command names to resource types. Other commands use the option "type".
 var resourceTypes = map[string]kmsg.ConfigResourceType{"topic": 2, "broker": 4, "logger": 8,
 	"metrics": 16, "group": 32}
 

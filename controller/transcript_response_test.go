@@ -16,14 +16,14 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// sayError is a code and its message, empty for none.
-func sayError(code int16, message *string) string {
-	said := kafka.ErrorCode(code).String()
+// formatError formats an error code and its message, if there is one.
+func formatError(code int16, message *string) string {
+	formatted := kafka.ErrorCode(code).String()
 	if message != nil {
-		// Long names would drown the rest.
-		said += ": " + strings.ReplaceAll(*message, strings.Repeat("a", 200), "a{200}")
+		// Abbreviate long names.
+		formatted += ": " + strings.ReplaceAll(*message, strings.Repeat("a", 200), "a{200}")
 	}
-	return said
+	return formatted
 }
 
 func text(pointer *string) string {
@@ -33,48 +33,48 @@ func text(pointer *string) string {
 	return fmt.Sprintf("%q", *pointer)
 }
 
-// sayResponse writes an answer as sorted lines.
-func sayResponse(ids *ids, response kmsg.Response) []string {
+// formatResponse formats a response as sorted lines.
+func formatResponse(ids *ids, response kmsg.Response) []string {
 	lines := []string{}
 	switch r := response.(type) {
 	case nil:
 		lines = append(lines, "the connection is closed")
 	case *kmsg.CreateTopicsResponse:
 		for _, topic := range r.Topics {
-			lines = append(lines, sayCreated(ids, topic)...)
+			lines = append(lines, formatCreated(ids, topic)...)
 		}
 	case *kmsg.DeleteTopicsResponse:
 		for _, topic := range r.Topics {
 			lines = append(lines, fmt.Sprintf("%s %s %s", text(topic.Topic), ids.name(topic.TopicID),
-				sayError(topic.ErrorCode, topic.ErrorMessage)))
+				formatError(topic.ErrorCode, topic.ErrorMessage)))
 		}
 	case *kmsg.CreatePartitionsResponse:
 		for _, topic := range r.Topics {
 			lines = append(lines, fmt.Sprintf("%q %s", topic.Topic,
-				sayError(topic.ErrorCode, topic.ErrorMessage)))
+				formatError(topic.ErrorCode, topic.ErrorMessage)))
 		}
 	case *kmsg.AlterConfigsResponse:
 		for _, resource := range r.Resources {
 			lines = append(lines, fmt.Sprintf("%d %q %s", resource.ResourceType, resource.ResourceName,
-				sayError(resource.ErrorCode, resource.ErrorMessage)))
+				formatError(resource.ErrorCode, resource.ErrorMessage)))
 		}
 	case *kmsg.IncrementalAlterConfigsResponse:
 		for _, resource := range r.Resources {
 			lines = append(lines, fmt.Sprintf("%d %q %s", resource.ResourceType, resource.ResourceName,
-				sayError(resource.ErrorCode, resource.ErrorMessage)))
+				formatError(resource.ErrorCode, resource.ErrorMessage)))
 		}
 	case *kmsg.DescribeConfigsResponse:
 		for _, resource := range r.Resources {
-			lines = append(lines, sayDescribed(resource)...)
+			lines = append(lines, formatDescribed(resource)...)
 		}
 	case *kmsg.ListConfigResourcesResponse:
-		lines = append(lines, " "+sayError(r.ErrorCode, nil))
+		lines = append(lines, " "+formatError(r.ErrorCode, nil))
 		for _, resource := range r.ConfigResources {
 			lines = append(lines, fmt.Sprintf("%d %q", resource.Type, resource.Name))
 		}
 	case *kmsg.DescribeClusterResponse:
 		lines = append(lines, fmt.Sprintf(" %s type %d cluster %s operations %#x",
-			sayError(r.ErrorCode, r.ErrorMessage), r.EndpointType, r.ClusterID,
+			formatError(r.ErrorCode, r.ErrorMessage), r.EndpointType, r.ClusterID,
 			uint32(r.ClusterAuthorizedOperations)))
 		for _, broker := range r.Brokers {
 			lines = append(lines, fmt.Sprintf("broker %d rack %s fenced %v", broker.NodeID,
@@ -83,22 +83,22 @@ func sayResponse(ids *ids, response kmsg.Response) []string {
 	case *kmsg.MetadataResponse:
 		for _, topic := range r.Topics {
 			lines = append(lines, fmt.Sprintf("%s %s internal %v", text(topic.Topic),
-				sayError(topic.ErrorCode, nil), topic.IsInternal))
+				formatError(topic.ErrorCode, nil), topic.IsInternal))
 		}
 	case *kmsg.DescribeTopicPartitionsResponse:
-		lines = append(lines, sayPage(ids, r)...)
+		lines = append(lines, formatPage(ids, r)...)
 	}
 	slices.Sort(lines)
 	return lines
 }
 
-// sayCreated leaves out the settings that are defaults.
-func sayCreated(ids *ids, topic kmsg.CreateTopicsResponseTopic) []string {
+// formatCreated formats a CreateTopics result, omitting default configs.
+func formatCreated(ids *ids, topic kmsg.CreateTopicsResponseTopic) []string {
 	if topic.ErrorCode == 0 && topic.TopicID != [16]byte{} {
-		ids.learn(topic.Topic, topic.TopicID)
+		ids.add(topic.Topic, topic.TopicID)
 	}
 	name := strings.ReplaceAll(topic.Topic, strings.Repeat("a", 200), "a{200}")
-	line := fmt.Sprintf("%q %s", name, sayError(topic.ErrorCode, topic.ErrorMessage))
+	line := fmt.Sprintf("%q %s", name, formatError(topic.ErrorCode, topic.ErrorMessage))
 	if topic.ErrorCode != 0 {
 		return []string{line}
 	}
@@ -113,10 +113,11 @@ func sayCreated(ids *ids, topic kmsg.CreateTopicsResponseTopic) []string {
 	return lines
 }
 
-// sayDescribed leaves out what differs with each machine.
-func sayDescribed(resource kmsg.DescribeConfigsResponseResource) []string {
+// formatDescribed formats a DescribeConfigs result, omitting the listener configs, which depend on
+// the machine.
+func formatDescribed(resource kmsg.DescribeConfigsResponseResource) []string {
 	prefix := fmt.Sprintf("%d %q ", resource.ResourceType, resource.ResourceName)
-	lines := []string{prefix + sayError(resource.ErrorCode, resource.ErrorMessage)}
+	lines := []string{prefix + formatError(resource.ErrorCode, resource.ErrorMessage)}
 	for _, setting := range resource.Configs {
 		if resource.ResourceType == 4 && resource.ResourceName != "" &&
 			strings.Contains(setting.Name, "listeners") {
@@ -132,16 +133,16 @@ func sayDescribed(resource kmsg.DescribeConfigsResponseResource) []string {
 	return lines
 }
 
-func sayPage(ids *ids, r *kmsg.DescribeTopicPartitionsResponse) []string {
+func formatPage(ids *ids, r *kmsg.DescribeTopicPartitionsResponse) []string {
 	lines := []string{}
 	for i, topic := range r.Topics {
-		ids.learn(*topic.Topic, topic.TopicID)
+		ids.add(*topic.Topic, topic.TopicID)
 		lines = append(lines, fmt.Sprintf("%02d %s %s %s internal %v operations %#x", i,
-			text(topic.Topic), ids.name(topic.TopicID), sayError(topic.ErrorCode, nil), topic.IsInternal,
+			text(topic.Topic), ids.name(topic.TopicID), formatError(topic.ErrorCode, nil), topic.IsInternal,
 			uint32(topic.AuthorizedOperations)))
 		for _, p := range topic.Partitions {
 			lines = append(lines, fmt.Sprintf("%02d %s-%d %s leader %d epoch %d replicas %v isr %v"+
-				" elr %v last %v offline %v", i, *topic.Topic, p.Partition, sayError(p.ErrorCode, nil),
+				" elr %v last %v offline %v", i, *topic.Topic, p.Partition, formatError(p.ErrorCode, nil),
 				p.LeaderID, p.LeaderEpoch, p.Replicas, p.ISR, p.EligibleLeaderReplicas, p.LastKnownELR,
 				p.OfflineReplicas))
 		}
@@ -152,11 +153,11 @@ func sayPage(ids *ids, r *kmsg.DescribeTopicPartitionsResponse) []string {
 	return lines
 }
 
-// sayRecord writes a record's fields, with ids by name.
-func sayRecord(ids *ids, entry record.Record) string {
+// formatRecord formats a metadata record, with topic names in place of IDs.
+func formatRecord(ids *ids, entry record.Record) string {
 	switch r := entry.(type) {
 	case *record.TopicRecord:
-		ids.learn(r.Name, r.TopicID)
+		ids.add(r.Name, r.TopicID)
 		return fmt.Sprintf("%s %s %s", r.Key(), r.Name, ids.name(r.TopicID))
 	case *record.RemoveTopicRecord:
 		return fmt.Sprintf("%s %s", r.Key(), ids.name(r.TopicID))
@@ -171,8 +172,8 @@ func sayRecord(ids *ids, entry record.Record) string {
 	return fmt.Sprintf("%s %s", entry.Key(), raw)
 }
 
-// askKafka fills in Kafka's side of every block.
-func askKafka(t *testing.T, blocks []block) {
+// runOnKafka prints Apache Kafka's response for every block, and keeps the other recorded lines.
+func runOnKafka(t *testing.T, blocks []block) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(*kafkaAddr), kgo.RequestRetries(0))
 	if err != nil {
 		t.Fatal(err)
@@ -190,22 +191,21 @@ func askKafka(t *testing.T, blocks []block) {
 			t.Logf("%v: %v", b[0], err)
 			response = nil
 		}
-		b.print(kafkaPrefix, sayResponse(ids, response)...)
+		b.print(kafkaPrefix, formatResponse(ids, response)...)
 		b.print(oursPrefix, b.recorded(oursPrefix)...)
 		b.print(logPrefix, b.recorded(logPrefix)...)
 		settle()
 	}
 }
 
-// pinned is a request that is sent in its own version and no other.
+// pinned is a request whose version the client cannot negotiate.
 type pinned struct{ kmsg.Request }
 
 func (p pinned) MaxVersion() int16        { return p.GetVersion() }
 func (p pinned) SetVersion(version int16) {}
 
-// cleanKafka deletes all topics and dynamic settings. A broker that is still
-// busy with a topic does not list it yet, so it is asked until it says twice
-// that there are none.
+// cleanKafka deletes all topics and dynamic configs. A broker does not list a topic that it is
+// still processing, so the deletion repeats until two consecutive listings are empty.
 func cleanKafka(t *testing.T, client *kgo.Client) {
 	ctx := context.Background()
 	for empty := 0; empty < 2; settle() {
@@ -243,18 +243,17 @@ func cleanKafka(t *testing.T, client *kgo.Client) {
 		resource.ResourceType, resource.ResourceName = 32, group.Name
 		reset.Resources = append(reset.Resources, resource)
 	}
-	answer, err := reset.RequestWith(ctx, client)
+	response, err := reset.RequestWith(ctx, client)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, resource := range answer.Resources {
+	for _, resource := range response.Resources {
 		t.Logf("reset %d %q: %s", resource.ResourceType, resource.ResourceName,
-			sayError(resource.ErrorCode, resource.ErrorMessage))
+			formatError(resource.ErrorCode, resource.ErrorMessage))
 	}
 }
 
-// settle waits until a broker has what its controller decided: only when a
-// person compares with a running Kafka, never in a test.
+// settle gives the broker time to apply the controller's changes. It runs only with -kafka.
 //
 //tidy:allow sleeping-test another program has to catch up and there is no event to wait for
 func settle() { time.Sleep(300 * time.Millisecond) }

@@ -16,24 +16,23 @@ import (
 	"odradek/internal/base/script"
 )
 
-// A transcript in testdata is a conversation: blocks parted by blank lines, each
-// a request as words and then, line by line,
+// A transcript in testdata consists of blocks separated by blank lines. Each block is a request,
+// followed by lines with these prefixes:
 //
-//	kafka: what Apache Kafka 4.3 answered
-//	ours:  what we answer, only where that is something else; the block then has
-//	       a comment beginning "# differs:" that says why
-//	log:   the records we write
+//	kafka: the response of Apache Kafka 4.3
+//	ours:  Odradek's response, only if it differs; the block must then explain
+//	       the difference in a comment that starts with "# differs:"
+//	log:   the metadata records that Odradek writes
 //
-// Lines of an answer are sorted, and ids are called after the topic they were
-// given to, so that both can be compared. The first lines may be "node NAME=VALUE"
-// for settings the node is started with, and "brokers N".
+// To make responses comparable, their lines are sorted and topic IDs are replaced by topic names. A
+// transcript may start with "node NAME=VALUE" lines, which configure the node, and "brokers N".
 //
 //	go test ./controller -run Transcripts -rewrite            writes ours: and log:
 //	go test ./controller -run Transcripts/NAME -rewrite -kafka HOST:PORT   writes kafka:
 //
-// The second wants a broker of node.id 1 with those settings, and deletes all of
-// its topics and dynamic settings first.
-var kafkaAddr = flag.String("kafka", "", "an Apache Kafka that writes its side of them")
+// The second command needs a broker with node.id 1 and those settings. It first deletes all topics
+// and dynamic configs of that broker.
+var kafkaAddr = flag.String("kafka", "", "address of an Apache Kafka broker to record")
 
 // block is the lines of one request. Its output follows the last line.
 type block []*script.Command
@@ -66,8 +65,8 @@ func (b block) print(prefix string, lines ...string) {
 	}
 }
 
-// saysWhy reports whether a comment explains a difference.
-func (b block) saysWhy() bool {
+// explainsDifference reports whether the block has a "# differs:" comment.
+func (b block) explainsDifference() bool {
 	return slices.ContainsFunc(b, func(c *script.Command) bool {
 		return slices.ContainsFunc(c.Comments, func(line string) bool {
 			return strings.HasPrefix(line, "# differs:")
@@ -81,16 +80,16 @@ func TestTranscripts(t *testing.T) {
 		blocks := parseBlocks(commands)
 		entries, brokers := settings(blocks[0])
 		if *kafkaAddr != "" {
-			askKafka(t, blocks)
+			runOnKafka(t, blocks)
 			return
 		}
 		n := newNode(t, entries...)
 		n.addBrokers(t, brokers)
-		askOurselves(t, n, blocks)
+		runOnController(t, n, blocks)
 	})
 }
 
-// settings are the "node" lines of the first block.
+// settings parses the "node" and "brokers" lines of the first block.
 func settings(b block) (entries []config.Entry, brokers int) {
 	brokers = 1
 	for _, c := range b {
@@ -106,8 +105,8 @@ func settings(b block) (entries []config.Entry, brokers int) {
 	return entries, brokers
 }
 
-// askOurselves fills in our side of every block.
-func askOurselves(t *testing.T, n *node, blocks []block) {
+// runOnController prints Odradek's response and records for every block.
+func runOnController(t *testing.T, n *node, blocks []block) {
 	ids := newIDs()
 	for _, b := range blocks {
 		request := parseRequest(ids, b)
@@ -115,16 +114,16 @@ func askOurselves(t *testing.T, n *node, blocks []block) {
 			continue
 		}
 		records, response := n.decide(t, request)
-		kafkas, ours := b.recorded(kafkaPrefix), sayResponse(ids, overTheWire(t, response))
-		b.print(kafkaPrefix, kafkas...)
-		if !slices.Equal(kafkas, ours) {
+		theirs, ours := b.recorded(kafkaPrefix), formatResponse(ids, reencode(t, response))
+		b.print(kafkaPrefix, theirs...)
+		if !slices.Equal(theirs, ours) {
 			b.print(oursPrefix, ours...)
-			if len(ours) > 0 && !b.saysWhy() {
+			if len(ours) > 0 && !b.explainsDifference() {
 				t.Errorf("%s: the response differs from Kafka's without a \"# differs:\" comment", b[0])
 			}
 		}
 		for _, entry := range records {
-			b.print(logPrefix, sayRecord(ids, entry))
+			b.print(logPrefix, formatRecord(ids, entry))
 		}
 		n.apply(t, records)
 	}
@@ -140,7 +139,7 @@ func (n *node) addBrokers(t testing.TB, count int) {
 	n.unfence(t, count)
 }
 
-// unfence has brokers 1 to count be there: each that starts alone takes the others for gone.
+// unfence unfences brokers 1 to count. Registering a standalone broker fences the others.
 func (n *node) unfence(t testing.TB, count int) {
 	for id := 1; id <= count; id++ {
 		n.apply(t, []record.Record{&record.BrokerRegistrationChangeRecord{BrokerID: kafka.BrokerID(id),
@@ -148,7 +147,8 @@ func (n *node) unfence(t testing.TB, count int) {
 	}
 }
 
-// decide answers a request as the broker does that has the controller.
+// decide handles a request as a broker that runs the controller does. It returns the records to
+// apply and the response.
 func (n *node) decide(t testing.TB, request kmsg.Request) ([]record.Record, kmsg.Response) {
 	t.Helper()
 	for _, decision := range controller.Decisions() {
@@ -168,11 +168,11 @@ func (n *node) decide(t testing.TB, request kmsg.Request) ([]record.Record, kmsg
 	case *kmsg.DescribeTopicPartitionsRequest:
 		return nil, controller.DescribeTopicPartitions(n.view, client(), r)
 	}
-	t.Fatalf("nobody answers %T", request)
+	t.Fatalf("no handler for %T", request)
 	return nil, nil
 }
 
-// autoCreate answers a request for topics that do not exist, as a broker does.
+// autoCreate handles a Metadata request for topics that do not exist, as a broker does.
 func (n *node) autoCreate(t testing.TB,
 	request *kmsg.MetadataRequest) ([]record.Record, kmsg.Response) {
 	t.Helper()
@@ -180,7 +180,7 @@ func (n *node) autoCreate(t testing.TB,
 	var names []string
 	for _, topic := range request.Topics {
 		if n.view.Image.Topic(*topic.Topic) != nil {
-			t.Fatalf("%s exists: that is not for this package to answer", *topic.Topic)
+			t.Fatalf("%s exists: the controller handles only missing topics", *topic.Topic)
 		}
 		names = append(names, *topic.Topic)
 	}
@@ -194,21 +194,22 @@ func (n *node) autoCreate(t testing.TB,
 	return records, response
 }
 
-// overTheWire is what is left of a response in the version of its request.
-func overTheWire(t testing.TB, response kmsg.Response) kmsg.Response {
+// reencode encodes and decodes a response, which drops the fields that its version lacks.
+func reencode(t testing.TB, response kmsg.Response) kmsg.Response {
 	t.Helper()
 	if response == nil {
 		return nil
 	}
-	read := response.RequestKind().ResponseKind()
-	read.SetVersion(response.GetVersion())
-	if err := read.ReadFrom(response.AppendTo(nil)); err != nil {
+	decoded := response.RequestKind().ResponseKind()
+	decoded.SetVersion(response.GetVersion())
+	if err := decoded.ReadFrom(response.AppendTo(nil)); err != nil {
 		t.Fatal(err)
 	}
-	return read
+	return decoded
 }
 
-// autoCreateTopics has topics created that were asked for in vain.
+// autoCreateTopics creates the missing topics of a Metadata request, if allowed. It returns the
+// records and an error code for each name.
 func (n *node) autoCreateTopics(names []string, allowed bool) ([]record.Record,
 	[]kafka.ErrorCode) {
 	creation := controller.NewAutoCreation(n.view, names, allowed)
@@ -220,7 +221,7 @@ func (n *node) autoCreateTopics(names []string, allowed bool) ([]record.Record,
 	return records, creation.Codes
 }
 
-// ids gives topic ids the names of their topics, and back.
+// ids maps topic IDs to labels, and labels to IDs.
 type ids struct {
 	byID   map[[16]byte]string
 	byName map[string][16]byte
@@ -230,9 +231,8 @@ func newIDs() *ids {
 	return &ids{map[[16]byte]string{{}: "-"}, map[string][16]byte{"-": {}}}
 }
 
-// learn notes the id of a topic that was made. A name that comes again gets a
-// number.
-func (i *ids) learn(name string, id [16]byte) {
+// add labels a new topic ID with the topic's name. A reused name gets a suffix, as in "a#2".
+func (i *ids) add(name string, id [16]byte) {
 	if _, known := i.byID[id]; known {
 		return
 	}

@@ -148,8 +148,8 @@ func (c *partitionChange) bestUnclean() kafka.BrokerID {
 	return best
 }
 
-// mostComplete is the replica with the best reported log, or NoBroker. The last candidate wins a
-// tie.
+// mostComplete returns the replica with the best reported log, or NoBroker. The last candidate wins
+// a tie.
 func (c *partitionChange) mostComplete() kafka.BrokerID {
 	var reports []replicaReport
 	deleted := kafka.Offset(0)

@@ -38,7 +38,7 @@ func TestWhichRestartsAreUnclean(t *testing.T) {
 		"unregistered, complete":         {unregistered, 5, false},
 		"unregistered, crashed":          {unregistered, 0, true},
 	} {
-		// The flush policy of the new process says nothing about what the old one lost.
+		// The new process's flush policy has no bearing on the records that the old one lost.
 		q := &kmsg.BrokerRegistrationRequest{BrokerID: test.broker, PreviousBrokerEpoch: test.previous,
 			Features: []kmsg.BrokerRegistrationRequestFeature{{Name: DurableFeature}}}
 		if got := c.view.RestartsUncleanly(q); got != test.unclean {
@@ -47,14 +47,14 @@ func TestWhichRestartsAreUnclean(t *testing.T) {
 	}
 }
 
-// inRecovery is a partition whose last candidate, broker 1, has restarted uncleanly.
+// inRecovery returns a cluster in which the last candidate, broker 1, has restarted uncleanly.
 func inRecovery(t *testing.T, features ...string) *threeBrokers {
 	c := newThreeBrokers(t)
 	c.apply(&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax})
 	c.view.Sessions = NewSessions(0, 0, c.view.Image)
 	c.registerWith(1, features...)
 	c.registerWith(2, RecoveryFeature) // broker 3 is of an older version
-	c.inSync(1)
+	c.setISR(1)
 	c.do("ends", 1)
 	c.apply(c.view.excludeUnclean(1, c.view.Image.Broker(1).LogDirs)...)
 	c.do("returns", 1)

@@ -7,12 +7,13 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// UnregisterBroker decides an UnregisterBroker request, version 0: a broker that is gone for good
-// is forgotten. It is in sync with nothing any more, unless it is the last that was, and what it
-// led another one leads that is in sync, or nobody. Where this node is its cluster, such ones are
-// in a directory that was Apache Kafka's, and have led nothing since the start. The active
-// controller cannot be unregistered while it has the broker role: INVALID_REQUEST. An unknown
-// broker is BROKER_ID_NOT_REGISTERED. Source: KIP-631.
+// UnregisterBroker handles an UnregisterBroker request, version 0, which removes a permanently lost
+// broker. The broker leaves every ISR of which it is not the last member, and its partitions get
+// another leader from the ISR, or none. On a standalone node, other brokers come from an Apache
+// Kafka log directory and have led nothing since startup.
+//
+// The errors are BROKER_ID_NOT_REGISTERED for an unknown broker, and INVALID_REQUEST for the active
+// controller while it has the broker role. Source: KIP-631.
 func UnregisterBroker(v View, _ *kafka.Caller,
 	request *kmsg.UnregisterBrokerRequest) ([]record.Record, *kmsg.UnregisterBrokerResponse) {
 	response := request.ResponseKind().(*kmsg.UnregisterBrokerResponse)
@@ -27,7 +28,7 @@ func UnregisterBroker(v View, _ *kafka.Caller,
 		problem = faultf(kafka.ErrInvalidRequest,
 			"Broker %d cannot be unregistered: it is the node handling this request", request.BrokerID)
 	}
-	response.ErrorCode, response.ErrorMessage = problem.answer()
+	response.ErrorCode, response.ErrorMessage = problem.fields()
 	if problem != nil {
 		return nil, response
 	}

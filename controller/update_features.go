@@ -9,21 +9,20 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Ways in which UpdateFeatures may change a level (KIP-778).
+// The upgrade types of UpdateFeatures (KIP-778).
 const (
 	upgrade         = 1
 	safeDowngrade   = 2
 	unsafeDowngrade = 3
 )
 
-// UpdateFeatures decides an UpdateFeatures request, versions 0 to 2. The features there are
-// can be raised: a directory that was Apache Kafka's may have older levels. metadata.version
-// is never lowered, as this broker writes records of the newest one; Kafka refuses nearly all of
-// that, too. Either all features are updated or none: the error is INVALID_UPDATE_VERSION with the
-// sentence about the first one that cannot be.
-//
-//   - v1: safe and unsafe downgrades are told apart (KIP-778); a request may only validate.
-//   - v2: no results of single features (KIP-1022).
+// UpdateFeatures handles an UpdateFeatures request, versions 0 to 2. Any supported feature can be
+// raised, since a directory from Apache Kafka may have older levels. metadata.version is never
+// lowered, because this broker writes records in the newest format; Kafka also rejects nearly all
+// such downgrades. The update is atomic: the first invalid feature fails the request with
+// INVALID_UPDATE_VERSION.
+//   - v1: safe and unsafe downgrades (KIP-778), and validate_only.
+//   - v2: no per-feature results (KIP-1022).
 func UpdateFeatures(v View, _ *kafka.Caller,
 	request *kmsg.UpdateFeaturesRequest) ([]record.Record, *kmsg.UpdateFeaturesResponse) {
 	response := request.ResponseKind().(*kmsg.UpdateFeaturesResponse)
@@ -32,21 +31,22 @@ func UpdateFeatures(v View, _ *kafka.Caller,
 	for _, update := range request.FeatureUpdates {
 		kind := update.UpgradeType
 		if request.Version == 0 {
-			kind = upgrade // Kafka does not heed AllowDowngrade either
+			kind = upgrade // Kafka also ignores AllowDowngrade
 		}
 		if problem := v.checkFeature(update.Feature, update.MaxVersionLevel, kind); problem != nil {
-			response.ErrorCode, response.ErrorMessage = problem.answer()
+			response.ErrorCode, response.ErrorMessage = problem.fields()
 			response.Results = nil
 			return nil, response
 		}
 		level := update.MaxVersionLevel
 		written, repeated := levels[update.Feature]
-		if now, _ := v.Image.Feature(update.Feature); level != now && (!repeated || level != written) {
+		if current, _ := v.Image.Feature(update.Feature); level != current &&
+			(!repeated || level != written) {
 			levels[update.Feature] = level
 			records = append(records, &record.FeatureLevelRecord{Name: update.Feature, Level: level})
 		}
 		response.Results = append(response.Results, kmsg.UpdateFeaturesResponseResult{
-			Feature: update.Feature, ErrorMessage: kmsg.StringPtr("NONE")}) // as Kafka's is
+			Feature: update.Feature, ErrorMessage: kmsg.StringPtr("NONE")}) // as in Kafka
 	}
 	if request.ValidateOnly {
 		return nil, response
@@ -54,15 +54,14 @@ func UpdateFeatures(v View, _ *kafka.Caller,
 	return records, response
 }
 
-// checkFeature refuses a level that a feature cannot have. Source: Kafka,
-// FeatureControlManager.
+// checkFeature validates a change of a feature's level. Source: Kafka, FeatureControlManager.
 func (v View) checkFeature(name string, level int16, kind int8) *fault {
 	const all = "The update failed for all features since the following feature had an error: "
 	invalid := func(reason string, arguments ...any) *fault {
 		return faultf(kafka.ErrInvalidUpdateVersion, all+"Invalid update version %d for feature %s. "+
 			reason, append([]any{level, name}, arguments...)...)
 	}
-	now, _ := v.Image.Feature(name)
+	current, _ := v.Image.Feature(name)
 	features := Features()
 	if v.Layers().Clustered() {
 		features = ClusterFeatures()
@@ -80,17 +79,17 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("Local controller %d only supports versions %d-%d", v.NodeID, f.Min, f.Max)
 	}
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
-	switch lacking := v.whoLacks(name, level); {
+	switch lacking := v.unsupportedReason(name, level); {
 	case name == TransactionVersionFeature && level == TransactionVersionMax &&
 		metadata < transactionVersionFrom:
 		return invalid("This level requires metadata.version %d.", transactionVersionFrom)
 	case name == EligibleFeature && level > 0 && metadata < eligibleFrom:
 		return invalid("This level requires metadata.version %d.", eligibleFrom)
-	case name == EligibleFeature && level > 0 && !othersHave(v.Image, kafka.NoBroker, name):
+	case name == EligibleFeature && level > 0 && !othersSupport(v.Image, kafka.NoBroker, name):
 		return invalid("At least one broker has not registered support for this feature.")
-	case level != now && lacking != "":
+	case level != current && lacking != "":
 		return invalid("%s", lacking)
-	case level >= now:
+	case level >= current:
 		return nil
 	case kind == upgrade:
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type" +
@@ -115,5 +114,5 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		reason = "Unsafe metadata downgrade is not supported in this version."
 	}
 	return faultf(kafka.ErrInvalidUpdateVersion, all+"Unsupported metadata.version downgrade from %d"+
-		" to %d. %s", now, level, reason)
+		" to %d. %s", current, level, reason)
 }

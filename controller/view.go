@@ -9,32 +9,30 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// View is what decisions are made on.
+// View is the input of a decision: a metadata image and the node's configuration.
 type View struct {
-	// ClusterID names the cluster: 22 characters of URL-safe base64.
+	// ClusterID is the cluster ID: 22 characters of URL-safe base64.
 	ClusterID string
-	// NodeID is this node.
+	// NodeID is this node's ID.
 	NodeID kafka.BrokerID
-	// Static is what this node was started with.
+	// Static is the configuration that this node was started with.
 	Static *config.Static
-	// Image is the metadata that the decision is made on.
-	Image *image.Image
-	// Next is the offset that the next record of the metadata log gets.
+	Image  *image.Image
+	// Next is the offset of the next record in the metadata log.
 	Next kafka.Offset
-	// Wall is the time of the controller's clock. Only views for decisions have it.
+	// Wall is the controller's wall-clock time. It is set only for decisions.
 	Wall kafka.Timestamp
-	// Random is what the ids of what is made are drawn from. Requests that make nothing
-	// need none.
+	// Random generates IDs and placements. It may be nil for requests that create nothing.
 	Random Random
-	// Mutations is the quota of the request that is decided, or nil.
+	// Mutations is the quota for the current request, or nil.
 	Mutations *MutationQuota
-	// Sessions has what brokers have reported, and Now is the controller's monotonic time. Only
-	// views for decisions in a cluster have them.
+	// Sessions holds the brokers' reports, and Now is the controller's monotonic time. They are set
+	// only for decisions in a cluster.
 	Sessions *Sessions
 	Now      kafka.Instant
 }
 
-// Layers are the places that set this node's settings now.
+// Layers returns the current sources of this node's settings.
 func (v View) Layers() config.Layers {
 	return config.Layers{
 		Broker:     v.Image.Config(image.BrokerResource(v.NodeID)),
@@ -43,13 +41,12 @@ func (v View) Layers() config.Layers {
 	}
 }
 
-// TopicConfig returns the settings of a topic as they hold now.
+// TopicConfig returns the effective settings of a topic.
 func (v View) TopicConfig(topic string) config.TopicConfig {
 	return v.Layers().TopicConfig(v.Image.Config(image.TopicResource(topic)))
 }
 
-// GroupConfig returns the settings of a group of the consumer protocol as they
-// hold now.
+// GroupConfig returns the effective settings of a consumer protocol group.
 func (v View) GroupConfig(group string) config.GroupConfig {
 	return v.Layers().GroupConfig(v.Image.Config(image.GroupResource(group)))
 }
@@ -64,25 +61,24 @@ func (v View) StreamsGroupConfig(group string) config.StreamsGroupConfig {
 	return v.Layers().StreamsGroupConfig(v.Image.Config(image.GroupResource(group)))
 }
 
-// setting returns a number among this node's settings.
+// setting returns the value of a numeric broker setting.
 func (v View) setting(name string) int64 {
 	value, _, _ := v.Layers().BrokerValue(name)
 	number, _ := strconv.ParseInt(value, 10, 64)
 	return number
 }
 
-// enabled reports whether a yes-or-no among this node's settings is yes.
+// enabled returns the value of a boolean broker setting.
 func (v View) enabled(name string) bool {
 	value, _, _ := v.Layers().BrokerValue(name)
 	return value == "true"
 }
 
-// Random gives the numbers that ids are made of.
+// Random is a source of random numbers.
 type Random interface{ Uint64() uint64 }
 
-// newTopicID makes an id that no topic has, never was reserved, and does not
-// begin with '-', which tools would take for a flag. It has the form of a random
-// UUID, version 4, as Kafka's ids have.
+// newTopicID returns a random version 4 UUID, as Kafka does. It is neither in use nor reserved, and
+// does not start with '-', which tools would parse as a flag.
 func newTopicID(img *image.Image, random Random) kafka.TopicID {
 	for {
 		id := kafka.TopicID(randomUUID(random))
@@ -93,10 +89,9 @@ func newTopicID(img *image.Image, random Random) kafka.TopicID {
 	}
 }
 
-// RandomUUID makes a UUID of version 4: the incarnation of a process, say.
+// RandomUUID returns a version 4 UUID, such as an incarnation ID.
 func RandomUUID(random Random) record.UUID { return randomUUID(random) }
 
-// randomUUID makes a UUID of version 4.
 func randomUUID(random Random) record.UUID {
 	var id record.UUID
 	high, low := random.Uint64(), random.Uint64()

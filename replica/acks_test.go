@@ -10,31 +10,31 @@ import (
 	"pgregory.net/rapid"
 )
 
-// told records the callbacks that waiters receive.
-type told struct {
+// recordingWaiter records the callbacks that it receives.
+type recordingWaiter struct {
 	acknowledged, abandoned []int
 }
 
-func (t *told) Acknowledged(tag int) { t.acknowledged = append(t.acknowledged, tag) }
-func (t *told) Abandoned(tag int)    { t.abandoned = append(t.abandoned, tag) }
+func (w *recordingWaiter) Acknowledged(tag int) { w.acknowledged = append(w.acknowledged, tag) }
+func (w *recordingWaiter) Abandoned(tag int)    { w.abandoned = append(w.abandoned, tag) }
 
 func TestAcknowledgementsComeInOrderOfOffsets(t *testing.T) {
 	var q ackQueue
-	var who told
+	var waiter recordingWaiter
 	for tag, offset := range []kafka.Offset{10, 20, 15, 20, 30} {
-		q.push(ack{offset: offset, waiter: &who, tag: tag})
+		q.push(ack{offset: offset, waiter: &waiter, tag: tag})
 	}
 	q.release(9)
-	if len(who.acknowledged) != 0 {
-		t.Fatalf("told too early: %v", who.acknowledged)
+	if len(waiter.acknowledged) != 0 {
+		t.Fatalf("told too early: %v", waiter.acknowledged)
 	}
 	q.release(20)
-	if want := []int{0, 2, 1, 3}; !slices.Equal(who.acknowledged, want) {
-		t.Fatalf("told %v, want %v", who.acknowledged, want)
+	if want := []int{0, 2, 1, 3}; !slices.Equal(waiter.acknowledged, want) {
+		t.Fatalf("told %v, want %v", waiter.acknowledged, want)
 	}
 	q.abandon()
-	if want := []int{4}; !slices.Equal(who.abandoned, want) || q.count != 0 {
-		t.Fatalf("abandoned %v", who.abandoned)
+	if want := []int{4}; !slices.Equal(waiter.abandoned, want) || q.count != 0 {
+		t.Fatalf("abandoned %v", waiter.abandoned)
 	}
 }
 
@@ -42,11 +42,11 @@ func TestAcknowledgementsComeInOrderOfOffsets(t *testing.T) {
 func TestWaitersCompleteOnTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q ackQueue
-		var who told
+		var waiter recordingWaiter
 		offsets := rapid.SliceOfN(rapid.Int64Range(1, 50), 0, 60).Draw(t, "offsets")
 		mark := kafka.Offset(0)
 		for tag, offset := range offsets {
-			q.push(ack{offset: kafka.Offset(offset), waiter: &who, tag: tag})
+			q.push(ack{offset: kafka.Offset(offset), waiter: &waiter, tag: tag})
 			if rapid.Bool().Draw(t, "advance") {
 				mark = max(mark, kafka.Offset(rapid.Int64Range(0, 50).Draw(t, "mark")))
 				q.release(mark)
@@ -54,7 +54,7 @@ func TestWaitersCompleteOnTime(t *testing.T) {
 			waiting := 0
 			for i := range tag + 1 {
 				reached := kafka.Offset(offsets[i]) <= mark
-				was := slices.Contains(who.acknowledged, i)
+				was := slices.Contains(waiter.acknowledged, i)
 				if was && !reached {
 					t.Fatalf("%d was told at %d", offsets[i], mark)
 				}
@@ -67,28 +67,28 @@ func TestWaitersCompleteOnTime(t *testing.T) {
 			}
 		}
 		q.release(50)
-		if len(who.acknowledged) != len(offsets) {
-			t.Fatalf("%d of %d were told", len(who.acknowledged), len(offsets))
+		if len(waiter.acknowledged) != len(offsets) {
+			t.Fatalf("%d of %d were told", len(waiter.acknowledged), len(offsets))
 		}
 	})
 }
 
-// counting counts its notifications, and may end its own watch.
-type counting struct {
+// countingWatcher counts its notifications, and may end its own watch.
+type countingWatcher struct {
 	times int
 	once  bool
 }
 
-func (c *counting) Moved(w *Watch) {
+func (c *countingWatcher) Moved(w *Watch) {
 	c.times++
 	if c.once {
 		w.Unwatch()
 	}
 }
 
-func TestWatchersAreToldUntilTheyUnwatch(t *testing.T) {
+func TestWatchersAreNotifiedUntilTheyUnwatch(t *testing.T) {
 	var l watchList
-	once, always := &counting{once: true}, &counting{}
+	once, always := &countingWatcher{once: true}, &countingWatcher{}
 	a, b, c := &Watch{Owner: once}, &Watch{Owner: always}, &Watch{Owner: once}
 	l.add(a)
 	l.add(b)

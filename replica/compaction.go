@@ -27,7 +27,7 @@ func (r *Replica) HoldsTombstones() bool {
 
 // HasFetched reports whether the leader has accepted a fetch from a follower with the given broker
 // epoch in the current leader epoch.
-func (r *Replica) HasFetched(id kafka.BrokerID, process kafka.BrokerEpoch) bool {
+func (r *Replica) HasFetched(id kafka.BrokerID, brokerEpoch kafka.BrokerEpoch) bool {
 	f := r.follower(id)
-	return f != nil && f.end != kafka.NoOffset && f.process == process
+	return f != nil && f.end != kafka.NoOffset && f.brokerEpoch == brokerEpoch
 }

@@ -11,12 +11,12 @@ import (
 // Retention has advanced the log start offset past the offset in a DeleteRecords request, so the
 // response reports the higher one. A follower with records below it must not join the ISR: as
 // leader it would report a lower start offset.
-func TestNobodyJoinsBelowAStartThatWasTold(t *testing.T) {
+func TestFollowerBelowReportedStartCannotJoinISR(t *testing.T) {
 	const other = 2
 	w := newWorld(t)
-	w.told = func(_, what string) {
-		if what != "deleted below 8" {
-			t.Errorf("told: %s", what)
+	w.report = func(_, outcome string) {
+		if outcome != "deleted below 8" {
+			t.Errorf("told: %s", outcome)
 		}
 	}
 	r := w.replica
@@ -66,11 +66,11 @@ func TestFollowerDeletesUncheckedRecordsBeforeItJoins(t *testing.T) {
 }
 
 // A delayed fetch reports a stale log start offset for the follower.
-func TestALateFetchTakesNoToldStartBack(t *testing.T) {
+func TestLateFetchDoesNotLowerReportedStart(t *testing.T) {
 	const other = 2
 	w := newWorld(t)
-	var told []string
-	w.told = func(_, what string) { told = append(told, what) }
+	var outcomes []string
+	w.report = func(_, outcome string) { outcomes = append(outcomes, outcome) }
 	r, both := w.replica, []kafka.BrokerID{self, other}
 	r.Assign(0, Assignment{Leader: self, Epoch: 1, Version: 1, Replicas: both, ISR: both})
 	end, err := w.append(10)
@@ -84,7 +84,7 @@ func TestALateFetchTakesNoToldStartBack(t *testing.T) {
 		w.settle()
 		r.FetchedBy(0, other, 1, end, 8)
 	}
-	if w.settle(); !slices.Equal(told, []string{"deleted below 8", "deleted below 8"}) {
-		t.Errorf("told: %q", told)
+	if w.settle(); !slices.Equal(outcomes, []string{"deleted below 8", "deleted below 8"}) {
+		t.Errorf("told: %q", outcomes)
 	}
 }

@@ -20,8 +20,8 @@ type Assignment struct {
 // follower is the leader's view of another replica, derived from its Fetch requests.
 type follower struct {
 	id kafka.BrokerID
-	// process is the broker epoch in the follower's last fetch.
-	process kafka.BrokerEpoch
+	// brokerEpoch is the broker epoch in the follower's last fetch.
+	brokerEpoch kafka.BrokerEpoch
 	// end is the follower's flushed log end offset, or NoOffset before its first fetch in this leader
 	// epoch. start is its log start offset.
 	end, start kafka.Offset
@@ -35,8 +35,8 @@ type follower struct {
 	progress
 }
 
-func (f *follower) forget() {
-	f.process, f.end, f.start, f.leaderEnd = -1, kafka.NoOffset, kafka.NoOffset, kafka.NoOffset
+func (f *follower) reset() {
+	f.brokerEpoch, f.end, f.start, f.leaderEnd = -1, kafka.NoOffset, kafka.NoOffset, kafka.NoOffset
 }
 
 // Assign applies the partition's metadata: the role, replicas, ISR and ELR. In a new leader epoch
@@ -53,7 +53,7 @@ func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 			continue
 		}
 		f := follower{id: id, caughtUp: now}
-		f.forget()
+		f.reset()
 		if at := slices.IndexFunc(before, func(f follower) bool { return f.id == id }); at >= 0 {
 			f = before[at]
 		}
@@ -114,13 +114,13 @@ func (r *Replica) FlushedByAll() kafka.Offset {
 }
 
 // FetchedBy records a follower's fetch, which confirms that it has flushed everything below offset.
-func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.BrokerEpoch,
+func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, brokerEpoch kafka.BrokerEpoch,
 	offset, start kafka.Offset) {
 	f, end := r.follower(id), r.Log.LogEndOffset()
 	if f == nil || r.role != Leader || offset > end {
 		return
 	}
-	if process != f.process || offset != f.end || start != f.start {
+	if brokerEpoch != f.brokerEpoch || offset != f.end || start != f.start {
 		r.notifyChange()
 	}
 	switch {
@@ -130,7 +130,7 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, process kafka.
 		f.caughtUp = max(f.caughtUp, f.fetched)
 	}
 	f.trackProgress(now, offset, end)
-	f.process, f.end, f.start, f.fetched, f.leaderEnd = process, offset, start, now, end
+	f.brokerEpoch, f.end, f.start, f.fetched, f.leaderEnd = brokerEpoch, offset, start, now, end
 	r.advance()
 }
 
@@ -152,8 +152,8 @@ type Proposal struct {
 	ISR     []Member
 	Epoch   kafka.LeaderEpoch
 	Version kafka.PartitionEpoch
-	// asked is true while the request is in flight, and after its response.
-	asked bool
+	// sent is true while the request is in flight, and after its response.
+	sent bool
 }
 
 func (p *Proposal) has(id kafka.BrokerID) bool {
@@ -170,10 +170,10 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 		return nil
 	}
 	if r.proposal != nil {
-		if r.proposal.asked {
+		if r.proposal.sent {
 			return nil
 		}
-		r.proposal.asked = true
+		r.proposal.sent = true
 		return r.proposal
 	}
 	end, changed := r.Log.LogEndOffset(), false
@@ -185,18 +185,18 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 		switch {
 		case is && f.end != end && f.lags(now, lag):
 			stays = false
-		case !is && f.end != kafka.NoOffset && f.end >= max(r.highWatermark, r.began) &&
+		case !is && f.end != kafka.NoOffset && f.end >= max(r.highWatermark, r.leaderStart) &&
 			f.start >= r.deletedTo && !f.hasOnlyUnchecked(r.Log.LogStartOffset()):
-			stays = mayJoin(f.id, f.process)
+			stays = mayJoin(f.id, f.brokerEpoch)
 		}
 		if changed = changed || stays != is; stays {
-			members = append(members, Member{f.id, f.process})
+			members = append(members, Member{f.id, f.brokerEpoch})
 		}
 	}
 	if !changed {
 		return nil
 	}
-	r.proposal = &Proposal{ISR: members, Epoch: r.epoch, Version: r.version, asked: true}
+	r.proposal = &Proposal{ISR: members, Epoch: r.epoch, Version: r.version, sent: true}
 	return r.proposal
 }
 
@@ -210,13 +210,13 @@ func (r *Replica) HandOver() *Proposal {
 	var members []Member
 	for i := range r.followers {
 		if f := &r.followers[i]; slices.Contains(r.isr, f.id) {
-			members = append(members, Member{f.id, f.process})
+			members = append(members, Member{f.id, f.brokerEpoch})
 		}
 	}
 	if len(members) == 0 {
 		return nil
 	}
-	r.proposal = &Proposal{ISR: members, Epoch: r.epoch, Version: r.version, asked: true}
+	r.proposal = &Proposal{ISR: members, Epoch: r.epoch, Version: r.version, sent: true}
 	return r.proposal
 }
 
@@ -231,7 +231,7 @@ func (r *Replica) Refused(p *Proposal) {
 }
 
 // Unanswered marks a proposal whose outcome is unknown, so that Propose returns it for a retry.
-func (r *Replica) Unanswered(p *Proposal) { p.asked = false }
+func (r *Replica) Unanswered(p *Proposal) { p.sent = false }
 
 // ForgetHighWatermark resets the high watermark to the log start offset. Call it on a new Replica
 // of a replicated partition, whose log may end with uncommitted records.
@@ -273,4 +273,4 @@ func (r *Replica) LogCut() {
 
 // IsSettled reports whether a new leader has committed all the records that it had when it was
 // elected. Until then, consumers may have seen a higher high watermark from the previous leader.
-func (r *Replica) IsSettled() bool { return r.highWatermark >= r.began }
+func (r *Replica) IsSettled() bool { return r.highWatermark >= r.leaderStart }

@@ -22,8 +22,8 @@ type Replica struct {
 	// leader is the partition's leader in epoch, or NoBroker.
 	leader kafka.BrokerID
 	epoch  kafka.LeaderEpoch
-	// began is the log end offset at which this broker became leader.
-	began kafka.Offset
+	// leaderStart is the log end offset at which this broker became leader.
+	leaderStart kafka.Offset
 	// deletedTo is the highest log start offset that may have been reported to a client. A follower
 	// that still has records below it cannot join the ISR.
 	deletedTo kafka.Offset

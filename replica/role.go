@@ -35,8 +35,8 @@ func (r Role) String() string { return [...]string{"offline", "follower", "leade
 func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 	assert.That(epoch >= r.epoch, "the leader epoch never decreases")
 	assert.That(leader == r.leader || epoch > r.epoch, "an epoch has one leader")
-	began := epoch > r.epoch
-	if began {
+	newEpoch := epoch > r.epoch
+	if newEpoch {
 		r.notifyChange()
 	}
 	r.leader, r.epoch = leader, epoch
@@ -51,13 +51,13 @@ func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 		r.endLeading(role)
 		return
 	}
-	if role == Leader && began {
+	if role == Leader && newEpoch {
 		r.Log.BeginEpoch(epoch)
 		if r.proposal = nil; r.role != Leader {
-			r.began, r.deletedTo = r.Log.LogEndOffset(), r.Log.FlushedStartOffset()
+			r.leaderStart, r.deletedTo = r.Log.LogEndOffset(), r.Log.FlushedStartOffset()
 		}
 		for i := range r.followers {
-			r.followers[i].forget()
+			r.followers[i].reset()
 		}
 	}
 	followed := r.role == Follower && role != Follower

@@ -20,7 +20,7 @@ func TestScripts(t *testing.T) {
 		w := newWorld(t)
 		defer w.loop.Close()
 		for c := range commands {
-			w.told = func(who, what string) { c.Printf("%s: %s", who, what) }
+			w.report = func(who, what string) { c.Printf("%s: %s", who, what) }
 			w.do(c)
 			c.Printf("%s", w.state())
 		}

@@ -19,8 +19,8 @@ const self = 1
 type world struct {
 	loop    *task.Loop
 	replica *Replica
-	// told is called with the outcome of each wait.
-	told func(who, what string)
+	// report is called with the outcome of each wait.
+	report func(name, outcome string)
 }
 
 type fatal interface{ Fatal(args ...any) }
@@ -90,9 +90,9 @@ type (
 	}
 )
 
-func (p *producer) Acknowledged(int) { p.world.told(p.name, "acknowledged") }
-func (p *producer) Abandoned(int)    { p.world.told(p.name, "abandoned") }
-func (r *reader) Moved(*Watch)       { r.world.told(r.name, "look again") }
+func (p *producer) Acknowledged(int) { p.world.report(p.name, "acknowledged") }
+func (p *producer) Abandoned(int)    { p.world.report(p.name, "abandoned") }
+func (r *reader) Moved(*Watch)       { r.world.report(r.name, "look again") }
 
 // produce appends, and waits for the acknowledgement.
 func (w *world) produce(name string, records int) (kafka.Offset, error) {
@@ -116,10 +116,10 @@ func (w *world) deleteRecords(name string, before kafka.Offset) {
 	w.loop.Spawn("delete records", func(t *task.Task) {
 		start, err := w.replica.DeleteRecords(t, before, kafka.Never)
 		if err != nil {
-			w.told(name, err.Error())
+			w.report(name, err.Error())
 			return
 		}
-		w.told(name, fmt.Sprintf("deleted below %d", start))
+		w.report(name, fmt.Sprintf("deleted below %d", start))
 	})
 }
 

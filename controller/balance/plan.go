@@ -7,61 +7,62 @@ import (
 	"odradek/core/kafka"
 )
 
-// Node is one that may have partitions.
+// Node is a broker that can hold replicas.
 type Node struct {
 	ID   kafka.BrokerID
 	Rack string
 }
 
-// Partition is where a partition is. The first replica leads, as long as it is in sync.
+// Partition is a partition's current assignment. The first replica is the preferred leader.
 type Partition struct {
 	Topic    string
 	Number   int32
 	Replicas []kafka.BrokerID
-	// Bytes is how much a new replica has to copy.
+	// Bytes is the amount of data that a new replica must fetch.
 	Bytes int64
 }
 
-// Wishes are what a plan is to come to.
+// Wishes describes the goal of a plan.
 type Wishes struct {
-	// Nodes are those that may have partitions; any other one loses what it has.
+	// Nodes are the brokers that may hold replicas. Replicas on other brokers are moved away.
 	Nodes []Node
-	// Replicas is how many each partition gets at least, as far as there are nodes.
+	// Replicas is the minimum replication factor, capped at the number of nodes.
 	Replicas int
-	// Needed: only what has to move does.
+	// Needed restricts the plan to necessary moves, without rebalancing.
 	Needed bool
 }
 
-// Move sends a partition where it is to be.
+// Move is the reassignment of one partition.
 type Move struct {
 	Partition
 	To []kafka.BrokerID
 }
 
-// New are the nodes that have to copy the partition.
+// New returns the nodes that gain a replica.
 func (m *Move) New() []kafka.BrokerID {
 	return slices.DeleteFunc(slices.Clone(m.To),
 		func(id kafka.BrokerID) bool { return slices.Contains(m.Replicas, id) })
 }
 
-// planner has how many replicas each node has, and how many partitions it is the first of.
+// planner counts the replicas and preferred leaders on each node.
 type planner struct {
-	nodes      []Node
-	has, leads map[kafka.BrokerID]int
-	moves      []Move
+	nodes                     []Node
+	replicaCount, leaderCount map[kafka.BrokerID]int
+	moves                     []Move
 }
 
-// Plan says which partitions move, in the order in which they were given.
+// Plan returns the reassignments, in the order of partitions.
 func Plan(partitions []Partition, w Wishes) []Move {
 	if len(w.Nodes) == 0 {
-		return nil // there is nowhere to go
+		return nil
 	}
-	p := &planner{nodes: w.Nodes, has: map[kafka.BrokerID]int{}, leads: map[kafka.BrokerID]int{}}
+	p := &planner{nodes: w.Nodes, replicaCount: map[kafka.BrokerID]int{},
+		leaderCount: map[kafka.BrokerID]int{}}
 	for _, one := range partitions {
 		stays := slices.DeleteFunc(slices.Clone(one.Replicas),
 			func(id kafka.BrokerID) bool { return p.node(id) == nil })
 		for _, id := range stays {
-			p.has[id]++
+			p.replicaCount[id]++
 		}
 		p.moves = append(p.moves, Move{one, stays})
 	}
@@ -69,7 +70,7 @@ func Plan(partitions []Partition, w Wishes) []Move {
 		p.fill(&p.moves[i], max(w.Replicas, len(p.moves[i].Replicas)))
 	}
 	if !w.Needed {
-		p.level()
+		p.balanceReplicas()
 	}
 	p.spreadLeaders(w.Needed)
 	return slices.DeleteFunc(p.moves, func(m Move) bool { return slices.Equal(m.To, m.Replicas) })
@@ -83,21 +84,20 @@ func (p *planner) node(id kafka.BrokerID) *Node {
 	return &p.nodes[at]
 }
 
-// fill gives a partition replicas until it has so many.
+// fill adds replicas until the partition has count, or one on every node.
 func (p *planner) fill(m *Move, count int) {
 	for len(m.To) < min(count, len(p.nodes)) {
 		best := slices.MinFunc(p.nodes, func(a, b Node) int {
 			return cmp.Or(cmp.Compare(p.cost(m, a, kafka.NoBroker), p.cost(m, b, kafka.NoBroker)),
-				cmp.Compare(p.has[a.ID], p.has[b.ID]), cmp.Compare(a.ID, b.ID))
+				cmp.Compare(p.replicaCount[a.ID], p.replicaCount[b.ID]), cmp.Compare(a.ID, b.ID))
 		})
 		m.To = append(m.To, best.ID)
-		p.has[best.ID]++
+		p.replicaCount[best.ID]++
 	}
 }
 
-// cost is 0 for a node whose rack has no other replica of the partition, 1 for one whose rack has,
-// and 2 for one that has a replica itself. The replica on a node that is to be replaced does not
-// count.
+// cost rates placing a replica on n: 2 if n already has one, 1 if its rack has one, and otherwise
+// 0. The replica on the replaced node does not count towards its rack.
 func (p *planner) cost(m *Move, n Node, replaced kafka.BrokerID) int {
 	cost := 0
 	for _, id := range m.To {
@@ -111,10 +111,10 @@ func (p *planner) cost(m *Move, n Node, replaced kafka.BrokerID) int {
 	return cost
 }
 
-// level moves replicas from nodes that have more to nodes that have fewer, until no two differ by
-// more than one, or racks stand in the way. Small partitions move first. It ends, as each move
-// makes the sum of the squares smaller.
-func (p *planner) level() {
+// balanceReplicas moves replicas to less loaded nodes until the counts differ by at most one, as
+// far as racks allow. Small partitions move first. It terminates because each move reduces the sum
+// of the squared counts.
+func (p *planner) balanceReplicas() {
 	order := make([]*Move, len(p.moves))
 	for i := range p.moves {
 		order[i] = &p.moves[i]
@@ -124,34 +124,34 @@ func (p *planner) level() {
 		moved = false
 		for _, m := range order {
 			for i, from := range m.To {
-				if to := p.lighter(m, from); to != kafka.NoBroker {
+				if to := p.lessLoadedNode(m, from); to != kafka.NoBroker {
 					m.To[i], moved = to, true
-					p.has[from]--
-					p.has[to]++
+					p.replicaCount[from]--
+					p.replicaCount[to]++
 				}
 			}
 		}
 	}
 }
 
-// lighter is the node with the fewest replicas that may take over one; NoBroker if that would not
-// make the nodes more equal.
-func (p *planner) lighter(m *Move, from kafka.BrokerID) kafka.BrokerID {
-	best, most := kafka.NoBroker, p.cost(m, Node{ID: kafka.NoBroker, Rack: p.node(from).Rack}, from)
+// lessLoadedNode returns the least loaded node that can take over the replica on from, or NoBroker
+// if no move improves the balance.
+func (p *planner) lessLoadedNode(m *Move, from kafka.BrokerID) kafka.BrokerID {
+	best, costMax := kafka.NoBroker, p.cost(m, Node{ID: kafka.NoBroker, Rack: p.node(from).Rack}, from)
 	for _, n := range p.nodes {
-		if p.has[from]-p.has[n.ID] >= 2 && p.cost(m, n, from) <= most &&
-			(best == kafka.NoBroker || p.has[n.ID] < p.has[best]) {
+		if p.replicaCount[from]-p.replicaCount[n.ID] >= 2 && p.cost(m, n, from) <= costMax &&
+			(best == kafka.NoBroker || p.replicaCount[n.ID] < p.replicaCount[best]) {
 			best = n.ID
 		}
 	}
 	return best
 }
 
-// spreadLeaders changes the order of replicas, so that each node is the first of as many partitions
-// as any other. With needed it does so only where a partition moves in any case.
+// spreadLeaders reorders replicas to balance the preferred leaders across nodes. If needed is set,
+// it changes only partitions that move anyway.
 func (p *planner) spreadLeaders(needed bool) {
 	for i := range p.moves {
-		p.leads[p.moves[i].To[0]]++
+		p.leaderCount[p.moves[i].To[0]]++
 	}
 	for moved := true; moved; {
 		moved = false
@@ -162,10 +162,10 @@ func (p *planner) spreadLeaders(needed bool) {
 			}
 			first := m.To[0]
 			for j, other := range m.To {
-				if p.leads[first]-p.leads[other] >= 2 {
+				if p.leaderCount[first]-p.leaderCount[other] >= 2 {
 					m.To[0], m.To[j], moved = other, first, true
-					p.leads[first]--
-					p.leads[other]++
+					p.leaderCount[first]--
+					p.leaderCount[other]++
 					break
 				}
 			}

@@ -30,11 +30,11 @@ func TestPlan(t *testing.T) {
 		want []string
 	}{
 		{"nothing to do", []Partition{on(0, 1, 2), on(1, 2, 1)}, Wishes{Nodes: nodes("", "")}, nil},
-		{"a node has come", []Partition{on(0, 1), on(1, 1)}, Wishes{Nodes: nodes("", "")},
+		{"a node is added", []Partition{on(0, 1), on(1, 1)}, Wishes{Nodes: nodes("", "")},
 			[]string{"0 to [2]"}},
 		{"more replicas", []Partition{on(0, 1), on(1, 1)}, Wishes{Nodes: nodes("", "", ""), Replicas: 3},
 			[]string{"0 to [2 1 3]", "1 to [1 2 3]"}},
-		{"a node goes", []Partition{on(0, 1, 3), on(1, 1, 2)},
+		{"a node is removed", []Partition{on(0, 1, 3), on(1, 1, 2)},
 			Wishes{Nodes: nodes("", ""), Needed: true}, []string{"0 to [2 1]"}},
 		{"racks stay apart", []Partition{on(0, 1), on(1, 1)},
 			Wishes{Nodes: nodes("a", "a", "b"), Replicas: 2}, []string{"0 to [2 3]", "1 to [1 3]"}},
@@ -51,8 +51,8 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// Whatever there is, a plan keeps what it promises.
-func TestPlanLaws(t *testing.T) {
+// A plan keeps the package's invariants for any assignment.
+func TestPlanInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 7).Draw(t, "nodes")
 		partitions := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Partition {
@@ -75,7 +75,7 @@ func TestPlanLaws(t *testing.T) {
 				t.Fatalf("partition %d has %v, and should have %d", i, p.Replicas, want)
 			}
 			for _, id := range p.Replicas {
-				has[id-1]++ // panics for a node that is none of the wished ones
+				has[id-1]++ // panics for a node outside wish.Nodes
 			}
 			if len(slices.Compact(slices.Sorted(slices.Values(p.Replicas)))) != len(p.Replicas) {
 				t.Fatalf("partition %d has two replicas on a node: %v", i, p.Replicas)
@@ -85,7 +85,7 @@ func TestPlanLaws(t *testing.T) {
 			t.Fatalf("the nodes have %v replicas", has)
 		}
 		if again := Plan(after, wish); len(again) > 0 {
-			t.Fatalf("the plan goes on: %v", again)
+			t.Fatalf("a second plan is not empty: %v", again)
 		}
 	})
 }

@@ -7,10 +7,11 @@ import (
 )
 
 // HasLeader reports whether the node leads, or has had a Fetch response from the leader within the
-// fetch timeout. State alone does not tell: it names the epoch's leader even if that is dead.
+// fetch timeout. State is not enough, because it names the epoch's leader even if that node is
+// dead.
 func (n *Node) HasLeader(now kafka.Instant) bool {
 	if f, follows := n.role.(*follower); follows {
-		return now < f.heardUntil
+		return now < f.leaderAliveUntil
 	}
 	return n.Role() == Leader
 }
@@ -25,7 +26,7 @@ func (n *Node) Excuse(stall time.Duration) {
 			role.followers[i].heard = role.followers[i].heard.Plus(stall)
 		}
 	case *follower:
-		role.heardUntil = role.heardUntil.Plus(stall)
+		role.leaderAliveUntil = role.leaderAliveUntil.Plus(stall)
 		if role.until != kafka.Never {
 			role.until = role.until.Plus(stall)
 		}

@@ -4,57 +4,56 @@ import (
 	"odradek/core/kafka"
 )
 
-// Event is what has happened: one of Asked, Answered, Failed, Flushed, Appended, VotersAppended,
-// SnapshotPart, Change, Resign, or nil when time has passed.
+// Event is an input to Step: Asked, Answered, Failed, Flushed, Appended, VotersAppended,
+// SnapshotPart, Change, Resign, or nil if only time has passed.
 type Event interface{ event() }
 
-// Asked: a request has come. Tag names it in the Reply.
+// Asked delivers a request. Tag identifies it in the Reply.
 type Asked struct {
 	Request Request
 	Tag     int
 }
 
-// Answered: the answer to a request has come.
+// Answered delivers the response to a request.
 type Answered struct {
 	From    kafka.BrokerID
 	Request Request
 	Answer  *Answer
 }
 
-// Failed: a request has no answer, and will have none. Refused says that nobody listens there: the
-// process has ended, or not begun.
+// Failed reports that a request will get no response. Refused is set if the connection was refused,
+// which means that the peer's process is not running.
 type Failed struct {
 	To      kafka.BrokerID
 	Request Request
 	Refused bool
 }
 
-// Flushed: more of the log is on disk.
+// Flushed reports that more of the log is on disk.
 type Flushed struct{}
 
-// Appended: whoever uses the log has appended records, as the leader of Epoch.
+// Appended reports that the caller has appended records as the leader of Epoch.
 type Appended struct{ Epoch kafka.LeaderEpoch }
 
-// Resign asks a leader to give up: the node is to stop, or cannot go on.
+// Resign makes a leader step down, because the node is stopping or cannot continue.
 type Resign struct{}
 
-// VotersAppended: the log has a KRaftVoters record at an offset, or began with a snapshot that has
-// one. It holds from then on, committed or not.
+// VotersAppended reports a KRaftVoters record in the log, or in the snapshot that the log starts
+// from. The voter set takes effect immediately, even if it is not committed.
 type VotersAppended struct {
 	At     kafka.Offset
 	Voters []Voter
 }
 
-// SnapshotPart: a part of a snapshot was given to a peer, or has come from one, in an epoch. It
-// counts as a Fetch does, on both sides: a large snapshot takes longer than they wait for one.
+// SnapshotPart reports that a snapshot chunk was sent to or received from a peer. It resets the
+// fetch timeout on both sides, because a large snapshot takes longer than that timeout.
 type SnapshotPart struct {
 	Peer  Voter
 	Epoch kafka.LeaderEpoch
 }
 
-// Change asks a leader to add a voter, to remove one, or to write the voters down again as
-// something else about one has changed. Tag names it in the Reply, which comes when the change is
-// committed.
+// Change makes a leader add a voter, remove one, or rewrite the voter set because a voter's details
+// have changed. Tag identifies the Reply, which follows the commit of the change.
 type Change struct {
 	Tag                 int
 	Add, Remove, Update Voter
@@ -70,23 +69,23 @@ func (*SnapshotPart) event()   {}
 func (*Change) event()         {}
 func (Resign) event()          {}
 
-// Effect is something to do: one of Save, Truncate, Store, Install, Send, Reply, Reject, Lead,
-// AppendVoters, Cede and Commit. Effects are carried out in order. What is sent has to wait until
-// a Save before it is on disk; everything else goes on meanwhile.
+// Effect is an action for the caller: Save, Truncate, Store, Install, Send, Reply, Reject, Lead,
+// AppendVoters, Cede or Commit. The caller performs effects in order. A message must wait until all
+// earlier Saves are on disk; other effects need not wait.
 type Effect interface{ effect() }
 
 // Save makes the state durable.
 type Save struct{ State State }
 
-// Truncate cuts the log off at an offset. As with Store and Install, Flushed has to follow when
-// the change is on disk.
+// Truncate truncates the log to an offset. As with Store and Install, the caller must deliver
+// Flushed once the change is on disk.
 type Truncate struct{ To kafka.Offset }
 
-// Store appends the records of an answer to a Fetch to the log.
+// Store appends the records of a Fetch response to the log.
 type Store struct{ Answer *Answer }
 
-// Install replaces the log by a snapshot of the leader's, which has to be fetched first. It may
-// come again before that is done.
+// Install downloads the leader's snapshot and replaces the log with it. It may be repeated before
+// the download finishes.
 type Install struct {
 	Leader   kafka.BrokerID
 	Snapshot Position
@@ -98,8 +97,8 @@ type Send struct {
 	Request Request
 }
 
-// Reply answers a request. An answer to a Fetch that has neither Diverging nor Snapshot nor an
-// error gets the records from the asked offset on, as many as fit.
+// Reply responds to a request. For a Fetch response without Diverging, Snapshot or an error, the
+// caller adds as many records from the fetch offset as fit.
 type Reply struct {
 	Tag    int
 	Answer *Answer
@@ -111,16 +110,17 @@ type Reject struct {
 	Reason string
 }
 
-// Lead: the node leads an epoch. It begins with a LeaderChange record, which is to be appended now.
+// Lead reports that the node has become the leader. The caller must append a LeaderChange record.
 type Lead struct{ Epoch kafka.LeaderEpoch }
 
-// AppendVoters: a KRaftVoters record is to be appended now, and VotersAppended and Appended told.
+// AppendVoters makes the caller append a KRaftVoters record, then deliver VotersAppended and
+// Appended.
 type AppendVoters struct{ Voters []Voter }
 
-// Cede: the node does not lead any more. What it has appended may be truncated.
+// Cede reports that the node is no longer the leader. Its appended records may be truncated.
 type Cede struct{ Epoch kafka.LeaderEpoch }
 
-// Commit: the log is committed up to the high watermark.
+// Commit reports a new high watermark.
 type Commit struct{ HighWatermark kafka.Offset }
 
 func (*Save) effect()         {}

@@ -36,13 +36,13 @@ func arbitraryPeerMessages(t *rapid.T) {
 			case 5:
 				p.step(&Answered{p.id(), p.request(), p.answer()})
 			default:
-				p.step(&Answered{p.id(), m.node.question(), p.answer()})
+				p.step(&Answered{p.id(), m.node.newFetch(), p.answer()})
 			}
 		}
 	}
 }
 
-// hostilePeer draws messages whose fields are correct, nearly correct or extreme.
+// hostilePeer generates messages whose fields are correct, nearly correct or extreme.
 type hostilePeer struct {
 	t *rapid.T
 	*machine

@@ -8,63 +8,63 @@ import (
 	"odradek/core/order"
 )
 
-// leader appends to the log, and serves it to whoever fetches.
+// leader appends to the log and serves Fetch requests.
 type leader struct {
-	// begin is where its epoch begins in the log. What is before it is committed only with a record
-	// of this epoch: a majority may have it, and another leader still not.
-	begin     kafka.Offset
-	followers []progress
-	// observers are who fetches and has no vote.
+	// epochStart is the first offset of the epoch. Earlier records commit only together with a record
+	// of this epoch: even if a majority has them, a later leader might not.
+	epochStart kafka.Offset
+	followers  []progress
+	// observers are the non-voters that have fetched.
 	observers []progress
-	// pending is the change of voters that is not committed yet, or nil.
+	// pending is the uncommitted voter change, or nil.
 	pending *pendingChange
 	parked  []parkedFetch
 	epoch   kafka.LeaderEpoch
 }
 
-// progress is how far a node has the log on disk, by its last Fetch.
+// progress is a node's replication state as of its last Fetch.
 type progress struct {
 	voter Voter
 	end   kafka.Offset
 	heard kafka.Instant
-	// reminded is when it was told last who leads.
-	reminded kafka.Instant
-	// caughtUp is when it had the whole log last; 0 if never.
+	// announced is when the leader last sent it BeginQuorumEpoch.
+	announced kafka.Instant
+	// caughtUp is when it last had the whole log, or 0 if never.
 	caughtUp kafka.Instant
-	// told is a lower bound of the high watermark in the response to its last Fetch.
-	told kafka.Offset
+	// sentHighWatermark is a lower bound of the high watermark in its last Fetch response.
+	sentHighWatermark kafka.Offset
 }
 
-// parkedFetch waits for something to tell.
+// parkedFetch is a Fetch that waits for new records or a new high watermark.
 type parkedFetch struct {
 	tag     int
 	request *Fetch
 	until   kafka.Instant
 }
 
-// lead makes the node the leader of its epoch.
-func (n *Node) lead() {
+// becomeLeader makes the node the leader of its epoch.
+func (n *Node) becomeLeader() {
 	n.leaderless = 0
 	n.save(State{Epoch: n.state.Epoch, Leader: n.Self.ID, Voted: NoVoter()})
-	l := &leader{begin: n.Log.End(), epoch: n.state.Epoch}
-	l.meetVoters(n)
+	l := &leader{epochStart: n.Log.End(), epoch: n.state.Epoch}
+	l.updateVoters(n)
 	n.become(l, false)
-	n.do(&Lead{n.state.Epoch})
-	l.due(n)
+	n.emit(&Lead{n.state.Epoch})
+	l.tick(n)
 }
 
-// Progress is how far a node has the log, as the leader knows it.
+// Progress is the leader's view of another node's log.
 type Progress struct {
 	Voter Voter
-	// Observer: it has no vote.
+	// Observer is set if the node is not a voter.
 	Observer bool
-	// End is up to where it has the log on disk, NoOffset if it has not said.
+	// End is the node's durable end offset, or NoOffset if it has not fetched.
 	End kafka.Offset
-	// Heard and CaughtUp are when it has asked last, and when it had the whole log last.
+	// Heard is the time of its last fetch, and CaughtUp the last time that it had the whole log.
 	Heard, CaughtUp kafka.Instant
 }
 
-// Followers are the other nodes as a leader knows them; nil for who does not lead.
+// Followers returns the progress of the other nodes, or nil unless this node is the leader.
 func (n *Node) Followers() (all []Progress) {
 	l, leads := n.role.(*leader)
 	if !leads {
@@ -86,44 +86,44 @@ func (*leader) name() Role { return Leader }
 
 func (*leader) vote(*Node, *Vote) bool { return false }
 
-// answered: a voter knows the leader, and will fetch.
-func (*leader) answered(*Node, *Answered) {}
+// onResponse ignores BeginQuorumEpoch responses. The voter will start fetching.
+func (*leader) onResponse(*Node, *Answered) {}
 
-// due gives up an epoch in which a majority does not fetch, reminds voters that do not, and
-// answers what has waited for long enough.
-func (l *leader) due(n *Node) {
+// tick resigns if a majority has stopped fetching, sends BeginQuorumEpoch to silent voters, and
+// completes expired fetches.
+func (l *leader) tick(n *Node) {
 	if n.now >= l.quorumUntil(n) {
 		l.resign(n)
-		n.role.due(n)
+		n.role.tick(n)
 		return
 	}
 	for i := range l.followers {
 		f := &l.followers[i]
-		if n.now >= f.remindAt(n) &&
+		if n.now >= f.announceAt(n) &&
 			n.send(f.voter.ID, &Begin{Epoch: n.state.Epoch, Leader: n.Self.ID}) {
-			f.reminded = n.now
+			f.announced = n.now
 		}
 	}
-	l.answerParked(n, func(p *parkedFetch) bool { return n.now >= p.until })
+	l.completeParked(n, func(p *parkedFetch) bool { return n.now >= p.until })
 }
 
-// remindAt is when a voter is told who leads: at first, and when it has not fetched for half of
-// its patience.
-func (f *progress) remindAt(n *Node) kafka.Instant {
-	if f.end == kafka.NoOffset && f.reminded == 0 {
+// announceAt returns when to send the voter BeginQuorumEpoch: at the start of the epoch, and after
+// half a fetch timeout without a Fetch.
+func (f *progress) announceAt(n *Node) kafka.Instant {
+	if f.end == kafka.NoOffset && f.announced == 0 {
 		return n.now
 	}
-	return max(f.heard, f.reminded).Plus(n.Timing.Fetch / 2)
+	return max(f.heard, f.announced).Plus(n.Timing.Fetch / 2)
 }
 
-// quorumUntil is when the leader has not heard from a majority for one and a half times as long as
-// a follower waits for it.
+// quorumUntil returns the CheckQuorum deadline: 1.5 fetch timeouts after the leader last had
+// contact with a majority.
 func (l *leader) quorumUntil(n *Node) kafka.Instant {
 	heard := make([]kafka.Instant, 0, len(l.followers)+1)
 	for i := range l.followers {
 		heard = append(heard, l.followers[i].heard)
 	}
-	if n.votes() {
+	if n.isVoter() {
 		heard = append(heard, kafka.Never)
 	}
 	slices.SortFunc(heard, func(a, b kafka.Instant) int { return compare(b, a) })
@@ -138,7 +138,7 @@ func (l *leader) wake(n *Node) kafka.Instant {
 	next := l.quorumUntil(n)
 	for i := range l.followers {
 		if to := n.link(l.followers[i].voter.ID); !to.busy {
-			next = min(next, max(l.followers[i].remindAt(n), to.rests))
+			next = min(next, max(l.followers[i].announceAt(n), to.retryAt))
 		}
 	}
 	for i := range l.parked {
@@ -147,21 +147,21 @@ func (l *leader) wake(n *Node) kafka.Instant {
 	return next
 }
 
-// fetch answers a Fetch, or parks it.
+// fetch responds to a Fetch, or parks it.
 func (l *leader) fetch(n *Node, tag int, q *Fetch) {
-	answer := &Answer{Epoch: n.state.Epoch, Leader: n.Self.ID, HighWatermark: n.highWatermark}
-	switch lacking, diverging := n.compareLogs(q.Last); {
-	case lacking:
+	response := &Answer{Epoch: n.state.Epoch, Leader: n.Self.ID, HighWatermark: n.highWatermark}
+	switch needsSnapshot, diverging := n.compareLogs(q.Last); {
+	case needsSnapshot:
 		snapshot := n.Log.Snapshot()
-		answer.Snapshot = &snapshot
+		response.Snapshot = &snapshot
 	case diverging != nil:
-		answer.Diverging = diverging
+		response.Diverging = diverging
 	default:
-		l.hear(n, q)
-		answer.HighWatermark = n.highWatermark
+		l.recordFetch(n, q)
+		response.HighWatermark = n.highWatermark
 		if q.HighWatermark == math.MaxInt64 {
 			f, assumed := l.progressOf(q.From), *q
-			assumed.HighWatermark, f.told = f.told, n.highWatermark
+			assumed.HighWatermark, f.sentHighWatermark = f.sentHighWatermark, n.highWatermark
 			q = &assumed
 		}
 		if n.Log.End() == q.Last.End && q.HighWatermark >= n.highWatermark && q.MaxWait > 0 {
@@ -169,12 +169,11 @@ func (l *leader) fetch(n *Node, tag int, q *Fetch) {
 			return
 		}
 	}
-	n.do(&Reply{tag, answer})
+	n.emit(&Reply{tag, response})
 }
 
-// compareLogs says whether a follower lacks records that only a snapshot has, or where its log
-// parts from this one.
-func (n *Node) compareLogs(last Position) (lacking bool, diverging *Position) {
+// compareLogs reports whether a follower needs a snapshot, or else where its log diverges.
+func (n *Node) compareLogs(last Position) (needsSnapshot bool, diverging *Position) {
 	snapshot := n.Log.Snapshot()
 	if last.End < n.Log.Start() || last.End == 0 && snapshot.End > 0 {
 		return true, nil
@@ -185,8 +184,8 @@ func (n *Node) compareLogs(last Position) (lacking bool, diverging *Position) {
 	epoch, end := n.Log.EndOf(last.Epoch)
 	switch {
 	case epoch == kafka.NoLeaderEpoch && snapshot.End > 0 && last.End == n.Log.Start():
-		return true, nil // nobody knows here who wrote the record before
-	case epoch == kafka.NoLeaderEpoch: // it is older than all that there are: nothing of it is here
+		return true, nil // the epoch of the preceding record is unknown
+	case epoch == kafka.NoLeaderEpoch: // the follower's epoch predates the whole log
 		return false, &Position{Epoch: last.Epoch, End: n.Log.Start()}
 	case epoch != last.Epoch || end < last.End:
 		return false, &Position{Epoch: epoch, End: max(end, 0)}
@@ -194,8 +193,8 @@ func (n *Node) compareLogs(last Position) (lacking bool, diverging *Position) {
 	return false, nil
 }
 
-// hear takes in how far a voter has the log.
-func (l *leader) hear(n *Node, q *Fetch) {
+// recordFetch updates a node's progress from its Fetch.
+func (l *leader) recordFetch(n *Node, q *Fetch) {
 	f := l.progressOf(q.From)
 	f.end, f.heard = q.Last.End, n.now
 	if q.Last.End == n.Log.End() {
@@ -204,44 +203,44 @@ func (l *leader) hear(n *Node, q *Fetch) {
 	l.advance(n)
 }
 
-// grown: there are new records for those who wait.
-func (l *leader) grown(n *Node) {
-	l.answerParked(n, func(p *parkedFetch) bool { return n.Log.End() > p.request.Last.End })
+// onAppend completes the parked fetches that now have records to return.
+func (l *leader) onAppend(n *Node) {
+	l.completeParked(n, func(p *parkedFetch) bool { return n.Log.End() > p.request.Last.End })
 	l.advance(n)
 }
 
-// advance commits what a majority of the voters has on disk, this one included.
+// advance commits the records that a majority of the voters has on disk.
 func (l *leader) advance(n *Node) {
 	var ends []kafka.Offset
 	for i := range l.followers {
 		ends = append(ends, l.followers[i].end)
 	}
-	if n.votes() {
+	if n.isVoter() {
 		ends = append(ends, n.Log.Durable().End)
 	}
 	slices.SortFunc(ends, func(a, b kafka.Offset) int { return compare(b, a) })
-	if committed := ends[len(n.voters())/2]; committed > l.begin && committed > n.highWatermark {
+	if committed := ends[len(n.voters())/2]; committed > l.epochStart && committed > n.highWatermark {
 		n.commit(committed)
 		l.settleChange(n)
-		l.answerParked(n, func(p *parkedFetch) bool {
+		l.completeParked(n, func(p *parkedFetch) bool {
 			return p.request.HighWatermark < n.highWatermark
 		})
 	}
 }
 
-// answerParked answers those that are ready.
-func (l *leader) answerParked(n *Node, ready func(p *parkedFetch) bool) {
+// completeParked responds to the parked fetches that are ready.
+func (l *leader) completeParked(n *Node, ready func(p *parkedFetch) bool) {
 	l.parked = slices.DeleteFunc(l.parked, func(p parkedFetch) bool {
 		if !ready(&p) {
 			return false
 		}
-		n.do(&Reply{p.tag, &Answer{Epoch: n.state.Epoch, Leader: n.Self.ID,
+		n.emit(&Reply{p.tag, &Answer{Epoch: n.state.Epoch, Leader: n.Self.ID,
 			HighWatermark: n.highWatermark}})
 		return true
 	})
 }
 
-// resign gives the epoch up. Who has most of the log is to succeed.
+// resign steps down. The voters with the longest logs are the preferred successors.
 func (l *leader) resign(n *Node) {
 	order.SortStable(l.followers, func(a, b progress) int { return compare(b.end, a.end) })
 	r := newResigned(n)
@@ -251,7 +250,7 @@ func (l *leader) resign(n *Node) {
 	n.become(r, false)
 }
 
-// cede lets everybody know who waits for the leader.
+// cede fails the parked fetches and the pending voter change when the leadership ends.
 func (l *leader) cede(n *Node) {
 	for i := range l.parked {
 		n.reply(l.parked[i].tag, kafka.ErrNotLeaderOrFollower)
@@ -260,7 +259,7 @@ func (l *leader) cede(n *Node) {
 	if l.pending != nil {
 		n.reply(l.pending.tag, kafka.ErrNotLeaderOrFollower)
 	}
-	n.do(&Cede{l.epoch})
+	n.emit(&Cede{l.epoch})
 }
 
 func compare[T ~int64](a, b T) int {

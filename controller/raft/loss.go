@@ -7,11 +7,12 @@ import (
 )
 
 // Loss is durable state that a node has lost to corruption. Its earlier votes and acknowledgements
-// still count, so it does not stand for election until it has recovered from the other voters. The
+// still count, so it does not become a candidate until it has recovered from the other voters. The
 // caller keeps a Loss across restarts until the node has cleared it.
 type Loss struct {
-	// Log is at or after the end of the lost log, or zero. The node votes only for logs that reach
-	// it. It has recovered once its own log does, or has all that a leader had committed.
+	// Log is at or after the end of the lost log, or zero. The node votes only for logs that reach it.
+	// The log is recovered once it reaches that position, or has all records that a leader had
+	// committed.
 	Log Position
 	// Vote is set if the epoch and the vote are lost. Any other voter may hold a vote of this node in
 	// its current epoch, so the node has to hear from all of them. Until then it grants no vote, and
@@ -23,12 +24,12 @@ type Loss struct {
 type lossRecovery struct {
 	// heard lists the nodes that have reported their epoch to this process.
 	heard []kafka.BrokerID
-	// target is the high watermark in the first response of an epoch's leader. That request has
-	// replaced the offset which the leader remembered from before the loss.
+	// target is the high watermark in the first response from an epoch's leader. By then the leader
+	// has replaced the fetch offset that it remembered from before the loss.
 	target Position
 }
 
-// Fetcher is the replica that the node's Fetch requests name.
+// Fetcher returns the replica identity for the node's Fetch requests.
 func (n *Node) Fetcher() Voter {
 	if n.Loss.Vote {
 		return Voter{ID: kafka.NoBroker, Directory: n.Self.Directory}
@@ -55,7 +56,7 @@ func (n *Node) noteProgress(e *Answered) {
 	}
 }
 
-// recoverFromLoss clears the parts of the Loss that the node has made up for.
+// recoverFromLoss clears the parts of the Loss that the node has recovered.
 func (n *Node) recoverFromLoss() {
 	if n.Loss == (Loss{}) {
 		return
@@ -70,7 +71,7 @@ func (n *Node) recoverFromLoss() {
 	if n.Loss.Vote && knowsVoters && len(n.unheard()) == 0 {
 		n.Loss.Vote, r.target = false, Position{}
 		if n.state.Leader == kafka.NoBroker {
-			n.enter(n.state.Epoch+1, kafka.NoBroker) // it may have voted in this epoch
+			n.enterEpoch(n.state.Epoch+1, kafka.NoBroker) // it may have voted in this epoch
 		}
 	}
 	if n.Loss != (Loss{}) {
@@ -78,7 +79,7 @@ func (n *Node) recoverFromLoss() {
 	}
 	switch role := n.role.(type) {
 	case *follower:
-		role.hear(n)
+		role.resetTimeout(n)
 	case *unattached:
 		n.role = newUnattached(n)
 	}
@@ -87,7 +88,7 @@ func (n *Node) recoverFromLoss() {
 // pollEpochs requests the epochs that the node needs to recover its vote.
 func (n *Node) pollEpochs() {
 	for _, id := range n.unheard() {
-		q := n.question()
+		q := n.newFetch()
 		q.MaxWait = 0
 		n.send(id, q)
 	}

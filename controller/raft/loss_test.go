@@ -15,9 +15,9 @@ import (
 // where the log ended.
 func (m *machine) corrupt(voters int, log, vote, exact bool) {
 	m.crash()
-	m.world.flight = slices.DeleteFunc(m.world.flight,
-		func(p *packet) bool { return p.answer == nil && p.from == m.self.ID })
-	m.world.tell("%d loses its log (%v, exact end %v) or its vote (%v)", m.self.ID, log, exact, vote)
+	m.world.inFlight = slices.DeleteFunc(m.world.inFlight,
+		func(p *packet) bool { return p.response == nil && p.from == m.self.ID })
+	m.world.tracef("%d loses its log (%v, exact end %v) or its vote (%v)", m.self.ID, log, exact, vote)
 	if vote {
 		m.saved, m.loss.Vote = StateOfNew(), true
 	}
@@ -39,7 +39,7 @@ func TestALossBreaksNoInvariant(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		voters := rapid.SampledFrom([]int{3, 3, 5}).Draw(t, "voters")
 		w := newWorld(voters, 0, rapid.Uint64().Draw(t, "seed"))
-		w.static, w.most = true, rapid.IntRange(1, 3).Draw(t, "records in a response")
+		w.static, w.fetchRecordsMax = true, rapid.IntRange(1, 3).Draw(t, "records in a response")
 		m := w.machines[0]
 		for range rapid.IntRange(0, 300).Draw(t, "steps") {
 			if kind := rapid.IntRange(0, 119).Draw(t, "loss"); kind < 6 {
@@ -49,8 +49,8 @@ func TestALossBreaksNoInvariant(t *testing.T) {
 			}
 		}
 		w.heal(voters)
-		if w.settle(30 * time.Second); w.broken != "" || m.node.Loss != (Loss{}) {
-			t.Fatalf("%s; the loss is %+v\n%v", w.broken, m.node.Loss, w)
+		if w.settle(30 * time.Second); w.violation != "" || m.node.Loss != (Loss{}) {
+			t.Fatalf("%s; the loss is %+v\n%v", w.violation, m.node.Loss, w)
 		}
 	})
 }
@@ -99,7 +99,8 @@ func TestALostVoteNeedsEveryVoter(t *testing.T) {
 		t.Fatalf("the node has helped to commit\n%v", w)
 	}
 	absent.start(3)
-	if w.settle(20 * time.Second); len(w.committed) == before || m.node.Loss.Vote || w.broken != "" {
-		t.Fatalf("the node has not recovered: %s\n%v", w.broken, w)
+	if w.settle(20 * time.Second); len(w.committed) == before || m.node.Loss.Vote ||
+		w.violation != "" {
+		t.Fatalf("the node has not recovered: %s\n%v", w.violation, w)
 	}
 }

@@ -6,33 +6,30 @@ import (
 	"odradek/core/kafka"
 )
 
-// Voter names a voter: a node, and the log directory that holds its log. A node whose disk was
-// replaced is another voter. Directory is zero where only the settings say who votes.
+// Voter identifies a voter by node ID and directory ID, so a node whose disk was replaced is a
+// different voter. Directory is zero in a static quorum.
 type Voter struct {
 	ID        kafka.BrokerID
 	Directory kafka.TopicID
 }
 
-// Is reports whether two names may mean the same voter: a name without a directory means whoever
-// has the id, as where the settings say who votes.
+// Is reports whether v and other may be the same voter. A zero Directory matches any directory.
 func (v Voter) Is(other Voter) bool {
 	var none kafka.TopicID
 	return v.ID == other.ID && (v.Directory == other.Directory || v.Directory == none ||
 		other.Directory == none)
 }
 
-// NoVoter is nobody.
+// NoVoter returns the value that stands for no voter.
 func NoVoter() Voter { return Voter{ID: kafka.NoBroker} }
 
-// Position is an offset and the epoch of the record before it: the end of a log, or of a
-// snapshot.
+// Position is the end of a log or snapshot: an offset, and the epoch of the record before it.
 type Position struct {
 	Epoch kafka.LeaderEpoch
 	End   kafka.Offset
 }
 
-// before reports whether a log that ends here may lack committed records that one which ends at q
-// has.
+// before reports whether a log that ends at p is less up to date than one that ends at q.
 func (p Position) before(q Position) bool {
 	return p.Epoch < q.Epoch || p.Epoch == q.Epoch && p.End < q.End
 }
@@ -40,39 +37,39 @@ func (p Position) before(q Position) bool {
 // Request is one of Vote, Begin, End and Fetch.
 type Request interface{ epoch() kafka.LeaderEpoch }
 
-// Vote asks for a vote, or with Pre whether there would be one.
+// Vote requests a vote, or a pre-vote if Pre is set.
 type Vote struct {
 	Epoch     kafka.LeaderEpoch
 	Candidate Voter
-	// Last is where the candidate's log ends.
+	// Last is the end of the candidate's log.
 	Last Position
 	Pre  bool
 }
 
-// Begin tells a voter who leads an epoch, as long as it does not fetch.
+// Begin (BeginQuorumEpoch) announces the leader to a voter that is not fetching.
 type Begin struct {
 	Epoch  kafka.LeaderEpoch
 	Leader kafka.BrokerID
 }
 
-// End tells a voter that the leader of an epoch gives up. The first of the successors should
-// try at once, the others later.
+// End (EndQuorumEpoch) announces that the leader has resigned. The first successor should start an
+// election at once, and the others after a delay.
 type End struct {
 	Epoch      kafka.LeaderEpoch
 	Leader     kafka.BrokerID
 	Successors []kafka.BrokerID
 }
 
-// Fetch asks for the records behind the end of a log that is on disk.
+// Fetch requests the records after the end of the sender's durable log.
 type Fetch struct {
 	Epoch kafka.LeaderEpoch
 	From  Voter
-	// Last is where that log ends.
+	// Last is the end of the sender's durable log.
 	Last Position
-	// HighWatermark is what the follower knows of it, or NoOffset. Before Fetch version 18 it is
-	// math.MaxInt64, and the leader goes by what it has sent.
+	// HighWatermark is the follower's high watermark, or NoOffset. Before Fetch version 18 it is
+	// math.MaxInt64, and the leader uses the value that it last sent.
 	HighWatermark kafka.Offset
-	// MaxWait is how long the leader may wait for something to tell.
+	// MaxWait is how long the leader may park the request.
 	MaxWait time.Duration
 }
 
@@ -81,19 +78,19 @@ func (q *Begin) epoch() kafka.LeaderEpoch { return q.Epoch }
 func (q *End) epoch() kafka.LeaderEpoch   { return q.Epoch }
 func (q *Fetch) epoch() kafka.LeaderEpoch { return q.Epoch }
 
-// Answer is the answer to any request. Every answer says which epoch it is, and who leads it.
+// Answer is the response to any request. It always carries the sender's epoch and leader.
 type Answer struct {
 	Code   kafka.ErrorCode
 	Epoch  kafka.LeaderEpoch
 	Leader kafka.BrokerID
-	// Granted is the answer to a Vote.
+	// Granted is the result of a Vote.
 	Granted bool
-	// What follows answers a Fetch. Diverging says where the logs part: the follower truncates to
-	// it and asks again. Snapshot says that the records are not there any more. Otherwise there are
-	// the records from the follower's end to End, whose epochs Batches tells.
+	// The remaining fields are for Fetch. If Diverging is set, the follower truncates its log and
+	// fetches again. If Snapshot is set, the leader has deleted the requested records. Otherwise
+	// Batches has the epoch and end offset of each returned batch.
 	Diverging, Snapshot *Position
 	Batches             []Position
-	// Records are the bytes of the batches, at which the kernel does not look.
+	// Records holds the encoded batches, which this package does not interpret.
 	Records       []byte
 	HighWatermark kafka.Offset
 }

@@ -8,77 +8,75 @@ import (
 	"odradek/core/kafka"
 )
 
-// State is what a node has to remember, whatever happens to it.
+// State is the election state that a node must persist.
 type State struct {
 	Epoch kafka.LeaderEpoch
-	// Leader is who leads the epoch, or NoBroker if the node has not heard of any.
+	// Leader is the epoch's leader, or NoBroker if it is unknown.
 	Leader kafka.BrokerID
-	// Voted is who got the node's vote in the epoch, or NoVoter.
+	// Voted is the candidate that the node voted for in the epoch, or NoVoter.
 	Voted Voter
 }
 
-// Log is what a node knows of its log of metadata.
+// Log is the node's read-only view of the metadata log.
 type Log interface {
-	// Start is the first offset, and End where the log ends.
+	// Start and End return the log start offset and log end offset.
 	Start() kafka.Offset
 	End() kafka.Offset
-	// Durable is where the part that is on disk ends, and the epoch of the last record in it. An
-	// empty log that begins with a snapshot ends as that does.
+	// Durable returns the flushed end offset and the epoch of the last flushed record. For an empty
+	// log after a snapshot, it returns the snapshot's position.
 	Durable() Position
-	// EndOf returns the largest epoch in the log that is not above the one asked for, and where it
-	// ends; NoLeaderEpoch if there is none.
+	// EndOf returns the log's highest epoch at or below the given one, and its end offset. It returns
+	// NoLeaderEpoch if there is none.
 	EndOf(epoch kafka.LeaderEpoch) (kafka.LeaderEpoch, kafka.Offset)
-	// Snapshot is where the newest snapshot ends; its End is 0 if there is none.
+	// Snapshot returns the end of the latest snapshot. Its End is 0 if there is none.
 	Snapshot() Position
 }
 
-// Timing are the times of the quorum, which all nodes have in common.
+// Timing holds the quorum's timeouts, which are the same on all nodes.
 type Timing struct {
-	// Election is how long a candidate waits for votes at least; each wait is up to twice as long,
-	// by chance.
+	// Election is the minimum election timeout. Each timeout is random, up to twice as long.
 	Election time.Duration
-	// Fetch is how long a follower waits for an answer of the leader before it looks for another.
+	// Fetch is how long a follower waits for a response from the leader before it starts a pre-vote.
 	Fetch time.Duration
-	// Backoff bounds how long the second and later successors of a leader wait before they try.
+	// Backoff is the maximum election delay of a resigned leader's second and later successors.
 	Backoff time.Duration
-	// Retry is the pause after a request that has failed.
+	// Retry is the delay after a failed request.
 	Retry time.Duration
 }
 
-// Config makes a node.
+// Config configures a Node.
 type Config struct {
 	Self Voter
-	// Voters are who votes until a record of the log says otherwise, and Sets the records that do,
-	// in order.
+	// Voters is the initial voter set. Sets holds the later voter sets from the log, in offset order.
 	Voters []Voter
 	Sets   []VoterSet
 	Timing Timing
 	Log    Log
 	Random env.Random
-	// State is what the node saved last; StateOfNew for a new one.
+	// State is the last saved state, or StateOfNew for a new node.
 	State State
-	// Loss is what the node has lost. It clears each part in the Step in which that is recovered.
+	// Loss is the state that the node has lost. Step clears each part when it is recovered.
 	Loss Loss
 }
 
-// StateOfNew is the state of a node that has heard nothing yet.
+// StateOfNew returns the state of a new node.
 func StateOfNew() State { return State{Leader: kafka.NoBroker, Voted: NoVoter()} }
 
-// longPoll is how long a leader may wait for something to tell a follower.
+// longPoll is the maximum time for which a leader parks a follower's Fetch.
 const longPoll = 500 * time.Millisecond
 
-// Node is one node of the quorum: a voter, or an observer, which follows and has no vote.
+// Node is one member of the quorum: a voter, or an observer, which replicates without voting.
 type Node struct {
 	Config
 	state State
-	// unsaved: the state was found in the log, and has to be saved first of all. The log may be cut.
+	// unsaved is set if the epoch came from the log. It must be saved before the log can be truncated.
 	unsaved bool
 	role    role
-	// highWatermark is how far the node knows the log to be committed.
+	// highWatermark is the offset below which the log is known to be committed, or NoOffset.
 	highWatermark kafka.Offset
-	// leaderless is how many epochs it has seen since there was a leader.
+	// leaderless counts the epochs since the last known leader.
 	leaderless int
-	// peers are the voters but for this node, and links how its requests do, to whomever they go.
+	// peers are the other voters. links has the request state of every node that was contacted.
 	peers   []Voter
 	links   []link
 	now     kafka.Instant
@@ -87,30 +85,30 @@ type Node struct {
 	recovery lossRecovery
 }
 
-// link is how the requests to another node do: there is one under way at most.
+// link is the request state for one other node. At most one request is in flight.
 type link struct {
 	to   kafka.BrokerID
 	busy bool
-	// rests is until when nothing is sent, after a failure.
-	rests kafka.Instant
+	// retryAt is the end of the backoff after a failure.
+	retryAt kafka.Instant
 }
 
-// role is what a node does in its epoch. There is a file for each.
+// role is a node's behaviour in one Role. Each role has its own file.
 type role interface {
 	name() Role
-	// vote answers a Vote or, with q.Pre, whether there would be one.
+	// vote reports whether the node grants a vote or pre-vote.
 	vote(n *Node, q *Vote) bool
-	// answered takes in an answer to one of the role's own requests, of the present epoch.
-	answered(n *Node, e *Answered)
-	// due does what the time has come for, and wake is when that is next.
-	due(n *Node)
+	// onResponse handles the response to a request that was sent in the current epoch.
+	onResponse(n *Node, e *Answered)
+	// tick performs the work that is due, and wake returns when tick is next needed.
+	tick(n *Node)
 	wake(n *Node) kafka.Instant
 }
 
-// New makes a node that has just started. The first Step has its first effects.
+// New creates a node from its saved state. The first Step returns its initial effects.
 func New(now kafka.Instant, c Config) *Node {
 	n := &Node{Config: c, state: c.State, now: now, highWatermark: kafka.NoOffset}
-	n.meetPeers()
+	n.updatePeers()
 	if latest := c.Log.Durable().Epoch; n.state.Epoch < latest {
 		n.state, n.unsaved = State{Epoch: latest, Leader: kafka.NoBroker, Voted: NoVoter()}, true
 	}
@@ -127,49 +125,49 @@ func New(now kafka.Instant, c Config) *Node {
 	return n
 }
 
-// Role is what the node does.
+// Role returns the node's current role.
 func (n *Node) Role() Role { return n.role.name() }
 
-// State is what the node has saved, or has to save by the effects of the last Step.
+// State returns the election state, including changes whose Save effect is still pending.
 func (n *Node) State() State { return n.state }
 
-// HighWatermark is how far the node knows the log to be committed; NoOffset if it does not.
+// HighWatermark returns the high watermark, or NoOffset if it is unknown.
 func (n *Node) HighWatermark() kafka.Offset { return n.highWatermark }
 
-// Wake is when the node has something to do if nothing happens before: call Step with no event.
+// Wake returns when the caller must next call Step, with a nil event if nothing has happened.
 func (n *Node) Wake() kafka.Instant {
 	next := n.role.wake(n)
 	for i := range n.links {
-		if l := &n.links[i]; !l.busy && l.rests > n.now {
-			next = min(next, l.rests)
+		if l := &n.links[i]; !l.busy && l.retryAt > n.now {
+			next = min(next, l.retryAt)
 		}
 	}
 	return next
 }
 
-// Step takes in what has happened, and returns what is to be done. The slice is the caller's.
+// Step processes an event and returns the resulting effects. The caller owns the slice.
 func (n *Node) Step(now kafka.Instant, event Event) []Effect {
 	assert.That(now >= n.now, "time never moves backwards")
 	n.now, n.effects = now, nil
 	if n.unsaved {
 		n.unsaved = false
-		n.do(&Save{n.state})
+		n.emit(&Save{n.state})
 	}
 	switch e := event.(type) {
 	case *Asked:
-		n.asked(e)
+		n.onRequest(e)
 	case *Answered:
-		n.answered(e)
+		n.onResponse(e)
 	case *Failed:
 		l := n.link(e.To)
-		l.busy, l.rests = false, now.Plus(n.Timing.Retry)
+		l.busy, l.retryAt = false, now.Plus(n.Timing.Retry)
 		if f, follows := n.role.(*follower); follows && e.Refused && e.To == n.state.Leader {
-			f.leaderGone(n)
+			f.onLeaderDown(n)
 		}
 	case *VotersAppended:
-		n.forgetVoters(e.At)
+		n.truncateVoters(e.At)
 		n.Sets = append(n.Sets, VoterSet{e.At, e.Voters})
-		n.meetPeers()
+		n.updatePeers()
 		if l, leads := n.role.(*leader); leads && l.pending != nil {
 			l.pending.end = e.At + 1
 			l.settleChange(n)
@@ -184,42 +182,42 @@ func (n *Node) Step(now kafka.Instant, event Event) []Effect {
 		}
 	case Appended:
 		if l, leads := n.role.(*leader); leads && e.Epoch == n.state.Epoch {
-			l.grown(n)
+			l.onAppend(n)
 		}
 	case Flushed:
-		n.flushed()
+		n.onFlushed()
 	case Resign:
 		if l, leads := n.role.(*leader); leads {
 			l.resign(n)
 		}
 	}
 	n.recoverFromLoss()
-	n.role.due(n)
+	n.role.tick(n)
 	n.pollEpochs()
 	return n.effects
 }
 
-func (n *Node) do(e Effect) { n.effects = append(n.effects, e) }
+func (n *Node) emit(e Effect) { n.effects = append(n.effects, e) }
 
-// save has the state saved, if it is another one.
+// save updates the state and emits a Save, if the state has changed.
 func (n *Node) save(s State) {
 	if s != n.state {
 		n.state = s
-		n.do(&Save{s})
+		n.emit(&Save{s})
 	}
 }
 
-// flushed: the leader counts itself with what it has on disk, and a follower asks for more.
-func (n *Node) flushed() {
+// onFlushed lets a leader advance the high watermark, or a follower fetch again.
+func (n *Node) onFlushed() {
 	switch r := n.role.(type) {
 	case *leader:
 		r.advance(n)
 	case *follower:
-		r.changing = n.Log.Durable().End < n.Log.End()
+		r.flushing = n.Log.Durable().End < n.Log.End()
 	}
 }
 
-// link returns how requests to a node do.
+// link returns the request state for a node, and creates it if necessary.
 func (n *Node) link(id kafka.BrokerID) *link {
 	for i := range n.links {
 		if n.links[i].to == id {
@@ -230,33 +228,33 @@ func (n *Node) link(id kafka.BrokerID) *link {
 	return &n.links[len(n.links)-1]
 }
 
-// send sends a request, unless one is under way to the same voter or it has just failed; it reports
-// whether it did.
+// send sends a request and reports whether it did. It sends nothing while another request to the
+// same node is in flight, or during the backoff after a failure.
 func (n *Node) send(to kafka.BrokerID, q Request) bool {
 	l := n.link(to)
-	if l.busy || l.rests > n.now {
+	if l.busy || l.retryAt > n.now {
 		return false
 	}
 	l.busy = true
-	n.do(&Send{to, q})
+	n.emit(&Send{to, q})
 	return true
 }
 
-// between draws an instant that is t to 2t from now.
-func (n *Node) between(t time.Duration) kafka.Instant {
+// randomDeadline returns a random instant between t and 2t from now.
+func (n *Node) randomDeadline(t time.Duration) kafka.Instant {
 	if t <= 0 {
 		return n.now
 	}
 	return n.now.Plus(t + time.Duration(n.Random.Uint64()%uint64(t)))
 }
 
-// electionMax bounds how long an election gets after many others, unless Timing says longer.
+// electionMax caps the growth of the election timeout, unless Timing.Election is longer.
 const electionMax = 2 * time.Second
 
-// patience is how long an election gets. Each one that follows another without a leader gets
-// longer: disks and links may be slower than Timing has it, and somebody would stand again before
-// anybody could have won.
-func (n *Node) patience() time.Duration {
+// electionTimeout returns the minimum duration of an election. It doubles with each consecutive
+// leaderless epoch: if disks or links are slower than Timing assumes, a new election would
+// otherwise always start before a candidate could win.
+func (n *Node) electionTimeout() time.Duration {
 	wait := n.Timing.Election
 	for i := 1; i < n.leaderless; i++ {
 		wait = max(wait, min(2*wait, electionMax))
@@ -264,10 +262,10 @@ func (n *Node) patience() time.Duration {
 	return wait
 }
 
-// commit takes in a high watermark.
+// commit advances the high watermark.
 func (n *Node) commit(to kafka.Offset) {
 	if to > n.highWatermark {
 		n.highWatermark = to
-		n.do(&Commit{to})
+		n.emit(&Commit{to})
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A quorum elects a leader, commits what that appends, and goes on when it is gone.
+// A quorum elects a leader, commits its records, and elects a new leader after a crash.
 func TestElect(t *testing.T) {
 	for voters := 1; voters <= 5; voters++ {
 		w := newWorld(voters, 1, uint64(voters))
@@ -18,8 +18,8 @@ func TestElect(t *testing.T) {
 			}
 		}
 		w.settle(2 * time.Second)
-		if w.broken != "" || first == nil || len(w.committed) != 2 {
-			t.Fatalf("%d voters: %s\n%v", voters, w.broken, w)
+		if w.violation != "" || first == nil || len(w.committed) != 2 {
+			t.Fatalf("%d voters: %s\n%v", voters, w.violation, w)
 		}
 		if voters < 3 {
 			continue
@@ -27,7 +27,7 @@ func TestElect(t *testing.T) {
 		first.crash()
 		w.settle(10 * time.Second)
 		if len(w.committed) != 3 {
-			t.Errorf("%d voters, the leader is gone: %s\n%v", voters, w.broken, w)
+			t.Errorf("%d voters, the leader is gone: %s\n%v", voters, w.violation, w)
 		}
 	}
 }

@@ -2,24 +2,24 @@ package raft
 
 import "odradek/core/kafka"
 
-// poll asks all voters for a vote, and counts. The node's own counts, too.
+// poll requests and counts votes or pre-votes, including the node's own.
 type poll struct {
 	voters []ballot
-	// all is how many voters there are, own how many of them the node itself is: 1 or 0.
+	// all is the size of the voter set. own is 1 if this node is a voter, and otherwise 0.
 	all, own int
 	pre      bool
 	until    kafka.Instant
 }
 
-// ballot is a voter, and what it has said.
+// ballot is one voter's response.
 type ballot struct {
-	id               kafka.BrokerID
-	granted, refused bool
+	id                kafka.BrokerID
+	granted, rejected bool
 }
 
 func newPoll(n *Node, pre bool) poll {
-	p := poll{pre: pre, until: n.between(n.patience()), all: len(n.voters())}
-	if n.votes() {
+	p := poll{pre: pre, until: n.randomDeadline(n.electionTimeout()), all: len(n.voters())}
+	if n.isVoter() {
 		p.own = 1
 	}
 	for _, v := range n.peers {
@@ -28,16 +28,16 @@ func newPoll(n *Node, pre bool) poll {
 	return p
 }
 
-// ask asks whoever has not answered.
-func (p *poll) ask(n *Node) {
+// requestVotes sends a Vote to each voter that has not responded.
+func (p *poll) requestVotes(n *Node) {
 	for _, b := range p.voters {
-		if !b.granted && !b.refused {
+		if !b.granted && !b.rejected {
 			n.send(b.id, &Vote{Epoch: n.state.Epoch, Candidate: n.Self, Last: n.Log.Durable(), Pre: p.pre})
 		}
 	}
 }
 
-// count takes in an answer.
+// count records a response.
 func (p *poll) count(e *Answered) {
 	q, ok := e.Request.(*Vote)
 	if !ok || q.Pre != p.pre || e.Answer.Code != kafka.None {
@@ -45,12 +45,12 @@ func (p *poll) count(e *Answered) {
 	}
 	for i := range p.voters {
 		if b := &p.voters[i]; b.id == e.From {
-			b.granted, b.refused = e.Answer.Granted, !e.Answer.Granted
+			b.granted, b.rejected = e.Answer.Granted, !e.Answer.Granted
 		}
 	}
 }
 
-// won and lost report whether a majority of the voters has decided.
+// won reports whether a majority has granted the vote.
 func (p *poll) won() bool {
 	granted := p.own
 	for _, b := range p.voters {
@@ -64,7 +64,7 @@ func (p *poll) won() bool {
 func (p *poll) lost() bool {
 	open := p.own
 	for _, b := range p.voters {
-		if !b.refused {
+		if !b.rejected {
 			open++
 		}
 	}

@@ -2,8 +2,8 @@ package raft
 
 import "odradek/core/kafka"
 
-// prospective asks whether it could win an election, which disturbs nobody: a follower that hears
-// its leader says no, and the epoch stays (KIP-996).
+// prospective sends pre-votes to learn whether it could win an election (KIP-996). That does not
+// disrupt the quorum: the epoch stays the same, and followers in contact with a leader reject them.
 type prospective struct{ poll poll }
 
 func newProspective(n *Node) *prospective { return &prospective{newPoll(n, true)} }
@@ -21,22 +21,22 @@ func (p *prospective) vote(n *Node, q *Vote) bool {
 	return true
 }
 
-func (p *prospective) answered(_ *Node, e *Answered) { p.poll.count(e) }
+func (p *prospective) onResponse(_ *Node, e *Answered) { p.poll.count(e) }
 
-func (p *prospective) due(n *Node) {
+func (p *prospective) tick(n *Node) {
 	switch {
 	case p.poll.won():
-		n.stand()
-		n.role.due(n)
+		n.becomeCandidate()
+		n.role.tick(n)
 	case p.poll.lost() || n.now >= p.poll.until:
 		if n.state.Leader != kafka.NoBroker {
 			n.become(newFollower(n), false)
 		} else {
 			n.become(newUnattached(n), false)
 		}
-		n.role.due(n)
+		n.role.tick(n)
 	default:
-		p.poll.ask(n)
+		p.poll.requestVotes(n)
 	}
 }
 

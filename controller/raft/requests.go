@@ -2,15 +2,15 @@ package raft
 
 import "odradek/core/kafka"
 
-// asked answers a request, or keeps a Fetch for later. A higher epoch counts before anything else
-// does, also that of a Vote which is not granted.
-func (n *Node) asked(e *Asked) {
-	if !plausible(e.Request.epoch(), leaderBy(e.Request)) {
+// onRequest responds to a request, or parks a Fetch. The node first adopts a higher epoch, even
+// from a Vote that it then rejects.
+func (n *Node) onRequest(e *Asked) {
+	if !plausible(e.Request.epoch(), leaderIn(e.Request)) {
 		n.reply(e.Tag, kafka.ErrInvalidRequest)
 		return
 	}
 	if e.Request.epoch() > n.state.Epoch {
-		n.enter(e.Request.epoch(), leaderBy(e.Request))
+		n.enterEpoch(e.Request.epoch(), leaderIn(e.Request))
 	}
 	if e.Request.epoch() < n.state.Epoch {
 		n.reply(e.Tag, kafka.ErrFencedLeaderEpoch)
@@ -19,14 +19,14 @@ func (n *Node) asked(e *Asked) {
 	switch q := e.Request.(type) {
 	case *Vote:
 		granted := !n.Loss.forbids(q) && n.role.vote(n, q)
-		n.do(&Reply{e.Tag, &Answer{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
+		n.emit(&Reply{e.Tag, &Answer{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
 	case *Begin:
 		n.follow(q.Leader)
 		n.reply(e.Tag, kafka.None)
 	case *End:
 		n.follow(q.Leader)
 		if f, follows := n.role.(*follower); follows {
-			f.released(n, q)
+			f.onResignation(n, q)
 		}
 		n.reply(e.Tag, kafka.None)
 	case *Fetch:
@@ -38,8 +38,8 @@ func (n *Node) asked(e *Asked) {
 	}
 }
 
-// leaderBy is who leads the epoch of a request, as far as that tells.
-func leaderBy(q Request) kafka.BrokerID {
+// leaderIn returns the leader that a request names, or NoBroker.
+func leaderIn(q Request) kafka.BrokerID {
 	switch q := q.(type) {
 	case *Begin:
 		return q.Leader
@@ -49,36 +49,36 @@ func leaderBy(q Request) kafka.BrokerID {
 	return kafka.NoBroker
 }
 
-// reply answers with what every answer has.
+// reply responds with only an error code, the epoch and the leader.
 func (n *Node) reply(tag int, code kafka.ErrorCode) {
-	n.do(&Reply{tag, &Answer{Code: code, Epoch: n.state.Epoch, Leader: n.state.Leader}})
+	n.emit(&Reply{tag, &Answer{Code: code, Epoch: n.state.Epoch, Leader: n.state.Leader}})
 }
 
-// answered takes in an answer. What it says about epochs and leaders counts, whatever it answers.
-func (n *Node) answered(e *Answered) {
+// onResponse handles a response. The node adopts a newer epoch or leader from any response.
+func (n *Node) onResponse(e *Answered) {
 	l := n.link(e.From)
 	l.busy = false
 	if !plausible(e.Answer.Epoch, e.Answer.Leader) {
-		l.rests = n.now.Plus(n.Timing.Retry)
+		l.retryAt = n.now.Plus(n.Timing.Retry)
 		return
 	}
 	if n.noteProgress(e); e.Answer.Code != kafka.None {
-		l.rests = n.now.Plus(n.Timing.Retry)
+		l.retryAt = n.now.Plus(n.Timing.Retry)
 	}
 	if e.Answer.Epoch > n.state.Epoch {
-		n.enter(e.Answer.Epoch, e.Answer.Leader)
+		n.enterEpoch(e.Answer.Epoch, e.Answer.Leader)
 		return
 	}
 	if e.Answer.Epoch == n.state.Epoch && n.state.Leader == kafka.NoBroker {
-		n.follow(e.Answer.Leader) // else it is hearsay about a leader that does not answer
+		n.follow(e.Answer.Leader) // a known leader is not reconfirmed by others: it may be unreachable
 	}
 	if e.Request.epoch() == n.state.Epoch {
-		n.role.answered(n, e)
+		n.role.onResponse(n, e)
 	}
 }
 
-// snapshotPart keeps a leader and a follower together while a snapshot is on its way. Else a leader
-// that needs this follower for its majority would resign before the end, like each next one.
+// snapshotPart resets the fetch timeouts during a snapshot transfer. Otherwise a leader that needs
+// this follower for its majority would resign mid-transfer, and so would each successor.
 func (n *Node) snapshotPart(e *SnapshotPart) {
 	if e.Epoch != n.state.Epoch {
 		return
@@ -92,14 +92,14 @@ func (n *Node) snapshotPart(e *SnapshotPart) {
 		}
 	case *follower:
 		if e.Peer.ID == n.state.Leader {
-			role.heardUntil = n.now.Plus(n.Timing.Fetch)
-			role.hear(n)
+			role.leaderAliveUntil = n.now.Plus(n.Timing.Fetch)
+			role.resetTimeout(n)
 		}
 	}
 }
 
-// mayVote is the rule for a vote of a node without a leader: one in an epoch, and only for a log
-// that has all which this one has.
+// mayVote reports whether the node may vote for a candidate. It votes at most once per epoch, only
+// while it knows no leader, and only for a log at least as up to date as its own.
 func (n *Node) mayVote(q *Vote) bool {
 	if n.state.Leader != kafka.NoBroker {
 		return false
@@ -110,7 +110,7 @@ func (n *Node) mayVote(q *Vote) bool {
 	return !q.Last.before(n.Log.Durable())
 }
 
-// grant gives a vote that mayVote allows, and reports whether it did.
+// grant casts a vote if mayVote allows it, and reports whether it did.
 func (n *Node) grant(q *Vote) bool {
 	if !n.mayVote(q) {
 		return false

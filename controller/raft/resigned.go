@@ -6,40 +6,40 @@ import (
 	"odradek/core/kafka"
 )
 
-// resigned has led the epoch, and tells the voters that it does not any more. It never leads the
-// same epoch again: it may have lost what it had appended.
+// resigned is a former leader that sends EndQuorumEpoch to the voters. It never leads the same
+// epoch again, because it may have lost records that it appended.
 type resigned struct {
 	until kafka.Instant
-	// told are the voters that know.
-	told       []kafka.BrokerID
+	// notified lists the voters that have responded to EndQuorumEpoch.
+	notified   []kafka.BrokerID
 	successors []kafka.BrokerID
 }
 
 func newResigned(n *Node) *resigned {
 	if len(n.peers) == 0 {
-		return &resigned{until: n.now} // nobody else could lead
+		return &resigned{until: n.now} // a sole voter has no successor to wait for
 	}
-	return &resigned{until: n.between(n.Timing.Election)}
+	return &resigned{until: n.randomDeadline(n.Timing.Election)}
 }
 
 func (*resigned) name() Role { return Resigned }
 
 func (*resigned) vote(n *Node, q *Vote) bool { return q.Pre && !q.Last.before(n.Log.Durable()) }
 
-func (r *resigned) answered(_ *Node, e *Answered) {
+func (r *resigned) onResponse(_ *Node, e *Answered) {
 	if _, ok := e.Request.(*End); ok {
-		r.told = append(r.told, e.From)
+		r.notified = append(r.notified, e.From)
 	}
 }
 
-func (r *resigned) due(n *Node) {
+func (r *resigned) tick(n *Node) {
 	if n.now >= r.until {
-		n.enter(n.state.Epoch+1, kafka.NoBroker)
-		n.role.due(n)
+		n.enterEpoch(n.state.Epoch+1, kafka.NoBroker)
+		n.role.tick(n)
 		return
 	}
 	for _, v := range n.peers {
-		if !slices.Contains(r.told, v.ID) {
+		if !slices.Contains(r.notified, v.ID) {
 			n.send(v.ID, &End{Epoch: n.state.Epoch, Leader: n.Self.ID, Successors: r.successors})
 		}
 	}

@@ -36,8 +36,8 @@ func TestScripts(t *testing.T) {
 				c.Printf("%s", table)
 				p.shown = table
 			}
-			if p.w.broken != "" {
-				c.Fatalf("%s", p.w.broken)
+			if p.w.violation != "" {
+				c.Fatalf("%s", p.w.violation)
 			}
 		}
 	})
@@ -59,13 +59,13 @@ func (p *player) play(c *script.Command) {
 		p.w = newWorld(p.voters, c.IntOption("observers", 0), 1)
 		p.w.transcript = &transcript{world: p.w, last: map[stream]string{}, printed: map[int]bool{}}
 	case "partition":
-		w.only(nodeIDs(c))
+		w.partition(nodeIDs(c))
 	case "heal":
 		clear(w.cut)
 	case "advance":
 		w.settle(c.Duration(0))
 	case "fetch-max-records":
-		w.most = c.Int(0)
+		w.fetchRecordsMax = c.Int(0)
 	case "messages":
 		w.transcript.hidden = !c.Has("on") && c.Has("off")
 	default:
@@ -106,13 +106,13 @@ func (p *player) playOn(m *machine, c *script.Command) {
 			if steps == 10_000 {
 				c.Fatalf("the log does not reach that offset")
 			}
-			p.w.once(kafka.Never - 1)
+			p.w.runOnce(kafka.Never - 1)
 		}
 		return
 	default:
 		c.Fatalf("unknown command")
 	}
-	p.w.quiet()
+	p.w.drain()
 }
 
 // nodeIDs parses the remaining arguments.
@@ -123,8 +123,8 @@ func nodeIDs(c *script.Command) (ids []kafka.BrokerID) {
 	return ids
 }
 
-// only cuts all links but those among some nodes.
-func (w *world) only(ids []kafka.BrokerID) {
+// partition drops all messages except those among the given nodes.
+func (w *world) partition(ids []kafka.BrokerID) {
 	clear(w.cut)
 	for _, a := range w.machines {
 		for _, b := range w.machines {
@@ -135,26 +135,26 @@ func (w *world) only(ids []kafka.BrokerID) {
 	}
 }
 
-// quiet has everything happen that needs no time.
-func (w *world) quiet() {
+// drain completes all disk writes and delivers all messages, without advancing time.
+func (w *world) drain() {
 	for busy := true; busy; {
 		busy = false
 		for _, m := range w.machines {
-			busy = m.disk() || busy
+			busy = m.completeWrite() || busy
 		}
-		if len(w.flight) > 0 {
-			w.deliver(w.flight[0])
+		if len(w.inFlight) > 0 {
+			w.deliver(w.inFlight[0])
 			busy = true
 		}
 	}
 }
 
-// elect has a node win an election with the votes of others, which hear nobody else from then on.
-// Their clocks go ahead until they have given up on a leader.
+// elect makes m win an election with the votes of the nodes in ids, which it partitions from the
+// rest. It advances their clocks until their current leader times out.
 func (w *world) elect(m *machine, ids []kafka.BrokerID) {
-	w.only(append(ids, m.self.ID))
-	w.speaker = m.self.ID
-	defer func() { w.speaker = 0; w.quiet() }()
+	w.partition(append(ids, m.self.ID))
+	w.onlySender = m.self.ID
+	defer func() { w.onlySender = 0; w.drain() }()
 	for range 1000 {
 		for _, other := range w.machines {
 			if m.node.Role() == Leader {
@@ -162,8 +162,8 @@ func (w *world) elect(m *machine, ids []kafka.BrokerID) {
 			}
 			if !w.cut[[2]kafka.BrokerID{m.self.ID, other.self.ID}] && other.node != nil &&
 				(other == m || other.node.Role() == Follower || other.node.Role() == Leader) {
-				other.skip()
-				w.quiet()
+				other.skipToTimer()
+				w.drain()
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// While a snapshot is on its way there is no Fetch, for longer than either side waits for one.
+// No Fetch is sent during a snapshot transfer, which may outlast the fetch timeout on both sides.
 func TestPartsOfASnapshotCountAsFetches(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -27,7 +27,7 @@ func TestPartsOfASnapshotCountAsFetches(t *testing.T) {
 		if c.role == Leader {
 			n.role = &candidate{}
 			n.state = State{Epoch: 3, Leader: kafka.NoBroker, Voted: n.Self}
-			n.lead()
+			n.becomeLeader()
 		}
 		now := kafka.Instant(0)
 		for range 10 {

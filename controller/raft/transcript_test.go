@@ -43,7 +43,7 @@ func (t *transcript) add(p *packet, delivered bool) {
 	}
 	api, fields := formatRequest(p.request)
 	kind := "request "
-	if p.answer != nil {
+	if p.response != nil {
 		kind, fields = "response", formatResponse(p)
 	}
 	arrow, reason := "-x", ""
@@ -55,10 +55,10 @@ func (t *transcript) add(p *packet, delivered bool) {
 	case w.cut[[2]kafka.BrokerID{p.from, p.to}]:
 		reason = " (partitioned)"
 	default:
-		reason = fmt.Sprintf(" (electing %d)", w.speaker)
+		reason = fmt.Sprintf(" (electing %d)", w.onlySender)
 	}
 	line := fmt.Sprintf("%d %s %d  %s %s %s%s", p.from, arrow, p.to, api, kind, fields, reason)
-	s := stream{p.from, p.to, api, p.answer != nil}
+	s := stream{p.from, p.to, api, p.response != nil}
 	switch {
 	case t.hidden:
 		delete(t.last, s)
@@ -66,18 +66,18 @@ func (t *transcript) add(p *packet, delivered bool) {
 		t.omitted++
 	default:
 		t.last[s] = line
-		if p.answer != nil && p.answer.Code != kafka.None && !t.printed[p.tag] {
+		if p.response != nil && p.response.Code != kafka.None && !t.printed[p.tag] {
 			line += " (request omitted)"
 		}
 		t.printed[p.tag] = true
-		t.world.tell("%s", line)
+		t.world.tracef("%s", line)
 	}
 }
 
 // isEmptyFetchResponse reports whether p brings a follower no records and no new high watermark.
 func isEmptyFetchResponse(p *packet) bool {
 	q, isFetch := p.request.(*Fetch)
-	a := p.answer
+	a := p.response
 	return isFetch && a != nil && a.Code == kafka.None && a.Diverging == nil && a.Snapshot == nil &&
 		len(p.records) == 0 && a.HighWatermark == q.HighWatermark
 }
@@ -96,17 +96,17 @@ func (t *transcript) timestamp() string {
 	return now
 }
 
-// flush returns the lines that a command has added to the story.
+// flush returns the lines that a command has added to the trace.
 func (t *transcript) flush() string {
-	lines := t.world.story
+	lines := t.world.trace
 	if t.omitted > 0 {
 		lines = append(lines, fmt.Sprintf("%9s(idle messages omitted: %d)", "", t.omitted))
 	}
-	t.world.story, t.omitted, t.time = nil, 0, ""
+	t.world.trace, t.omitted, t.time = nil, 0, ""
 	return strings.Join(lines, "\n")
 }
 
-// noteRole adds a change of the node's role, epoch or leader to the story.
+// noteRole adds a change of the node's role, epoch or leader to the trace.
 func (m *machine) noteRole() {
 	state := m.node.State()
 	role := fmt.Sprintf("%v in epoch %d", m.node.Role(), state.Epoch)
@@ -117,7 +117,7 @@ func (m *machine) noteRole() {
 		return
 	}
 	m.role = role
-	m.world.tell("%d becomes %s", m.self.ID, role)
+	m.world.tracef("%d becomes %s", m.self.ID, role)
 	if t := m.world.transcript; t != nil {
 		for s := range t.last {
 			if s.from == m.self.ID && !s.response {
@@ -146,7 +146,7 @@ func formatRequest(request Request) (api, fields string) {
 }
 
 func formatResponse(p *packet) string {
-	a := p.answer
+	a := p.response
 	text := fmt.Sprintf("epoch=%d", a.Epoch)
 	if a.Leader != kafka.NoBroker {
 		text += fmt.Sprintf(" leader=%d", a.Leader)

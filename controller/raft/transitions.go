@@ -5,42 +5,42 @@ import (
 	"odradek/core/kafka"
 )
 
-// Role is what a node does in an epoch.
+// Role is a node's role in an epoch.
 type Role uint8
 
 // The roles.
 const (
-	// Unattached: the node knows no leader. It looks for one, and may vote.
+	// Unattached knows no leader. It looks for one, and may vote.
 	Unattached Role = iota
-	// Prospective: it asks whether it could win an election.
+	// Prospective sends pre-votes.
 	Prospective
-	// Candidate: it has voted for itself, and asks for votes.
+	// Candidate has voted for itself and requests votes.
 	Candidate
-	// Leader: it has the votes of a majority.
+	// Leader has won the votes of a majority.
 	Leader
-	// Follower: it fetches from the leader.
+	// Follower fetches from the leader.
 	Follower
-	// Resigned: it has led the epoch, and will not do so again.
+	// Resigned was the epoch's leader, and will not lead that epoch again.
 	Resigned
 	roles
 )
 
-// String is the role's name, as Kafka has it.
+// String returns Kafka's name for the role.
 func (r Role) String() string {
 	return [...]string{"unattached", "prospective", "candidate", "leader", "follower",
 		"resigned"}[r]
 }
 
-// transition is a line of the table of all changes of role.
+// transition is one allowed change of role.
 type transition struct {
 	from, to Role
-	// higher says whether the epoch rises with it.
+	// higher is set if the transition increases the epoch.
 	higher bool
-	why    string
+	reason string
 }
 
-// transitions are all changes of role. Any node may also go to Unattached or Follower when it hears
-// of a higher epoch.
+// transitions lists the allowed changes of role. In addition, any node becomes Unattached or
+// Follower when it sees a higher epoch.
 //
 //tidy:allow package-variable a read-only table
 var transitions = [...]transition{
@@ -57,7 +57,7 @@ var transitions = [...]transition{
 	{Resigned, Unattached, true, "the election timeout expires"},
 }
 
-// become changes the role. It has to be in the table.
+// become changes the role, and asserts that the transition is allowed.
 func (n *Node) become(next role, higher bool) {
 	from, to := n.role.name(), next.name()
 	known := higher && (to == Unattached || to == Follower)
@@ -71,11 +71,11 @@ func (n *Node) become(next role, higher bool) {
 	n.role = next
 }
 
-// enter goes to a higher epoch, whose leader may be known.
-func (n *Node) enter(epoch kafka.LeaderEpoch, leader kafka.BrokerID) {
+// enterEpoch moves to a higher epoch. leader is NoBroker if it is unknown.
+func (n *Node) enterEpoch(epoch kafka.LeaderEpoch, leader kafka.BrokerID) {
 	assert.That(epoch > n.state.Epoch, "the epoch increases")
 	if leader == n.Self.ID {
-		leader = kafka.NoBroker // it would know
+		leader = kafka.NoBroker // this node cannot lead an epoch that it has not entered
 	}
 	n.save(State{Epoch: epoch, Leader: leader, Voted: NoVoter()})
 	if leader == kafka.NoBroker {
@@ -86,7 +86,7 @@ func (n *Node) enter(epoch kafka.LeaderEpoch, leader kafka.BrokerID) {
 	}
 }
 
-// follow takes in who leads the epoch.
+// follow makes the node a follower of the current epoch's leader.
 func (n *Node) follow(leader kafka.BrokerID) {
 	if n.state.Leader == leader && n.Role() == Follower || leader == kafka.NoBroker ||
 		leader == n.Self.ID {

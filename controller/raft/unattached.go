@@ -2,21 +2,21 @@ package raft
 
 import "odradek/core/kafka"
 
-// unattached is a node that knows no leader. It asks the voters for one by turns, by a Fetch: who
-// does not lead says who does. A voter stands for election when that has led nowhere.
+// unattached knows no leader. It sends a Fetch to each voter in turn, because every response names
+// the leader if one is known. A voter that finds none starts an election after a timeout.
 type unattached struct {
 	electionAt kafka.Instant
-	// askAt is when it asks the next one.
-	askAt kafka.Instant
-	next  int
+	// fetchAt is when it sends the next Fetch.
+	fetchAt kafka.Instant
+	next    int
 }
 
 func newUnattached(n *Node) *unattached {
-	u := &unattached{electionAt: kafka.Never, askAt: n.now}
-	if n.stands() {
-		u.electionAt = n.between(n.patience())
+	u := &unattached{electionAt: kafka.Never, fetchAt: n.now}
+	if n.mayCampaign() {
+		u.electionAt = n.randomDeadline(n.electionTimeout())
 		if len(n.peers) == 0 {
-			u.electionAt = n.now // the only voter needs nobody's vote
+			u.electionAt = n.now // a sole voter needs no other votes
 		}
 	}
 	if len(n.peers) > 0 {
@@ -35,31 +35,31 @@ func (u *unattached) vote(n *Node, q *Vote) bool {
 		return false
 	}
 	if n.Loss == (Loss{}) {
-		u.electionAt = n.between(n.patience())
+		u.electionAt = n.randomDeadline(n.electionTimeout())
 	}
 	return true
 }
 
-// answered: a Fetch was refused, and nobody leads that is known there.
-func (*unattached) answered(*Node, *Answered) {}
+// onResponse has nothing to do: the Fetch was rejected, and the voter knows no leader either.
+func (*unattached) onResponse(*Node, *Answered) {}
 
-func (u *unattached) due(n *Node) {
+func (u *unattached) tick(n *Node) {
 	if n.now >= u.electionAt {
 		n.become(newProspective(n), false)
-		n.role.due(n)
+		n.role.tick(n)
 		return
 	}
-	if n.now < u.askAt || len(n.peers) == 0 {
+	if n.now < u.fetchAt || len(n.peers) == 0 {
 		return
 	}
 	to := n.peers[u.next%len(n.peers)].ID
-	u.next, u.askAt = u.next+1, n.now.Plus(n.Timing.Retry)
-	n.send(to, n.question())
+	u.next, u.fetchAt = u.next+1, n.now.Plus(n.Timing.Retry)
+	n.send(to, n.newFetch())
 }
 
 func (u *unattached) wake(n *Node) kafka.Instant {
 	if len(n.peers) == 0 {
 		return u.electionAt
 	}
-	return min(u.electionAt, u.askAt)
+	return min(u.electionAt, u.fetchAt)
 }

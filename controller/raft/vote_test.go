@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Who gets a vote, or would get one. The node is 2, in epoch 3, and its log ends at 5 in epoch 2.
+// The test covers votes and pre-votes. Node 2 is in epoch 3, and its log ends at 5 in epoch 2.
 func TestVote(t *testing.T) {
 	ends := func(epoch kafka.LeaderEpoch, end kafka.Offset) Position { return Position{epoch, end} }
 	free := State{Epoch: 3, Leader: kafka.NoBroker, Voted: NoVoter()}
@@ -27,12 +27,12 @@ func TestVote(t *testing.T) {
 		{"a newer log, though it is shorter", free, 3, 3, ends(3, 1), false, true},
 		{"a shorter log", free, 3, 3, ends(2, 4), false, false},
 		{"an older log, though it is longer", free, 3, 3, ends(1, 9), false, false},
-		{"another one has the vote", voted, 3, 3, ends(2, 5), false, false},
-		{"the same one asks again", voted, 1, 3, ends(2, 5), false, true},
+		{"voted for another candidate", voted, 3, 3, ends(2, 5), false, false},
+		{"the same candidate retries", voted, 1, 3, ends(2, 5), false, true},
 		{"a vote counts for one epoch", voted, 3, 4, ends(2, 5), false, true},
 		{"an earlier epoch", free, 3, 2, ends(2, 5), false, false},
 		{"there is a leader", follows, 3, 3, ends(2, 5), false, false},
-		{"a leader that was not heard yet is no reason to refuse", follows, 3, 3, ends(2, 5), true, true},
+		{"pre-vote without contact to the leader", follows, 3, 3, ends(2, 5), true, true},
 		{"it would vote again in a later epoch", voted, 3, 3, ends(2, 5), true, true},
 		{"it would not vote for a shorter log", voted, 3, 3, ends(2, 4), true, false},
 	} {
@@ -53,7 +53,7 @@ func TestVote(t *testing.T) {
 					t.Errorf("%s: granted is %v", c.name, e.Answer.Granted)
 				}
 				if c.granted && !c.pre && !saves && c.state.Voted.ID != c.candidate {
-					t.Errorf("%s: the vote is told before it is saved", c.name)
+					t.Errorf("%s: the vote is sent before it is saved", c.name)
 				}
 			}
 		}

@@ -8,17 +8,17 @@ import (
 	"odradek/core/kafka"
 )
 
-// VoterSet is who votes from an offset of the log on.
+// VoterSet is a voter set and the log offset at which it takes effect.
 type VoterSet struct {
 	From   kafka.Offset
 	Voters []Voter
 }
 
-// observerPatience is how long ago a node may have had the whole log that is to become a voter.
-const observerPatience = time.Hour
+// newVoterLagMax is how recently a node must have been caught up to be added as a voter.
+const newVoterLagMax = time.Hour
 
-// voters are who votes. A set holds from the moment at which it is in the log: whoever waited for
-// its commit could commit it by a majority of the old voters and lead by one of the new.
+// voters returns the current voter set. A set takes effect as soon as it is in the log. A node that
+// waited for its commit could commit it with an old majority and lead with a new one.
 func (n *Node) voters() []Voter {
 	if last := len(n.Sets) - 1; last >= 0 {
 		return n.Sets[last].Voters
@@ -26,17 +26,17 @@ func (n *Node) voters() []Voter {
 	return n.Voters
 }
 
-// votes reports whether the node is a voter.
-func (n *Node) votes() bool { return slices.ContainsFunc(n.voters(), n.Self.Is) }
+// isVoter reports whether the node is in the current voter set.
+func (n *Node) isVoter() bool { return slices.ContainsFunc(n.voters(), n.Self.Is) }
 
-// stands reports whether the node stands for election: also one that is to be removed by a record
-// that may not be committed. It may be the only one that has the record, and then the others can't
-// elect a leader without its vote, nor by it.
-func (n *Node) stands() bool {
+// mayCampaign reports whether the node may become a candidate. That includes a voter whose removal
+// may be uncommitted: if only it has that record, the others may need its vote, which it would deny
+// to their shorter logs.
+func (n *Node) mayCampaign() bool {
 	if n.Loss != (Loss{}) {
 		return false
 	}
-	if n.votes() {
+	if n.isVoter() {
 		return true
 	}
 	last := len(n.Sets) - 1
@@ -50,31 +50,31 @@ func (n *Node) stands() bool {
 	return slices.ContainsFunc(before, n.Self.Is)
 }
 
-// meetPeers takes in who votes.
-func (n *Node) meetPeers() {
+// updatePeers applies a change of the voter set.
+func (n *Node) updatePeers() {
 	n.peers = slices.DeleteFunc(slices.Clone(n.voters()), n.Self.Is)
 	switch r := n.role.(type) {
 	case *leader:
-		r.meetVoters(n)
+		r.updateVoters(n)
 	case *follower:
-		r.hear(n)
+		r.resetTimeout(n)
 	}
 }
 
-// forgetVoters takes back the sets of records that are truncated.
-func (n *Node) forgetVoters(to kafka.Offset) {
+// truncateVoters removes the voter sets at and after an offset.
+func (n *Node) truncateVoters(to kafka.Offset) {
 	kept := len(n.Sets)
 	for kept > 0 && n.Sets[kept-1].From >= to {
 		kept--
 	}
 	if kept < len(n.Sets) {
 		n.Sets = n.Sets[:kept:kept]
-		n.meetPeers()
+		n.updatePeers()
 	}
 }
 
-// meetVoters sorts the nodes that the leader knows into voters and observers.
-func (l *leader) meetVoters(n *Node) {
+// updateVoters divides the nodes that the leader tracks into followers and observers.
+func (l *leader) updateVoters(n *Node) {
 	known := slices.Concat(l.followers, l.observers)
 	l.followers, l.observers = nil, nil
 	for _, v := range n.peers {
@@ -89,7 +89,7 @@ func (l *leader) meetVoters(n *Node) {
 	l.observers = known
 }
 
-// progressOf finds a node by who it is, and takes up one that is not known.
+// progressOf returns a node's progress. It adds an unknown node as an observer.
 func (l *leader) progressOf(v Voter) *progress {
 	for _, list := range [][]progress{l.followers, l.observers} {
 		for i := range list {
@@ -102,18 +102,18 @@ func (l *leader) progressOf(v Voter) *progress {
 	return &l.observers[len(l.observers)-1]
 }
 
-// pendingChange is a change of voters that is under way.
+// pendingChange is an uncommitted change of the voter set.
 type pendingChange struct {
 	tag int
-	// end is what has to be committed for it to be; more than there can be until it is appended.
+	// end is the high watermark that commits the change, or MaxInt64 until the record is appended.
 	end kafka.Offset
 }
 
-// change begins a change of the voters: one at a time, so that each majority of the old set has a
-// node in common with each of the new one; and only when the leader has committed something in its
-// own epoch, or an earlier leader may have begun another change that this one does not know.
+// change starts a change of the voter set. Changes are made one at a time, so that every old
+// majority overlaps every new one. The leader must first commit a record in its own epoch, because
+// an earlier leader may have started a change that this one does not know.
 func (l *leader) change(n *Node, e *Change) {
-	if l.pending != nil || n.highWatermark <= l.begin ||
+	if l.pending != nil || n.highWatermark <= l.epochStart ||
 		len(n.Sets) > 0 && n.Sets[len(n.Sets)-1].From >= n.highWatermark {
 		n.reply(e.Tag, kafka.ErrRequestTimedOut)
 		return
@@ -130,7 +130,7 @@ func (l *leader) change(n *Node, e *Change) {
 			return
 		}
 		f := l.progressOf(e.Add)
-		if f.caughtUp == 0 || n.now > f.caughtUp.Plus(observerPatience) {
+		if f.caughtUp == 0 || n.now > f.caughtUp.Plus(newVoterLagMax) {
 			n.reply(e.Tag, kafka.ErrRequestTimedOut)
 			return
 		}
@@ -143,7 +143,7 @@ func (l *leader) change(n *Node, e *Change) {
 		}
 	}
 	l.pending = &pendingChange{tag: e.Tag, end: math.MaxInt64}
-	n.do(&AppendVoters{next})
+	n.emit(&AppendVoters{next})
 }
 
 // settleChange responds to the request for a committed change. A leader that is not a voter
@@ -153,7 +153,7 @@ func (l *leader) settleChange(n *Node) {
 		n.reply(l.pending.tag, kafka.None)
 		l.pending = nil
 	}
-	if l.pending == nil && !n.stands() {
+	if l.pending == nil && !n.mayCampaign() {
 		l.resign(n)
 	}
 }

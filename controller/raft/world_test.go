@@ -10,14 +10,14 @@ import (
 	"odradek/core/kafka"
 )
 
-// entry is a record of a log of the tests.
+// entry is a record in a test log.
 type entry struct {
 	Epoch kafka.LeaderEpoch
 	Value string
 }
 
-// memoryLog is a log whose first records are on disk. Of those before start only the snapshot is
-// left.
+// memoryLog is an in-memory log with a flushed prefix. Records before start are only in the
+// snapshot.
 type memoryLog struct {
 	entries         []entry
 	flushed         int
@@ -51,24 +51,25 @@ type machine struct {
 	self  Voter
 	node  *Node // nil while it is down
 	log   memoryLog
-	// saved is what is on disk, saving what is on its way there; what must wait for it is held.
+	// saved is the state on disk. saving holds the pending writes, and held the messages waiting for
+	// each.
 	saved  State
 	saving []State
 	held   [][]Effect
 	loss   Loss
 	random counter
 	wake   kafka.Instant
-	// ahead is how far its clock is ahead of the world's.
+	// ahead is the offset of its clock from the world's.
 	ahead time.Duration
-	// events have not been told yet, but for the first.
+	// events is the event queue. The first one is being processed.
 	events []Event
-	// incoming are the records of the answer that is being taken in.
+	// incoming holds the records of the response that is being processed.
 	incoming []entry
-	// role is the last role, epoch and leader added to the story.
+	// role is the last role, epoch and leader added to the trace.
 	role string
 }
 
-// counter is a Random that the seed of a test decides.
+// counter is a seeded Random.
 type counter struct{ state uint64 }
 
 func (c *counter) Uint64() uint64 {
@@ -78,37 +79,36 @@ func (c *counter) Uint64() uint64 {
 
 func (c *counter) Fork(string) env.Random { return &counter{c.Uint64()} }
 
-// packet is a message under way: a request, or with answer set the answer to one.
+// packet is a message in flight: a request, or a response if answer is set.
 type packet struct {
 	from, to kafka.BrokerID
 	request  Request
 	tag      int
-	answer   *Answer
+	response *Answer
 	records  []entry
 }
 
-// world is some machines, and the messages between them. Everything that happens is an action that
-// somebody picks.
+// world simulates machines and the network between them. The test chooses every action.
 type world struct {
 	now      kafka.Instant
 	machines []*machine
-	flight   []*packet
-	// asked are the requests that were delivered and have no answer, by tag.
-	asked map[int]*packet
-	tags  int
-	cut   map[[2]kafka.BrokerID]bool
-	// speaker, if it is not 0, is the only one whose requests arrive.
-	speaker kafka.BrokerID
-	// static rules out changes of the voters.
+	inFlight []*packet
+	// pending holds, by tag, the delivered requests that await a response.
+	pending map[int]*packet
+	tags    int
+	cut     map[[2]kafka.BrokerID]bool
+	// onlySender, if not 0, is the only node whose requests are delivered.
+	onlySender kafka.BrokerID
+	// static disables voter changes.
 	static bool
-	// most is how many records an answer has at most.
-	most int
-	// leaders and committed are what the invariants are checked against.
+	// fetchRecordsMax is the maximum number of records in a response.
+	fetchRecordsMax int
+	// leaders and committed are the history against which the invariants are checked.
 	leaders   map[kafka.LeaderEpoch]kafka.BrokerID
 	committed []entry
-	broken    string
-	story     []string
-	// transcript adds the messages to the story. It is nil except in scripts.
+	violation string
+	trace     []string
+	// transcript adds the messages to the trace. It is nil except in scripts.
 	transcript *transcript
 }
 
@@ -116,7 +116,7 @@ var testTiming = Timing{Election: time.Second, Fetch: 2 * time.Second, Backoff: 
 	Retry: 20 * time.Millisecond}
 
 func newWorld(voters, observers int, seed uint64) *world {
-	w := &world{most: 100, asked: map[int]*packet{}, cut: map[[2]kafka.BrokerID]bool{},
+	w := &world{fetchRecordsMax: 100, pending: map[int]*packet{}, cut: map[[2]kafka.BrokerID]bool{},
 		leaders: map[kafka.LeaderEpoch]kafka.BrokerID{}}
 	for i := range voters + observers {
 		w.machines = append(w.machines, &machine{world: w, self: Voter{ID: kafka.BrokerID(i + 1)},
@@ -125,23 +125,23 @@ func newWorld(voters, observers int, seed uint64) *world {
 	for _, m := range w.machines {
 		m.start(voters)
 	}
-	w.story = nil // every node starts unattached
+	w.trace = nil // every node starts unattached
 	return w
 }
 
 func (w *world) machine(id kafka.BrokerID) *machine { return w.machines[id-1] }
 
-func (w *world) tell(format string, args ...any) {
-	w.story = append(w.story, w.transcript.timestamp()+fmt.Sprintf(format, args...))
+func (w *world) tracef(format string, args ...any) {
+	w.trace = append(w.trace, w.transcript.timestamp()+fmt.Sprintf(format, args...))
 }
 
 func (w *world) fail(format string, args ...any) {
-	if w.broken == "" {
-		w.broken = fmt.Sprintf(format, args...)
+	if w.violation == "" {
+		w.violation = fmt.Sprintf(format, args...)
 	}
 }
 
-// start boots a machine with what is on its disk.
+// start boots a machine from its disk.
 func (m *machine) start(voters int) {
 	var all []Voter
 	for _, other := range m.world.machines[:voters] {
@@ -160,15 +160,15 @@ func (m *machine) start(voters int) {
 
 func (m *machine) now() kafka.Instant { return m.world.now.Plus(m.ahead) }
 
-// skip has a node's clock go ahead to when it has something to do.
-func (m *machine) skip() {
+// skipToTimer advances a node's clock to its next timer.
+func (m *machine) skipToTimer() {
 	if m.node != nil && m.wake != kafka.Never {
 		m.ahead += max(0, m.wake.Since(m.now()))
 		m.step(nil)
 	}
 }
 
-// crash takes everything that is not on disk.
+// crash stops a machine and discards its unflushed state.
 func (m *machine) crash() {
 	if m.node != nil && len(m.saving) == 0 {
 		m.loss = m.node.Loss
@@ -176,25 +176,25 @@ func (m *machine) crash() {
 	m.node, m.saving, m.held, m.events, m.role = nil, nil, nil, nil, ""
 	m.log.entries = m.log.entries[:m.log.flushed]
 	w := m.world
-	w.flight = slices.DeleteFunc(w.flight, func(p *packet) bool {
-		return p.answer != nil && p.to == m.self.ID
+	w.inFlight = slices.DeleteFunc(w.inFlight, func(p *packet) bool {
+		return p.response != nil && p.to == m.self.ID
 	})
 	for tag := range w.tags + 1 { // in order, so that a seed replays
-		if p := w.asked[tag]; p != nil && p.to == m.self.ID {
-			delete(w.asked, tag)
-			w.lose(p)
+		if p := w.pending[tag]; p != nil && p.to == m.self.ID {
+			delete(w.pending, tag)
+			w.drop(p)
 		}
 	}
 }
 
-// step gives a node an event, and does what it wants.
+// step delivers an event to the node and performs the effects.
 func (m *machine) step(event Event) {
 	m.events = append(m.events, event)
 	if len(m.events) > 1 {
-		return // it comes from an effect, and has its turn behind that
+		return // raised by an effect: the outer call processes it
 	}
 	for ; len(m.events) > 0 && m.node != nil; m.events = m.events[1:] {
-		m.carryOut(m.node.Step(m.now(), m.events[0]))
+		m.execute(m.node.Step(m.now(), m.events[0]))
 		m.noteRole()
 	}
 	m.events = nil
@@ -203,8 +203,8 @@ func (m *machine) step(event Event) {
 	}
 }
 
-// carryOut does effects in order. What is sent waits for the last Save before it.
-func (m *machine) carryOut(effects []Effect) {
+// execute performs effects in order. A message waits for the last Save before it.
+func (m *machine) execute(effects []Effect) {
 	for _, effect := range effects {
 		switch e := effect.(type) {
 		case *Save:
@@ -231,8 +231,9 @@ func (m *machine) carryOut(effects []Effect) {
 	}
 }
 
-// disk finishes what the disk does: saves one state, or flushes the log.
-func (m *machine) disk() bool {
+// completeWrite completes one disk operation, a state save or a log flush, and reports whether
+// there was one.
+func (m *machine) completeWrite() bool {
 	if m.node == nil {
 		return false
 	}
@@ -252,7 +253,7 @@ func (m *machine) disk() bool {
 	return false
 }
 
-// takeSnapshot replaces what is committed by a snapshot.
+// takeSnapshot replaces the committed records with a snapshot.
 func (m *machine) takeSnapshot() {
 	if m.node != nil && int(m.node.HighWatermark()) > m.log.snapshot {
 		m.log.snapshot = min(int(m.node.HighWatermark()), m.log.flushed)
@@ -260,9 +261,9 @@ func (m *machine) takeSnapshot() {
 	}
 }
 
-// install takes over the leader's snapshot, with the voters that it has.
+// install installs the leader's snapshot and its voter set.
 func (m *machine) install(from *memoryLog, end int) {
-	m.world.tell("%d installs the snapshot that ends at offset %d", m.self.ID, end)
+	m.world.tracef("%d installs the snapshot that ends at offset %d", m.self.ID, end)
 	m.log = memoryLog{slices.Clone(from.entries[:end]), end, end, end}
 	for i := end - 1; i >= 0; i-- {
 		if voters := votersOf(m.log.entries[i]); voters != nil {
@@ -274,7 +275,7 @@ func (m *machine) install(from *memoryLog, end int) {
 }
 
 func (m *machine) truncate(to int) {
-	m.world.tell("%d truncates its log to offset %d", m.self.ID, to)
+	m.world.tracef("%d truncates its log to offset %d", m.self.ID, to)
 	if to < len(m.log.entries) {
 		m.log.entries = slices.Clone(m.log.entries[:to])
 	}
@@ -287,57 +288,58 @@ func (m *machine) send(effect Effect) {
 	switch e := effect.(type) {
 	case *Send:
 		w.tags++
-		w.flight = append(w.flight, &packet{from: m.self.ID, to: e.To, request: e.Request, tag: w.tags})
+		w.inFlight = append(w.inFlight,
+			&packet{from: m.self.ID, to: e.To, request: e.Request, tag: w.tags})
 	case *Reply:
-		asked := w.asked[e.Tag]
-		delete(w.asked, e.Tag)
-		if asked == nil { // a change of voters
-			w.tell("%d responds to the voter change: %v", m.self.ID, e.Answer.Code)
+		request := w.pending[e.Tag]
+		delete(w.pending, e.Tag)
+		if request == nil { // a voter change
+			w.tracef("%d responds to the voter change: %v", m.self.ID, e.Answer.Code)
 			return
 		}
-		back := &packet{from: m.self.ID, to: asked.from, request: asked.request, tag: e.Tag,
-			answer: e.Answer}
-		if q, ok := asked.request.(*Fetch); ok && e.Answer.Code == kafka.None &&
+		reply := &packet{from: m.self.ID, to: request.from, request: request.request, tag: e.Tag,
+			response: e.Answer}
+		if q, ok := request.request.(*Fetch); ok && e.Answer.Code == kafka.None &&
 			e.Answer.Diverging == nil {
 			from := min(int(q.Last.End), len(m.log.entries))
-			back.records = slices.Clone(m.log.entries[from:min(from+w.most, len(m.log.entries))])
+			reply.records = slices.Clone(m.log.entries[from:min(from+w.fetchRecordsMax, len(m.log.entries))])
 		}
-		w.flight = append(w.flight, back)
+		w.inFlight = append(w.inFlight, reply)
 	}
 }
 
-// deliver hands over a packet.
+// deliver delivers a packet.
 func (w *world) deliver(p *packet) {
-	w.flight = slices.DeleteFunc(w.flight, func(other *packet) bool { return other == p })
+	w.inFlight = slices.DeleteFunc(w.inFlight, func(other *packet) bool { return other == p })
 	to := w.machine(p.to)
 	switch {
 	case w.cut[[2]kafka.BrokerID{p.from, p.to}] || to.node == nil ||
-		p.answer == nil && w.speaker != 0 && w.speaker != p.from:
+		p.response == nil && w.onlySender != 0 && w.onlySender != p.from:
 		w.transcript.add(p, false)
-		w.lose(p)
-	case p.answer == nil:
+		w.drop(p)
+	case p.response == nil:
 		w.transcript.add(p, true)
-		w.asked[p.tag] = p
+		w.pending[p.tag] = p
 		to.step(&Asked{Request: p.request, Tag: p.tag})
 	default:
 		w.transcript.add(p, true)
-		answer := *p.answer
-		answer.Batches = nil
+		response := *p.response
+		response.Batches = nil
 		if q, ok := p.request.(*Fetch); ok {
 			for i, r := range p.records {
-				answer.Batches = append(answer.Batches,
+				response.Batches = append(response.Batches,
 					Position{r.Epoch, q.Last.End + kafka.Offset(i+1)})
 			}
 			to.incoming = p.records
 		}
-		to.step(&Answered{From: p.from, Request: p.request, Answer: &answer})
+		to.step(&Answered{From: p.from, Request: p.request, Answer: &response})
 	}
 }
 
-// lose has a packet vanish: whoever has asked learns that there is no answer.
-func (w *world) lose(p *packet) {
-	w.flight = slices.DeleteFunc(w.flight, func(other *packet) bool { return other == p })
-	if p.answer == nil {
+// drop drops a packet and fails the request at its sender.
+func (w *world) drop(p *packet) {
+	w.inFlight = slices.DeleteFunc(w.inFlight, func(other *packet) bool { return other == p })
+	if p.response == nil {
 		w.machine(p.from).step(&Failed{To: p.to, Request: p.request,
 			Refused: w.machine(p.to).node == nil})
 	} else {
@@ -355,7 +357,7 @@ func (m *machine) store(a *Answer) {
 	}
 }
 
-// votersText and votersOf write a set of voters as a record, and read it.
+// votersText encodes a voter set as a record, and votersOf decodes it.
 func votersText(voters []Voter) string {
 	text := "voters"
 	for _, v := range voters {
@@ -392,7 +394,7 @@ func (m *machine) lead(epoch kafka.LeaderEpoch) {
 	m.propose("LeaderChange")
 }
 
-// propose appends a record if the machine leads.
+// propose appends a record if the node is the leader, and reports whether it did.
 func (m *machine) propose(value string) bool {
 	if m.node == nil || m.node.Role() != Leader {
 		return false
@@ -425,13 +427,13 @@ func (m *machine) commit(to int) {
 		}
 	}
 	if to > len(w.committed) {
-		w.tell("%d advances the high watermark to %d", m.self.ID, to)
+		w.tracef("%d advances the high watermark to %d", m.self.ID, to)
 		w.committed = slices.Clone(m.log.entries[:to])
 	}
 }
 
-// pass lets time go on to the next moment at which a node has something to do, or to the limit.
-func (w *world) pass(limit kafka.Instant) {
+// advance advances time to the next timer of any node, or to limit.
+func (w *world) advance(limit kafka.Instant) {
 	next := limit
 	for _, m := range w.machines {
 		if m.node != nil && m.wake != kafka.Never {
@@ -446,28 +448,28 @@ func (w *world) pass(limit kafka.Instant) {
 	}
 }
 
-// settle lets everything happen at once, in order, for a time.
-func (w *world) settle(lasts time.Duration) {
-	for until := w.now.Plus(lasts); w.now < until && w.broken == ""; {
-		w.once(until)
+// settle runs the simulation for a duration, without delays or reordering.
+func (w *world) settle(duration time.Duration) {
+	for until := w.now.Plus(duration); w.now < until && w.violation == ""; {
+		w.runOnce(until)
 	}
 }
 
-// once has the next thing happen, or time pass if there is none.
-func (w *world) once(limit kafka.Instant) {
+// runOnce performs the next pending action, or advances time if there is none.
+func (w *world) runOnce(limit kafka.Instant) {
 	for _, m := range w.machines {
-		if m.disk() {
+		if m.completeWrite() {
 			return
 		}
 	}
-	if len(w.flight) > 0 {
-		w.deliver(w.flight[0])
+	if len(w.inFlight) > 0 {
+		w.deliver(w.inFlight[0])
 	} else {
-		w.pass(limit)
+		w.advance(limit)
 	}
 }
 
-// String tells the machines and the story so far.
+// String returns the machines' states and the trace so far.
 func (w *world) String() string {
 	var b strings.Builder
 	for _, m := range w.machines {
@@ -479,5 +481,5 @@ func (w *world) String() string {
 		fmt.Fprintf(&b, "%d %v epoch=%d leader=%d end=%d hw=%d\n", m.self.ID, m.node.Role(), s.Epoch,
 			s.Leader, m.log.End(), m.node.HighWatermark())
 	}
-	return b.String() + strings.Join(w.story, "\n")
+	return b.String() + strings.Join(w.trace, "\n")
 }

@@ -9,19 +9,19 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever is late, lost, or crashes, no invariant breaks; and when everything works again, there
-// is a leader, and what it appends is committed everywhere.
+// The invariants hold despite delays, message loss and crashes. Once the faults are healed, a
+// leader is elected and its records are committed on every node.
 func TestNothingCommittedIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		voters := rapid.SampledFrom([]int{3, 3, 3, 1, 2, 4, 5}).Draw(t, "voters")
 		observers := rapid.IntRange(0, 2).Draw(t, "observers")
 		w := newWorld(voters, observers, rapid.Uint64().Draw(t, "seed"))
-		w.most = rapid.IntRange(1, 3).Draw(t, "records in an answer")
+		w.fetchRecordsMax = rapid.IntRange(1, 3).Draw(t, "records in an answer")
 		steps := rapid.IntRange(0, 300).Draw(t, "steps")
 		for range steps {
 			w.act(t, voters)
-			if w.broken != "" {
-				t.Fatalf("%s\n%v", w.broken, w)
+			if w.violation != "" {
+				t.Fatalf("%s\n%v", w.violation, w)
 			}
 		}
 		w.heal(voters)
@@ -31,8 +31,8 @@ func TestNothingCommittedIsLost(t *testing.T) {
 			m.propose("at last")
 		}
 		w.settle(5 * time.Second)
-		if w.broken != "" || len(w.committed) != before+1 {
-			t.Fatalf("after everything healed, nothing is committed: %s\n%v", w.broken, w)
+		if w.violation != "" || len(w.committed) != before+1 {
+			t.Fatalf("after everything healed, nothing is committed: %s\n%v", w.violation, w)
 		}
 		for _, m := range w.machines {
 			if m.node.HighWatermark() != kafka.Offset(len(w.committed)) {
@@ -42,36 +42,36 @@ func TestNothingCommittedIsLost(t *testing.T) {
 	})
 }
 
-// act has something happen. Common things are drawn more often.
+// act performs a random action, weighted towards the common ones.
 func (w *world) act(t *rapid.T, voters int) {
 	kind := rapid.IntRange(0, 99).Draw(t, "action")
 	m := w.machines[rapid.IntRange(0, len(w.machines)-1).Draw(t, "machine")]
 	switch {
 	case kind < 45:
-		if len(w.flight) > 0 {
-			w.deliver(w.flight[rapid.IntRange(0, min(len(w.flight)-1, 5)).Draw(t, "packet")])
+		if len(w.inFlight) > 0 {
+			w.deliver(w.inFlight[rapid.IntRange(0, min(len(w.inFlight)-1, 5)).Draw(t, "packet")])
 		}
 	case kind < 70:
-		m.disk()
+		m.completeWrite()
 	case kind < 72:
-		w.pass(w.now.Plus(time.Second))
+		w.advance(w.now.Plus(time.Second))
 	case kind < 73:
 		m.takeSnapshot()
-	case kind < 74: // a while without trouble, so that the next begins elsewhere
+	case kind < 74: // a fault-free period, so that the next fault starts from a new state
 		w.settle(time.Duration(rapid.IntRange(1, 4).Draw(t, "seconds")) * time.Second)
 	case kind < 82:
-		m.skip()
+		m.skipToTimer()
 	case kind < 90:
 		m.propose("x")
 	case kind < 94:
-		if len(w.flight) > 0 {
-			w.lose(w.flight[rapid.IntRange(0, len(w.flight)-1).Draw(t, "packet")])
+		if len(w.inFlight) > 0 {
+			w.drop(w.inFlight[rapid.IntRange(0, len(w.inFlight)-1).Draw(t, "packet")])
 		}
 	case kind < 95 && m.node != nil:
-		w.tell("%d crashes", m.self.ID)
+		w.tracef("%d crashes", m.self.ID)
 		m.crash()
 	case kind < 97 && m.node == nil:
-		w.tell("%d starts", m.self.ID)
+		w.tracef("%d starts", m.self.ID)
 		m.start(voters)
 	case kind < 97:
 		m.step(Resign{})
@@ -89,7 +89,7 @@ func (w *world) act(t *rapid.T, voters int) {
 	}
 }
 
-// heal has everything work again.
+// heal removes all network partitions and restarts all crashed nodes.
 func (w *world) heal(voters int) {
 	clear(w.cut)
 	for _, m := range w.machines {

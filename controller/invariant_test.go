@@ -17,8 +17,7 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// TestAnySequenceOfRequestsKeepsTheInvariants sends good and bad requests in any
-// order and looks at the image after each.
+// The test sends random valid and invalid requests, and checks the image after each.
 func TestAnySequenceOfRequestsKeepsTheInvariants(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
@@ -51,7 +50,7 @@ func TestAnySequenceOfRequestsKeepsTheInvariants(t *testing.T) {
 	})
 }
 
-// forwarded is what another node is sent of a request.
+// forwarded returns a request as another node would decode it.
 func forwarded(t testing.TB, request kmsg.Request) kmsg.Request {
 	t.Helper()
 	read := request.ResponseKind().RequestKind()
@@ -70,13 +69,13 @@ func encode(records []record.Record) []string {
 	return all
 }
 
-// mayWriteNothing: a topic's setting that is what it was already.
+// mayWriteNothing reports whether a request can succeed without records, by repeating a value.
 func mayWriteNothing(request kmsg.Request) bool {
 	_, alters := request.(*kmsg.IncrementalAlterConfigsRequest)
 	return alters
 }
 
-// codes are the error codes of a response, in order.
+// codes returns the error codes of a response, in order.
 func codes(response kmsg.Response) []int16 {
 	var all []int16
 	switch r := response.(type) {
@@ -110,8 +109,7 @@ func successes(response kmsg.Response) int {
 	return count
 }
 
-// drawRequest draws a request, and the same one that is only to be validated:
-// nil for a deletion, which cannot be.
+// drawRequest returns a random request and its validate-only variant, which is nil for a deletion.
 func drawRequest(t *rapid.T, n *node) (request, dry kmsg.Request) {
 	name := rapid.SampledFrom([]string{"a", "b", "a.b", "a_b", "", "x/y", "c"})
 	switch rapid.IntRange(0, 3).Draw(t, "api") {
@@ -193,7 +191,7 @@ func drawTopic(t *rapid.T, name string) kmsg.CreateTopicsRequestTopic {
 	return topic
 }
 
-// checkImage states what must hold of every topic and partition.
+// checkImage checks the invariants of every topic and partition.
 func checkImage(t *rapid.T, img *image.Image) {
 	partitions := 0
 	for topic := range img.Topics() {
@@ -238,14 +236,14 @@ func badPartition(img *image.Image, p *image.Partition) string {
 	}
 	for _, id := range p.ISR {
 		if !seen[id] {
-			return "has somebody in sync who is no replica"
+			return "has an ISR member that is not a replica"
 		}
 	}
 	switch {
 	case len(p.ISR) == 0:
-		return "has nobody in sync"
+		return "has an empty ISR"
 	case !slices.Contains(p.ISR, p.Leader):
-		return "is led by somebody who is not in sync"
+		return "has a leader outside the ISR"
 	case len(p.Directories) != len(p.Replicas):
 		return "has another number of directories than replicas"
 	}

@@ -12,7 +12,7 @@ import (
 
 // For any sequence of metadata changes, every waiter is completed exactly once. Only a leader
 // acknowledges, and only offsets below the high watermark, which never decreases.
-func TestWhoWaitsIsToldOnce(t *testing.T) {
+func TestEveryWaiterCompletesOnce(t *testing.T) {
 	acknowledged, abandoned := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t)
@@ -20,23 +20,23 @@ func TestWhoWaitsIsToldOnce(t *testing.T) {
 		r := w.replica
 		ends := map[string]kafka.Offset{}
 		waiting, readers := map[string]bool{}, map[string]*reader{}
-		w.told = func(who, what string) {
-			if !waiting[who] {
-				t.Fatalf("%s is told %q and did not wait", who, what)
+		w.report = func(waiter, outcome string) {
+			if !waiting[waiter] {
+				t.Fatalf("%s is told %q and did not wait", waiter, outcome)
 			}
-			delete(waiting, who)
-			switch what {
+			delete(waiting, waiter)
+			switch outcome {
 			case "look again":
-				readers[who].Unwatch()
+				readers[waiter].Unwatch()
 			case "acknowledged":
 				acknowledged++
-				if !r.Leads() || ends[who] > r.HighWatermark() {
-					t.Fatalf("%s has offset %d acknowledged, by a %s", who, ends[who], w.state())
+				if !r.Leads() || ends[waiter] > r.HighWatermark() {
+					t.Fatalf("%s has offset %d acknowledged, by a %s", waiter, ends[waiter], w.state())
 				}
 			case "abandoned":
 				abandoned++
 				if r.Leads() {
-					t.Fatalf("%s is abandoned by a leader", who)
+					t.Fatalf("%s is abandoned by a leader", waiter)
 				}
 			}
 		}
@@ -64,16 +64,16 @@ func TestWhoWaitsIsToldOnce(t *testing.T) {
 				t.Fatalf("the highWatermark falls from %d to %d", highWatermark, r.HighWatermark())
 			}
 			highWatermark = r.HighWatermark()
-			for who := range waiting {
-				if !r.Leads() && !strings.HasPrefix(who, "delete") {
-					t.Fatalf("%s waits for a %s", who, w.state())
+			for waiter := range waiting {
+				if !r.Leads() && !strings.HasPrefix(waiter, "delete") {
+					t.Fatalf("%s waits for a %s", waiter, w.state())
 				}
 			}
 		}
 		w.settle()
-		for who := range waiting {
-			if !strings.HasPrefix(who, "read") {
-				t.Errorf("%s was never told, by a %s", who, w.state())
+		for waiter := range waiting {
+			if !strings.HasPrefix(waiter, "read") {
+				t.Errorf("%s was never told, by a %s", waiter, w.state())
 			}
 		}
 	})
