@@ -59,7 +59,7 @@ func (s *Shard) metadata(t *task.Task, q *session.Request,
 type topicDescriber struct {
 	shard   *Shard
 	session *session.Session
-	// operations are the authorized operations, or topicOperationsOmitted.
+	// operations holds the topics' authorized operations, or topicOperationsOmitted.
 	operations int32
 }
 
@@ -69,13 +69,13 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 	s := d.shard
 	var missing []string
 	var indexes []int
-	named := map[string]bool{}
+	seen := map[string]bool{}
 	for _, item := range body.Topics {
 		name := *item.Topic
-		if named[name] {
+		if seen[name] {
 			continue
 		}
-		named[name] = true
+		seen[name] = true
 		if topic := s.ctx.Image.Topic(name); topic != nil {
 			results = append(results, d.describe(topic))
 			continue
@@ -219,7 +219,7 @@ func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []st
 	allowed bool) []kafka.ErrorCode {
 	creation := controller.NewAutoCreation(s.ctx.View(s.ctx.Image), names, allowed)
 	if creation.Request == nil {
-		s.cluster.AwaitMetadataApplied(t) // the client may know them from another shard
+		s.cluster.AwaitMetadataApplied(t) // another shard may already have reported these topics
 		return creation.Codes
 	}
 	response := s.cluster.SendToController(t, q.Caller, creation.Request)

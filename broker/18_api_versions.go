@@ -101,7 +101,7 @@ func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	}
 }
 
-// isClientName is KIP-511's rule: letters, digits, dots and dashes, beginning
+// isClientName reports whether name follows KIP-511: letters, digits, dots and dashes, beginning
 // and ending with a letter or digit.
 func isClientName(name string) bool {
 	if name == "" || len(name) > clientNameBytesMax {

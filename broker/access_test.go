@@ -15,8 +15,8 @@ func withAuthorizer() []config.Entry {
 }
 
 // setACL creates an ACL on the test topic for all users.
-func (h *testNode) setACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation) {
-	h.connect().roundTrip(&kmsg.CreateACLsRequest{Version: 3,
+func (n *testNode) setACL(permission kmsg.ACLPermissionType, operation kmsg.ACLOperation) {
+	n.connect().roundTrip(&kmsg.CreateACLsRequest{Version: 3,
 		Creations: []kmsg.CreateACLsRequestCreation{{
 			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: testTopic, Principal: "User:*", Host: "*",
 			ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Operation: operation,
@@ -43,16 +43,16 @@ func TestAuthorizationAllocatesNothing(t *testing.T) {
 }
 
 func TestWaitingFetchIsDeniedAfterRevocation(t *testing.T) {
-	h := newTestNode(t, 1, withAuthorizer()...)
-	h.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
-	reader := h.connect()
-	reader.receive(h.fetch(0, 0))
-	h.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
-	h.connect().receive(h.produce(13, 0))
-	h.runUntilIdle()
-	if reader.responses != 1 || reader.spliced > 0 || h.shard.access.Denied() != 1 {
+	n := newTestNode(t, 1, withAuthorizer()...)
+	n.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
+	reader := n.connect()
+	reader.receive(n.fetch(0, 0))
+	n.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
+	n.connect().receive(n.produce(13, 0))
+	n.runUntilIdle()
+	if reader.responses != 1 || reader.spliced > 0 || n.shard.access.Denied() != 1 {
 		t.Errorf("%d responses, %d bytes of records, %d denials", reader.responses, reader.spliced,
-			h.shard.access.Denied())
+			n.shard.access.Denied())
 	}
 }
 

@@ -40,25 +40,25 @@ func (c *testConn) createTopicsCode() kafka.ErrorCode {
 // The controller keeps processing requests while a shard opens partitions, and each decision sees
 // the earlier ones. Responses are delayed until the shard has applied the change.
 func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
-	h := newTestNode(t, 1)
+	n := newTestNode(t, 1)
 	var opening *task.Task
-	h.loop.Spawn("open partitions slowly", func(t *task.Task) {
-		h.shard.partitions.BeginChange(t)
+	n.loop.Spawn("open partitions slowly", func(t *task.Task) {
+		n.shard.partitions.BeginChange(t)
 		opening = t
 		t.Sleep(1e9)
-		h.shard.partitions.EndChange()
+		n.shard.partitions.EndChange()
 	})
-	h.runUntilIdle()
-	clients := []*testConn{h.connect(), h.connect(), h.connect()}
+	n.runUntilIdle()
+	clients := []*testConn{n.connect(), n.connect(), n.connect()}
 	for i, name := range []string{"one", "two", "two"} {
 		clients[i].receive(frameOf(createRequest(name), wire.KeyCreateTopics))
 	}
-	h.runUntilIdle()
-	committed := h.shard.cluster.LoadedImage()
+	n.runUntilIdle()
+	committed := n.shard.cluster.LoadedImage()
 	if opening == nil || committed.Topic("one") == nil || committed.Topic("two") == nil {
 		t.Fatal("the topics are not committed while partitions are being opened")
 	}
-	if h.shard.ctx.Image.Topic("one") != nil || h.shard.partitions.TopicNamed("one") != nil {
+	if n.shard.ctx.Image.Topic("one") != nil || n.shard.partitions.TopicNamed("one") != nil {
 		t.Error("the shard knows a topic whose partition it has not opened")
 	}
 	for i, c := range clients {
@@ -67,7 +67,7 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 		}
 	}
 	for i := 0; clients[2].responses == 0 && i < 2_000_000; i++ {
-		h.turn()
+		n.turn()
 	}
 	want := []kafka.ErrorCode{kafka.None, kafka.None, kafka.ErrTopicAlreadyExists}
 	for i, c := range clients {
@@ -75,16 +75,16 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 			t.Errorf("client %d: %v, want %v", i, got, want[i])
 		}
 	}
-	if h.shard.partitions.TopicNamed("one") == nil || h.shard.partitions.TopicNamed("two") == nil {
+	if n.shard.partitions.TopicNamed("one") == nil || n.shard.partitions.TopicNamed("two") == nil {
 		t.Error("the topics are missing after a successful response")
 	}
 }
 
 // A decision whose records cannot be written has no effect.
 func TestDecisionIsRolledBackOnFullDisk(t *testing.T) {
-	h := newTestNode(t, 1)
-	disk := h.shard.ctx.World.Disk.(*ringDisk)
-	history := h.shard.cluster.MetadataLog()
+	n := newTestNode(t, 1)
+	disk := n.shard.ctx.World.Disk.(*ringDisk)
+	history := n.shard.cluster.MetadataLog()
 	settings := log.DefaultConfig()
 	settings.SegmentBytes = history.SizeBytes() + 1 // the next batch needs a new file
 	history.SetConfig(settings)
@@ -95,16 +95,16 @@ func TestDecisionIsRolledBackOnFullDisk(t *testing.T) {
 		return nil
 	}
 	end := history.LogEndOffset()
-	full, again := h.connect(), h.connect()
+	full, again := n.connect(), n.connect()
 	full.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))
-	h.runUntilIdle()
+	n.runUntilIdle()
 	if got := full.createTopicsCode(); got != kafka.ErrKafkaStorageError ||
 		history.LogEndOffset() != end {
 		t.Errorf("on a full disk: %v, and the log ends at %d", got, history.LogEndOffset())
 	}
 	disk.Before = nil
 	again.receive(frameOf(createRequest("new"), wire.KeyCreateTopics))
-	h.runUntilIdle()
+	n.runUntilIdle()
 	if got := again.createTopicsCode(); got != kafka.None {
 		t.Errorf("after freeing space: %v", got)
 	}

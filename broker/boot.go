@@ -22,9 +22,10 @@ func Boot(w *env.World, c Config) *Shard {
 	s := newShard(ctx, &c)
 	if ctx.Index() == 0 {
 		w.Loop.Spawn(startTask, func(t *task.Task) {
-			// A shutdown makes an unfinished startup fail, and then ends the process itself.
+			// A shutdown makes an unfinished startup fail. That is not an error, because the shutdown ends
+			// the process.
 			if err := s.start(t, &c); err != nil && !ctx.Stopping {
-				s.refuse(err)
+				s.abort(err)
 			}
 		})
 	}
@@ -73,7 +74,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	if err == nil {
 		err = s.store.Setup(func() error { return s.store.RequireJournals(t, true) })
 	}
-	if err != nil || s.refused {
+	if err != nil || s.startupAborted {
 		return err
 	}
 	s.store.RemoveLeftovers()

@@ -16,31 +16,31 @@ import (
 )
 
 // restart shuts the node down cleanly, calls change on its disk, and boots a new node on it.
-func (h *testNode) restart(change func(disk *disktest.Disk)) (*testNode, Report) {
-	h.t.Helper()
+func (n *testNode) restart(change func(disk *disktest.Disk)) (*testNode, Report) {
+	n.t.Helper()
 	stopped, clean := false, false
-	h.shard.Stop(func(all bool) { stopped, clean = true, all })
+	n.shard.Stop(func(all bool) { stopped, clean = true, all })
 	for i := 0; !stopped && i < 1000; i++ {
-		h.turn()
+		n.turn()
 	}
 	if !clean {
-		h.t.Fatal("the node did not stop cleanly")
+		n.t.Fatal("the node did not stop cleanly")
 	}
-	disk := h.shard.ctx.World.Disk.(*ringDisk).Disk.Kill()
+	disk := n.shard.ctx.World.Disk.(*ringDisk).Disk.Kill()
 	change(disk)
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{
 		{Name: config.Listeners, Value: "PLAINTEXT://127.0.0.1:9092"}}})
 	if err != nil {
-		h.t.Fatal(err)
+		n.t.Fatal(err)
 	}
-	next := &testNode{t: h.t, loop: task.NewLoop(1)}
+	next := &testNode{t: n.t, loop: task.NewLoop(1)}
 	var report Report
 	serves := false
 	next.shard = Boot(&env.World{
 		Loop: next.loop, Clock: next, Random: &counterRandom{n: 99}, Network: next,
 		Disk: &ringDisk{Disk: disk}, Shards: next, Trace: next,
 		Beside: func(_ *task.Task, work func()) { work() },
-		Halt:   func(reason error) { h.t.Errorf("halted: %v", reason) },
+		Halt:   func(reason error) { n.t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
 		Ready: func(_ []config.Listener, r Report) { serves, report = true, r }})
 	for i := 0; !serves && i < 1000; i++ {
@@ -69,9 +69,9 @@ func copyDir(t *testing.T, disk *disktest.Disk, from, to string) {
 // A log that the metadata does not list is renamed to a -stray directory and survives further
 // restarts. An unrelated directory whose name ends in -delete is left alone.
 func TestUnknownLogsArePreserved(t *testing.T) {
-	h := newTestNode(t, 1)
+	n := newTestNode(t, 1)
 	unknown := kafka.TopicID{77}
-	next, report := h.restart(func(disk *disktest.Disk) {
+	next, report := n.restart(func(disk *disktest.Disk) {
 		copyDir(t, disk, testTopic+"-0", "lost-3")
 		text := []byte("version: 0\ntopic_id: " + unknown.String() + "\n")
 		if file, err := disk.Open("lost-3/partition.metadata"); err != nil {
@@ -148,17 +148,17 @@ func TestMissingLogStaysOffline(t *testing.T) {
 				t.Fatal(err)
 			}
 		}, "write the lines"},
-		"this node knew it": {func(disk *disktest.Disk) {
+		"previously hosted": {func(disk *disktest.Disk) {
 			if err := disk.Rename(dir, "somewhere"); err != nil {
 				t.Fatal(err)
 			}
 		}, "its directory is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newTestNode(t, 1)
+			n := newTestNode(t, 1)
 			for _, change := range []func(*disktest.Disk){c.change, func(*disktest.Disk) {}} {
 				var report Report
-				h, report = h.restart(change)
+				n, report = n.restart(change)
 				if len(report.Offline) != 1 || !errors.Is(report.Offline[0], log.ErrCorrupt) ||
 					!strings.Contains(report.Offline[0].Error(), c.message) {
 					t.Errorf("offline: %v", report.Offline)

@@ -47,13 +47,13 @@ func (c *committers) round() {
 
 // A commit allocates only its stored offset and its response. Other allocations are per turn.
 func TestOffsetCommitAllocations(t *testing.T) {
-	const guests, each, turn = 256, 4, 20
-	c := newCommitters(t, "1", guests)
+	const conns, each, turn = 256, 4, 20
+	c := newCommitters(t, "1", conns)
 	for range 20 {
 		c.round()
 	}
-	if got := testing.AllocsPerRun(20, c.round); got > guests*each+turn {
-		t.Errorf("%v allocations in a turn of %d commits", got, guests)
+	if got := testing.AllocsPerRun(20, c.round); got > conns*each+turn {
+		t.Errorf("%v allocations in a turn of %d commits", got, conns)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"odradek/core/wire"
 )
 
-// batchesOf counts the records of each batch that a round writes to the coordinator's
+// batchesOf returns the record count of each batch that a round writes to the coordinator's
 // partition.
 func (c *committers) batchesOf(round func()) (counts []int32) {
 	c.t.Helper()

@@ -28,7 +28,7 @@ type Config struct {
 	SigningKeys sasl.KeySource
 	// Certificates is nil if the environment does not support TLS.
 	Certificates Certificates
-	// Journal sizes the journals; the zero value has the defaults.
+	// Journal configures the journal sizes. The zero value selects the defaults.
 	Journal journal.Options
 	// SegmentsOpen is the number of log files that a shard keeps open, or 0 for no limit. It may
 	// briefly have a quarter more.
@@ -76,7 +76,7 @@ type Report struct {
 	Aside []string
 }
 
-// Certificates has the keys and certificates of a node's TLS listeners, outside the shards.
+// Certificates manages the keys and certificates of a node's TLS listeners, outside the shards.
 type Certificates interface {
 	// Check validates new TLS settings for a listener. It runs on a worker thread and may block on
 	// file I/O.

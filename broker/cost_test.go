@@ -97,10 +97,10 @@ func TestRequestsAllocateNothing(t *testing.T) {
 		for _, policy := range []string{config.FlushBackground, config.FlushDurable} {
 			l := newLoad(t, version, policy)
 			for _, c := range []struct {
-				name    string
-				round   func()
-				answers int
-				fetches int
+				name      string
+				round     func()
+				responses int
+				fetches   int
 			}{
 				{"produce", l.produceRound, loadConnections * loadInFlight, 0},
 				{"fetch", func() { l.fetchRound(3) }, loadConnections, loadConnections},
@@ -113,11 +113,11 @@ func TestRequestsAllocateNothing(t *testing.T) {
 				// AllocsPerRun rounds down, so measure whole rounds to detect one allocation per round.
 				if got := testing.AllocsPerRun(rounds, c.round); got > 0 {
 					t.Errorf("%s, v%d, %s: %v allocations in %d requests", c.name, version,
-						policy, got, c.answers)
+						policy, got, c.responses)
 				}
 				now, left := l.totals()
-				if got := now - responses; got != (rounds+1)*c.answers {
-					t.Errorf("%s: %d responses to %d requests", c.name, got, (rounds+1)*c.answers)
+				if got := now - responses; got != (rounds+1)*c.responses {
+					t.Errorf("%s: %d responses to %d requests", c.name, got, (rounds+1)*c.responses)
 				}
 				if c.fetches > 0 && left-spliced < int64((rounds+1)*c.fetches)*100 {
 					t.Errorf("%s: %d bytes of records sent", c.name, left-spliced)
@@ -148,13 +148,13 @@ func BenchmarkProduce(b *testing.B) {
 }
 
 // produce encodes a Produce of one record to one partition.
-func (h *testNode) produce(version int16, p kafka.Partition) []byte {
+func (n *testNode) produce(version int16, p kafka.Partition) []byte {
 	b := batch.NewBuilder()
 	b.Append(1_700_000_000_000, nil, make([]byte, 100))
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = version, -1, 30_000
 	topic, partition := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	topic.Topic, topic.TopicID = testTopic, h.topic
+	topic.Topic, topic.TopicID = testTopic, n.topic
 	partition.Partition, partition.Records = int32(p), b.Build()
 	topic.Partitions = append(topic.Partitions, partition)
 	q.Topics = append(q.Topics, topic)
@@ -162,12 +162,12 @@ func (h *testNode) produce(version int16, p kafka.Partition) []byte {
 }
 
 // fetch encodes a sessionless Fetch of one partition.
-func (h *testNode) fetch(p kafka.Partition, from kafka.Offset) []byte {
+func (n *testNode) fetch(p kafka.Partition, from kafka.Offset) []byte {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.MaxWaitMillis, q.MinBytes = 13, 60_000, 1
 	q.MaxBytes, q.SessionEpoch = 1<<20, -1
 	topic, partition := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	topic.Topic, topic.TopicID = testTopic, h.topic
+	topic.Topic, topic.TopicID = testTopic, n.topic
 	partition.Partition, partition.FetchOffset = int32(p), int64(from)
 	partition.PartitionMaxBytes, partition.CurrentLeaderEpoch = 1<<20, -1
 	topic.Partitions = append(topic.Partitions, partition)

@@ -21,32 +21,32 @@ import (
 
 // writeDeadLetters appends three compressed records to a new topic, deletes the first, and
 // dead-letters all three. It returns the target's records.
-func (h *testNode) writeDeadLetters(topic string) (letters []string, end kafka.Offset, err error) {
-	h.createConfiguredTopic("emails", "")
-	source := h.firstPartitionOf("emails")
+func (n *testNode) writeDeadLetters(topic string) (letters []string, end kafka.Offset, err error) {
+	n.createConfiguredTopic("emails", "")
+	source := n.firstPartitionOf("emails")
 	b := batch.NewBuilder().Compress(batch.LZ4, batch.DefaultLevel)
 	b.Append(1, nil, []byte("deleted"))
 	b.Append(1, []byte("k"), []byte("v"), batch.Header{Key: "trace", Value: []byte("7")},
 		batch.Header{Key: "__dlq.errors.group", Value: []byte("earlier")})
 	b.Append(1, nil, make([]byte, 5000))
-	h.runTask(func(t *task.Task) {
-		h.shard.produce.AppendOwn(t, source.Partition, b.Build(), time.Second)
+	n.runTask(func(t *task.Task) {
+		n.shard.produce.AppendOwn(t, source.Partition, b.Build(), time.Second)
 		if err = source.Log.DeleteRecords(1); err != nil {
 			return
 		}
-		end, err = h.shard.deadLetters.Write(t, source, deadletter.Request{Group: "g", Topic: topic,
+		end, err = n.shard.deadLetters.Write(t, source, deadletter.Request{Group: "g", Topic: topic,
 			CopyRecord: true, Ranges: []deadletter.Range{{First: 0, Last: 1, DeliveryCount: 1},
 				{First: 2, Last: 2, DeliveryCount: 5, Cause: deadletter.DeliveryLimit}}})
 		if err != nil {
 			return
 		}
-		target := h.firstPartitionOf(topic)
+		target := n.firstPartitionOf(topic)
 		err = storage.EachBatchRead(t, target.Log, target.Log.ReadCold, 0, target.HighWatermark(),
 			func(b batch.Batch) error {
 				for records := b.Records(batch.Limits{}); records.Next(); {
 					r := records.Record()
 					letters = append(letters, strings.ReplaceAll(fmt.Sprintf("age %d, key %q, %d bytes %s",
-						h.Wall()-b.Timestamp(r), r.Key, len(r.Value), r.Headers), "__dlq.errors", ""))
+						n.Wall()-b.Timestamp(r), r.Key, len(r.Value), r.Headers), "__dlq.errors", ""))
 				}
 				return nil
 			})
@@ -55,15 +55,15 @@ func (h *testNode) writeDeadLetters(topic string) (letters []string, end kafka.O
 }
 
 // createConfiguredTopic creates a topic with space-separated name=value settings.
-func (h *testNode) createConfiguredTopic(name, settings string) {
+func (n *testNode) createConfiguredTopic(name, settings string) {
 	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: 1}
 	for _, setting := range strings.Fields(settings) {
 		key, value, _ := strings.Cut(setting, "=")
 		topic.Configs = append(topic.Configs,
 			kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
-	h.runTask(func(t *task.Task) {
-		h.shard.cluster.SendToController(t, access.Self(), &kmsg.CreateTopicsRequest{Version: 7,
+	n.runTask(func(t *task.Task) {
+		n.shard.cluster.SendToController(t, access.Self(), &kmsg.CreateTopicsRequest{Version: 7,
 			TimeoutMillis: 1000, Topics: []kmsg.CreateTopicsRequestTopic{topic}})
 	})
 }
@@ -78,11 +78,11 @@ func TestDeadLetterContents(t *testing.T) {
 		"max.message.bytes=500": "5000", // fits when compressed
 		"max.message.bytes=500 compression.type=uncompressed": "0",
 	} {
-		h := newTestNode(t, 1, config.Entry{Name: config.DeadLetterAutoCreate, Value: "true"})
+		n := newTestNode(t, 1, config.Entry{Name: config.DeadLetterAutoCreate, Value: "true"})
 		if settings != "" {
-			h.createConfiguredTopic("dlq.emails", deadLetterOptIn+settings)
+			n.createConfiguredTopic("dlq.emails", deadLetterOptIn+settings)
 		}
-		got, end, err := h.writeDeadLetters("dlq.emails")
+		got, end, err := n.writeDeadLetters("dlq.emails")
 		if diff := cmp.Diff([]string{
 			`age 0, key "", 0 bytes [` + origin + "{.offset 0}" + rejected,
 			`age 0, key "k", 1 bytes [{trace 7} ` + origin + "{.offset 1}" + rejected,
@@ -107,14 +107,14 @@ func TestDeadLetterFailureLogsItsRemedy(t *testing.T) {
 		{"dlq.small", deadLetterOptIn + "max.message.bytes=250 compression.type=uncompressed",
 			"raise max.message.bytes", 2},
 	} {
-		h, logged := newTestNode(t, 1), ""
+		n, logged := newTestNode(t, 1), ""
 		if c.settings != "" {
-			h.createConfiguredTopic(c.topic, c.settings)
+			n.createConfiguredTopic(c.topic, c.settings)
 		}
-		h.shard.ctx.World.Log = func(_ env.Level, _ string, attrs ...any) {
+		n.shard.ctx.World.Log = func(_ env.Level, _ string, attrs ...any) {
 			logged = fmt.Sprint(attrs...)
 		}
-		_, end, err := h.writeDeadLetters(c.topic)
+		_, end, err := n.writeDeadLetters(c.topic)
 		if err == nil || end != c.end || !strings.Contains(logged, c.remedy) {
 			t.Errorf("%s: end %d, %v; logged %s", c.topic, end, err, logged)
 		}

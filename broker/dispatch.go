@@ -7,7 +7,7 @@ import (
 	"odradek/core/wire"
 )
 
-// addRoutes collects the handlers of the APIs that are served in a task.
+// addRoutes registers the handlers of the APIs that are served in a task.
 func (s *Shard) addRoutes(administration *admin.Handler) {
 	s.handlers = session.Routes{}
 	session.Route(s.handlers, s.metadata)
@@ -55,7 +55,8 @@ func isDiagnostic(key int16) bool {
 	return false
 }
 
-// receive passes a message from another shard to its component, the busiest first.
+// receive passes a message from another shard to its component. The busiest components are tried
+// first.
 func (s *Shard) receive(_ int, message any) {
 	handled := s.produce.Receive(message) || s.fetch.Receive(message) || s.groups.Receive(message) ||
 		s.ctx.Receive(message) || s.share.Receive(message) || s.cluster.Receive(message) ||

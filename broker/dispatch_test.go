@@ -12,7 +12,7 @@ import (
 	"odradek/core/wire"
 )
 
-// Every API has a handler, except those that dispatch begins directly.
+// Every API has a handler, except those that dispatch passes directly to a component.
 func TestEveryAPIHasAHandler(t *testing.T) {
 	table := newTestNode(t, 1).shard.handlers
 	taskless := map[int16]bool{wire.KeyProduce: true, wire.KeyFetch: true,
@@ -30,19 +30,19 @@ func TestEveryAPIHasAHandler(t *testing.T) {
 
 // A handler's Caller is unaffected when a later request changes the client ID.
 func TestCallerIsImmutable(t *testing.T) {
-	h := newTestNode(t, 1)
+	n := newTestNode(t, 1)
 	var callers []*kafka.Caller
-	h.shard.handlers[wire.KeyListGroups] = func(_ *task.Task, q *session.Request) kmsg.Response {
+	n.shard.handlers[wire.KeyListGroups] = func(_ *task.Task, q *session.Request) kmsg.Response {
 		callers = append(callers, q.Caller)
 		return kmsg.NewPtrListGroupsResponse()
 	}
-	c := h.connect()
+	c := n.connect()
 	first := frameOf(kmsg.NewPtrListGroupsRequest(), wire.KeyListGroups)
 	renamed := append([]byte(nil), first...)
 	copy(renamed[len(renamed)-len("test"):], "TEST")
 	for _, frame := range [][]byte{first, first, renamed} {
 		c.receive(frame)
-		h.runUntilIdle()
+		n.runUntilIdle()
 	}
 	if len(callers) != 3 || callers[0] != callers[1] || callers[1] == callers[2] {
 		t.Fatalf("callers %v", callers)

@@ -13,16 +13,16 @@ import (
 // EachBatch starts at the current log start offset and visits each batch once.
 func TestEachBatch(t *testing.T) {
 	c, _ := newGroupNode(t)
-	h := c.node
+	n := c.node
 	for i := range kafka.Offset(5) {
 		if code := c.commit(i); code != kafka.None {
 			t.Fatal(code)
 		}
 	}
-	_, hosted := h.coordinatorOf("readers")
+	_, hosted := n.coordinatorOf("readers")
 	read := func(visit func(batch.Batch) error) (err error) {
-		h.loop.Spawn("read", func(t *task.Task) { err = storage.EachBatch(t, hosted.Log, 0, visit) })
-		h.runUntilIdle()
+		n.loop.Spawn("read", func(t *task.Task) { err = storage.EachBatch(t, hosted.Log, 0, visit) })
+		n.runUntilIdle()
 		return err
 	}
 	var visited []kafka.Offset

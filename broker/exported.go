@@ -14,7 +14,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Names of trace events, at which simulations aim faults.
+// Names of trace events. Simulations use them to time faults.
 const (
 	// Appends: a leader has appended a producer's batch.
 	Appends = produce.AppendEvent
@@ -42,7 +42,7 @@ var (
 	ErrLogDirectory = shard.ErrLogDirectory
 	// ErrMembership: the cluster settings contradict the log directory.
 	ErrMembership = membership.ErrMembership
-	// ErrMetadataHistory: the quorum has another metadata history than the log directory.
+	// ErrMetadataHistory: the quorum's metadata history differs from that in the log directory.
 	ErrMetadataHistory = lineage.ErrMetadataHistory
 	// ErrMetaProperties: meta.properties is missing, invalid or belongs to another node.
 	ErrMetaProperties = membership.ErrMetaProperties

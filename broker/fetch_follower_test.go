@@ -10,16 +10,16 @@ import (
 	"odradek/replica"
 )
 
-// Retention has deleted the records that would show a follower's divergence. Until the follower
-// can be told to delete them too, it must not receive a high watermark.
+// Retention has deleted the records that would reveal a follower's divergence. The follower must
+// not receive a high watermark until the leader can send it the new log start offset.
 func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
-	h := newTestNode(t, 1)
-	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
+	n := newTestNode(t, 1)
+	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID
 	old := r.Epoch()
-	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: old + 1, Version: 1,
+	r.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: old + 1, Version: 1,
 		Replicas: []kafka.BrokerID{self, self + 1}, ISR: []kafka.BrokerID{self}})
-	h.send(0, smallBatch(7, 0)).expect("the new epoch's record", kafka.None, 0)
-	h.shard.ctx.Node.Cluster = &config.Cluster{}
+	n.send(0, smallBatch(7, 0)).expect("the new epoch's record", kafka.None, 0)
+	n.shard.ctx.Node.Cluster = &config.Cluster{}
 	if err := r.Log.DeleteRecords(1); err != nil {
 		t.Fatal(err)
 	}
@@ -28,12 +28,12 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	q.Version, q.ReplicaID = 12, int32(self+1)
 	q.Topics = []kmsg.FetchRequestTopic{{Topic: testTopic,
 		Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
-	p := exchange[*kmsg.FetchResponse](h.connect(), q).Topics[0].Partitions[0]
+	p := exchange[*kmsg.FetchResponse](n.connect(), q).Topics[0].Partitions[0]
 	if kafka.ErrorCode(p.ErrorCode) != kafka.ErrOffsetNotAvailable {
 		t.Errorf("before the flush: %+v", p)
 	}
-	h.runUntilIdle()
-	p = exchange[*kmsg.FetchResponse](h.connect(), q).Topics[0].Partitions[0]
+	n.runUntilIdle()
+	p = exchange[*kmsg.FetchResponse](n.connect(), q).Topics[0].Partitions[0]
 	if p.ErrorCode != 0 || p.LogStartOffset != 1 {
 		t.Errorf("after the flush: %+v", p)
 	}
@@ -41,18 +41,18 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 
 // A Kafka follower needs the log end offset to resume, even while the high watermark waits for it.
 func TestListOffsetsGivesAFollowerTheLogEndOffset(t *testing.T) {
-	h := newTestNode(t, 1)
-	h.send(0, smallBatch(7, 0)).expect("the first record", kafka.None, 0)
-	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
+	n := newTestNode(t, 1)
+	n.send(0, smallBatch(7, 0)).expect("the first record", kafka.None, 0)
+	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID
 	both := []kafka.BrokerID{self, self + 1}
-	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
+	r.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
 		Replicas: both, ISR: both})
 	r.ForgetHighWatermark()
 	for from, want := range map[kafka.BrokerID]int64{self + 1: 1, kafka.NoBroker: 0} {
 		q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: int32(from),
 			Topics: []kmsg.ListOffsetsRequestTopic{{Topic: testTopic,
 				Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}}}}}
-		p := exchange[*kmsg.ListOffsetsResponse](h.connect(), q).Topics[0].Partitions[0]
+		p := exchange[*kmsg.ListOffsetsResponse](n.connect(), q).Topics[0].Partitions[0]
 		if p.Offset != want {
 			t.Errorf("replica %d: %+v, want offset %d", from, p, want)
 		}

@@ -22,16 +22,16 @@ type idleReader struct {
 }
 
 func newCountingNode(t *testing.T, partitions int) *testNode {
-	h := newTestNode(t, partitions, withAuthorizer()...)
-	h.shard.ctx.Counters = &shard.Counters{Opened: map[string]int64{}}
-	return h
+	n := newTestNode(t, partitions, withAuthorizer()...)
+	n.shard.ctx.Counters = &shard.Counters{Opened: map[string]int64{}}
+	return n
 }
 
-func newIdleReader(h *testNode, id kafka.BrokerID) *idleReader {
-	r := &idleReader{h.connect(), kmsg.NewFetchRequest()}
+func newIdleReader(n *testNode, id kafka.BrokerID) *idleReader {
+	r := &idleReader{n.connect(), kmsg.NewFetchRequest()}
 	r.next.Version, r.next.ReplicaID, r.next.MinBytes, r.next.SessionEpoch = 12, int32(id), 1, 0
 	r.next.Topics = []kmsg.FetchRequestTopic{{Topic: testTopic}}
-	for i := range h.shard.partitions.TopicNamed(testTopic).Partitions {
+	for i := range n.shard.partitions.TopicNamed(testTopic).Partitions {
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.PartitionMaxBytes = int32(i), 1<<20
 		r.next.Topics[0].Partitions = append(r.next.Topics[0].Partitions, p)
@@ -59,14 +59,14 @@ func (r *idleReader) beginLongPoll() {
 }
 
 func TestIncrementalFetchReadsOnlyChangedPartitions(t *testing.T) {
-	h := newCountingNode(t, 50)
-	r, read := newIdleReader(h, kafka.NoBroker), &h.shard.ctx.Counters.Traffic[stats.Fetches]
+	n := newCountingNode(t, 50)
+	r, read := newIdleReader(n, kafka.NoBroker), &n.shard.ctx.Counters.Traffic[stats.Fetches]
 	*read = 0
 	r.poll()
 	if r.beginLongPoll(); r.responses != 0 {
 		t.Fatal("a fetch of idle partitions did not wait")
 	}
-	h.send(17, smallBatch(7, 0))
+	n.send(17, smallBatch(7, 0))
 	if r.responses != 1 || r.spliced == 0 || *read != 1 {
 		t.Errorf("%d responses with %d bytes after %d partition reads", r.responses, r.spliced, *read)
 	}
@@ -74,17 +74,17 @@ func TestIncrementalFetchReadsOnlyChangedPartitions(t *testing.T) {
 
 func TestIdlePartitionReportsErrors(t *testing.T) {
 	for want, change := range map[kafka.ErrorCode]func(*testNode){
-		kafka.ErrNotLeaderOrFollower: func(h *testNode) { h.commitLeader(0, kafka.NoBroker) },
-		kafka.ErrUnknownTopicOrPartition: func(h *testNode) {
-			h.apply(&record.RemoveTopicRecord{TopicID: h.topic})
+		kafka.ErrNotLeaderOrFollower: func(n *testNode) { n.commitLeader(0, kafka.NoBroker) },
+		kafka.ErrUnknownTopicOrPartition: func(n *testNode) {
+			n.apply(&record.RemoveTopicRecord{TopicID: n.topic})
 		},
-		kafka.ErrTopicAuthorizationFailed: func(h *testNode) {
-			h.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
+		kafka.ErrTopicAuthorizationFailed: func(n *testNode) {
+			n.setACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLOperationRead)
 		},
 	} {
-		h := newCountingNode(t, 1)
-		r := newIdleReader(h, kafka.NoBroker)
-		change(h)
+		n := newCountingNode(t, 1)
+		r := newIdleReader(n, kafka.NoBroker)
+		change(n)
 		if got := r.poll(); len(got) != 1 || kafka.ErrorCode(got[0].Partitions[0].ErrorCode) != want {
 			t.Errorf("got %+v, want %v", got, want)
 		}
@@ -92,23 +92,23 @@ func TestIdlePartitionReportsErrors(t *testing.T) {
 }
 
 func TestLongPollOutlivesItsSession(t *testing.T) {
-	h := newCountingNode(t, 2)
-	r := newIdleReader(h, kafka.NoBroker)
+	n := newCountingNode(t, 2)
+	r := newIdleReader(n, kafka.NoBroker)
 	r.beginLongPoll()
 	r.next.SessionEpoch = -1
-	exchange[*kmsg.FetchResponse](h.connect(), &r.next)
-	if h.send(1, smallBatch(7, 0)); r.spliced == 0 {
+	exchange[*kmsg.FetchResponse](n.connect(), &r.next)
+	if n.send(1, smallBatch(7, 0)); r.spliced == 0 {
 		t.Error("the fetch missed a record")
 	}
 }
 
 func TestLaterFetchCompletesTheLongPollOfItsSession(t *testing.T) {
-	h := newCountingNode(t, 2)
-	first := newIdleReader(h, kafka.NoBroker)
+	n := newCountingNode(t, 2)
+	first := newIdleReader(n, kafka.NoBroker)
 	first.beginLongPoll()
-	second := &idleReader{h.connect(), first.next}
+	second := &idleReader{n.connect(), first.next}
 	second.beginLongPoll()
-	if h.send(1, smallBatch(7, 0)); first.responses != 1 || second.spliced == 0 {
+	if n.send(1, smallBatch(7, 0)); first.responses != 1 || second.spliced == 0 {
 		t.Errorf("%d responses to the first, %d bytes for the second", first.responses, second.spliced)
 	}
 }
@@ -119,16 +119,16 @@ func TestIdleFollowerIsCaughtUpAsOfItsLastFetch(t *testing.T) {
 	for _, c := range []struct{ fetches, forgets, stays bool }{
 		{fetches: true, stays: true}, {fetches: false}, {fetches: true, forgets: true},
 	} {
-		h := newCountingNode(t, 2)
-		self := h.shard.ctx.Node.NodeID
+		n := newCountingNode(t, 2)
+		self := n.shard.ctx.Node.NodeID
 		both := []kafka.BrokerID{self, self + 1}
-		for _, leader := range h.shard.Replicas() {
-			leader.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: leader.Epoch(), Version: 1,
+		for _, leader := range n.shard.Replicas() {
+			leader.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: leader.Epoch(), Version: 1,
 				Replicas: both, ISR: both})
 		}
-		h.shard.ctx.Node.Cluster = &config.Cluster{LagMs: lag.Milliseconds()}
-		r := newIdleReader(h, self+1)
-		h.loop.Turn(h.Now().Plus(2 * lag))
+		n.shard.ctx.Node.Cluster = &config.Cluster{LagMs: lag.Milliseconds()}
+		r := newIdleReader(n, self+1)
+		n.loop.Turn(n.Now().Plus(2 * lag))
 		if c.forgets {
 			r.next.ForgottenTopics = []kmsg.FetchRequestForgottenTopic{
 				{Topic: testTopic, Partitions: []int32{0}}}
@@ -136,8 +136,8 @@ func TestIdleFollowerIsCaughtUpAsOfItsLastFetch(t *testing.T) {
 		if c.fetches {
 			r.poll()
 		}
-		h.send(0, smallBatch(7, 0)).expect("the append", kafka.None, 0)
-		shrink := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}).Propose(h.Now(), lag, nil)
+		n.send(0, smallBatch(7, 0)).expect("the append", kafka.None, 0)
+		shrink := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}).Propose(n.Now(), lag, nil)
 		if (shrink == nil) != c.stays {
 			t.Errorf("%+v: proposed %+v", c, shrink)
 		}

@@ -16,7 +16,7 @@ import (
 // fetch immediately.
 func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 	const wait = time.Second
-	// Kafka was 3 ms late at most when nothing else ran, and later under load.
+	// Kafka was measured at up to 3 ms late when idle, and later under load.
 	const late, later = 3 * time.Millisecond, 10 * time.Millisecond
 	for _, c := range []struct {
 		name     string
@@ -26,27 +26,27 @@ func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 		produceAfter time.Duration
 		min, max     time.Duration
 	}{
-		{"nothing there", 1, 1, 0, wait + late, wait + later},
-		{"less than min_bytes there", 0, 1 << 20, 0, wait, wait},
-		{"a record comes", 1, 1, wait / 2, wait / 2, wait / 2},
-		{"a record comes in the last moment", 1, 1, wait + time.Millisecond,
+		{"no records", 1, 1, 0, wait + late, wait + later},
+		{"less than min_bytes", 0, 1 << 20, 0, wait, wait},
+		{"record arrives", 1, 1, wait / 2, wait / 2, wait / 2},
+		{"record arrives at the last moment", 1, 1, wait + time.Millisecond,
 			wait + time.Millisecond, wait + time.Millisecond},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := newTestNode(t, 1)
-			writer, reader := h.connect(), h.connect()
-			writer.receive(h.produce(9, 0))
-			h.runUntilIdle()
-			began := h.loop.Now()
-			reader.receive(h.fetchWaiting(c.from, wait, c.minBytes))
-			for reader.responses == 0 && h.loop.Now().Since(began) < 2*wait {
-				if c.produceAfter > 0 && h.loop.Now().Since(began) >= c.produceAfter {
-					writer.receive(h.produce(9, 0))
+			n := newTestNode(t, 1)
+			writer, reader := n.connect(), n.connect()
+			writer.receive(n.produce(9, 0))
+			n.runUntilIdle()
+			began := n.loop.Now()
+			reader.receive(n.fetchWaiting(c.from, wait, c.minBytes))
+			for reader.responses == 0 && n.loop.Now().Since(began) < 2*wait {
+				if c.produceAfter > 0 && n.loop.Now().Since(began) >= c.produceAfter {
+					writer.receive(n.produce(9, 0))
 					c.produceAfter = 0
 				}
-				h.loop.Turn(h.loop.Now() + kafka.Instant(100*time.Microsecond))
+				n.loop.Turn(n.loop.Now() + kafka.Instant(100*time.Microsecond))
 			}
-			took := h.loop.Now().Since(began)
+			took := n.loop.Now().Since(began)
 			if slack := time.Millisecond; took < c.min || took > c.max+slack {
 				t.Errorf("response after %v, want %v to %v", took, c.min, c.max+slack)
 			}
@@ -58,13 +58,13 @@ func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 // turn may be much later.
 func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
 	for _, policy := range []string{config.FlushDurable, config.FlushBackground} {
-		h := newTestNode(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})
-		writer, reader := h.connect(), h.connect()
-		reader.receive(h.fetchWaiting(0, time.Minute, 1))
-		h.runUntilIdle()
-		writer.receive(h.produce(9, 0))
+		n := newTestNode(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})
+		writer, reader := n.connect(), n.connect()
+		reader.receive(n.fetchWaiting(0, time.Minute, 1))
+		n.runUntilIdle()
+		writer.receive(n.produce(9, 0))
 		for writer.responses == 0 {
-			h.turn()
+			n.turn()
 		}
 		if reader.responses != 1 {
 			t.Errorf("flush.policy=%s: the fetch still waits after the acknowledgement",
@@ -74,12 +74,12 @@ func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
 }
 
 // fetchWaiting encodes a long poll of partition 0.
-func (h *testNode) fetchWaiting(from kafka.Offset, wait time.Duration, minBytes int32) []byte {
+func (n *testNode) fetchWaiting(from kafka.Offset, wait time.Duration, minBytes int32) []byte {
 	q := kmsg.NewPtrFetchRequest()
-	frame := h.fetch(0, from)
+	frame := n.fetch(0, from)
 	q.Version = 13
 	if err := q.ReadFrom(frame[8+2+len("test")+1:]); err != nil {
-		h.t.Fatal(err)
+		n.t.Fatal(err)
 	}
 	q.MaxWaitMillis, q.MinBytes = int32(wait/time.Millisecond), minBytes
 	return frameOf(q, wire.KeyFetch)

@@ -25,9 +25,9 @@ import (
 // to that topic fail with a full disk.
 func newGroupNode(t *testing.T) (c *testConn, full *bool) {
 	t.Helper()
-	h := newTestNode(t, 1, config.Entry{Name: "offsets.topic.num.partitions", Value: "2"},
+	n := newTestNode(t, 1, config.Entry{Name: "offsets.topic.num.partitions", Value: "2"},
 		config.Entry{Name: "group.initial.rebalance.delay.ms", Value: "0"})
-	c = h.connect()
+	c = n.connect()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"readers"}
 	var found kmsg.FindCoordinatorResponse
@@ -39,25 +39,25 @@ func newGroupNode(t *testing.T) (c *testConn, full *bool) {
 		t.Fatalf("the coordinator: %+v", item)
 	}
 	full = new(bool)
-	h.shard.ctx.World.Disk.(*ringDisk).Before = func(op disktest.Op) error {
+	n.shard.ctx.World.Disk.(*ringDisk).Before = func(op disktest.Op) error {
 		if *full && strings.HasPrefix(op.Name, kafka.ConsumerOffsetsTopic) && op.Kind != "sync" {
 			return env.ErrNoSpace
 		}
 		return nil
 	}
-	h.runUntilIdle()
+	n.runUntilIdle()
 	return c, full
 }
 
 // coordinatorOf returns a group's coordinator and its partition.
-func (h *testNode) coordinatorOf(group string) (*coordinators.Coordinator, *partitions.Hosted) {
-	h.t.Helper()
-	location, ok := h.shard.router.Locate(&h.shard.router.Kinds.Group, group)
-	c := h.shard.router.CoordinatorAt(location.Partition)
+func (n *testNode) coordinatorOf(group string) (*coordinators.Coordinator, *partitions.Hosted) {
+	n.t.Helper()
+	location, ok := n.shard.router.Locate(&n.shard.router.Kinds.Group, group)
+	c := n.shard.router.CoordinatorAt(location.Partition)
 	if !ok || c == nil {
-		h.t.Fatalf("group %s has no coordinator", group)
+		n.t.Fatalf("group %s has no coordinator", group)
 	}
-	return c, h.shard.partitions.Get(location.Partition)
+	return c, n.shard.partitions.Get(location.Partition)
 }
 
 // groupsOf returns a coordinator's state machine.
@@ -98,7 +98,7 @@ func (c *testConn) committed() kafka.Offset {
 
 // On a full disk a commit fails and leaves the committed offset unchanged. Commits succeed again
 // once space is free.
-func TestACommitOnAFullDisk(t *testing.T) {
+func TestCommitOnFullDisk(t *testing.T) {
 	c, full := newGroupNode(t)
 	for _, step := range []struct {
 		full      bool
@@ -139,10 +139,10 @@ func (c *testConn) join(memberID string) *kmsg.JoinGroupResponse {
 func (c *testConn) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 3, "readers", joined.MemberID, joined.Generation
-	share := kmsg.NewSyncGroupRequestGroupAssignment()
+	assignment := kmsg.NewSyncGroupRequestGroupAssignment()
 	// The assignment exceeds the space reserved for the segment.
-	share.MemberID, share.MemberAssignment = joined.MemberID, make([]byte, 128<<10)
-	q.GroupAssignment = append(q.GroupAssignment, share)
+	assignment.MemberID, assignment.MemberAssignment = joined.MemberID, make([]byte, 128<<10)
+	q.GroupAssignment = append(q.GroupAssignment, assignment)
 	var r kmsg.SyncGroupResponse
 	r.Version = q.Version
 	if err := r.ReadFrom(c.roundTrip(q, wire.KeySyncGroup)); err != nil {
@@ -205,10 +205,10 @@ func TestOversizedSubscription(t *testing.T) {
 }
 
 // DeleteGroups responds only after deleting all offsets, even if that takes several steps.
-func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
+func TestDeleteGroupWithManyOffsets(t *testing.T) {
 	const partitions = 1500
-	h := newTestNode(t, partitions, config.Entry{Name: "offsets.topic.num.partitions", Value: "1"})
-	c := h.connect()
+	n := newTestNode(t, partitions, config.Entry{Name: "offsets.topic.num.partitions", Value: "1"})
+	c := n.connect()
 	commit := kmsg.NewPtrOffsetCommitRequest()
 	commit.Version, commit.Group, commit.Generation = 8, "readers", -1
 	topic := kmsg.NewOffsetCommitRequestTopic()
@@ -223,7 +223,7 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 	find.Version, find.CoordinatorKeys = 4, []string{"readers"}
 	c.roundTrip(find, wire.KeyFindCoordinator) // creates the topic
 	c.roundTrip(commit, wire.KeyOffsetCommit)
-	running, _ := h.coordinatorOf("readers")
+	running, _ := n.coordinatorOf("readers")
 	count := func() (stored int) {
 		for range groupsOf(running).Stored() {
 			stored++
@@ -247,7 +247,7 @@ func TestAGroupWithManyOffsetsIsDeleted(t *testing.T) {
 
 // On a full disk a rebalance fails with a retriable error and the coordinator is reloaded. The
 // rebalance completes once space is free.
-func TestARebalanceOnAFullDisk(t *testing.T) {
+func TestRebalanceOnFullDisk(t *testing.T) {
 	c, full := newGroupNode(t)
 	joined := c.join("")
 	if kafka.ErrorCode(joined.ErrorCode) != kafka.ErrMemberIDRequired {
@@ -309,34 +309,34 @@ func TestDuplicateGroupsInRequest(t *testing.T) {
 }
 
 // If a topic is deleted while a coordinator loads, its offsets are deleted after the load.
-func TestATopicIsDeletedWhileGroupsAreLoaded(t *testing.T) {
+func TestTopicDeletionDuringCoordinatorLoad(t *testing.T) {
 	c, _ := newGroupNode(t)
 	if code := c.commit(5); code != kafka.None {
 		t.Fatal(code)
 	}
-	h := c.node
-	disk := h.shard.ctx.World.Disk.(*ringDisk)
+	n := c.node
+	disk := n.shard.ctx.World.Disk.(*ringDisk)
 	disk.Before = func(op disktest.Op) error {
 		if strings.HasPrefix(op.Name, kafka.ConsumerOffsetsTopic) && op.Kind == "read" {
 			return env.ErrIO
 		}
 		return nil
 	}
-	_, hosted := h.coordinatorOf("readers")
-	h.shard.router.LostLeadership(hosted)
-	h.shard.router.BecameLeader(hosted)
-	h.runUntilIdle()
-	location, _ := h.coordinatorOf("readers")
+	_, hosted := n.coordinatorOf("readers")
+	n.shard.router.LostLeadership(hosted)
+	n.shard.router.BecameLeader(hosted)
+	n.runUntilIdle()
+	location, _ := n.coordinatorOf("readers")
 	if code := location.Refusal(); code != kafka.ErrCoordinatorNotAvailable {
 		t.Fatalf("with an unreadable log the coordinator returns %v", code)
 	}
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.Version, q.TopicNames, q.TimeoutMillis = 5, []string{testTopic}, 1000
 	c.roundTrip(q, wire.KeyDeleteTopics)
-	h.runUntilIdle()
+	n.runUntilIdle()
 	disk.Before = nil
-	h.loop.Turn(h.Now().Plus(time.Second))
-	h.runUntilIdle()
+	n.loop.Turn(n.Now().Plus(time.Second))
+	n.runUntilIdle()
 	if code := location.Refusal(); code != kafka.None {
 		t.Fatalf("with a readable log the coordinator returns %v", code)
 	}

@@ -13,17 +13,17 @@ import (
 // not read. A connection that awaits a response stays open.
 func TestIdleConnectionsAreClosed(t *testing.T) {
 	const idle = 10 * time.Second
-	h := newTestNode(t, 1, config.Entry{Name: config.ConnectionsMaxIdleMs, Value: "10000"})
-	silent, waiting, closing := h.connect(), h.connect(), h.connect()
+	n := newTestNode(t, 1, config.Entry{Name: config.ConnectionsMaxIdleMs, Value: "10000"})
+	silent, waiting, closing := n.connect(), n.connect(), n.connect()
 	pass := func(d time.Duration) {
-		until := h.loop.Now().Plus(d)
-		for h.loop.Now() < until {
-			h.loop.Turn(h.loop.Now() + kafka.Instant(100*time.Millisecond))
+		until := n.loop.Now().Plus(d)
+		for n.loop.Now() < until {
+			n.loop.Turn(n.loop.Now() + kafka.Instant(100*time.Millisecond))
 		}
 	}
-	waiting.receive(h.fetchWaiting(0, 10*idle, 1))
+	waiting.receive(n.fetchWaiting(0, 10*idle, 1))
 	closing.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // truncated
-	h.runUntilIdle()
+	n.runUntilIdle()
 	if !closing.closing || closing.closed {
 		t.Fatalf("half a request: ending %v, closed %v", closing.closing, closing.closed)
 	}

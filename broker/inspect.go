@@ -54,8 +54,8 @@ func (s *Shard) CheckIdle(id kafka.TopicPartition) error {
 // change unless this value does.
 func (s *Shard) LastTurn() kafka.Instant { return s.ctx.World.Loop.Now() }
 
-// Moves counts changes to the shard's partitions and their roles. Replicas is unchanged as long as
-// Moves and Metadata are.
+// Moves counts changes to the shard's partitions and their roles. The result of Replicas changes
+// only when Moves or Metadata does.
 func (s *Shard) Moves() int { return s.partitions.Version() }
 
 // Replicas iterates over the shard's replicas.

@@ -7,7 +7,7 @@ import (
 	"odradek/core/task"
 )
 
-// scrubLogs is one scrub pass over the metadata log and this shard's partitions.
+// scrubLogs runs one scrub pass over the metadata log and this shard's partitions.
 func (s *Shard) scrubLogs(t *task.Task) {
 	if s.ctx.Index() == 0 {
 		s.cluster.ScrubMetadata(t)

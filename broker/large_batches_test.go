@@ -29,17 +29,17 @@ func (w *pausedWorker) run(t *task.Task, work func()) {
 	work()
 }
 
-func (w *pausedWorker) release(h *testNode) {
+func (w *pausedWorker) release(n *testNode) {
 	w.released++
 	w.waiting.Broadcast()
-	h.runUntilIdle()
+	n.runUntilIdle()
 }
 
 // newPausedWorkerNode returns a node that validates large batches only when the test releases them.
 func newPausedWorkerNode(t *testing.T, settings ...config.Entry) (*testNode, *pausedWorker) {
-	h, w := newTestNode(t, 2, settings...), new(pausedWorker)
-	h.shard.ctx.World.Beside = w.run
-	return h, w
+	n, w := newTestNode(t, 2, settings...), new(pausedWorker)
+	n.shard.ctx.World.Beside = w.run
+	return n, w
 }
 
 // largeBatch returns a batch of a few kilobytes that decompresses to megabytes.
@@ -61,17 +61,17 @@ type sentProduce struct {
 	t    testing.TB
 }
 
-func (h *testNode) send(partition int32, records batch.Batch) sentProduce {
+func (n *testNode) send(partition int32, records batch.Batch) sentProduce {
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = 9, 1, 1000
 	topic, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
 	topic.Topic, p.Partition, p.Records = testTopic, partition, records
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
-	c := h.connect()
+	c := n.connect()
 	c.receive(frameOf(q, wire.KeyProduce))
-	h.runUntilIdle()
-	return sentProduce{c, h.t}
+	n.runUntilIdle()
+	return sentProduce{c, n.t}
 }
 
 // expect checks the error code and base offset of the response.
@@ -101,23 +101,23 @@ func (s sentProduce) expectNone(what string) {
 // While a large batch is validated, later batches for its partition wait to preserve their order.
 // Other partitions are not blocked.
 func TestLargeBatchBlocksOnlyItsPartition(t *testing.T) {
-	h, w := newPausedWorkerNode(t)
-	first := h.send(0, largeBatch(7, 0))
-	second := h.send(0, smallBatch(7, 1))
-	third := h.send(0, largeBatch(7, 2))
-	fourth := h.send(0, smallBatch(7, 3))
-	h.send(1, smallBatch(7, 0)).expect("another partition", kafka.None, 0)
+	n, w := newPausedWorkerNode(t)
+	first := n.send(0, largeBatch(7, 0))
+	second := n.send(0, smallBatch(7, 1))
+	third := n.send(0, largeBatch(7, 2))
+	fourth := n.send(0, smallBatch(7, 3))
+	n.send(1, smallBatch(7, 0)).expect("another partition", kafka.None, 0)
 	first.expectNone("the first")
 	second.expectNone("the second")
-	w.release(h)
+	w.release(n)
 	first.expect("the first", kafka.None, 0)
 	second.expect("the second", kafka.None, 1)
 	fourth.expectNone("the fourth")
-	h.send(1, smallBatch(7, 1)).expect("another partition", kafka.None, 1)
-	w.release(h)
+	n.send(1, smallBatch(7, 1)).expect("another partition", kafka.None, 1)
+	w.release(n)
 	third.expect("the third", kafka.None, 2)
 	fourth.expect("the fourth", kafka.None, 3)
-	h.send(0, smallBatch(7, 4)).expect("the fifth", kafka.None, 4)
+	n.send(0, smallBatch(7, 4)).expect("the fifth", kafka.None, 4)
 	if w.begun != 2 {
 		t.Errorf("%d validations on a worker, want 2", w.begun)
 	}
@@ -125,12 +125,12 @@ func TestLargeBatchBlocksOnlyItsPartition(t *testing.T) {
 
 // A large batch is accepted with LogAppendTime, and the client's bytes are not modified.
 func TestLargeBatchWithLogAppendTime(t *testing.T) {
-	h, w := newPausedWorkerNode(t,
+	n, w := newPausedWorkerNode(t,
 		config.Entry{Name: "log.message.timestamp.type", Value: "LogAppendTime"})
 	b := largeBatch(7, 0)
 	before := bytes.Clone(b)
-	first, second := h.send(0, b), h.send(0, smallBatch(7, 1))
-	w.release(h)
+	first, second := n.send(0, b), n.send(0, smallBatch(7, 1))
+	w.release(n)
 	first.expect("long", kafka.None, 0)
 	second.expect("short", kafka.None, 1)
 	if !bytes.Equal(b, before) {
@@ -140,40 +140,40 @@ func TestLargeBatchWithLogAppendTime(t *testing.T) {
 
 // The queue behind a large batch is bounded. Further batches fail with a retriable error.
 func TestLargeBatchQueueIsBounded(t *testing.T) {
-	h, w := newPausedWorkerNode(t)
+	n, w := newPausedWorkerNode(t)
 	long := largeBatch(7, 0)
-	// It fills the 64 MiB, and is validated only when its turn comes.
+	// filler takes the rest of the 64 MiB queue. It is not validated while it is queued.
 	filler := make(batch.Batch, 64<<20-len(long))
-	for round := range 2 { // the first round leaves nothing behind
-		first, second := h.send(0, long), h.send(0, filler)
+	for round := range 2 { // the first round must release all queue space
+		first, second := n.send(0, long), n.send(0, filler)
 		second.expectNone("up to the limit")
-		h.send(0, smallBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-		h.send(1, largeBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-		h.send(1, smallBatch(8, 0)).expect("another partition", kafka.None, 0)
-		w.release(h)
+		n.send(0, smallBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
+		n.send(1, largeBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
+		n.send(1, smallBatch(8, 0)).expect("another partition", kafka.None, 0)
+		w.release(n)
 		first.expect(fmt.Sprint("round ", round), kafka.None, 0)
 	}
-	h.send(0, smallBatch(8, 0)).expect("again", kafka.None, 1)
+	n.send(0, smallBatch(8, 0)).expect("again", kafka.None, 1)
 }
 
 // The partition may be deleted, or the client may disconnect, during validation.
 func TestLargeBatchOutlivesPartitionAndClient(t *testing.T) {
-	h, w := newPausedWorkerNode(t)
-	first, second := h.send(0, largeBatch(7, 0)), h.send(0, smallBatch(7, 1))
-	gone := h.send(1, largeBatch(7, 0))
-	h.door.Closed(gone.conn, nil)
-	w.release(h)
-	w.release(h)
+	n, w := newPausedWorkerNode(t)
+	first, second := n.send(0, largeBatch(7, 0)), n.send(0, smallBatch(7, 1))
+	gone := n.send(1, largeBatch(7, 0))
+	n.acceptor.Closed(gone.conn, nil)
+	w.release(n)
+	w.release(n)
 	first.expect("the first", kafka.None, 0)
 	second.expect("the second", kafka.None, 1)
-	h.send(1, smallBatch(7, 1)).expect("after a disconnect", kafka.None, 1)
+	n.send(1, smallBatch(7, 1)).expect("after a disconnect", kafka.None, 1)
 
-	third, fourth := h.send(0, largeBatch(7, 2)), h.send(0, smallBatch(7, 3))
+	third, fourth := n.send(0, largeBatch(7, 2)), n.send(0, smallBatch(7, 3))
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.Version, remove.TimeoutMillis, remove.TopicNames = 5, 1000, []string{testTopic}
-	h.connect().roundTrip(remove, wire.KeyDeleteTopics)
-	h.runUntilIdle()
-	w.release(h)
+	n.connect().roundTrip(remove, wire.KeyDeleteTopics)
+	n.runUntilIdle()
+	w.release(n)
 	third.expect("deleted", kafka.ErrNotLeaderOrFollower, -1)
 	fourth.expect("deleted", kafka.ErrNotLeaderOrFollower, -1)
 }

@@ -81,8 +81,8 @@ func (n *diskNode) advance(d time.Duration) {
 	n.runUntilIdle()
 }
 
-// expect produces to every partition. want has the next offset of the partitions that were created
-// on each disk; those of other disks must be offline.
+// expect produces to every partition. want maps a disk to the next offset of the partitions created
+// on it. Partitions of other disks must be offline.
 func (n *diskNode) expect(want map[string]int64) {
 	n.t.Helper()
 	if n.halted != nil {
@@ -266,7 +266,8 @@ func (n *diskNode) moveUnreported() {
 	}
 }
 
-// The target of a move returns while the source, which the metadata still names, is absent.
+// The target disk of a move returns while the source disk, which the metadata still lists, is
+// absent.
 func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 	for name, resolve := range map[string]func(n *diskNode){
 		"the source returns": func(n *diskNode) { n.boot("m", "a", "b", "c") },
@@ -366,7 +367,7 @@ func TestEmptyDataDiskDoesNotStartASecondMetadataLog(t *testing.T) {
 	n.expect(map[string]int64{"a": 1, "b": 1})
 }
 
-func TestWrongDisksAreRefusedUnchanged(t *testing.T) {
+func TestWrongDisksAreRejectedUnchanged(t *testing.T) {
 	for want, change := range map[string]func(n *diskNode){
 		"belongs to cluster": func(n *diskNode) { n.editProperties("b", "cluster.id=", "cluster.id=x") },
 		"belongs to node.id": func(n *diskNode) { n.editProperties("b", "node.id=", "node.id=7") },

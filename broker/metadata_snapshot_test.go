@@ -19,9 +19,9 @@ import (
 // CreateTopics succeeds even if the disk is too full for a metadata snapshot. The partial snapshot
 // is removed, and the next one is complete.
 func TestSnapshotOnFullDisk(t *testing.T) {
-	h := newTestNode(t, 1, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
-	disk := h.shard.ctx.World.Disk.(*ringDisk)
-	c := h.connect()
+	n := newTestNode(t, 1, config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
+	disk := n.shard.ctx.World.Disk.(*ringDisk)
+	c := n.connect()
 	create := func(name string) kafka.ErrorCode {
 		q := kmsg.NewPtrCreateTopicsRequest()
 		q.Version, q.TimeoutMillis = 7, 1000
@@ -37,8 +37,8 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 	// newest returns the newest snapshot and the number of partial ones.
 	newest := func() (snapshot string, partial int) {
-		h.runUntilIdle()
-		entries, err := disk.List(h.shard.cluster.MetadataLog().Dir())
+		n.runUntilIdle()
+		entries, err := disk.List(n.shard.cluster.MetadataLog().Dir())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,8 +80,8 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 
 // The process that renamed the snapshot may have been killed before it synced the directory.
 func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
-	h := newTestNode(t, 1)
-	disk, l := h.shard.ctx.World.Disk.(*ringDisk), h.shard.cluster.MetadataLog()
+	n := newTestNode(t, 1)
+	disk, l := n.shard.ctx.World.Disk.(*ringDisk), n.shard.cluster.MetadataLog()
 	end, synced := l.LogEndOffset(), false
 	disk.Before = func(op disktest.Op) error {
 		synced = synced || op.Kind == "syncdir" && op.Name == l.Dir()
@@ -90,12 +90,12 @@ func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
 		}
 		return nil
 	}
-	h.loop.Spawn("finish the install", func(on *task.Task) {
+	n.loop.Spawn("finish the install", func(on *task.Task) {
 		if err := quorum.FinishInstall(on, disk, l, raft.Position{End: end + 10, Epoch: 9}); err != nil {
 			t.Error(err)
 		}
 	})
-	h.runUntilIdle()
+	n.runUntilIdle()
 	if l.LogStartOffset() != end+10 {
 		t.Errorf("the log starts at %d, want %d", l.LogStartOffset(), end+10)
 	}

@@ -82,7 +82,7 @@ func (s *Shard) sendToBroker(t *task.Task, to env.Address, q kmsg.Request) kmsg.
 		p := s.dialer.NewBrokerPeer(to, fmt.Sprintf("broker-%d-metrics", s.ctx.Node.NodeID))
 		p.Expect(s.ctx.ClusterID, broker.ID)
 		defer p.Close()
-		response, _ := p.Ask(t, q, t.Now().Plus(listOffsetsTimeout)) // nil with an error
+		response, _ := p.Ask(t, q, t.Now().Plus(listOffsetsTimeout)) // nil on error
 		return response
 	}
 	return nil

@@ -5,8 +5,8 @@ import (
 	"odradek/core/task"
 )
 
-// Snapshots collects the metrics of all shards, and then calls done. It is called on the thread
-// of shard 0, of a node that has metrics.listener set.
+// Snapshots collects the metrics of all shards and then calls done. It must be called on the thread
+// of shard 0, and requires metrics.listener to be set.
 func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 	s.ctx.World.Loop.Spawn("metrics", func(t *task.Task) {
 		all := make([]stats.Snapshot, s.ctx.World.Shards.Count())

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// longWait is after how long a wait is logged, and waitReminder how often again while it lasts.
+	// A wait is logged once it has lasted longWait, and again every waitReminder.
 	longWait     = 5 * time.Second
 	waitReminder = 30 * time.Second
 )
@@ -73,8 +73,8 @@ func (m *Monitor) Check() {
 	m.checked = s.ctx.World.Loop.Now()
 }
 
-// NotReady returns why clients should not be directed to the node, or "" if it is ready. It is
-// for the monitor of shard 0.
+// NotReady returns the reason why clients should not use the node, or "" if it is ready. Call it
+// only on the monitor of shard 0.
 func (m *Monitor) NotReady() string {
 	s := m.shard
 	switch stalled := slices.IndexFunc(s.store.All, (*storage.Dir).IsStalled); {
@@ -95,8 +95,8 @@ func (m *Monitor) NotReady() string {
 	return ""
 }
 
-// Stalls returns the gauges of stalled directories and metadata. Unlike Shard.Snapshots it needs no
-// other shard. It is for the monitor of shard 0.
+// Stalls returns the gauges for stalled log directories and metadata. Unlike Shard.Snapshots, it
+// does not wait for other shards. Call it only on the monitor of shard 0.
 func (m *Monitor) Stalls() (into stats.Snapshot) {
 	s := m.shard
 	for _, d := range s.store.All {
@@ -232,7 +232,7 @@ func (m *Monitor) checkRequests() {
 type wait struct {
 	active, logged bool
 	since, next    kafka.Instant
-	// message is what was logged, and position the argument of the last call of stalled.
+	// message is the last message logged. position is the value last passed to stalled.
 	message  string
 	position int64
 }

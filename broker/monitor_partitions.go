@@ -12,9 +12,9 @@ import (
 // load. Each check scans and tracks at most shard.PartitionsPerTurn partitions, so its cost is
 // bounded.
 type partitionWaits struct {
-	cursor   int
-	waits    []partitionWait
-	followed map[*partitions.Hosted]bool
+	cursor  int
+	waits   []partitionWait
+	tracked map[*partitions.Hosted]bool
 }
 
 // partitionWait lasts until the coordinator is loaded and the high watermark has reached offset.
@@ -30,7 +30,7 @@ func (p *partitionWaits) check(s *Shard) {
 		if w.isPending(s) {
 			return false
 		}
-		delete(p.followed, w.hosted)
+		delete(p.tracked, w.hosted)
 		return true
 	})
 	p.scan(s)
@@ -42,10 +42,10 @@ func (p *partitionWaits) check(s *Shard) {
 }
 
 func (p *partitionWaits) scan(s *Shard) {
-	if p.followed == nil {
-		p.followed = map[*partitions.Hosted]bool{}
+	if p.tracked == nil {
+		p.tracked = map[*partitions.Hosted]bool{}
 	}
-	list, added := s.partitions.Unsorted() // All would sort them
+	list, added := s.partitions.Unsorted() // avoids the sort in All
 	for range min(len(list)+len(added), shard.PartitionsPerTurn-len(p.waits)) {
 		var hosted *partitions.Hosted
 		if p.cursor = (p.cursor + 1) % (len(list) + len(added)); p.cursor < len(list) {
@@ -53,12 +53,12 @@ func (p *partitionWaits) scan(s *Shard) {
 		} else {
 			hosted = added[p.cursor-len(list)]
 		}
-		if hosted.Retired || !hosted.Leads() || p.followed[hosted] {
+		if hosted.Retired || !hosted.Leads() || p.tracked[hosted] {
 			continue
 		}
 		w := partitionWait{hosted: hosted, epoch: hosted.Epoch(), offset: hosted.Log.LogEndOffset()}
 		if w.isPending(s) {
-			p.waits, p.followed[hosted] = append(p.waits, w), true
+			p.waits, p.tracked[hosted] = append(p.waits, w), true
 		}
 	}
 }

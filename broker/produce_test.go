@@ -52,8 +52,8 @@ func (c *testConn) produceCode(version int16, id kafka.TopicID) kafka.ErrorCode 
 
 // A connection caches the route of its last topic. Deleting or recreating the topic invalidates it.
 func TestCachedTopicRouteIsInvalidated(t *testing.T) {
-	h := newTestNode(t, 1)
-	old, c := h.topic, h.connect()
+	n := newTestNode(t, 1)
+	old, c := n.topic, n.connect()
 	check := func(when string, version int16, id kafka.TopicID, want kafka.ErrorCode) {
 		t.Helper()
 		if got := c.produceCode(version, id); got != want {
@@ -68,37 +68,37 @@ func TestCachedTopicRouteIsInvalidated(t *testing.T) {
 	}
 	c.roundTrip(remove, wire.KeyDeleteTopics)
 	check("deleted", 9, old, kafka.ErrUnknownTopicOrPartition)
-	h.createTopic(1)
-	check("recreated", 9, h.topic, kafka.None)
-	check("recreated", 13, h.topic, kafka.None)
+	n.createTopic(1)
+	check("recreated", 9, n.topic, kafka.None)
+	check("recreated", 13, n.topic, kafka.None)
 	check("recreated", 13, old, kafka.ErrUnknownTopicID)
-	check("recreated", 13, h.topic, kafka.None)
+	check("recreated", 13, n.topic, kafka.None)
 	c.roundTrip(remove, wire.KeyDeleteTopics)
-	check("deleted again", 13, h.topic, kafka.ErrUnknownTopicID)
+	check("deleted again", 13, n.topic, kafka.ErrUnknownTopicID)
 }
 
 // At the timeout, unacknowledged partitions return REQUEST_TIMED_OUT with their base offset, and
 // the others return their results.
 func TestProduceTimeout(t *testing.T) {
-	h := newTestNode(t, 2)
+	n := newTestNode(t, 2)
 	// Partition 0 gets an ISR member that never fetches.
-	r, self := h.shard.Replica(kafka.TopicPartition{Topic: h.topic}), h.shard.ctx.Node.NodeID
+	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID
 	both := []kafka.BrokerID{self, self + 1}
-	r.Assign(h.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
+	r.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
 		Replicas: both, ISR: both})
-	h.send(0, smallBatch(7, 0)).expect("acks=1", kafka.None, 0)
+	n.send(0, smallBatch(7, 0)).expect("acks=1", kafka.None, 0)
 	q := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: "without partitions"}, {Topic: testTopic}}}
 	for _, p := range []int32{0, 1, 7} {
 		q.Topics[1].Partitions = append(q.Topics[1].Partitions,
 			kmsg.ProduceRequestTopicPartition{Partition: p, Records: smallBatch(8, 0)})
 	}
-	c := h.connect()
+	c := n.connect()
 	c.receive(frameOf(q, wire.KeyProduce))
-	if h.runUntilIdle(); c.responses > 0 {
+	if n.runUntilIdle(); c.responses > 0 {
 		t.Fatal("the response came before the timeout")
 	}
-	h.loop.Turn(h.Now().Plus(2 * time.Second))
+	n.loop.Turn(n.Now().Plus(2 * time.Second))
 	response := &kmsg.ProduceResponse{Version: q.Version}
 	if err := response.ReadFrom(c.output[9:]); err != nil || len(response.Topics) != 1 {
 		t.Fatal(err, response.Topics)
@@ -119,7 +119,7 @@ func TestProduceTimeout(t *testing.T) {
 // A batch within max.message.bytes may be too large for the journal. The error message names the
 // limit.
 func TestABatchTooLargeForTheJournal(t *testing.T) {
-	h := newTestNode(t, 1, config.Entry{Name: "message.max.bytes", Value: "20000000"})
+	n := newTestNode(t, 1, config.Entry{Name: "message.max.bytes", Value: "20000000"})
 	b := batch.NewBuilder()
 	b.Append(1_700_000_000_000, nil, make([]byte, 9<<20))
 	q := kmsg.NewPtrProduceRequest()
@@ -130,7 +130,7 @@ func TestABatchTooLargeForTheJournal(t *testing.T) {
 	q.Topics = append(q.Topics, topic)
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = q.Version
-	if err := r.ReadFrom(h.connect().roundTrip(q, wire.KeyProduce)); err != nil {
+	if err := r.ReadFrom(n.connect().roundTrip(q, wire.KeyProduce)); err != nil {
 		t.Fatal(err)
 	}
 	got := r.Topics[0].Partitions[0]

@@ -35,51 +35,51 @@ func exchange[R kmsg.Response](c *testConn, q kmsg.Request) R {
 
 func (c *testConn) muted() bool { return c.paused }
 
-func (h *testNode) setQuota(entity, name string, kind quota.Kind, value float64) {
-	h.t.Helper()
-	r := exchange[*kmsg.AlterClientQuotasResponse](h.connect(), &kmsg.AlterClientQuotasRequest{
+func (n *testNode) setQuota(entity, name string, kind quota.Kind, value float64) {
+	n.t.Helper()
+	r := exchange[*kmsg.AlterClientQuotasResponse](n.connect(), &kmsg.AlterClientQuotasRequest{
 		Entries: []kmsg.AlterClientQuotasRequestEntry{{
 			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: entity, Name: &name}},
 			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: kind.String(), Value: value}}}}})
 	if r.Entries[0].ErrorCode != 0 {
-		h.t.Fatalf("%+v", r)
+		n.t.Fatalf("%+v", r)
 	}
 }
 
 func TestFetchQuotaCountsRecordsAndOutlivesTheConnection(t *testing.T) {
-	h := newTestNode(t, 1)
-	c := h.connect()
+	n := newTestNode(t, 1)
+	c := n.connect()
 	for range 20 {
-		c.receive(h.produce(9, 0))
+		c.receive(n.produce(9, 0))
 	}
-	h.runUntilIdle()
-	h.setQuota(quota.User, "ANONYMOUS", quota.Fetch, 1000)
-	c.receive(h.fetch(0, 0))
-	c.receive(h.fetch(0, 0))
-	if h.runUntilIdle(); !c.muted() || c.spliced < 1000 || c.spliced > 2000 {
+	n.runUntilIdle()
+	n.setQuota(quota.User, "ANONYMOUS", quota.Fetch, 1000)
+	c.receive(n.fetch(0, 0))
+	c.receive(n.fetch(0, 0))
+	if n.runUntilIdle(); !c.muted() || c.spliced < 1000 || c.spliced > 2000 {
 		t.Fatalf("muted: %v, after %d bytes", c.muted(), c.spliced)
 	}
-	again := h.connect()
-	r := again.exchangeFrame(h.fetch(0, 0), &kmsg.FetchRequest{Version: 13}).(*kmsg.FetchResponse)
+	again := n.connect()
+	r := again.exchangeFrame(n.fetch(0, 0), &kmsg.FetchRequest{Version: 13}).(*kmsg.FetchResponse)
 	if len(r.Topics) > 0 || int64(r.ThrottleMillis) < c.spliced-1000 {
 		t.Errorf("a new connection gets %+v", r)
 	}
-	h.loop.Turn(h.Now().Plus(kafka.Milliseconds(int64(r.ThrottleMillis))))
+	n.loop.Turn(n.Now().Plus(kafka.Milliseconds(int64(r.ThrottleMillis))))
 	if c.muted() || again.muted() {
 		t.Error("muted for longer than the throttle time")
 	}
 }
 
 func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
-	h := newTestNode(t, 1)
-	h.setQuota(quota.ClientID, "test", quota.RequestTime, 1)
-	clock := h.Now()
-	h.shard.ctx.World.ReadClock = func() kafka.Instant {
+	n := newTestNode(t, 1)
+	n.setQuota(quota.ClientID, "test", quota.RequestTime, 1)
+	clock := n.Now()
+	n.shard.ctx.World.ReadClock = func() kafka.Instant {
 		clock = clock.Plus(40 * time.Millisecond)
 		return clock
 	}
-	c := h.connect()
-	for _, want := range []int32{0, 1000} { // the credit is 100 ms, a request takes 80
+	c := n.connect()
+	for _, want := range []int32{0, 1000} { // the burst is 100 ms, and a request takes 80 ms
 		r := exchange[*kmsg.ListOffsetsResponse](c, &kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1})
 		if r.ThrottleMillis != want || c.muted() != (want > 0) {
 			t.Errorf("throttled for %d ms, not %d; muted: %v", r.ThrottleMillis, want, c.muted())
@@ -88,19 +88,19 @@ func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
 }
 
 func TestIPConnectionRateClosesConnections(t *testing.T) {
-	h := newTestNode(t, 1)
-	h.setQuota(quota.IP, "::ffff:127.0.0.1", quota.Connections, 1)
+	n := newTestNode(t, 1)
+	n.setQuota(quota.IP, "::ffff:127.0.0.1", quota.Connections, 1)
 	var all []*testConn
 	for range 20 {
-		all = append(all, h.connect())
+		all = append(all, n.connect())
 	}
-	h.loop.Turn(h.Now().Plus(time.Second))
+	n.loop.Turn(n.Now().Plus(time.Second))
 	for i, c := range all {
 		if rejected := i > 10; c.closed != rejected || c.muted() != rejected {
 			t.Errorf("connection %d: closed %v, muted %v", i, c.closed, c.muted())
 		}
 	}
-	if h.connect().muted() {
+	if n.connect().muted() {
 		t.Error("refused connections were counted")
 	}
 }
@@ -108,13 +108,13 @@ func TestIPConnectionRateClosesConnections(t *testing.T) {
 func TestBrokerConnectionRateDelaysConnections(t *testing.T) {
 	const rate = config.MaxConnectionCreationRate
 	for _, name := range []string{rate, config.ListenerSetting("PLAINTEXT", rate)} {
-		h := newTestNode(t, 1, config.Entry{Name: name, Value: "1"})
+		n := newTestNode(t, 1, config.Entry{Name: name, Value: "1"})
 		var all []*testConn
 		for range 30 {
-			all = append(all, h.connect())
+			all = append(all, n.connect())
 		}
-		h.loop.Turn(h.Now().Plus(5 * time.Second))
-		for i, c := range all { // newTestNode used one of the burst of 10
+		n.loop.Turn(n.Now().Plus(5 * time.Second))
+		for i, c := range all { // newTestNode used 1 of the burst of 10 connections
 			if c.muted() != (i >= 9+5) || c.closed != (i > 9+10) {
 				t.Errorf("%s, connection %d: closed %v, muted %v", name, i, c.closed, c.muted())
 			}
@@ -123,18 +123,18 @@ func TestBrokerConnectionRateDelaysConnections(t *testing.T) {
 }
 
 func TestMutationQuotaMutesOldVersionsAndRejectsNewOnes(t *testing.T) {
-	h := newTestNode(t, 1)
-	h.setQuota(quota.ClientID, "test", quota.Mutations, 5)
-	c := h.connect()
+	n := newTestNode(t, 1)
+	n.setQuota(quota.ClientID, "test", quota.Mutations, 5)
+	c := n.connect()
 	grown := exchange[*kmsg.CreatePartitionsResponse](c, &kmsg.CreatePartitionsRequest{Version: 2,
 		ValidateOnly: true, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: testTopic, Count: 101}}})
 	if grown.Topics[0].ErrorCode != 0 || grown.ThrottleMillis != 9000 || !c.muted() {
 		t.Errorf("100 partitions with a burst of 55: %+v", grown)
 	}
-	deleted := exchange[*kmsg.DeleteTopicsResponse](h.connect(),
+	deleted := exchange[*kmsg.DeleteTopicsResponse](n.connect(),
 		&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic}})
 	if deleted.Topics[0].ErrorCode != int16(kafka.ErrThrottlingQuotaExceeded) ||
-		h.shard.ctx.Image.Topic(testTopic) == nil {
+		n.shard.ctx.Image.Topic(testTopic) == nil {
 		t.Errorf("a deletion over the quota: %+v", deleted)
 	}
 }
@@ -156,19 +156,19 @@ func TestQuotasAndMetricsAllocateNothing(t *testing.T) {
 
 func TestQuotaExemptionRequiresClusterAction(t *testing.T) {
 	for _, kind := range []quota.Kind{quota.Fetch, quota.RequestTime} {
-		h := newTestNode(t, 1, withAuthorizer()...)
+		n := newTestNode(t, 1, withAuthorizer()...)
 		value := map[quota.Kind]float64{quota.Fetch: 1, quota.RequestTime: 1e-6}[kind]
-		h.setQuota(quota.User, "ANONYMOUS", kind, value)
+		n.setQuota(quota.User, "ANONYMOUS", kind, value)
 		follower := &kmsg.FetchRequest{Version: 11, ReplicaID: 2, SessionEpoch: -1}
-		if exchange[*kmsg.FetchResponse](h.connect(), follower).ThrottleMillis != 0 {
+		if exchange[*kmsg.FetchResponse](n.connect(), follower).ThrottleMillis != 0 {
 			t.Errorf("%v throttles a follower", kind)
 		}
-		exchange[*kmsg.CreateACLsResponse](h.connect(), &kmsg.CreateACLsRequest{Version: 3,
+		exchange[*kmsg.CreateACLsResponse](n.connect(), &kmsg.CreateACLsRequest{Version: 3,
 			Creations: []kmsg.CreateACLsRequestCreation{{ResourceType: kmsg.ACLResourceTypeCluster,
 				ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
 				Principal: "User:*", Host: "*", Operation: kmsg.ACLOperationClusterAction,
 				PermissionType: kmsg.ACLPermissionTypeDeny}}})
-		if exchange[*kmsg.FetchResponse](h.connect(), follower).ThrottleMillis == 0 {
+		if exchange[*kmsg.FetchResponse](n.connect(), follower).ThrottleMillis == 0 {
 			t.Errorf("%v does not throttle a client that poses as a follower", kind)
 		}
 	}

@@ -16,18 +16,18 @@ import (
 
 // enqueueLeader queues an image that changes the leader of partition 0. It bypasses the metadata
 // log, and so causes no flush.
-func (h *testNode) enqueueLeader(leader kafka.BrokerID) {
-	change := record.NewPartitionChange(h.topic, 0)
+func (n *testNode) enqueueLeader(leader kafka.BrokerID) {
+	change := record.NewPartitionChange(n.topic, 0)
 	change.Leader = leader
-	delta := h.shard.ctx.Image.Begin()
+	delta := n.shard.ctx.Image.Begin()
 	if err := delta.Apply(change); err != nil {
-		h.t.Fatal(err)
+		n.t.Fatal(err)
 	}
-	next, changes, err := delta.Finish(h.shard.ctx.Image.Provenance())
+	next, changes, err := delta.Finish(n.shard.ctx.Image.Provenance())
 	if err != nil {
-		h.t.Fatal(err)
+		n.t.Fatal(err)
 	}
-	h.shard.enqueueImage(cluster.ImageUpdate{Image: next, Changes: changes})
+	n.shard.enqueueImage(cluster.ImageUpdate{Image: next, Changes: changes})
 }
 
 // waitingClient has sent one request.
@@ -69,15 +69,15 @@ func deleteRequest() []byte {
 // another broker leads, and the high watermark never decreases.
 func TestRequestsAcrossLeaderChanges(t *testing.T) {
 	codes := map[kafka.ErrorCode]int{}
-	h := newTestNode(t, 1)
-	hosted := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic})
+	n := newTestNode(t, 1)
+	hosted := n.shard.partitions.Get(kafka.TopicPartition{Topic: n.topic})
 	rapid.Check(t, func(r *rapid.T) {
-		h.enqueueLeader(h.shard.ctx.Node.NodeID)
-		h.runUntilIdle()
+		n.enqueueLeader(n.shard.ctx.Node.NodeID)
+		n.runUntilIdle()
 		var clients []*waitingClient
 		highWatermark, led := kafka.Offset(0), true
 		turn := func() (more bool) {
-			more = h.turn()
+			more = n.turn()
 			for _, c := range clients {
 				if c.seen || c.responses == 0 {
 					continue
@@ -97,7 +97,7 @@ func TestRequestsAcrossLeaderChanges(t *testing.T) {
 			return more
 		}
 		send := func(kind string, request []byte) {
-			c := &waitingClient{testConn: h.connect(), kind: kind}
+			c := &waitingClient{testConn: n.connect(), kind: kind}
 			clients = append(clients, c)
 			c.receive(request)
 		}
@@ -106,15 +106,15 @@ func TestRequestsAcrossLeaderChanges(t *testing.T) {
 		for _, op := range rapid.SliceOfN(ops, 20, 60).Draw(r, "ops") {
 			switch op {
 			case "lead":
-				h.enqueueLeader(h.shard.ctx.Node.NodeID)
+				n.enqueueLeader(n.shard.ctx.Node.NodeID)
 			case "another":
-				h.enqueueLeader(2)
+				n.enqueueLeader(2)
 			case "nobody":
-				h.enqueueLeader(kafka.NoBroker)
+				n.enqueueLeader(kafka.NoBroker)
 			case "produce":
-				send(op, h.produce(9, 0))
+				send(op, n.produce(9, 0))
 			case "fetch":
-				send(op, h.fetchWaiting(hosted.HighWatermark(), time.Hour, 1))
+				send(op, n.fetchWaiting(hosted.HighWatermark(), time.Hour, 1))
 			case "delete":
 				send(op, deleteRequest())
 			case "settle":
@@ -124,7 +124,7 @@ func TestRequestsAcrossLeaderChanges(t *testing.T) {
 				turn()
 			}
 		}
-		h.enqueueLeader(2)
+		n.enqueueLeader(2)
 		for turn() {
 		}
 		for i, c := range clients {

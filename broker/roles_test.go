@@ -16,34 +16,34 @@ import (
 )
 
 // apply commits records to the metadata log and waits until the shard has applied them.
-func (h *testNode) apply(records ...record.Record) {
-	h.t.Helper()
-	h.loop.Spawn("change the metadata", func(t *task.Task) {
-		if err := h.shard.cluster.Propose(t, records); err != nil {
-			h.t.Error(err)
+func (n *testNode) apply(records ...record.Record) {
+	n.t.Helper()
+	n.loop.Spawn("change the metadata", func(t *task.Task) {
+		if err := n.shard.cluster.Propose(t, records); err != nil {
+			n.t.Error(err)
 		}
 	})
-	h.runUntilIdle()
+	n.runUntilIdle()
 }
 
 // commitLeader commits a change of a partition's leader.
-func (h *testNode) commitLeader(p kafka.Partition, leader kafka.BrokerID) {
-	h.t.Helper()
-	change := record.NewPartitionChange(h.topic, p)
+func (n *testNode) commitLeader(p kafka.Partition, leader kafka.BrokerID) {
+	n.t.Helper()
+	change := record.NewPartitionChange(n.topic, p)
 	change.Leader = leader
-	h.apply(change)
+	n.apply(change)
 }
 
 // newTwoBrokerNode returns a node that leads partition 0. Partition 1 has its only replica on
 // broker 2.
 func newTwoBrokerNode(t testing.TB) *testNode {
-	h := newTestNode(t, 1)
-	h.apply(&record.RegisterBrokerRecord{BrokerID: 2, IncarnationID: record.UUID{2},
+	n := newTestNode(t, 1)
+	n.apply(&record.RegisterBrokerRecord{BrokerID: 2, IncarnationID: record.UUID{2},
 		LogDirs:   []record.UUID{{2}},
 		Endpoints: []record.Endpoint{{Name: "PLAINTEXT", Host: "two", Port: 9093}}},
-		&record.PartitionRecord{TopicID: h.topic, PartitionID: 1, Replicas: []kafka.BrokerID{2},
+		&record.PartitionRecord{TopicID: n.topic, PartitionID: 1, Replicas: []kafka.BrokerID{2},
 			ISR: []kafka.BrokerID{2}, Leader: 2, Directories: []record.UUID{{2}}})
-	return h
+	return n
 }
 
 // The script shows the responses for partitions led by this broker, by another broker, or by none.
@@ -56,17 +56,17 @@ func TestResponsesByLeader(t *testing.T) {
 }
 
 func runLeaderScript(t *testing.T, commands script.Commands) {
-	h := newTwoBrokerNode(t)
+	n := newTwoBrokerNode(t)
 	for c := range commands {
 		if c.Name == "leader" {
-			h.commitLeader(0, kafka.BrokerID(c.Int(0)))
+			n.commitLeader(0, kafka.BrokerID(c.Int(0)))
 			continue
 		}
 		epoch := int32(-1)
 		if c.NArg() > 0 {
 			epoch = int32(c.Int(0))
 		}
-		for _, result := range h.requestBoth(c.Name, epoch) {
+		for _, result := range n.requestBoth(c.Name, epoch) {
 			c.Printf("%s", result)
 		}
 	}
@@ -80,18 +80,18 @@ type partitionResult struct {
 }
 
 // requestBoth sends a request for partitions 0 and 1 and formats the result of each.
-func (h *testNode) requestBoth(what string, epoch int32) (lines []string) {
-	h.t.Helper()
+func (n *testNode) requestBoth(what string, epoch int32) (lines []string) {
+	n.t.Helper()
 	var all []partitionResult
 	switch what {
 	case "produce":
-		all = h.produceToBoth()
+		all = n.produceToBoth()
 	case "fetch":
-		all = h.fetchFromBoth(epoch)
+		all = n.fetchFromBoth(epoch)
 	case "metadata":
-		all = h.metadataOfBoth()
+		all = n.metadataOfBoth()
 	default:
-		all = h.requestAdmin(what, epoch)
+		all = n.requestAdmin(what, epoch)
 	}
 	for _, a := range all {
 		lines = append(lines, strings.TrimSpace(
@@ -101,18 +101,18 @@ func (h *testNode) requestBoth(what string, epoch int32) (lines []string) {
 }
 
 // response sends q on a new connection and decodes the response.
-func (h *testNode) response(q kmsg.Request) kmsg.Response {
-	h.t.Helper()
+func (n *testNode) response(q kmsg.Request) kmsg.Response {
+	n.t.Helper()
 	r := q.ResponseKind()
-	if err := r.ReadFrom(h.connect().roundTrip(q, q.Key())); err != nil {
-		h.t.Fatal(err)
+	if err := r.ReadFrom(n.connect().roundTrip(q, q.Key())); err != nil {
+		n.t.Fatal(err)
 	}
 	return r
 }
 
-func (h *testNode) produceToBoth() (all []partitionResult) {
+func (n *testNode) produceToBoth() (all []partitionResult) {
 	b := batch.NewBuilder()
-	b.Append(h.Wall(), nil, []byte("value"))
+	b.Append(n.Wall(), nil, []byte("value"))
 	records := b.Build()
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = 12, -1, 30_000
@@ -124,7 +124,7 @@ func (h *testNode) produceToBoth() (all []partitionResult) {
 		topic.Partitions = append(topic.Partitions, partition)
 	}
 	q.Topics = append(q.Topics, topic)
-	r := h.response(q).(*kmsg.ProduceResponse)
+	r := n.response(q).(*kmsg.ProduceResponse)
 	var at []string
 	for _, b := range r.Brokers {
 		at = append(at, fmt.Sprintf("%d is at %s:%d", b.NodeID, b.Host, b.Port))
@@ -140,21 +140,21 @@ func (h *testNode) produceToBoth() (all []partitionResult) {
 	return all
 }
 
-func (h *testNode) fetchFromBoth(epoch int32) (all []partitionResult) {
+func (n *testNode) fetchFromBoth(epoch int32) (all []partitionResult) {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.MaxBytes, q.SessionEpoch = 16, 1<<20, -1
 	topic := kmsg.NewFetchRequestTopic()
-	topic.TopicID = h.topic
+	topic.TopicID = n.topic
 	for p := range int32(2) {
 		partition := kmsg.NewFetchRequestTopicPartition()
 		partition.Partition, partition.CurrentLeaderEpoch = p, epoch
-		if hosted := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic}); p == 0 {
+		if hosted := n.shard.partitions.Get(kafka.TopicPartition{Topic: n.topic}); p == 0 {
 			partition.FetchOffset = int64(hosted.HighWatermark()) // testConn does not keep records
 		}
 		topic.Partitions = append(topic.Partitions, partition)
 	}
 	q.Topics = append(q.Topics, topic)
-	r := h.response(q).(*kmsg.FetchResponse)
+	r := n.response(q).(*kmsg.FetchResponse)
 	for _, p := range r.Topics[0].Partitions {
 		more := fmt.Sprintf("highWatermark %d", p.HighWatermark)
 		if p.ErrorCode != 0 {
@@ -165,10 +165,10 @@ func (h *testNode) fetchFromBoth(epoch int32) (all []partitionResult) {
 	return all
 }
 
-func (h *testNode) metadataOfBoth() (all []partitionResult) {
+func (n *testNode) metadataOfBoth() (all []partitionResult) {
 	q := kmsg.NewPtrMetadataRequest()
 	q.Version = 12
-	r := h.response(q).(*kmsg.MetadataResponse)
+	r := n.response(q).(*kmsg.MetadataResponse)
 	for _, p := range r.Topics[0].Partitions {
 		all = append(all, partitionResult{p.Partition, p.ErrorCode,
 			fmt.Sprintf("leader %d epoch %d", p.Leader, p.LeaderEpoch)})
@@ -177,8 +177,8 @@ func (h *testNode) metadataOfBoth() (all []partitionResult) {
 }
 
 // requestAdmin sends one of the offset lookup or admin requests.
-func (h *testNode) requestAdmin(what string, epoch int32) (all []partitionResult) {
-	h.t.Helper()
+func (n *testNode) requestAdmin(what string, epoch int32) (all []partitionResult) {
+	n.t.Helper()
 	var q kmsg.Request
 	switch what {
 	case "list-offsets":
@@ -205,9 +205,9 @@ func (h *testNode) requestAdmin(what string, epoch int32) (all []partitionResult
 			{ProducerID: 5, Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{
 				{Topic: testTopic, Partitions: []int32{0, 1}}}}}}
 	default:
-		h.t.Fatalf("unknown script command %s", what)
+		n.t.Fatalf("unknown script command %s", what)
 	}
-	switch r := h.response(q).(type) {
+	switch r := n.response(q).(type) {
 	case *kmsg.ListOffsetsResponse:
 		for _, p := range r.Topics[0].Partitions {
 			all = append(all, partitionResult{p.Partition, p.ErrorCode, fmt.Sprintf("offset %d", p.Offset)})
@@ -237,12 +237,12 @@ func (h *testNode) requestAdmin(what string, epoch int32) (all []partitionResult
 // A restarted standalone node does not lead a partition whose ISR contains only another broker. It
 // opens the log, and leads once the metadata elects it.
 func TestNodeOutsideISRDoesNotLeadAfterRestart(t *testing.T) {
-	h := newTwoBrokerNode(t)
-	change := record.NewPartitionChange(h.topic, 0)
+	n := newTwoBrokerNode(t)
+	change := record.NewPartitionChange(n.topic, 0)
 	change.Leader, change.ISR = 2, []kafka.BrokerID{2}
-	h.apply(change)
-	next, report := h.restart(func(*disktest.Disk) {})
-	next.topic = h.topic
+	n.apply(change)
+	next, report := n.restart(func(*disktest.Disk) {})
+	next.topic = n.topic
 	if len(report.Offline) > 0 {
 		t.Errorf("offline: %v", report.Offline)
 	}

@@ -31,7 +31,7 @@ type Shard struct {
 	ctx    *shard.Context
 	shards shard.Siblings[*Shard]
 
-	// The components. Each uses only those above it directly, and the others through callbacks.
+	// The components. Each calls those above it directly, and those below it through callbacks.
 	store        *storage.Store
 	scrubber     *scrub.Scrubber
 	access       *access.Control
@@ -61,8 +61,8 @@ type Shard struct {
 	updates []cluster.ImageUpdate
 	// identified is set on shard 0 once meta.properties is read, and stopRequested by Stop.
 	identified, stopRequested bool
-	// refused is set while a failed startup closes the log directories.
-	refused bool
+	// startupAborted is set while a failed startup closes the log directories.
+	startupAborted bool
 }
 
 // newShard builds the components and connects them.
@@ -70,7 +70,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	ctx.MemoryBytes = c.MemoryBytes
 	s := &Shard{ctx: ctx, certificates: c.Certificates, outOfDescriptors: c.OutOfDescriptors}
 	s.shards = shard.Register(ctx, s)
-	ctx.Refuse = s.refuse
+	ctx.Refuse = s.abort
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
 	s.scrubber = scrub.New(ctx, s.store, s.scrubLogs)

@@ -16,41 +16,41 @@ import (
 )
 
 // runTask runs fn to completion, skipping the time in which the node is idle.
-func (h *testNode) runTask(fn func(*task.Task)) {
-	h.t.Helper()
-	running, deadline := h.loop.Spawn("test", fn), h.loop.Now().Plus(time.Minute)
-	for h.runUntilIdle(); running.Alive(); h.runUntilIdle() {
-		if h.loop.NextDeadline() > deadline {
-			h.t.Fatal("the task did not finish")
+func (n *testNode) runTask(fn func(*task.Task)) {
+	n.t.Helper()
+	running, deadline := n.loop.Spawn("test", fn), n.loop.Now().Plus(time.Minute)
+	for n.runUntilIdle(); running.Alive(); n.runUntilIdle() {
+		if n.loop.NextDeadline() > deadline {
+			n.t.Fatal("the task did not finish")
 		}
-		h.loop.Turn(max(h.loop.Now(), h.loop.NextDeadline()))
+		n.loop.Turn(max(n.loop.Now(), n.loop.NextDeadline()))
 	}
 }
 
 // firstPartitionOf returns partition 0 of a topic.
-func (h *testNode) firstPartitionOf(topic string) *partitions.Hosted {
-	id, _ := h.shard.partitions.PartitionNamed(topic, 0)
-	return h.shard.partitions.Get(id)
+func (n *testNode) firstPartitionOf(topic string) *partitions.Hosted {
+	id, _ := n.shard.partitions.PartitionNamed(topic, 0)
+	return n.shard.partitions.Get(id)
 }
 
 func newShareStateNode(t testing.TB, policy string) (*testNode, persister.Key) {
-	h := newTestNode(t, 1, config.Entry{Name: config.ShareTopicPartitions, Value: "1"},
+	n := newTestNode(t, 1, config.Entry{Name: config.ShareTopicPartitions, Value: "1"},
 		config.Entry{Name: config.SharePruneIntervalMs, Value: "2000"},
 		config.Entry{Name: "flush.policy", Value: policy})
-	key := persister.Key{Group: "a:b", Partition: kafka.TopicPartition{Topic: h.topic}}
-	h.runTask(func(run *task.Task) {
-		results := h.shard.persister.Initialize(run, []persister.Initialization{{Key: key}})
+	key := persister.Key{Group: "a:b", Partition: kafka.TopicPartition{Topic: n.topic}}
+	n.runTask(func(run *task.Task) {
+		results := n.shard.persister.Initialize(run, []persister.Initialization{{Key: key}})
 		if results[0].Code != kafka.None {
 			t.Errorf("initialize: %v", results[0].Code)
 		}
 	})
-	return h, key
+	return n, key
 }
 
 func TestShareStateIsPrunedAndRemovedWithItsTopic(t *testing.T) {
 	for _, policy := range []string{"durable", "background"} {
-		h, key := newShareStateNode(t, policy)
-		client, state := h.shard.persister, h.firstPartitionOf(kafka.ShareGroupStateTopic)
+		n, key := newShareStateNode(t, policy)
+		client, state := n.shard.persister, n.firstPartitionOf(kafka.ShareGroupStateTopic)
 		expectLog := func(run *task.Task, start, end kafka.Offset) {
 			run.Sleep(7 * time.Second)
 			if l := state.Log; l.LogStartOffset() != start || l.LogEndOffset() != end {
@@ -58,23 +58,23 @@ func TestShareStateIsPrunedAndRemovedWithItsTopic(t *testing.T) {
 					l.LogEndOffset(), start, end)
 			}
 		}
-		h.runTask(func(run *task.Task) {
+		n.runTask(func(run *task.Task) {
 			want := persister.State{StartOffset: 8, Ranges: []persister.Range{{First: 9, Last: 11}}}
 			for start := range kafka.Offset(9) {
 				client.Write(run, key, persister.Update{StartOffset: start, Ranges: want.Ranges})
 			}
 			expectLog(run, 10, 11) // one snapshot, which later passes do not rewrite
 
-			h.shard.router.LostLeadership(state)
+			n.shard.router.LostLeadership(state)
 			if _, code := client.Read(run, key, 0); code != kafka.ErrCoordinatorNotAvailable {
 				t.Errorf("%s: read without a coordinator: %v", policy, code)
 			}
-			h.shard.router.BecameLeader(state)
+			n.shard.router.BecameLeader(state)
 			if got, code := client.Read(run, key, 0); code != kafka.None || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s: reloaded %+v, %v; want %+v", policy, got, code, want)
 			}
 
-			h.shard.cluster.SendToController(run, access.Self(),
+			n.shard.cluster.SendToController(run, access.Self(),
 				&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic}, TimeoutMillis: 1000})
 			expectLog(run, 12, 12)
 			if code := client.Delete(run, []persister.Key{key})[0].Code; code != kafka.None {
@@ -86,12 +86,12 @@ func TestShareStateIsPrunedAndRemovedWithItsTopic(t *testing.T) {
 
 // BenchmarkShareStateWrite measures a write to a local coordinator, on an in-memory disk.
 func BenchmarkShareStateWrite(b *testing.B) {
-	h, key := newShareStateNode(b, "background")
+	n, key := newShareStateNode(b, "background")
 	b.ReportAllocs()
 	b.ResetTimer()
-	h.runTask(func(run *task.Task) {
+	n.runTask(func(run *task.Task) {
 		for i := range kafka.Offset(b.N) {
-			if code := h.shard.persister.Write(run, key, persister.Update{StartOffset: i}); code != 0 {
+			if code := n.shard.persister.Write(run, key, persister.Update{StartOffset: i}); code != 0 {
 				b.Error(code)
 			}
 		}

@@ -9,9 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// refusalTimeout limits how long a failed startup tries to close the log directories, which can
-// block on a full disk.
-const refusalTimeout = 30 * time.Second
+// abortTimeout limits how long a failed startup tries to close the log directories, which can block
+// on a full disk.
+const abortTimeout = 30 * time.Second
 
 // Stop shuts the node down: it stops serving and closes every log and journal. It then calls done
 // on this shard, with clean set if everything was closed and the clean shutdown was recorded.
@@ -27,17 +27,18 @@ func (s *Shard) Stop(done func(clean bool)) {
 	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
-// refuse implements shard.Context.Refuse.
-func (s *Shard) refuse(reason error) {
+// abort implements shard.Context.Refuse. It halts the node, first closing the log directories if
+// startup has opened their journals and the failure is not an I/O error.
+func (s *Shard) abort(reason error) {
 	w := s.ctx.World
 	switch {
-	case s.refused:
+	case s.startupAborted:
 	case s.ctx.Serving || !s.store.HasJournals() || errors.Is(reason, env.ErrIO):
 		w.Halt(reason)
 	default:
-		s.refused = true
+		s.startupAborted = true
 		timeout := w.Loop.NewTimer(func() { w.Halt(reason) })
-		timeout.Set(w.Loop.Now().Plus(refusalTimeout))
+		timeout.Set(w.Loop.Now().Plus(abortTimeout))
 		s.Stop(func(bool) { w.Halt(reason) })
 	}
 }
@@ -62,8 +63,9 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 		s.store.Finalize(t, closed, s.cluster.ShutdownEpoch()) && s.ctx.Serving
 }
 
-// stopServing runs on every shard before any shard releases its partitions, after which a response
-// could be incomplete. See session.Server.BeginTask.
+// stopServing closes the listeners. It runs on every shard before any shard releases its
+// partitions, because a response built after that could be incomplete. See
+// session.Server.BeginTask.
 func (s *Shard) stopServing() {
 	s.ctx.Stopping = true
 	s.sessions.CloseListeners()

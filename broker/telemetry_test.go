@@ -15,47 +15,47 @@ import (
 )
 
 // subscribe replaces a subscription with settings, given as name, value, name, value.
-func (h *testNode) subscribe(name string, settings ...string) kafka.ErrorCode {
+func (n *testNode) subscribe(name string, settings ...string) kafka.ErrorCode {
 	resource := kmsg.AlterConfigsRequestResource{ResourceType: 16, ResourceName: name}
 	for pair := range slices.Chunk(settings, 2) {
 		resource.Configs = append(resource.Configs,
 			kmsg.AlterConfigsRequestResourceConfig{Name: pair[0], Value: &pair[1]})
 	}
-	r := exchange[*kmsg.AlterConfigsResponse](h.connect(),
+	r := exchange[*kmsg.AlterConfigsResponse](n.connect(),
 		&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{resource}})
 	return kafka.ErrorCode(r.Resources[0].ErrorCode)
 }
 
 func TestTelemetryIsNotServedUnlessEnabled(t *testing.T) {
-	h := newTestNode(t, 1)
-	c := h.connect()
+	n := newTestNode(t, 1)
+	c := n.connect()
 	c.receive(frameOf(&kmsg.PushTelemetryRequest{}, wire.KeyPushTelemetry))
-	if code := h.subscribe("all", "metrics", "*"); !c.closing || code != kafka.ErrInvalidRequest {
+	if code := n.subscribe("all", "metrics", "*"); !c.closing || code != kafka.ErrInvalidRequest {
 		t.Errorf("disconnected: %v; subscription: %v", c.closing, code)
 	}
 }
 
 func TestTelemetry(t *testing.T) {
-	h := newTestNode(t, 1, config.Entry{Name: config.TelemetryEnable, Value: "true"})
+	n := newTestNode(t, 1, config.Entry{Name: config.TelemetryEnable, Value: "true"})
 	var received []string
-	h.telemetry = func(p *telemetry.Push) { received = append(received, string(p.Metrics)) }
+	n.telemetry = func(p *telemetry.Push) { received = append(received, string(p.Metrics)) }
 	expect := func(got, want kafka.ErrorCode) {
 		if t.Helper(); got != want {
 			t.Errorf("%v, not %v", got, want)
 		}
 	}
-	expect(h.subscribe("a", "metrics", "x", "interval.ms", "1000", "match", "client_id=t.*"), 0)
-	expect(h.subscribe("b", "metrics", "y,x"), 0)
-	expect(h.subscribe("c", "metrics", "z", "match", "client_id=t"), 0)
-	expect(h.subscribe("d", "interval.ms", "5"), kafka.ErrInvalidRequest)
-	expect(h.subscribe("d", "match", "client_id=("), kafka.ErrInvalidConfig)
-	c, subscription := h.connect(), &kmsg.GetTelemetrySubscriptionsResponse{}
+	expect(n.subscribe("a", "metrics", "x", "interval.ms", "1000", "match", "client_id=t.*"), 0)
+	expect(n.subscribe("b", "metrics", "y,x"), 0)
+	expect(n.subscribe("c", "metrics", "z", "match", "client_id=t"), 0)
+	expect(n.subscribe("d", "interval.ms", "5"), kafka.ErrInvalidRequest)
+	expect(n.subscribe("d", "match", "client_id=("), kafka.ErrInvalidConfig)
+	c, subscription := n.connect(), &kmsg.GetTelemetrySubscriptionsResponse{}
 	get := func() *kmsg.GetTelemetrySubscriptionsResponse {
 		return exchange[*kmsg.GetTelemetrySubscriptionsResponse](c,
 			&kmsg.GetTelemetrySubscriptionsRequest{ClientInstanceID: subscription.ClientInstanceID})
 	}
 	push := func(after time.Duration, codec batch.Codec, text []byte, last bool) kafka.ErrorCode {
-		h.loop.Turn(h.Now().Plus(after))
+		n.loop.Turn(n.Now().Plus(after))
 		return kafka.ErrorCode(exchange[*kmsg.PushTelemetryResponse](c, &kmsg.PushTelemetryRequest{
 			ClientInstanceID: subscription.ClientInstanceID, SubscriptionID: subscription.SubscriptionID,
 			Terminating:     last,
@@ -73,9 +73,9 @@ func TestTelemetry(t *testing.T) {
 	expect(push(time.Second, batch.Gzip, make([]byte, 2<<20), false), kafka.ErrTelemetryTooLarge)
 	expect(push(time.Second, batch.Zstd, nil, false), kafka.ErrInvalidRecord)
 	expect(push(time.Second, 9, nil, false), kafka.ErrUnsupportedCompressionType)
-	expect(h.subscribe("b"), 0)
+	expect(n.subscribe("b"), 0)
 	expect(push(0, batch.Gzip, nil, false), kafka.ErrUnknownSubscriptionID)
-	subscription, c = get(), h.connect()
+	subscription, c = get(), n.connect()
 	expect(push(0, batch.Gzip, []byte("reconnected"), false), 0)
 	expect(push(0, batch.Gzip, []byte("last"), true), 0)
 	expect(push(time.Second, batch.Gzip, nil, false), kafka.ErrInvalidRequest)

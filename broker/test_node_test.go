@@ -25,11 +25,11 @@ type testNode struct {
 	// wallOffset is added to the wall clock, which is otherwise constant.
 	wallOffset kafka.Timestamp
 
-	t     testing.TB
-	shard *Shard
-	loop  *task.Loop
-	door  env.Door
-	inbox []any
+	t        testing.TB
+	shard    *Shard
+	loop     *task.Loop
+	acceptor env.Door
+	inbox    []any
 	// handler receives the shard's mailbox messages.
 	handler func(from int, message any)
 	// freeFrames is the pool of reusable frames.
@@ -53,85 +53,85 @@ func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNo
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &testNode{t: t, loop: task.NewLoop(1)}
+	n := &testNode{t: t, loop: task.NewLoop(1)}
 	serves := false
-	h.shard = Boot(&env.World{
-		Loop: h.loop, Clock: h, Random: &counterRandom{}, Network: h,
-		Disk: &ringDisk{Disk: disktest.New()}, Shards: h, Trace: h,
+	n.shard = Boot(&env.World{
+		Loop: n.loop, Clock: n, Random: &counterRandom{}, Network: n,
+		Disk: &ringDisk{Disk: disktest.New()}, Shards: n, Trace: n,
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
-		Telemetry: func(p *telemetry.Push) error { h.telemetry(p); return nil },
+		Telemetry: func(p *telemetry.Push) error { n.telemetry(p); return nil },
 		Ready:     func([]config.Listener, Report) { serves = true }})
 	for i := 0; !serves && i < 1000; i++ {
-		h.turn()
+		n.turn()
 	}
-	h.createTopic(partitions)
-	return h
+	n.createTopic(partitions)
+	return n
 }
 
 // createTopic creates testTopic.
-func (h *testNode) createTopic(partitions int) {
-	h.t.Helper()
+func (n *testNode) createTopic(partitions int) {
+	n.t.Helper()
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.Version, q.TimeoutMillis = 7, 1000
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = testTopic, int32(partitions), 1
 	q.Topics = append(q.Topics, topic)
-	c := h.connect()
+	c := n.connect()
 	c.receive(frameOf(q, wire.KeyCreateTopics))
 	for i := 0; c.responses == 0 && i < 1000; i++ {
-		h.turn()
+		n.turn()
 	}
-	route := h.shard.partitions.TopicNamed(testTopic)
+	route := n.shard.partitions.TopicNamed(testTopic)
 	if route == nil {
-		h.t.Fatalf("the topic was not created: %x", c.output)
+		n.t.Fatalf("the topic was not created: %x", c.output)
 	}
-	h.topic = route.ID
+	n.topic = route.ID
 }
 
 // turn advances the clock by a microsecond and runs one turn of the event loop.
-func (h *testNode) turn() (more bool) {
-	for len(h.inbox) > 0 {
-		m := h.inbox[0]
-		h.inbox = h.inbox[1:]
-		h.handler(0, m)
+func (n *testNode) turn() (more bool) {
+	for len(n.inbox) > 0 {
+		m := n.inbox[0]
+		n.inbox = n.inbox[1:]
+		n.handler(0, m)
 	}
-	return h.loop.Turn(h.loop.Now() + 1000)
+	return n.loop.Turn(n.loop.Now() + 1000)
 }
 
 // runUntilIdle runs the event loop until no task is ready.
-func (h *testNode) runUntilIdle() {
-	for h.turn() || len(h.inbox) > 0 {
+func (n *testNode) runUntilIdle() {
+	for n.turn() || len(n.inbox) > 0 {
 	}
 }
 
 // testNode implements its own clock, network, mailboxes and trace.
 
-func (h *testNode) Now() kafka.Instant    { return h.loop.Now() }
-func (h *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 + h.wallOffset }
+func (n *testNode) Now() kafka.Instant    { return n.loop.Now() }
+func (n *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 + n.wallOffset }
 
-func (h *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.Listener, error) {
-	h.door = door
-	return h, nil
+func (n *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.Listener, error) {
+	n.acceptor = door
+	return n, nil
 }
 
 // LimitConnections implements env.Network. It enforces no limits.
-func (h *testNode) LimitConnections(env.ConnectionLimits) {}
+func (n *testNode) LimitConnections(env.ConnectionLimits) {}
 
-func (h *testNode) Dial(*task.Task, env.Address, env.Options, env.Door, kafka.Instant) (
+func (n *testNode) Dial(*task.Task, env.Address, env.Options, env.Door, kafka.Instant) (
 	env.Conn, error) {
 	return nil, env.ErrRefused
 }
-func (h *testNode) Address() env.Address { return "127.0.0.1:9092" }
-func (h *testNode) Close()               {}
+func (n *testNode) Address() env.Address { return "127.0.0.1:9092" }
+func (n *testNode) Close()               {}
 
-func (h *testNode) Self() int                          { return 0 }
-func (h *testNode) Count() int                         { return 1 }
-func (h *testNode) Send(_ int, message any)            { h.inbox = append(h.inbox, message) }
-func (h *testNode) Receive(handler func(int, any))     { h.handler = handler }
-func (h *testNode) Event(string, string, int64, int64) {}
-func (h *testNode) Sometimes(string, bool)             {}
+func (n *testNode) Self() int                          { return 0 }
+func (n *testNode) Count() int                         { return 1 }
+func (n *testNode) Send(_ int, message any)            { n.inbox = append(n.inbox, message) }
+func (n *testNode) Receive(handler func(int, any))     { n.handler = handler }
+func (n *testNode) Event(string, string, int64, int64) {}
+func (n *testNode) Sometimes(string, bool)             {}
 
 // counterRandom is an env.Random that is sufficient for generating IDs.
 type counterRandom struct{ n uint64 }
@@ -146,7 +146,7 @@ type pooledFrame struct {
 	buffer []byte
 }
 
-func (e *pooledFrame) Recycle(*env.Frame) { e.node.freeFrames = append(e.node.freeFrames, e) }
+func (f *pooledFrame) Recycle(*env.Frame) { f.node.freeFrames = append(f.node.freeFrames, f) }
 
 // testConn is a fake client connection.
 type testConn struct {
@@ -164,26 +164,26 @@ type testConn struct {
 // retainedBytesMin is the size above which a testConn discards its earlier output.
 const retainedBytesMin = 4 << 10
 
-func (h *testNode) connect() *testConn {
-	c := &testConn{node: h, output: make([]byte, 0, 2*retainedBytesMin)}
-	h.door.Opened(c)
+func (n *testNode) connect() *testConn {
+	c := &testConn{node: n, output: make([]byte, 0, 2*retainedBytesMin)}
+	n.acceptor.Opened(c)
 	return c
 }
 
-// receive delivers one request, as bytes that the broker may write to.
+// receive delivers one request to the broker, in a writable copy.
 func (c *testConn) receive(request []byte) {
-	h := c.node
-	var e *pooledFrame
-	if n := len(h.freeFrames); n > 0 {
-		e = h.freeFrames[n-1]
-		h.freeFrames = h.freeFrames[:n-1]
+	n := c.node
+	var f *pooledFrame
+	if free := len(n.freeFrames); free > 0 {
+		f = n.freeFrames[free-1]
+		n.freeFrames = n.freeFrames[:free-1]
 	} else {
-		e = &pooledFrame{node: h}
-		e.frame = env.NewFrame(nil, e)
+		f = &pooledFrame{node: n}
+		f.frame = env.NewFrame(nil, f)
 	}
-	e.buffer = append(e.buffer[:0], request...)
-	e.frame.Renew(e.buffer)
-	h.door.Received(c, e.frame)
+	f.buffer = append(f.buffer[:0], request...)
+	f.frame.Renew(f.buffer)
+	n.acceptor.Received(c, f.frame)
 }
 
 func (c *testConn) Send(chunks []env.Chunk) {
@@ -225,7 +225,7 @@ func frameOf(q kmsg.Request, key int16) []byte {
 // fits in memory.
 type ringDisk struct{ *disktest.Disk }
 
-// ringBytes is more than a test reads back.
+// ringBytes exceeds the amount that any test reads back.
 const ringBytes = 64 << 10
 
 func (d *ringDisk) Create(name string) (env.File, error) {

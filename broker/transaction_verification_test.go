@@ -18,7 +18,7 @@ func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 	for value, want := range map[string]kafka.ErrorCode{
 		"true": kafka.ErrNotEnoughReplicas, "false": kafka.None,
 	} {
-		h := newTestNode(t, 1, config.Entry{Name: config.TransactionVerification, Value: value})
+		n := newTestNode(t, 1, config.Entry{Name: config.TransactionVerification, Value: value})
 		b := batch.NewBuilder().Producer(7, 0, 0).Transactional()
 		b.Append(0, nil, []byte("unasked"))
 		q := kmsg.NewPtrProduceRequest()
@@ -29,7 +29,7 @@ func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 			Partitions: []kmsg.ProduceRequestTopicPartition{p}}}
 		r := kmsg.NewPtrProduceResponse()
 		r.Version = q.Version
-		if err := r.ReadFrom(h.connect().roundTrip(q, wire.KeyProduce)); err != nil {
+		if err := r.ReadFrom(n.connect().roundTrip(q, wire.KeyProduce)); err != nil {
 			t.Fatal(err)
 		}
 		if got := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode); got != want {
@@ -42,10 +42,10 @@ func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 // verification ends the previous transaction. With older versions it ends this one.
 func TestUnversionedMarkerDuringVerification(t *testing.T) {
 	for _, version2 := range []bool{true, false} {
-		h := newTestNode(t, 1)
-		hosted := h.shard.partitions.Get(kafka.TopicPartition{Topic: h.topic})
+		n := newTestNode(t, 1)
+		hosted := n.shard.partitions.Get(kafka.TopicPartition{Topic: n.topic})
 		code := hosted.Verify(coordinator.Producer{ID: 7, Epoch: 3}, version2, func() kafka.ErrorCode {
-			exchange[*kmsg.WriteTxnMarkersResponse](h.connect(), &kmsg.WriteTxnMarkersRequest{Version: 1,
+			exchange[*kmsg.WriteTxnMarkersResponse](n.connect(), &kmsg.WriteTxnMarkersRequest{Version: 1,
 				Markers: []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: 7, ProducerEpoch: 3,
 					Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{
 						{Topic: testTopic, Partitions: []int32{0}}}}}})

@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// A shard logs so many refusals and so many changes in one auditWindow. The budgets are
-	// separate, so that a client without rights cannot keep changes out of the log.
-	refusalLinesMax = 20
-	changeLinesMax  = 1000
-	auditWindow     = 10 * time.Second
-	// auditTextMax is how many characters of a client's text a line shows.
+	// A shard logs at most this many denials and changes per auditWindow. The budgets are separate, so
+	// that an unauthorized client cannot keep changes out of the log.
+	denialLinesMax = 20
+	changeLinesMax = 1000
+	auditWindow    = 10 * time.Second
+	// auditTextMax limits the characters logged of each client-supplied string.
 	auditTextMax = 255
 )
 
-// Audit is one shard's audit log. Every text of a client's is quoted, so that none can end a line
-// or control a terminal.
+// Audit is one shard's audit log. Client-supplied strings are quoted, so that they cannot inject
+// line breaks or terminal control codes.
 type Audit struct {
 	// Log writes one line.
 	Log func(line string)
@@ -33,24 +33,24 @@ type Audit struct {
 	// Refusals counts the denied actions, whether they were logged or not.
 	Refusals uint64
 
-	refusals, changes budget
+	denials, changes budget
 }
 
-// budget limits the lines of one kind.
+// budget limits the log lines of one kind per window.
 type budget struct {
 	windowEnd     kafka.Instant
 	used, dropped int
 }
 
-// record takes note of a decision about an action that a request of an API asked for.
+// record counts and logs a denial, or logs an allowed change. key is the request's API key.
 func (a *Audit) record(caller *kafka.Caller, key int16, action acl.Action, decision acl.Decision) {
 	verdict := "allowed"
 	if !decision.Allowed {
 		verdict = "denied"
-		if a.Refusals++; !a.admits(&a.refusals, refusalLinesMax, "refusals") {
+		if a.Refusals++; !a.allowLine(&a.denials, denialLinesMax, "refusals") {
 			return
 		}
-	} else if !isChange(action.Operation) || key == wire.KeyDescribeCluster || !a.admitsChange() {
+	} else if !isChange(action.Operation) || key == wire.KeyDescribeCluster || !a.allowChangeLine() {
 		return
 	}
 	api, _ := wire.Lookup(key)
@@ -58,19 +58,19 @@ func (a *Audit) record(caller *kafka.Caller, key int16, action acl.Action, decis
 		action.Resource, auditTextMax, action.Name, describe(caller), api.Name, decision.Why()))
 }
 
-// changedACLs logs the ACLs that an answered request has created or deleted.
-func (a *Audit) changedACLs(caller *kafka.Caller, q kmsg.Request, response kmsg.Response) {
+// logACLChanges logs the ACLs that a completed request has created or deleted.
+func (a *Audit) logACLChanges(caller *kafka.Caller, q kmsg.Request, response kmsg.Response) {
 	log := func(verb string, entry *kmsg.CreateACLsRequestCreation) {
-		if a.admitsChange() {
+		if a.allowChangeLine() {
 			a.Log(fmt.Sprintf("audit: %s %s the ACL %s", describe(caller), verb,
 				controller.CreatedACL(entry)))
 		}
 	}
 	switch r := response.(type) {
 	case *kmsg.CreateACLsResponse:
-		for i, one := range q.(*kmsg.CreateACLsRequest).Creations {
+		for i, creation := range q.(*kmsg.CreateACLsRequest).Creations {
 			if i < len(r.Results) && r.Results[i].ErrorCode == 0 {
-				log("created", &one)
+				log("created", &creation)
 			}
 		}
 	case *kmsg.DeleteACLsResponse:
@@ -85,13 +85,13 @@ func (a *Audit) changedACLs(caller *kafka.Caller, q kmsg.Request, response kmsg.
 	}
 }
 
-func (a *Audit) admitsChange() bool {
-	return a.LogChanges && a.admits(&a.changes, changeLinesMax, "changes")
+func (a *Audit) allowChangeLine() bool {
+	return a.LogChanges && a.allowLine(&a.changes, changeLinesMax, "changes")
 }
 
-// admits reports whether another line may be written. The first that is dropped is announced, and
-// their number is told before the next that is not.
-func (a *Audit) admits(b *budget, linesMax int, kind string) bool {
+// allowLine reports whether the budget allows another line. It logs a notice when it first drops a
+// line, and the number of dropped lines when the next window starts.
+func (a *Audit) allowLine(b *budget, linesMax int, kind string) bool {
 	if now := a.Now(); b.used == 0 || now >= b.windowEnd {
 		if b.dropped > 0 {
 			a.Log(fmt.Sprintf("audit: %d %s were not logged", b.dropped, kind))

@@ -6,11 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// check authorizes and answers requests of one API.
+// check authorizes and handles a request of one API.
 type check func(g *Guard, q kmsg.Request) kmsg.Response
 
-// checks holds the check of key k at index k. An API that needs nothing, or just one right to the
-// cluster, has none.
+// checks is indexed by API key. APIs that require no permission, or only one on the cluster, have
+// no entry.
 //
 //tidy:allow package-variable a read-only table
 var checks = [...]check{

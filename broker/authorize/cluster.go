@@ -11,25 +11,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// refuseCluster is the answer to a caller who lacks the API's right to the cluster. Which parts of
-// it have the error, and which a message, is as in Kafka.
-func (g *Guard) refuseCluster(q kmsg.Request) kmsg.Response {
+// denyCluster returns the response for a caller that lacks the API's cluster permission. It sets
+// the same error codes and messages as Kafka.
+func (g *Guard) denyCluster(q kmsg.Request) kmsg.Response {
 	api, _ := wire.Lookup(g.key)
-	needs := kmsg.StringPtr(fmt.Sprintf("Request %s needs %s permission.", api.Name, g.rights.Cluster))
+	message := kmsg.StringPtr(
+		fmt.Sprintf("Request %s needs %s permission.", api.Name, g.rights.Cluster))
 	response := q.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.DescribeACLsResponse:
-		r.ErrorCode, r.ErrorMessage = clusterDenied, needs
+		r.ErrorCode, r.ErrorMessage = clusterDenied, message
 	case *kmsg.DescribeClusterResponse:
-		r.ErrorCode, r.ErrorMessage = clusterDenied, needs
+		r.ErrorCode, r.ErrorMessage = clusterDenied, message
 	case *kmsg.DescribeQuorumResponse:
-		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
+		r.ErrorCode, r.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	case *kmsg.AddRaftVoterResponse:
-		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
+		r.ErrorCode, r.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	case *kmsg.RemoveRaftVoterResponse:
-		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
+		r.ErrorCode, r.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	case *kmsg.ControllerRegistrationResponse:
-		r.ErrorCode, r.ErrorMessage = clusterDenied, sentence(clusterDenied)
+		r.ErrorCode, r.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	case *kmsg.DescribeLogDirsResponse:
 		r.ErrorCode = clusterDenied
 	case *kmsg.DescribeClientQuotasResponse:
@@ -49,24 +50,24 @@ func (g *Guard) refuseCluster(q kmsg.Request) kmsg.Response {
 	case *kmsg.UpdateRaftVoterResponse:
 		r.ErrorCode = clusterDenied
 	default:
-		return g.refuseEntries(q, needs)
+		return g.denyEntries(q, message)
 	}
 	return response
 }
 
-// refuseEntries is refuseCluster for responses with an error per entry, and the controller's.
-func (g *Guard) refuseEntries(request kmsg.Request, needs *string) kmsg.Response {
+// denyEntries continues denyCluster for controller APIs and for responses with an error per entry.
+func (g *Guard) denyEntries(request kmsg.Request, message *string) kmsg.Response {
 	switch q := request.(type) {
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:
-		one := []kmsg.DescribeUserSCRAMCredentialsResponseResult{{ErrorCode: clusterDenied}}
+		result := []kmsg.DescribeUserSCRAMCredentialsResponseResult{{ErrorCode: clusterDenied}}
 		return &kmsg.DescribeUserSCRAMCredentialsResponse{ErrorCode: clusterDenied,
-			Results: slices.Repeat(one, len(q.Users))}
+			Results: slices.Repeat(result, len(q.Users))}
 	case *kmsg.AlterClientQuotasRequest:
-		needs = sentence(clusterDenied)
+		message = errorMessage(clusterDenied)
 	case *kmsg.WriteTxnMarkersRequest:
-		return refuseMarkers(q)
+		return denyMarkers(q)
 	case *kmsg.AlterReplicaLogDirsRequest:
-		return refuseLogDirs(q)
+		return denyLogDirs(q)
 	case *kmsg.InitializeShareGroupStateRequest:
 		return denyInitializeState(q)
 	case *kmsg.ReadShareGroupStateRequest:
@@ -78,10 +79,10 @@ func (g *Guard) refuseEntries(request kmsg.Request, needs *string) kmsg.Response
 	case *kmsg.ReadShareGroupStateSummaryRequest:
 		return denyReadStateSummary(q)
 	}
-	return controller.ErrorResponse(g.Caller, request, kafka.ErrClusterAuthorizationFailed, needs)
+	return controller.ErrorResponse(g.Caller, request, kafka.ErrClusterAuthorizationFailed, message)
 }
 
-func refuseMarkers(q *kmsg.WriteTxnMarkersRequest) kmsg.Response {
+func denyMarkers(q *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	r := kmsg.NewPtrWriteTxnMarkersResponse()
 	for _, m := range q.Markers {
 		marker := kmsg.WriteTxnMarkersResponseMarker{ProducerID: m.ProducerID}
@@ -98,7 +99,7 @@ func refuseMarkers(q *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	return r
 }
 
-func refuseLogDirs(q *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
+func denyLogDirs(q *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
 	r := kmsg.NewPtrAlterReplicaLogDirsResponse()
 	for _, dir := range q.Dirs {
 		for _, t := range dir.Topics {

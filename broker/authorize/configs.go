@@ -3,50 +3,53 @@ package authorize
 import "github.com/twmb/franz-go/pkg/kmsg"
 
 func (g *Guard) describeConfigs(q *kmsg.DescribeConfigsRequest) kmsg.Response {
-	refused := take(&q.Resources, func(one kmsg.DescribeConfigsRequestResource) bool {
-		return g.configsOf(one.ResourceType, one.ResourceName)
+	denied := removeDenied(&q.Resources, func(resource kmsg.DescribeConfigsRequestResource) bool {
+		return g.allowsConfigs(resource.ResourceType, resource.ResourceName)
 	})
 	return amend(g, func(r *kmsg.DescribeConfigsResponse) {
-		for _, one := range refused {
-			code := configsError(one.ResourceType)
+		for _, resource := range denied {
+			code := configsError(resource.ResourceType)
 			r.Resources = append(r.Resources, kmsg.DescribeConfigsResponseResource{ErrorCode: code,
-				ErrorMessage: sentence(code), ResourceType: one.ResourceType, ResourceName: one.ResourceName})
+				ErrorMessage: errorMessage(code),
+				ResourceType: resource.ResourceType, ResourceName: resource.ResourceName})
 		}
 	})
 }
 
 func (g *Guard) alterConfigs(q *kmsg.AlterConfigsRequest) kmsg.Response {
-	refused := take(&q.Resources, func(one kmsg.AlterConfigsRequestResource) bool {
-		return g.configsOf(one.ResourceType, one.ResourceName)
+	denied := removeDenied(&q.Resources, func(resource kmsg.AlterConfigsRequestResource) bool {
+		return g.allowsConfigs(resource.ResourceType, resource.ResourceName)
 	})
 	return amendRest(g, q, len(q.Resources), func(r *kmsg.AlterConfigsResponse) {
-		for _, one := range refused {
-			code := configsError(one.ResourceType)
+		for _, resource := range denied {
+			code := configsError(resource.ResourceType)
 			r.Resources = append(r.Resources, kmsg.AlterConfigsResponseResource{ErrorCode: code,
-				ErrorMessage: sentence(code), ResourceType: one.ResourceType, ResourceName: one.ResourceName})
+				ErrorMessage: errorMessage(code),
+				ResourceType: resource.ResourceType, ResourceName: resource.ResourceName})
 		}
 	})
 }
 
 func (g *Guard) incrementalAlterConfigs(q *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
-	refused := take(&q.Resources, func(one kmsg.IncrementalAlterConfigsRequestResource) bool {
-		return g.configsOf(one.ResourceType, one.ResourceName)
-	})
+	denied := removeDenied(&q.Resources,
+		func(resource kmsg.IncrementalAlterConfigsRequestResource) bool {
+			return g.allowsConfigs(resource.ResourceType, resource.ResourceName)
+		})
 	return amendRest(g, q, len(q.Resources), func(r *kmsg.IncrementalAlterConfigsResponse) {
-		for _, one := range refused {
-			answer := kmsg.IncrementalAlterConfigsResponseResource{ResourceType: one.ResourceType,
-				ResourceName: one.ResourceName, ErrorCode: configsError(one.ResourceType)}
-			if one.ResourceType != kmsg.ConfigResourceTypeBrokerLogger { // Kafka has no message there
-				answer.ErrorMessage = sentence(answer.ErrorCode)
+		for _, resource := range denied {
+			result := kmsg.IncrementalAlterConfigsResponseResource{ResourceType: resource.ResourceType,
+				ResourceName: resource.ResourceName, ErrorCode: configsError(resource.ResourceType)}
+			if resource.ResourceType != kmsg.ConfigResourceTypeBrokerLogger { // Kafka omits the message
+				result.ErrorMessage = errorMessage(result.ErrorCode)
 			}
-			r.Resources = append(r.Resources, answer)
+			r.Resources = append(r.Resources, result)
 		}
 	})
 }
 
-// configsOf reports whether the caller has the API's right to the settings of a resource. A type
-// that does not exist is left to the handler, which refuses it.
-func (g *Guard) configsOf(kind kmsg.ConfigResourceType, name string) bool {
+// allowsConfigs reports whether the caller has the API's permission on a resource's configs. An
+// unknown resource type is left for the handler to reject.
+func (g *Guard) allowsConfigs(kind kmsg.ConfigResourceType, name string) bool {
 	switch configsError(kind) {
 	case topicDenied:
 		return g.topic(name)

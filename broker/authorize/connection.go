@@ -6,32 +6,32 @@ import (
 )
 
 const (
-	// grantsMax bounds the grants that a connection remembers, and grantNameBytesMax the name in
-	// each. Others are decided anew for each request.
+	// grantsMax limits the grants that a connection caches, and grantNameBytesMax the length of their
+	// resource names. Other actions are authorized on every request.
 	grantsMax         = 256
 	grantNameBytesMax = 255
 )
 
-// Connection authorizes the Produce, Fetch and OffsetCommit requests of one connection. It
-// remembers what was allowed until the metadata change, so that these neither search the ACLs nor
-// allocate. Refusals are not remembered: each is counted and logged.
+// Connection authorizes the Produce, Fetch and OffsetCommit requests of one connection. It caches
+// grants until the metadata changes, so that these requests neither search the ACLs nor allocate.
+// Denials are not cached: each is counted and logged.
 type Connection struct {
-	caller *kafka.Caller
-	who    acl.Subject
-	// version is that of the metadata by which last and granted were allowed.
+	caller  *kafka.Caller
+	subject acl.Subject
+	// version is the metadata offset for which last and granted are valid.
 	version kafka.Offset
 	last    acl.Action
 	granted map[acl.Action]bool
-	// transactionalID is the one that the connection named last.
+	// transactionalID is the connection's most recent transactional ID.
 	transactionalID string
 }
 
-// Granted reports whether an action is known to be allowed to a caller, by the metadata up to an
-// offset. If it is not, Decide must follow.
+// Granted reports whether a grant of the action is cached for the caller at the given metadata
+// offset. If not, call Decide.
 func (c *Connection) Granted(caller *kafka.Caller, version kafka.Offset, action acl.Action) bool {
 	if c.caller != caller || c.version != version {
 		if c.caller != caller {
-			c.who = acl.NewSubject(caller.Principal, caller.Host)
+			c.subject = acl.NewSubject(caller.Principal, caller.Host)
 		}
 		c.caller, c.version, c.last = caller, version, acl.Action{}
 		clear(c.granted)
@@ -39,9 +39,10 @@ func (c *Connection) Granted(caller *kafka.Caller, version kafka.Offset, action 
 	return action == c.last || c.granted[action]
 }
 
-// Decide authorizes the action that Granted was just asked about, for a request of an API.
+// Decide authorizes the action just passed to Granted, and caches a grant. key is the request's API
+// key.
 func (c *Connection) Decide(a *acl.Authorizer, audit *Audit, key int16, action acl.Action) bool {
-	decision := a.Authorize(&c.who, action)
+	decision := a.Authorize(&c.subject, action)
 	if !decision.Allowed {
 		audit.record(c.caller, key, action, decision)
 		return false
@@ -56,7 +57,8 @@ func (c *Connection) Decide(a *acl.Authorizer, audit *Audit, key int16, action a
 	return true
 }
 
-// TransactionalID returns an id as a string, without allocating if it is the same as last time.
+// TransactionalID converts id to a string. It does not allocate if id is the same as in the
+// previous call.
 func (c *Connection) TransactionalID(id []byte) string {
 	if c.transactionalID != string(id) {
 		c.transactionalID = string(id)

@@ -23,7 +23,7 @@ func TestGroupPermissionsDoNotCoverTopics(t *testing.T) {
 	for _, key := range []int16{wire.KeyShareGroupHeartbeat, wire.KeyStreamsGroupHeartbeat,
 		wire.KeyAlterShareGroupOffsets, wire.KeyDeleteShareGroupOffsets} {
 		api, _ := wire.Lookup(key)
-		response, handled := ask(t, key, api.Max, []acl.Entry{allow(acl.All, acl.Group)})
+		response, handled := authorizeFilled(t, key, api.Max, []acl.Entry{allow(acl.All, acl.Group)})
 		// The handler may see the group's name, but not the topic's.
 		if bytes.Count(handled, []byte(secret)) > 1 ||
 			!bytes.Contains(response, []byte(`"ErrorCode":29`)) {

@@ -11,31 +11,38 @@ import (
 )
 
 func (g *Guard) joinGroup(q *kmsg.JoinGroupRequest) kmsg.Response {
-	return g.inGroup(&kmsg.JoinGroupRequest{}, q.Group) // a refusal does not repeat the member's id
+	return g.handleIfGroupAllowed(&kmsg.JoinGroupRequest{}, q.Group) // a denial omits the member ID
 }
 
-func (g *Guard) heartbeat(q *kmsg.HeartbeatRequest) kmsg.Response { return g.inGroup(q, q.Group) }
+func (g *Guard) heartbeat(q *kmsg.HeartbeatRequest) kmsg.Response {
+	return g.handleIfGroupAllowed(q, q.Group)
+}
 
-func (g *Guard) leaveGroup(q *kmsg.LeaveGroupRequest) kmsg.Response { return g.inGroup(q, q.Group) }
+func (g *Guard) leaveGroup(q *kmsg.LeaveGroupRequest) kmsg.Response {
+	return g.handleIfGroupAllowed(q, q.Group)
+}
 
-func (g *Guard) syncGroup(q *kmsg.SyncGroupRequest) kmsg.Response { return g.inGroup(q, q.Group) }
+func (g *Guard) syncGroup(q *kmsg.SyncGroupRequest) kmsg.Response {
+	return g.handleIfGroupAllowed(q, q.Group)
+}
 
-// inGroup answers a request that needs a right to one group and nothing else.
-func (g *Guard) inGroup(q kmsg.Request, id string) kmsg.Response {
+// handleIfGroupAllowed handles a request that needs only a permission on one group.
+func (g *Guard) handleIfGroupAllowed(q kmsg.Request, id string) kmsg.Response {
 	if !g.group(id) {
-		return refuseGroups(q)
+		return denyGroups(q)
 	}
 	return g.handle()
 }
 
-func refuseGroups(q kmsg.Request) kmsg.Response {
+func denyGroups(q kmsg.Request) kmsg.Response {
 	return group.Refuse(q, kafka.ErrGroupAuthorizationFailed)
 }
 
-// consumerGroupHeartbeat leaves regular expressions to the coordinator: see TopicFilter.
+// consumerGroupHeartbeat authorizes the subscribed topic names. The coordinator authorizes regular
+// expression matches; see TopicFilter.
 func (g *Guard) consumerGroupHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
 	if !g.group(q.Group) {
-		return refuseGroups(q)
+		return denyGroups(q)
 	}
 	for _, name := range q.SubscribedTopicNames {
 		if !g.topic(name) {
@@ -45,7 +52,7 @@ func (g *Guard) consumerGroupHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) km
 	return g.handle()
 }
 
-// TopicFilter implements coordinator.TopicFilter. It never changes, so any shard may use it.
+// TopicFilter implements coordinator.TopicFilter. It is immutable, so any shard may use it.
 type TopicFilter struct {
 	Authorizer acl.Authorizer
 	Subject    acl.Subject
@@ -59,26 +66,27 @@ func (f *TopicFilter) MayDescribe(topic string) bool {
 
 func (g *Guard) listGroups(*kmsg.ListGroupsRequest) kmsg.Response {
 	return amend(g, func(r *kmsg.ListGroupsResponse) {
-		take(&r.Groups, func(one kmsg.ListGroupsResponseGroup) bool {
-			return g.instead.Allowed || g.may(g.rights.Group, acl.Group, one.Group)
+		removeDenied(&r.Groups, func(group kmsg.ListGroupsResponseGroup) bool {
+			return g.override.Allowed || g.may(g.rights.Group, acl.Group, group.Group)
 		})
 	})
 }
 
 func (g *Guard) deleteGroups(q *kmsg.DeleteGroupsRequest) kmsg.Response {
-	refused := refuseGroups(&kmsg.DeleteGroupsRequest{Groups: distinct(take(&q.Groups, g.group))})
+	denied := denyGroups(&kmsg.DeleteGroupsRequest{Groups: distinct(removeDenied(&q.Groups, g.group))})
 	return amend(g, func(r *kmsg.DeleteGroupsResponse) {
-		r.Groups = append(r.Groups, refused.(*kmsg.DeleteGroupsResponse).Groups...)
+		r.Groups = append(r.Groups, denied.(*kmsg.DeleteGroupsResponse).Groups...)
 	})
 }
 
 func (g *Guard) describeGroups(q *kmsg.DescribeGroupsRequest) kmsg.Response {
-	refused := refuseGroups(&kmsg.DescribeGroupsRequest{Groups: distinct(take(&q.Groups, g.group))})
+	denied := denyGroups(
+		&kmsg.DescribeGroupsRequest{Groups: distinct(removeDenied(&q.Groups, g.group))})
 	return amend(g, func(r *kmsg.DescribeGroupsResponse) {
 		for i := range r.Groups {
 			g.limitOperations(&r.Groups[i].AuthorizedOperations, acl.Group, r.Groups[i].Group)
 		}
-		r.Groups = append(refused.(*kmsg.DescribeGroupsResponse).Groups, r.Groups...)
+		r.Groups = append(denied.(*kmsg.DescribeGroupsResponse).Groups, r.Groups...)
 	})
 }
 
@@ -86,8 +94,8 @@ const hiddenTopics = "The group has described topic(s) that the client is not au
 	" describe."
 
 func (g *Guard) consumerGroupDescribe(q *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
-	refused := refuseGroups(
-		&kmsg.ConsumerGroupDescribeRequest{Groups: distinct(take(&q.Groups, g.group))})
+	denied := denyGroups(
+		&kmsg.ConsumerGroupDescribeRequest{Groups: distinct(removeDenied(&q.Groups, g.group))})
 	hidden := func(t kmsg.AssignmentTopicPartition) bool { return !g.topic(t.Topic) }
 	hasHidden := func(m kmsg.ConsumerGroupDescribeResponseGroupMember) bool {
 		return slices.ContainsFunc(m.Assignment.TopicPartitions, hidden) ||
@@ -95,13 +103,13 @@ func (g *Guard) consumerGroupDescribe(q *kmsg.ConsumerGroupDescribeRequest) kmsg
 	}
 	return amend(g, func(r *kmsg.ConsumerGroupDescribeResponse) {
 		for i := range r.Groups {
-			one := &r.Groups[i]
-			if slices.ContainsFunc(one.Members, hasHidden) {
-				*one = kmsg.ConsumerGroupDescribeResponseGroup{Group: one.Group, ErrorCode: topicDenied,
-					AuthorizedOperations: operationsNotAsked, ErrorMessage: kmsg.StringPtr(hiddenTopics)}
+			group := &r.Groups[i]
+			if slices.ContainsFunc(group.Members, hasHidden) {
+				*group = kmsg.ConsumerGroupDescribeResponseGroup{Group: group.Group, ErrorCode: topicDenied,
+					AuthorizedOperations: operationsOmitted, ErrorMessage: kmsg.StringPtr(hiddenTopics)}
 			}
-			g.limitOperations(&one.AuthorizedOperations, acl.Group, one.Group)
+			g.limitOperations(&group.AuthorizedOperations, acl.Group, group.Group)
 		}
-		r.Groups = append(refused.(*kmsg.ConsumerGroupDescribeResponse).Groups, r.Groups...)
+		r.Groups = append(denied.(*kmsg.ConsumerGroupDescribeResponse).Groups, r.Groups...)
 	})
 }

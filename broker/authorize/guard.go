@@ -9,31 +9,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Guard authorizes one request, by one image of the metadata.
+// Guard authorizes one request against one metadata image.
 type Guard struct {
 	Authorizer acl.Authorizer
 	Caller     *kafka.Caller
-	// View resolves topic ids and has the node's settings.
+	// View resolves topic IDs and provides the node's settings.
 	View  controller.View
 	Audit *Audit
-	// AtControllers is set if the request came in at a listener for controllers, and Forwarded if it
-	// came in an Envelope: the node that sent it has logged what it changes.
+	// AtControllers is set if the request arrived on a controller listener. Forwarded is set if it
+	// arrived in an Envelope, in which case the forwarding node has already logged its changes.
 	AtControllers, Forwarded bool
 
-	who    acl.Subject
-	key    int16
-	rights wire.Rights
-	// instead is the decision about rights.Instead.
-	instead acl.Decision
-	handle  func() kmsg.Response
+	subject acl.Subject
+	key     int16
+	rights  wire.Rights
+	// override is the decision on rights.Instead, the cluster permission that replaces per-resource
+	// checks.
+	override acl.Decision
+	handle   func() kmsg.Response
 }
 
-// Answer authorizes a request and returns its answer; nil closes the connection. It removes the
-// refused parts from q itself, and calls handle at most once to answer what is left.
+// Answer authorizes a request and returns its response, or nil to close the connection. It removes
+// denied resources from q in place, and calls handle at most once for the rest.
 func (g *Guard) Answer(q kmsg.Request, handle func() kmsg.Response) kmsg.Response {
 	g.begin(q.Key())
 	g.handle = handle
-	if g.Authorizer.IsSuperUser(&g.who) && !g.Audit.LogChanges {
+	if g.Authorizer.IsSuperUser(&g.subject) && !g.Audit.LogChanges {
 		return handle()
 	}
 	if check := checkOf(g.key); check != nil {
@@ -45,29 +46,30 @@ func (g *Guard) Answer(q kmsg.Request, handle func() kmsg.Response) kmsg.Respons
 	case r.Cluster == 0 || r.TransactionalID != 0 || r.Group != 0 || r.Topic != 0:
 		return nil
 	case !g.cluster():
-		return g.refuseCluster(q)
+		return g.denyCluster(q)
 	}
 	response := handle()
 	if !g.Forwarded {
-		g.Audit.changedACLs(g.Caller, q, response)
+		g.Audit.logACLChanges(g.Caller, q, response)
 	}
 	return response
 }
 
 func (g *Guard) begin(key int16) {
-	g.who, g.key, g.rights = acl.NewSubject(g.Caller.Principal, g.Caller.Host), key, wire.RightsOf(key)
+	g.subject, g.key, g.rights = acl.NewSubject(g.Caller.Principal, g.Caller.Host), key,
+		wire.RightsOf(key)
 	if g.rights.Instead != 0 {
-		g.instead = g.Authorizer.Authorize(&g.who, OnCluster(g.rights.Instead))
+		g.override = g.Authorizer.Authorize(&g.subject, OnCluster(g.rights.Instead))
 	}
 }
 
-// OnCluster is an operation on the cluster.
+// OnCluster returns the action for an operation on the cluster resource.
 func OnCluster(operation acl.Operation) acl.Action {
 	return acl.Action{Operation: operation, Resource: acl.Cluster, Name: acl.ClusterName}
 }
 
-// cluster, transactionalID, group and topic report whether the caller has the API's right to a
-// resource that it has named. A refusal is counted and logged.
+// cluster, transactionalID, group and topic report whether the caller has the API's permission on a
+// resource named in the request. Denials are counted and logged.
 
 func (g *Guard) cluster() bool { return g.require(g.rights.Cluster, acl.Cluster, acl.ClusterName) }
 
@@ -83,9 +85,9 @@ func (g *Guard) deniesTopic(name string) bool { return !g.topic(name) }
 
 func (g *Guard) require(operation acl.Operation, resource acl.ResourceType, name string) bool {
 	action := acl.Action{Operation: operation, Resource: resource, Name: name}
-	decision := g.instead
+	decision := g.override
 	if !decision.Allowed {
-		decision = g.Authorizer.Authorize(&g.who, action)
+		decision = g.Authorizer.Authorize(&g.subject, action)
 	}
 	if !decision.Allowed || !g.Forwarded {
 		g.Audit.record(g.Caller, g.key, action, decision)
@@ -93,22 +95,23 @@ func (g *Guard) require(operation acl.Operation, resource acl.ResourceType, name
 	return decision.Allowed
 }
 
-// may is for resources that the caller has not named: leaving them out is not logged.
+// may authorizes an action without logging it. It is for resources that the request does not name,
+// which are omitted silently.
 func (g *Guard) may(operation acl.Operation, resource acl.ResourceType, name string) bool {
 	action := acl.Action{Operation: operation, Resource: resource, Name: name}
-	return g.Authorizer.Authorize(&g.who, action).Allowed
+	return g.Authorizer.Authorize(&g.subject, action).Allowed
 }
 
-// notLoaded reports whether the caller has no rights because the node is still starting. Handlers
-// that ask the view's ACLs themselves do not know that.
+// notLoaded reports whether the caller has no permissions because the node is still starting.
+// Handlers that check the view's ACLs themselves cannot detect this.
 func (g *Guard) notLoaded() bool {
-	return g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.who)
+	return g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.subject)
 }
 
 func (g *Guard) hidesTopic(name string) bool { return !g.may(acl.Describe, acl.Topic, name) }
 
-// topicError is topic for one that is named by its id in some versions. It returns the error to
-// answer with, or None.
+// topicError authorizes a topic given by name or, if byID is set, by ID. It returns the error code
+// for the response, or None.
 func (g *Guard) topicError(byID bool, name string, id kafka.TopicID) kafka.ErrorCode {
 	if byID {
 		topic := g.View.Image.TopicByID(id)
@@ -123,37 +126,37 @@ func (g *Guard) topicError(byID bool, name string, id kafka.TopicID) kafka.Error
 	return kafka.None
 }
 
-// operationsNotAsked is the value of authorized operations that an answer does not tell.
-const operationsNotAsked = -1 << 31
+// operationsOmitted is Kafka's value for authorized operations that were not requested.
+const operationsOmitted = -1 << 31
 
-// limitOperations reduces the authorized operations in an answer, which handlers fill in for a
-// caller who may do everything.
+// limitOperations restricts the authorized operations in a response to the caller's. Handlers fill
+// them in as if everything were allowed.
 func (g *Guard) limitOperations(bits *int32, resource acl.ResourceType, name string) {
 	switch {
-	case *bits == operationsNotAsked:
+	case *bits == operationsOmitted:
 	case resource == acl.Cluster && !g.may(acl.Describe, resource, name):
 		*bits = 0
 	default:
-		*bits = g.Authorizer.Operations(&g.who, resource, name)
+		*bits = g.Authorizer.Operations(&g.subject, resource, name)
 	}
 }
 
-// take removes the elements from a list that are not allowed, and returns them. A list that was not
-// null stays so, since null means "all" in many requests.
-func take[T any](list *[]T, allowed func(T) bool) (refused []T) {
+// removeDenied removes the disallowed elements from a list and returns them. A non-nil list stays
+// non-nil, because null means "all" in many requests.
+func removeDenied[T any](list *[]T, allowed func(T) bool) (denied []T) {
 	kept := (*list)[:0]
-	for _, one := range *list {
-		if allowed(one) {
-			kept = append(kept, one)
+	for _, item := range *list {
+		if allowed(item) {
+			kept = append(kept, item)
 		} else {
-			refused = append(refused, one)
+			denied = append(denied, item)
 		}
 	}
 	*list = kept
-	return refused
+	return denied
 }
 
-// amend has the handler answer, and changes its answer if there is one.
+// amend calls the handler and applies change to its response, unless that is nil.
 func amend[R kmsg.Response](g *Guard, change func(R)) kmsg.Response {
 	response := g.handle()
 	if response != nil {
@@ -162,7 +165,7 @@ func amend[R kmsg.Response](g *Guard, change func(R)) kmsg.Response {
 	return response
 }
 
-// amendRest is amend for a request that is not handled at all if nothing of it is left.
+// amendRest is like amend, but skips the handler if no resources are left in the request.
 func amendRest[R kmsg.Response](g *Guard, q kmsg.Request, left int, change func(R)) kmsg.Response {
 	if left == 0 {
 		g.handle = q.ResponseKind
@@ -170,7 +173,7 @@ func amendRest[R kmsg.Response](g *Guard, q kmsg.Request, left int, change func(
 	return amend(g, change)
 }
 
-// Error codes as responses have them.
+// Error codes as int16, for response fields.
 const (
 	topicDenied   = int16(kafka.ErrTopicAuthorizationFailed)
 	groupDenied   = int16(kafka.ErrGroupAuthorizationFailed)
@@ -178,8 +181,8 @@ const (
 	idDenied      = int16(kafka.ErrTransactionalIDAuthorizationFailed)
 )
 
-// sentence is Kafka's message for one of these codes.
-func sentence(code int16) *string {
+// errorMessage returns Kafka's message for an authorization error code.
+func errorMessage(code int16) *string {
 	switch code {
 	case topicDenied:
 		return kmsg.StringPtr("Topic authorization failed.")

@@ -21,7 +21,7 @@ import (
 
 const secret = "secret"
 
-// fill gives every list of a request one element, and makes every text the secret name.
+// fill gives every list in v one element and sets every string to secret.
 func fill(v reflect.Value) {
 	switch {
 	case !v.CanSet():
@@ -42,8 +42,10 @@ func fill(v reflect.Value) {
 	}
 }
 
-// ask returns the answer to a filled request, and what the handler saw of it: nil if not called.
-func ask(t *testing.T, key, version int16, entries []acl.Entry) (answer, handled []byte) {
+// authorizeFilled authorizes a filled request. It returns the response and the encoded request that
+// reached the handler, or nil if the handler was not called.
+func authorizeFilled(t *testing.T, key, version int16,
+	entries []acl.Entry) (response, handled []byte) {
 	q := kmsg.RequestForKey(key)
 	fill(reflect.ValueOf(q).Elem())
 	q.SetVersion(version)
@@ -55,19 +57,20 @@ func ask(t *testing.T, key, version int16, entries []acl.Entry) (answer, handled
 		Caller: &kafka.Caller{Principal: kafka.Anonymous()},
 		View:   controller.View{Image: image.Empty(), Static: &config.Static{}},
 		Audit:  &Audit{Log: func(string) {}, Now: func() kafka.Instant { return 0 }}}
-	answer, err = json.Marshal(g.Answer(q, func() kmsg.Response {
+	response, err = json.Marshal(g.Answer(q, func() kmsg.Response {
 		handled = q.AppendTo([]byte{})
 		return q.ResponseKind()
 	}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer, handled
+	return response, handled
 }
 
-// Every version of every API is handled with the rights of its row, and refused without.
-func TestEveryAPIIsAuthorizedByItsRow(t *testing.T) {
-	refusal := regexp.MustCompile(`"ErrorCode":(29|30|31|53)\b`)
+// Every version of every API is allowed with its permissions from wire.Rights, and denied without
+// them.
+func TestEveryAPIRequiresItsPermissions(t *testing.T) {
+	denial := regexp.MustCompile(`"ErrorCode":(29|30|31|53)\b`)
 	withoutHandler := []int16{wire.KeyProduce, wire.KeyFetch, wire.KeyOffsetCommit,
 		wire.KeyShareFetch, wire.KeyShareAcknowledge}
 	filtered := []int16{wire.KeyListGroups, wire.KeyListTransactions, wire.KeyDescribeTopicPartitions}
@@ -86,21 +89,22 @@ func TestEveryAPIIsAuthorizedByItsRow(t *testing.T) {
 			entries = append(entries, allow(acl.Create, acl.Topic))
 		}
 		for v := api.Min; v <= api.Max && !slices.Contains(withoutHandler, api.Key); v++ {
-			if answer, handled := ask(t, api.Key, v, entries); handled == nil || refusal.Match(answer) {
-				t.Errorf("%s v%d with permissions: %s", api.Name, v, answer)
+			if response, handled := authorizeFilled(t, api.Key, v, entries); handled == nil ||
+				denial.Match(response) {
+				t.Errorf("%s v%d with permissions: %s", api.Name, v, response)
 			}
 			if rights.Open || slices.Contains(filtered, api.Key) {
 				continue
 			}
-			answer, handled := ask(t, api.Key, v, nil)
-			if bytes.Contains(handled, []byte(secret)) || !refusal.Match(answer) {
-				t.Errorf("%s v%d without permissions: handled %q, response %s", api.Name, v, handled, answer)
+			response, handled := authorizeFilled(t, api.Key, v, nil)
+			if bytes.Contains(handled, []byte(secret)) || !denial.Match(response) {
+				t.Errorf("%s v%d without permissions: handled %q, response %s", api.Name, v, handled, response)
 			}
 		}
 	}
 }
 
-func TestHandlersDoNotAskACLsThatAreNotLoaded(t *testing.T) {
+func TestHandlersAreSkippedUntilACLsAreLoaded(t *testing.T) {
 	for _, key := range []int16{wire.KeyDescribeDelegationToken, wire.KeyDescribeTopicPartitions} {
 		g := Guard{Caller: &kafka.Caller{Principal: kafka.Anonymous()}}
 		g.Answer(kmsg.RequestForKey(key), func() kmsg.Response {
@@ -115,7 +119,7 @@ func allow(operation acl.Operation, resource acl.ResourceType) acl.Entry {
 		Principal: acl.EveryUser, Host: acl.Wildcard, Operation: operation, Permission: acl.Allow}
 }
 
-func TestTheAuditLogIsLimitedAndQuoted(t *testing.T) {
+func TestAuditLogIsLimitedAndQuoted(t *testing.T) {
 	var lines []string
 	var now kafka.Instant
 	a := Audit{LogChanges: true, Now: func() kafka.Instant { return now },
@@ -123,15 +127,15 @@ func TestTheAuditLogIsLimitedAndQuoted(t *testing.T) {
 	hostile := "a\n\x1b[2J\u202e" + strings.Repeat("x", 30_000)
 	caller := &kafka.Caller{Principal: kafka.Principal{Name: hostile}, ClientID: hostile}
 	action := acl.Action{Operation: acl.Delete, Resource: acl.Group, Name: hostile}
-	for range refusalLinesMax + 7 {
+	for range denialLinesMax + 7 {
 		a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{})
 	}
 	a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{Allowed: true})
 	now = now.Plus(auditWindow)
 	a.record(caller, wire.KeyDeleteGroups, action, acl.Decision{})
-	want := append(slices.Repeat([]string{"denied DELETE"}, refusalLinesMax), "more than",
+	want := append(slices.Repeat([]string{"denied DELETE"}, denialLinesMax), "more than",
 		"allowed DELETE", "7 refusals were not logged", "denied DELETE")
-	if len(lines) != len(want) || a.Refusals != refusalLinesMax+8 {
+	if len(lines) != len(want) || a.Refusals != denialLinesMax+8 {
 		t.Fatalf("%d lines, %d refusals", len(lines), a.Refusals)
 	}
 	for i, line := range lines {

@@ -11,48 +11,48 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// metadata authorizes names before they are handled, since that may create topics. Topics that are
-// listed, or found by their ids, are authorized in the answer.
+// metadata authorizes topic names before calling the handler, which may create topics. Topics found
+// by ID or by listing all topics are authorized in the response.
 func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 	all := q.Topics == nil || q.Version == 0 && len(q.Topics) == 0
 	byID := slices.ContainsFunc(q.Topics, func(t kmsg.MetadataRequestTopic) bool {
 		return t.Topic == nil || !kafka.TopicID(t.TopicID).IsZero()
 	})
-	var refused []kmsg.MetadataResponseTopic
+	var denied []kmsg.MetadataResponseTopic
 	if !byID {
-		refused = g.takeTopicNames(q)
+		denied = g.removeDeniedTopics(q)
 	}
 	return amend(g, func(r *kmsg.MetadataResponse) {
 		if !all && len(q.Topics) == 0 {
-			r.Topics = nil // in version 0 the handler takes no names for all topics
+			r.Topics = nil // in version 0 the handler treats an empty list as all topics
 		}
-		take(&r.Topics, func(t kmsg.MetadataResponseTopic) bool {
+		removeDenied(&r.Topics, func(t kmsg.MetadataResponseTopic) bool {
 			return !all || !g.hidesTopic(*t.Topic)
 		})
 		for i := range r.Topics {
 			switch t := &r.Topics[i]; {
 			case t.Topic == nil:
 			case byID && t.ErrorCode == 0 && !g.topic(*t.Topic):
-				*t = refusedTopic(nil, t.TopicID)
+				*t = deniedTopic(nil, t.TopicID)
 			default:
 				g.limitOperations(&t.AuthorizedOperations, acl.Topic, *t.Topic)
 			}
 		}
-		r.Topics = append(r.Topics, refused...)
+		r.Topics = append(r.Topics, denied...)
 		g.limitOperations(&r.AuthorizedOperations, acl.Cluster, acl.ClusterName)
 	})
 }
 
-// takeTopicNames removes the topics that the caller may not describe, and those that would be
-// created and that it may not create. It returns their answers, one for each name.
-func (g *Guard) takeTopicNames(q *kmsg.MetadataRequest) (refused []kmsg.MetadataResponseTopic) {
+// removeDeniedTopics removes the topics that the caller may not describe, or that would be
+// auto-created without permission. It returns one response entry per removed name.
+func (g *Guard) removeDeniedTopics(q *kmsg.MetadataRequest) (denied []kmsg.MetadataResponseTopic) {
 	enabled, _, _ := g.View.Layers().BrokerValue(config.AutoCreateTopicsEnable)
 	creates := enabled == "true" && (q.Version < 4 || q.AllowAutoTopicCreation)
 	creation := *g
 	creation.begin(wire.KeyCreateTopics)
 	creation.key = g.key
 	seen := map[string]bool{}
-	take(&q.Topics, func(t kmsg.MetadataRequestTopic) bool {
+	removeDenied(&q.Topics, func(t kmsg.MetadataRequestTopic) bool {
 		name := *t.Topic
 		if seen[name] {
 			return false
@@ -61,20 +61,20 @@ func (g *Guard) takeTopicNames(q *kmsg.MetadataRequest) (refused []kmsg.Metadata
 		if g.topic(name) && (!creates || g.View.Image.Topic(name) != nil || creation.topic(name)) {
 			return true
 		}
-		refused = append(refused, refusedTopic(t.Topic, kafka.TopicID{}))
+		denied = append(denied, deniedTopic(t.Topic, kafka.TopicID{}))
 		return false
 	})
-	return refused
+	return denied
 }
 
-func refusedTopic(name *string, id kafka.TopicID) kmsg.MetadataResponseTopic {
+func deniedTopic(name *string, id kafka.TopicID) kmsg.MetadataResponseTopic {
 	topic := kmsg.NewMetadataResponseTopic()
 	topic.Topic, topic.TopicID, topic.ErrorCode = name, id, topicDenied
 	return topic
 }
 
-// describeTopicPartitions adds the refusals to a page. The handler itself skips the topics that
-// the caller may not describe: the page's size and its cursor must not depend on them.
+// describeTopicPartitions adds the denied topics to a page. The handler itself skips topics that
+// the caller may not describe, because the page size and cursor must not depend on them.
 func (g *Guard) describeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
 	if g.notLoaded() {
 		g.handle = q.ResponseKind
@@ -98,14 +98,14 @@ func (g *Guard) describeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) 
 
 func (g *Guard) describeCluster(q *kmsg.DescribeClusterRequest) kmsg.Response {
 	if g.AtControllers && !g.cluster() {
-		return g.refuseCluster(q)
+		return g.denyCluster(q)
 	}
 	return amend(g, func(r *kmsg.DescribeClusterResponse) {
 		g.limitOperations(&r.ClusterAuthorizedOperations, acl.Cluster, acl.ClusterName)
 	})
 }
 
-// The types of keys in FindCoordinator. The handler refuses others.
+// Key types of FindCoordinator. The handler rejects any other.
 const (
 	groupKey = iota
 	transactionKey
@@ -120,17 +120,17 @@ func (g *Guard) findCoordinator(q *kmsg.FindCoordinatorRequest) kmsg.Response {
 		allowed, code = g.transactionalID, idDenied
 	case shareKey:
 		allowed, code = func(string) bool { return g.cluster() }, clusterDenied
-		message = sentence(code)
+		message = errorMessage(code)
 	default:
 		return g.handle()
 	}
 	if q.Version < 4 && !allowed(q.CoordinatorKey) {
-		return &kmsg.FindCoordinatorResponse{ErrorCode: code, ErrorMessage: sentence(code),
+		return &kmsg.FindCoordinatorResponse{ErrorCode: code, ErrorMessage: errorMessage(code),
 			NodeID: int32(kafka.NoBroker), Port: -1}
 	}
-	refused := take(&q.CoordinatorKeys, allowed)
+	denied := removeDenied(&q.CoordinatorKeys, allowed)
 	return amend(g, func(r *kmsg.FindCoordinatorResponse) {
-		for _, key := range refused {
+		for _, key := range denied {
 			r.Coordinators = append(r.Coordinators, kmsg.FindCoordinatorResponseCoordinator{Key: key,
 				ErrorCode: code, ErrorMessage: message, NodeID: int32(kafka.NoBroker), Port: -1})
 		}

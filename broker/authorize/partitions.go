@@ -7,17 +7,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Requests about partitions: each partition of a refused topic gets the error.
+// In partition-level requests, every partition of a denied topic gets the error.
 
 func (g *Guard) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
-	refused := take(&q.Topics, func(t kmsg.ListOffsetsRequestTopic) bool { return g.topic(t.Topic) })
+	denied := removeDenied(&q.Topics, func(t kmsg.ListOffsetsRequestTopic) bool {
+		return g.topic(t.Topic)
+	})
 	return amend(g, func(r *kmsg.ListOffsetsResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			topic := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
-				one := kmsg.NewListOffsetsResponseTopicPartition()
-				one.Partition, one.ErrorCode = p.Partition, topicDenied
-				topic.Partitions = append(topic.Partitions, one)
+				result := kmsg.NewListOffsetsResponseTopicPartition()
+				result.Partition, result.ErrorCode = p.Partition, topicDenied
+				topic.Partitions = append(topic.Partitions, result)
 			}
 			r.Topics = append(r.Topics, topic)
 		}
@@ -25,16 +27,17 @@ func (g *Guard) listOffsets(q *kmsg.ListOffsetsRequest) kmsg.Response {
 }
 
 func (g *Guard) offsetForLeaderEpoch(q *kmsg.OffsetForLeaderEpochRequest) kmsg.Response {
-	refused := take(&q.Topics, func(t kmsg.OffsetForLeaderEpochRequestTopic) bool {
+	denied := removeDenied(&q.Topics, func(t kmsg.OffsetForLeaderEpochRequestTopic) bool {
 		return g.topic(t.Topic)
 	})
 	return amend(g, func(r *kmsg.OffsetForLeaderEpochResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			topic := kmsg.OffsetForLeaderEpochResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
-				one := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
-				one.Partition, one.ErrorCode, one.EndOffset = p.Partition, topicDenied, int64(kafka.NoOffset)
-				topic.Partitions = append(topic.Partitions, one)
+				result := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
+				result.Partition, result.ErrorCode, result.EndOffset = p.Partition, topicDenied,
+					int64(kafka.NoOffset)
+				topic.Partitions = append(topic.Partitions, result)
 			}
 			r.Topics = append(r.Topics, topic)
 		}
@@ -42,9 +45,11 @@ func (g *Guard) offsetForLeaderEpoch(q *kmsg.OffsetForLeaderEpochRequest) kmsg.R
 }
 
 func (g *Guard) deleteRecords(q *kmsg.DeleteRecordsRequest) kmsg.Response {
-	refused := take(&q.Topics, func(t kmsg.DeleteRecordsRequestTopic) bool { return g.topic(t.Topic) })
+	denied := removeDenied(&q.Topics, func(t kmsg.DeleteRecordsRequestTopic) bool {
+		return g.topic(t.Topic)
+	})
 	return amend(g, func(r *kmsg.DeleteRecordsResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			topic := kmsg.DeleteRecordsResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
 				topic.Partitions = append(topic.Partitions, kmsg.DeleteRecordsResponseTopicPartition{
@@ -55,14 +60,14 @@ func (g *Guard) deleteRecords(q *kmsg.DeleteRecordsRequest) kmsg.Response {
 	})
 }
 
-// describeProducers leaves names that no topic can have to the handler, which says so.
+// describeProducers leaves invalid topic names for the handler to reject.
 func (g *Guard) describeProducers(q *kmsg.DescribeProducersRequest) kmsg.Response {
-	refused := take(&q.Topics, func(t kmsg.DescribeProducersRequestTopic) bool {
+	denied := removeDenied(&q.Topics, func(t kmsg.DescribeProducersRequestTopic) bool {
 		return controller.CheckTopicName(t.Topic) != "" || g.topic(t.Topic)
 	})
 	return amend(g, func(r *kmsg.DescribeProducersResponse) {
-		message := sentence(topicDenied)
-		for _, t := range refused {
+		message := errorMessage(topicDenied)
+		for _, t := range denied {
 			topic := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
 				topic.Partitions = append(topic.Partitions, kmsg.DescribeProducersResponseTopicPartition{

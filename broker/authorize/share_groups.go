@@ -19,7 +19,7 @@ func (g *Guard) shareGroupHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) kmsg.Res
 }
 
 func (g *Guard) shareGroupDescribe(q *kmsg.ShareGroupDescribeRequest) kmsg.Response {
-	denied := refuseGroups(&kmsg.ShareGroupDescribeRequest{GroupIDs: take(&q.GroupIDs, g.group)})
+	denied := denyGroups(&kmsg.ShareGroupDescribeRequest{GroupIDs: removeDenied(&q.GroupIDs, g.group)})
 	hasHidden := func(m kmsg.ShareGroupDescribeResponseGroupMember) bool {
 		for _, t := range m.Assignment.TopicPartitions {
 			if !g.topic(t.Topic) {
@@ -33,7 +33,7 @@ func (g *Guard) shareGroupDescribe(q *kmsg.ShareGroupDescribeRequest) kmsg.Respo
 			group := &r.Groups[i]
 			if slices.ContainsFunc(group.Members, hasHidden) {
 				*group = kmsg.ShareGroupDescribeResponseGroup{GroupID: group.GroupID, ErrorCode: topicDenied,
-					AuthorizedOperations: operationsNotAsked, ErrorMessage: kmsg.StringPtr(hiddenTopics)}
+					AuthorizedOperations: operationsOmitted, ErrorMessage: kmsg.StringPtr(hiddenTopics)}
 			}
 			g.limitOperations(&group.AuthorizedOperations, acl.Group, group.GroupID)
 		}
@@ -44,21 +44,21 @@ func (g *Guard) shareGroupDescribe(q *kmsg.ShareGroupDescribeRequest) kmsg.Respo
 type shareOffsetsTopic = kmsg.DescribeShareGroupOffsetsResponseGroupTopic
 
 func (g *Guard) describeShareGroupOffsets(q *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
-	denied := take(&q.Groups, func(group kmsg.DescribeShareGroupOffsetsRequestGroup) bool {
+	denied := removeDenied(&q.Groups, func(group kmsg.DescribeShareGroupOffsetsRequestGroup) bool {
 		return g.group(group.GroupID)
 	})
 	allowed := func(t kmsg.DescribeShareGroupOffsetsRequestGroupTopic) bool { return g.topic(t.Topic) }
 	deniedTopics := map[string][]shareOffsetsTopic{}
 	for i := range q.Groups {
 		id := q.Groups[i].GroupID
-		for _, t := range take(&q.Groups[i].Topics, allowed) {
+		for _, t := range removeDenied(&q.Groups[i].Topics, allowed) {
 			deniedTopics[id] = append(deniedTopics[id], deniedShareOffsets(t))
 		}
 	}
 	return amend(g, func(r *kmsg.DescribeShareGroupOffsetsResponse) {
 		for i := range r.Groups {
 			group := &r.Groups[i]
-			take(&group.Topics, func(t shareOffsetsTopic) bool { return !g.hidesTopic(t.Topic) })
+			removeDenied(&group.Topics, func(t shareOffsetsTopic) bool { return !g.hidesTopic(t.Topic) })
 			if group.ErrorCode == 0 {
 				group.Topics = append(group.Topics, deniedTopics[group.GroupID]...)
 				delete(deniedTopics, group.GroupID) // repeating a group must not multiply the response
@@ -72,7 +72,7 @@ func (g *Guard) describeShareGroupOffsets(q *kmsg.DescribeShareGroupOffsetsReque
 }
 
 func deniedShareOffsets(t kmsg.DescribeShareGroupOffsetsRequestGroupTopic) shareOffsetsTopic {
-	topic, message := shareOffsetsTopic{Topic: t.Topic}, sentence(topicDenied)
+	topic, message := shareOffsetsTopic{Topic: t.Topic}, errorMessage(topicDenied)
 	for _, p := range t.Partitions {
 		topic.Partitions = append(topic.Partitions,
 			kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition{Partition: p, StartOffset: -1,
@@ -85,15 +85,15 @@ func deniedShareOffsets(t kmsg.DescribeShareGroupOffsetsRequestGroupTopic) share
 func (g *Guard) alterShareGroupOffsets(q *kmsg.AlterShareGroupOffsetsRequest) kmsg.Response {
 	if !g.group(q.GroupID) {
 		return &kmsg.AlterShareGroupOffsetsResponse{ErrorCode: groupDenied,
-			ErrorMessage: sentence(groupDenied)}
+			ErrorMessage: errorMessage(groupDenied)}
 	}
 	var denied []kmsg.AlterShareGroupOffsetsResponseTopic
 	allowed := func(t kmsg.AlterShareGroupOffsetsRequestTopic) bool { return g.topic(t.Topic) }
-	for _, t := range take(&q.Topics, allowed) {
+	for _, t := range removeDenied(&q.Topics, allowed) {
 		topic := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			topic.Partitions = append(topic.Partitions, kmsg.AlterShareGroupOffsetsResponseTopicPartition{
-				Partition: p.Partition, ErrorCode: topicDenied, ErrorMessage: sentence(topicDenied)})
+				Partition: p.Partition, ErrorCode: topicDenied, ErrorMessage: errorMessage(topicDenied)})
 		}
 		denied = append(denied, topic)
 	}
@@ -107,13 +107,13 @@ func (g *Guard) alterShareGroupOffsets(q *kmsg.AlterShareGroupOffsetsRequest) km
 func (g *Guard) deleteShareGroupOffsets(q *kmsg.DeleteShareGroupOffsetsRequest) kmsg.Response {
 	if !g.group(q.GroupID) {
 		return &kmsg.DeleteShareGroupOffsetsResponse{ErrorCode: groupDenied,
-			ErrorMessage: sentence(groupDenied)}
+			ErrorMessage: errorMessage(groupDenied)}
 	}
 	var denied []kmsg.DeleteShareGroupOffsetsResponseTopic
 	allowed := func(t kmsg.DeleteShareGroupOffsetsRequestTopic) bool { return g.topic(t.Topic) }
-	for _, t := range take(&q.Topics, allowed) {
+	for _, t := range removeDenied(&q.Topics, allowed) {
 		denied = append(denied, kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: t.Topic,
-			ErrorCode: topicDenied, ErrorMessage: sentence(topicDenied)})
+			ErrorCode: topicDenied, ErrorMessage: errorMessage(topicDenied)})
 	}
 	return amend(g, func(r *kmsg.DeleteShareGroupOffsetsResponse) {
 		if r.ErrorCode == 0 {

@@ -7,7 +7,7 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 func denyInitializeState(q *kmsg.InitializeShareGroupStateRequest) kmsg.Response {
 	r := kmsg.NewPtrInitializeShareGroupStateResponse()
 	denied := kmsg.NewInitializeShareGroupStateResponseTopicPartition()
-	denied.ErrorCode, denied.ErrorMessage = clusterDenied, sentence(clusterDenied)
+	denied.ErrorCode, denied.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	for _, t := range q.Topics {
 		topic := kmsg.InitializeShareGroupStateResponseTopic{TopicID: t.TopicID}
 		for _, p := range t.Partitions {
@@ -22,7 +22,7 @@ func denyInitializeState(q *kmsg.InitializeShareGroupStateRequest) kmsg.Response
 func denyReadState(q *kmsg.ReadShareGroupStateRequest) kmsg.Response {
 	r := kmsg.NewPtrReadShareGroupStateResponse()
 	denied := kmsg.NewReadShareGroupStateResponseTopicPartition()
-	denied.ErrorCode, denied.ErrorMessage = clusterDenied, sentence(clusterDenied)
+	denied.ErrorCode, denied.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	for _, t := range q.Topics {
 		topic := kmsg.ReadShareGroupStateResponseTopic{TopicID: t.TopicID}
 		for _, p := range t.Partitions {
@@ -37,7 +37,7 @@ func denyReadState(q *kmsg.ReadShareGroupStateRequest) kmsg.Response {
 func denyWriteState(q *kmsg.WriteShareGroupStateRequest) kmsg.Response {
 	r := kmsg.NewPtrWriteShareGroupStateResponse()
 	denied := kmsg.NewWriteShareGroupStateResponseTopicPartition()
-	denied.ErrorCode, denied.ErrorMessage = clusterDenied, sentence(clusterDenied)
+	denied.ErrorCode, denied.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	for _, t := range q.Topics {
 		topic := kmsg.WriteShareGroupStateResponseTopic{TopicID: t.TopicID}
 		for _, p := range t.Partitions {
@@ -52,7 +52,7 @@ func denyWriteState(q *kmsg.WriteShareGroupStateRequest) kmsg.Response {
 func denyDeleteState(q *kmsg.DeleteShareGroupStateRequest) kmsg.Response {
 	r := kmsg.NewPtrDeleteShareGroupStateResponse()
 	denied := kmsg.NewDeleteShareGroupStateResponseTopicPartition()
-	denied.ErrorCode, denied.ErrorMessage = clusterDenied, sentence(clusterDenied)
+	denied.ErrorCode, denied.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	for _, t := range q.Topics {
 		topic := kmsg.DeleteShareGroupStateResponseTopic{TopicID: t.TopicID}
 		for _, p := range t.Partitions {
@@ -67,7 +67,7 @@ func denyDeleteState(q *kmsg.DeleteShareGroupStateRequest) kmsg.Response {
 func denyReadStateSummary(q *kmsg.ReadShareGroupStateSummaryRequest) kmsg.Response {
 	r := kmsg.NewPtrReadShareGroupStateSummaryResponse()
 	denied := kmsg.NewReadShareGroupStateSummaryResponseTopicPartition()
-	denied.ErrorCode, denied.ErrorMessage = clusterDenied, sentence(clusterDenied)
+	denied.ErrorCode, denied.ErrorMessage = clusterDenied, errorMessage(clusterDenied)
 	for _, t := range q.Topics {
 		topic := kmsg.ReadShareGroupStateSummaryResponseTopic{TopicID: t.TopicID}
 		for _, p := range t.Partitions {

@@ -27,7 +27,7 @@ func (g *Guard) streamsGroupHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) kmsg
 }
 
 func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
-	denied := refuseGroups(&kmsg.StreamsGroupDescribeRequest{Groups: take(&q.Groups, g.group)})
+	denied := denyGroups(&kmsg.StreamsGroupDescribeRequest{Groups: removeDenied(&q.Groups, g.group)})
 	hasHidden := func(s kmsg.StreamsGroupDescribeResponseGroupTopologySubtopology) bool {
 		return g.deniesAny(slices.Concat(s.SourceTopics, s.RepartitionSinkTopics),
 			slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics))
@@ -37,7 +37,7 @@ func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.R
 			group := &r.Groups[i]
 			if group.Topology != nil && slices.ContainsFunc(group.Topology.Subtopologies, hasHidden) {
 				*group = kmsg.StreamsGroupDescribeResponseGroup{Group: group.Group, ErrorCode: topicDenied,
-					AuthorizedOperations: operationsNotAsked, ErrorMessage: kmsg.StringPtr(
+					AuthorizedOperations: operationsOmitted, ErrorMessage: kmsg.StringPtr(
 						"The described group uses topics that the client is not authorized to describe.")}
 			}
 			g.limitOperations(&group.AuthorizedOperations, acl.Group, group.Group)

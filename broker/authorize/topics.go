@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Requests that create, grow and delete topics. A topic that is named twice is INVALID_REQUEST,
-// whatever the caller's rights.
+// In CreateTopics, CreatePartitions and DeleteTopics, a duplicate topic fails with INVALID_REQUEST
+// regardless of the caller's permissions.
 
 const (
 	invalid       = int16(kafka.ErrInvalidRequest)
@@ -18,7 +18,9 @@ const (
 )
 
 func (g *Guard) createTopics(q *kmsg.CreateTopicsRequest) kmsg.Response {
-	refused := take(&q.Topics, func(t kmsg.CreateTopicsRequestTopic) bool { return g.topic(t.Topic) })
+	denied := removeDenied(&q.Topics, func(t kmsg.CreateTopicsRequestTopic) bool {
+		return g.topic(t.Topic)
+	})
 	noConfigs := []kmsg.CreateTopicsResponseTopicConfig{}
 	return amendRest(g, q, len(q.Topics), func(r *kmsg.CreateTopicsResponse) {
 		for i := range r.Topics {
@@ -27,77 +29,77 @@ func (g *Guard) createTopics(q *kmsg.CreateTopicsRequest) kmsg.Response {
 				t.NumPartitions, t.ReplicationFactor = -1, -1
 			}
 		}
-		for t, twice := range once(refused, func(t kmsg.CreateTopicsRequestTopic) string {
+		for t, duplicate := range uniqueBy(denied, func(t kmsg.CreateTopicsRequestTopic) string {
 			return t.Topic
 		}) {
-			one := kmsg.NewCreateTopicsResponseTopic()
-			one.Topic, one.Configs = t.Topic, noConfigs
-			one.ErrorCode, one.ErrorMessage = topicDenied, kmsg.StringPtr("Authorization failed.")
-			if twice {
-				one.ErrorCode, one.ErrorMessage = invalid, kmsg.StringPtr(duplicateName)
+			result := kmsg.NewCreateTopicsResponseTopic()
+			result.Topic, result.Configs = t.Topic, noConfigs
+			result.ErrorCode, result.ErrorMessage = topicDenied, kmsg.StringPtr("Authorization failed.")
+			if duplicate {
+				result.ErrorCode, result.ErrorMessage = invalid, kmsg.StringPtr(duplicateName)
 			}
-			r.Topics = append(r.Topics, one)
+			r.Topics = append(r.Topics, result)
 		}
 	})
 }
 
 func (g *Guard) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response {
 	type topic = kmsg.CreatePartitionsRequestTopic
-	refused := take(&q.Topics, func(t topic) bool { return g.topic(t.Topic) })
+	denied := removeDenied(&q.Topics, func(t topic) bool { return g.topic(t.Topic) })
 	return amendRest(g, q, len(q.Topics), func(r *kmsg.CreatePartitionsResponse) {
-		for t, twice := range once(refused, func(t topic) string { return t.Topic }) {
-			one := kmsg.CreatePartitionsResponseTopic{Topic: t.Topic, ErrorCode: topicDenied}
-			if twice {
-				one.ErrorCode, one.ErrorMessage = invalid, kmsg.StringPtr(duplicateName)
+		for t, duplicate := range uniqueBy(denied, func(t topic) string { return t.Topic }) {
+			result := kmsg.CreatePartitionsResponseTopic{Topic: t.Topic, ErrorCode: topicDenied}
+			if duplicate {
+				result.ErrorCode, result.ErrorMessage = invalid, kmsg.StringPtr(duplicateName)
 			}
-			r.Topics = append(r.Topics, one)
+			r.Topics = append(r.Topics, result)
 		}
 	})
 }
 
 type deletedTopic = kmsg.DeleteTopicsRequestTopic
 
-// deleteTopics answers the refused topics last, in the order of the request, which tells nothing
-// about which of them exist.
+// deleteTopics lists denied topics last and in request order, so that the order does not reveal
+// which of them exist.
 func (g *Guard) deleteTopics(q *kmsg.DeleteTopicsRequest) kmsg.Response {
-	if g.instead.Allowed && !g.Audit.LogChanges {
+	if g.override.Allowed && !g.Audit.LogChanges {
 		return g.handle()
 	}
 	mayDelete := func(name string) bool {
 		return g.topic(name) && g.require(acl.Describe, acl.Topic, name)
 	}
-	refused := take(&q.Topics, func(t deletedTopic) bool {
+	denied := removeDenied(&q.Topics, func(t deletedTopic) bool {
 		switch {
 		case (t.Topic == nil) == kafka.TopicID(t.TopicID).IsZero():
-			return true // both name and id, or neither: the handler refuses it
+			return true // the handler rejects both name and ID, or neither
 		case t.Topic != nil:
 			return mayDelete(*t.Topic)
 		}
 		return g.topicError(true, "", t.TopicID) == kafka.None
 	})
-	for _, name := range take(&q.TopicNames, mayDelete) {
-		refused = append(refused, deletedTopic{Topic: &name})
+	for _, name := range removeDenied(&q.TopicNames, mayDelete) {
+		denied = append(denied, deletedTopic{Topic: &name})
 	}
 	return amendRest(g, q, len(q.Topics)+len(q.TopicNames), func(r *kmsg.DeleteTopicsResponse) {
-		for t, twice := range once(refused, func(t deletedTopic) string {
+		for t, duplicate := range uniqueBy(denied, func(t deletedTopic) string {
 			if t.Topic == nil {
 				return string(t.TopicID[:])
 			}
 			return string(t.TopicID[:]) + *t.Topic
 		}) {
-			r.Topics = append(r.Topics, g.refuseDeletion(t, twice))
+			r.Topics = append(r.Topics, g.denyDeletion(t, duplicate))
 		}
 	})
 }
 
-// refuseDeletion tells whether a name exists, and the name of an id, only to a caller who may
-// describe the topic.
-func (g *Guard) refuseDeletion(t deletedTopic, twice bool) kmsg.DeleteTopicsResponseTopic {
-	code, message := kafka.ErrTopicAuthorizationFailed, *sentence(topicDenied)
+// denyDeletion returns the response entry for a denied topic. It reveals whether a name exists, or
+// the name for an ID, only if the caller may describe the topic.
+func (g *Guard) denyDeletion(t deletedTopic, duplicate bool) kmsg.DeleteTopicsResponseTopic {
+	code, message := kafka.ErrTopicAuthorizationFailed, *errorMessage(topicDenied)
 	switch found := g.View.Image.TopicByID(t.TopicID); {
-	case twice && t.Topic != nil:
+	case duplicate && t.Topic != nil:
 		code, message = kafka.ErrInvalidRequest, duplicateName
-	case twice:
+	case duplicate:
 		code, message = kafka.ErrInvalidRequest, "Duplicate topic id."
 	case t.Topic != nil:
 		if !g.hidesTopic(*t.Topic) && g.View.Image.Topic(*t.Topic) == nil {
@@ -113,26 +115,26 @@ func (g *Guard) refuseDeletion(t deletedTopic, twice bool) kmsg.DeleteTopicsResp
 		ErrorMessage: &message}
 }
 
-// once yields the first element of each key, and whether there are more of that key.
-func once[T any](list []T, key func(T) string) iter.Seq2[T, bool] {
+// uniqueBy yields the first element with each key, and whether that key has duplicates.
+func uniqueBy[T any](list []T, key func(T) string) iter.Seq2[T, bool] {
 	return func(yield func(T, bool) bool) {
 		counts := map[string]int{}
-		for _, one := range list {
-			counts[key(one)]++
+		for _, result := range list {
+			counts[key(result)]++
 		}
-		for _, one := range list {
-			count := counts[key(one)]
-			delete(counts, key(one))
-			if count > 0 && !yield(one, count > 1) {
+		for _, result := range list {
+			count := counts[key(result)]
+			delete(counts, key(result))
+			if count > 0 && !yield(result, count > 1) {
 				return
 			}
 		}
 	}
 }
 
-// distinct returns each name once.
+// distinct returns names without duplicates.
 func distinct(names []string) (unique []string) {
-	for name := range once(names, func(name string) string { return name }) {
+	for name := range uniqueBy(names, func(name string) string { return name }) {
 		unique = append(unique, name)
 	}
 	return unique

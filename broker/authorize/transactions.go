@@ -14,27 +14,28 @@ import (
 
 func (g *Guard) initProducerID(q *kmsg.InitProducerIDRequest) kmsg.Response {
 	if q.TransactionalID != nil {
-		return g.inTransaction(q, *q.TransactionalID)
+		return g.handleIfTransactionAllowed(q, *q.TransactionalID)
 	}
-	if !g.Authorizer.AuthorizeSome(&g.who, g.rights.Topic, acl.Topic).Allowed && !g.cluster() {
+	if !g.Authorizer.AuthorizeSome(&g.subject, g.rights.Topic, acl.Topic).Allowed && !g.cluster() {
 		return txn.Refuse(q, kafka.ErrClusterAuthorizationFailed)
 	}
 	return g.handle()
 }
 
 func (g *Guard) endTxn(q *kmsg.EndTxnRequest) kmsg.Response {
-	return g.inTransaction(q, q.TransactionalID)
+	return g.handleIfTransactionAllowed(q, q.TransactionalID)
 }
 
-// inTransaction answers a request that needs a right to one transactional id and nothing else.
-func (g *Guard) inTransaction(q kmsg.Request, id string) kmsg.Response {
+// handleIfTransactionAllowed handles a request that needs only a permission on one transactional
+// ID.
+func (g *Guard) handleIfTransactionAllowed(q kmsg.Request, id string) kmsg.Response {
 	if !g.transactionalID(id) {
 		return txn.Refuse(q, kafka.ErrTransactionalIDAuthorizationFailed)
 	}
 	return g.handle()
 }
 
-// addPartitionsToTxn adds no partition if one is refused.
+// addPartitionsToTxn adds no partitions if any is denied.
 func (g *Guard) addPartitionsToTxn(q *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
 	if q.Version >= 4 {
 		if !g.cluster() {
@@ -43,8 +44,8 @@ func (g *Guard) addPartitionsToTxn(q *kmsg.AddPartitionsToTxnRequest) kmsg.Respo
 		return g.handle()
 	}
 	mayUseID := g.transactionalID(q.TransactionalID)
-	refused := func(t kmsg.AddPartitionsToTxnRequestTopic) bool { return !g.topic(t.Topic) }
-	if mayUseID && !slices.ContainsFunc(q.Topics, refused) {
+	denied := func(t kmsg.AddPartitionsToTxnRequestTopic) bool { return !g.topic(t.Topic) }
+	if mayUseID && !slices.ContainsFunc(q.Topics, denied) {
 		return g.handle()
 	}
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
@@ -84,29 +85,29 @@ func (g *Guard) txnOffsetCommit(q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	case !g.transactionalID(q.TransactionalID):
 		return group.Refuse(q, kafka.ErrTransactionalIDAuthorizationFailed)
 	case !g.group(q.Group):
-		return refuseGroups(q)
+		return denyGroups(q)
 	}
-	refused := *q
-	refused.Topics = take(&q.Topics, func(t kmsg.TxnOffsetCommitRequestTopic) bool {
+	denied := *q
+	denied.Topics = removeDenied(&q.Topics, func(t kmsg.TxnOffsetCommitRequestTopic) bool {
 		return g.topic(t.Topic)
 	})
 	return amendRest(g, q, len(q.Topics), func(r *kmsg.TxnOffsetCommitResponse) {
-		answer := group.Refuse(&refused, kafka.ErrTopicAuthorizationFailed)
-		r.Topics = append(r.Topics, answer.(*kmsg.TxnOffsetCommitResponse).Topics...)
+		response := group.Refuse(&denied, kafka.ErrTopicAuthorizationFailed)
+		r.Topics = append(r.Topics, response.(*kmsg.TxnOffsetCommitResponse).Topics...)
 	})
 }
 
 func (g *Guard) describeTransactions(q *kmsg.DescribeTransactionsRequest) kmsg.Response {
-	refused := take(&q.TransactionalIDs, g.transactionalID)
+	denied := removeDenied(&q.TransactionalIDs, g.transactionalID)
 	return amend(g, func(r *kmsg.DescribeTransactionsResponse) {
 		for i := range r.TransactionStates {
 			state := &r.TransactionStates[i]
-			state.Topics = slices.Clone(state.Topics) // the states of an id that is named twice share it
-			take(&state.Topics, func(t kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
+			state.Topics = slices.Clone(state.Topics) // duplicate IDs share this slice
+			removeDenied(&state.Topics, func(t kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
 				return !g.hidesTopic(t.Topic)
 			})
 		}
-		for _, id := range refused {
+		for _, id := range denied {
 			r.TransactionStates = append(r.TransactionStates,
 				kmsg.DescribeTransactionsResponseTransactionState{TransactionalID: id, ErrorCode: idDenied})
 		}
@@ -115,8 +116,8 @@ func (g *Guard) describeTransactions(q *kmsg.DescribeTransactionsRequest) kmsg.R
 
 func (g *Guard) listTransactions(*kmsg.ListTransactionsRequest) kmsg.Response {
 	return amend(g, func(r *kmsg.ListTransactionsResponse) {
-		take(&r.TransactionStates, func(one kmsg.ListTransactionsResponseTransactionState) bool {
-			return g.may(g.rights.TransactionalID, acl.TransactionalID, one.TransactionalID)
+		removeDenied(&r.TransactionStates, func(s kmsg.ListTransactionsResponseTransactionState) bool {
+			return g.may(g.rights.TransactionalID, acl.TransactionalID, s.TransactionalID)
 		})
 	})
 }

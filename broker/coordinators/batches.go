@@ -6,33 +6,34 @@ import (
 	"odradek/core/kafka"
 )
 
-// keptBytesMax is the largest memory that is used again: one for a thousand records.
+// keptBytesMax limits the builder memory kept for reuse. It is enough for a thousand records.
 const keptBytesMax = 1 << 20
 
-// Batches makes batches of coordinators' records. A shard has one, whose memory is used again:
-// a busy coordinator makes a batch a turn. The zero value is ready.
+// Batches encodes coordinator records into batches. Each shard has one and reuses its buffers,
+// because a busy coordinator builds a batch every turn. The zero value is ready to use.
 type Batches struct {
 	builder    *batch.Builder
 	key, value []byte
 }
 
-// build makes one batch, in memory of its own. It is transactional if it is a producer's.
-func (m *Batches) build(records []coordinator.Record, producer *coordinator.Producer,
+// build returns a newly allocated batch of the records. The batch is transactional if producer is
+// set.
+func (b *Batches) build(records []coordinator.Record, producer *coordinator.Producer,
 	wall kafka.Timestamp, codec batch.Codec) batch.Batch {
-	if m.builder == nil || m.builder.Size() > keptBytesMax {
-		*m = Batches{builder: batch.NewBuilder()}
+	if b.builder == nil || b.builder.Size() > keptBytesMax {
+		*b = Batches{builder: batch.NewBuilder()}
 	}
-	m.builder.Reset().Compress(codec, batch.DefaultLevel)
+	b.builder.Reset().Compress(codec, batch.DefaultLevel)
 	if producer != nil {
-		m.builder.Producer(producer.ID, producer.Epoch, kafka.NoSequence).Transactional()
+		b.builder.Producer(producer.ID, producer.Epoch, kafka.NoSequence).Transactional()
 	}
 	for _, r := range records {
-		m.key = r.AppendKey(m.key[:0])
-		value := r.AppendValue(m.value[:0])
-		m.builder.Append(wall, m.key, value)
-		if value != nil { // a tombstone has none
-			m.value = value
+		b.key = r.AppendKey(b.key[:0])
+		value := r.AppendValue(b.value[:0])
+		b.builder.Append(wall, b.key, value)
+		if value != nil { // nil for a tombstone
+			b.value = value
 		}
 	}
-	return m.builder.Build()
+	return b.builder.Build()
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Coordinator is a machine on its partition, on the shard that owns that. See Begin.
+// Coordinator runs a state machine on one partition, on the shard that owns the partition. See
+// Begin.
 type Coordinator struct {
 	Options
 	world   *env.World
@@ -22,89 +23,87 @@ type Coordinator struct {
 
 	// machine is nil while the log is being loaded.
 	machine coordinator.Machine
-	// refusal says why no request can be taken now; kafka.None if one can.
-	refusal kafka.ErrorCode
-	ended   bool
-	// work wakes the coordinator's task when there is something to do, loaded those who wait
-	// until it can take requests.
+	// rejectCode is the error for new requests, or kafka.None if they are accepted.
+	rejectCode kafka.ErrorCode
+	ended      bool
+	// work wakes the coordinator's task. loaded wakes the callers of AwaitLoaded.
 	work, loaded task.Signal
-	// expireAfter is when time-outs are seen to again that could not be.
+	// expireAfter is the earliest time to retry an expiration whose records could not be written.
 	expireAfter kafka.Instant
 
 	lastTicket coordinator.Ticket
-	// arrived are the requests for the next step, current those of the present one. There
-	// are no more of them than connections: each has one such request at a time.
+	// arrived holds the requests for the next step, and current those of the running step. Each
+	// connection has at most one such request, which bounds their number.
 	arrived, current requests
-	// waiting are the callers whose answers are not in the step that took their requests.
+	// waiting holds the callers whose responses were deferred to a later step.
 	waiting opaque.Map[coordinator.Ticket, Caller]
 	jobs    []*job
-	held    heldAnswers
-	// overdue looks after held answers that wait for too long; watching is set while it is set.
-	overdue  *task.Timer
-	watching bool
+	held    heldResponses
+	// writeTimer fails held responses after WriteTimeout. timerSet reports whether it is running.
+	writeTimer *task.Timer
+	timerSet   bool
 }
 
-// Caller is whoever waits for the answer to a request. It is told once, on the coordinator's
-// shard.
+// Caller receives the result of a request. Exactly one of its methods is called, once, on the
+// coordinator's shard.
 type Caller interface {
-	// Answered brings the answer.
+	// Answered delivers the response.
 	Answered(response kmsg.Response)
-	// Refused says that the request fails as a whole: there is no coordinator here
-	// (NOT_COORDINATOR), it is being loaded (COORDINATOR_LOAD_IN_PROGRESS) or its log can't be
-	// read or written in time (COORDINATOR_NOT_AVAILABLE), or the code with which the log
-	// refused the records.
+	// Refused fails the whole request. The code is NOT_COORDINATOR if leadership was lost,
+	// COORDINATOR_LOAD_IN_PROGRESS while loading, COORDINATOR_NOT_AVAILABLE if the log cannot be read
+	// or a write times out, or the error from appending the records.
 	Refused(code kafka.ErrorCode)
 }
 
-// Begin begins to coordinate: the leader role of a partition has come to this shard. The
-// batches are the shard's.
+// Begin starts a coordinator when this shard becomes the leader of a partition. batches is shared
+// by the shard's coordinators.
 func Begin(w *env.World, batches *Batches, o Options) *Coordinator {
 	c := &Coordinator{Options: o, world: w, batches: batches,
-		refusal: kafka.ErrCoordinatorLoadInProgress,
-		waiting: order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])}
-	c.overdue = w.Loop.NewTimer(c.giveUp)
+		rejectCode: kafka.ErrCoordinatorLoadInProgress,
+		waiting:    order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])}
+	c.writeTimer = w.Loop.NewTimer(c.onWriteTimeout)
 	w.Trace.Event(Loads, c.Topic, int64(c.Partition), 0)
 	w.Loop.Spawn("coordinator", c.run)
 	return c
 }
 
-// End ends it: the leader role has ended. Whoever waits is refused with NOT_COORDINATOR.
+// End stops the coordinator when leadership is lost. Pending requests fail with NOT_COORDINATOR.
 func (c *Coordinator) End() {
 	assert.That(!c.ended, "a coordinator ends once")
 	c.ended = true
-	c.settle(0, len(c.current.callers), kafka.ErrNotCoordinator)
+	c.failOrDefer(0, len(c.current.callers), kafka.ErrNotCoordinator)
 	c.unload(kafka.ErrNotCoordinator)
 	c.world.Trace.Event(Ends, c.Topic, int64(c.Partition), 0)
-	c.refuseHeld(kafka.ErrNotCoordinator)
-	c.overdue.Stop()
+	c.failHeld(kafka.ErrNotCoordinator)
+	c.writeTimer.Stop()
 	c.loaded.Broadcast()
 	c.work.Notify()
 }
 
-// Refusal says why requests are refused now; kafka.None if they are not.
-func (c *Coordinator) Refusal() kafka.ErrorCode { return c.refusal }
+// Refusal returns the error that new requests get, or kafka.None if they are accepted.
+func (c *Coordinator) Refusal() kafka.ErrorCode { return c.rejectCode }
 
-// Machine is the present machine, nil while the log is being loaded.
+// Machine returns the current state machine, or nil while the log is being loaded.
 func (c *Coordinator) Machine() coordinator.Machine { return c.machine }
 
-// run is the coordinator's life. It sees to time-outs when all requests that have come were
-// heard, so that nobody is given up for a silence that is over.
+// run is the coordinator's main loop. It handles queued requests before timeouts, so that a member
+// whose heartbeat has already arrived is not expired.
 func (c *Coordinator) run(t *task.Task) {
 	for !c.ended {
 		switch {
 		case c.machine == nil:
 			c.load(t)
 		case len(c.arrived.bodies) > 0:
-			c.takeRequests(t)
+			c.handleRequests(t)
 		case len(c.jobs) > 0:
-			c.takeJob(t)
+			c.runJob(t)
 		case c.nextDeadline() <= t.Now():
 			if c.step(t, c.machine.Expire) != kafka.None {
 				c.expireAfter = t.Now().Plus(retryPause)
 			}
 			t.Yield()
 		default:
-			// A deadline that passes is work, too.
+			// A timeout here means that an expiration is due.
 			_ = c.work.Wait(t, c.nextDeadline(), "requests to a coordinator")
 		}
 	}
@@ -123,11 +122,11 @@ func (c *Coordinator) AwaitLoaded(t *task.Task) bool {
 	return !c.ended
 }
 
-// Submit has a request answered. It never waits. Requests that are submitted in one turn are
-// decided on together, as far as the machine allows.
+// Submit queues a request and never waits. Requests submitted in one turn are handled in one step,
+// as far as the state machine allows.
 func (c *Coordinator) Submit(from coordinator.Client, body kmsg.Request, caller Caller) {
-	if c.refusal != kafka.None {
-		caller.Refused(c.refusal)
+	if c.rejectCode != kafka.None {
+		caller.Refused(c.rejectCode)
 		return
 	}
 	c.lastTicket++
@@ -135,22 +134,23 @@ func (c *Coordinator) Submit(from coordinator.Client, body kmsg.Request, caller 
 	c.work.Notify()
 }
 
-// Call has a request answered, and waits: for records to be durable, and for whatever else the
-// protocol has it wait for. It is answered or refused, as a Caller is.
+// Call submits a request and waits for the result, which includes waiting for its records to become
+// durable and for any delay that the protocol imposes. It returns a response or an error code, as
+// described at Caller.
 func (c *Coordinator) Call(t *task.Task, from coordinator.Client, body kmsg.Request) (
-	response kmsg.Response, refused kafka.ErrorCode) {
-	one := &call{}
-	c.Submit(from, body, one)
+	response kmsg.Response, code kafka.ErrorCode) {
+	pending := &call{}
+	c.Submit(from, body, pending)
 	// Await cannot fail without a deadline.
-	_, _ = one.done.Await(t, kafka.Never, "the coordinator's response")
-	return one.response, one.refused
+	_, _ = pending.done.Await(t, kafka.Never, "the coordinator's response")
+	return pending.response, pending.code
 }
 
-// call is the Caller that is a task.
+// call is a Caller that wakes a waiting task.
 type call struct {
 	done     task.Future[struct{}]
 	response kmsg.Response
-	refused  kafka.ErrorCode
+	code     kafka.ErrorCode
 }
 
 // Answered implements Caller.
@@ -161,13 +161,13 @@ func (c *call) Answered(response kmsg.Response) {
 
 // Refused implements Caller.
 func (c *call) Refused(code kafka.ErrorCode) {
-	c.refused = code
+	c.code = code
 	c.done.Resolve(struct{}{}, nil)
 }
 
-// unload lets go of the machine, and refuses whoever waits for it to be asked or to decide.
+// unload discards the state machine and fails all queued and deferred requests and jobs.
 func (c *Coordinator) unload(code kafka.ErrorCode) {
-	c.machine, c.refusal = nil, code
+	c.machine, c.rejectCode = nil, code
 	callers := c.waiting
 	c.waiting = order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])
 	for _, caller := range callers.Entries() {

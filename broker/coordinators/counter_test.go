@@ -14,14 +14,14 @@ import (
 	"odradek/core/order"
 )
 
-// counter is a machine that counts by name. It does one of each that a machine can do:
+// counter is a state machine of named counts. Its requests cover each feature of the runtime:
 //
-//	add NAME N [BYTES]  answers the new count, which is written, with so many bytes of ballast
-//	read NAME           answers the count
-//	meet NAME           is answered when somebody else comes to meet; who waits is in no record
-//	drop                forgets all counts, one in a batch, and answers when it has
+//	add NAME N [BYTES]  writes the new count, with BYTES of padding, and returns it
+//	read NAME           returns the count
+//	meet NAME           waits for a second meet of NAME; the wait is not stored in a record
+//	drop                deletes all counts, one per batch, and then responds
 //
-// A count goes back to 0 when nothing was added for a while.
+// A count is reset to 0 after idleTime without an add.
 type counter struct {
 	fits    func(...coordinator.Record) bool
 	counts  *order.Map[string, count]
@@ -29,7 +29,6 @@ type counter struct {
 	loaded  bool
 }
 
-// idleTime is how long a count is kept.
 const idleTime = 10 * time.Second
 
 func newCounter(fits func(...coordinator.Record) bool) *counter {
@@ -37,42 +36,42 @@ func newCounter(fits func(...coordinator.Record) bool) *counter {
 		meeting: map[string]coordinator.Ticket{}}
 }
 
-// ask is a request to a counter, told its answer.
-type ask struct {
+// counterRequest is a request to a counter, and counterResponse its response.
+type counterRequest struct {
 	kmsg.Request
 	verb, name string
 	by, bytes  int
 }
 
-type told struct {
+type counterResponse struct {
 	kmsg.Response
 	name  string
 	count int
 }
 
-// count is a record: what was added to a name, and what that came to.
+// count is the counter's record: an increment and the resulting total.
 type count struct {
 	name      string
 	by, total int
 	until     kafka.Instant
-	gone      bool
-	ballast   string
+	deleted   bool
+	padding   string
 }
 
 func (c count) AppendKey(dst []byte) []byte { return append(dst, c.name...) }
 
 func (c count) AppendValue(dst []byte) []byte {
-	if c.gone {
+	if c.deleted {
 		return nil
 	}
-	return fmt.Appendf(dst, "%d %d %d %s", c.by, c.total, c.until, c.ballast)
+	return fmt.Appendf(dst, "%d %d %d %s", c.by, c.total, c.until, c.padding)
 }
 
 var errNoCount = errors.New("not a count")
 
 func parseCount(key, value []byte) (count, error) {
-	c := count{name: string(key), gone: value == nil}
-	if c.gone {
+	c := count{name: string(key), deleted: value == nil}
+	if c.deleted {
 		return c, nil
 	}
 	if _, err := fmt.Sscanf(string(value), "%d %d %d", &c.by, &c.total, &c.until); err != nil {
@@ -89,12 +88,12 @@ func (c *counter) Parse(key, value []byte) (coordinator.Record, error) {
 }
 
 func (c *counter) Apply(r coordinator.Record) {
-	one := r.(count)
-	if one.gone {
-		c.counts.Delete(one.name)
+	entry := r.(count)
+	if entry.deleted {
+		c.counts.Delete(entry.name)
 		return
 	}
-	c.counts.Put(one.name, one)
+	c.counts.Put(entry.name, entry)
 }
 
 func (c *counter) Loaded(coordinator.Moment) (d coordinator.Decision) {
@@ -112,7 +111,7 @@ func (c *counter) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	}
 	named := map[string]bool{}
 	for i, r := range requests {
-		q := r.Body.(*ask)
+		q := r.Body.(*counterRequest)
 		if i > 0 && (q.verb != "add" || named[q.name]) {
 			return d, i
 		}
@@ -129,16 +128,16 @@ func (c *counter) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	return d, len(requests)
 }
 
-func (c *counter) decide(m coordinator.Moment, t coordinator.Ticket, q *ask,
+func (c *counter) decide(m coordinator.Moment, t coordinator.Ticket, q *counterRequest,
 	d *coordinator.Decision) {
-	now, _ := c.counts.Get(q.name)
+	current, _ := c.counts.Get(q.name)
 	switch q.verb {
 	case "add":
-		d.Write(count{name: q.name, by: q.by, total: now.total + q.by, until: m.Now.Plus(idleTime),
-			ballast: strings.Repeat("x", q.bytes)})
-		d.Answer(t, &told{name: q.name, count: now.total + q.by})
+		d.Write(count{name: q.name, by: q.by, total: current.total + q.by, until: m.Now.Plus(idleTime),
+			padding: strings.Repeat("x", q.bytes)})
+		d.Answer(t, &counterResponse{name: q.name, count: current.total + q.by})
 	case "read":
-		d.Answer(t, &told{name: q.name, count: now.total})
+		d.Answer(t, &counterResponse{name: q.name, count: current.total})
 	case "meet":
 		d.Volatile = true
 		other := c.meeting[q.name]
@@ -147,23 +146,23 @@ func (c *counter) decide(m coordinator.Moment, t coordinator.Ticket, q *ask,
 			return
 		}
 		delete(c.meeting, q.name)
-		d.Write(count{name: q.name, by: 1, total: now.total + 1, until: m.Now.Plus(idleTime)})
-		d.Answer(other, &told{name: q.name, count: now.total + 1})
-		d.Answer(t, &told{name: q.name, count: now.total + 1})
+		d.Write(count{name: q.name, by: 1, total: current.total + 1, until: m.Now.Plus(idleTime)})
+		d.Answer(other, &counterResponse{name: q.name, count: current.total + 1})
+		d.Answer(t, &counterResponse{name: q.name, count: current.total + 1})
 	case "drop":
-		first, _, some := c.counts.First()
-		if d.Continues = some; some {
-			d.Write(count{name: first, gone: true})
+		first, _, ok := c.counts.First()
+		if d.Continues = ok; ok {
+			d.Write(count{name: first, deleted: true})
 			return
 		}
-		d.Answer(t, &told{name: "all"})
+		d.Answer(t, &counterResponse{name: "all"})
 	}
 }
 
-// forget drops the counts, of which each decision takes one.
-func (c *counter) forget(coordinator.Moment) (d coordinator.Decision) {
-	if first, _, some := c.counts.First(); some {
-		d.Write(count{name: first, gone: true})
+// deleteOne deletes one count per decision, and sets More while others remain.
+func (c *counter) deleteOne(coordinator.Moment) (d coordinator.Decision) {
+	if first, _, ok := c.counts.First(); ok {
+		d.Write(count{name: first, deleted: true})
 		d.More = c.counts.Len() > 1
 	}
 	return d
@@ -171,18 +170,18 @@ func (c *counter) forget(coordinator.Moment) (d coordinator.Decision) {
 
 func (c *counter) NextDeadline() kafka.Instant {
 	next := kafka.Never
-	for _, one := range c.counts.Entries() {
-		if one.total != 0 {
-			next = min(next, one.until)
+	for _, entry := range c.counts.Entries() {
+		if entry.total != 0 {
+			next = min(next, entry.until)
 		}
 	}
 	return next
 }
 
 func (c *counter) Expire(m coordinator.Moment) (d coordinator.Decision) {
-	for name, one := range c.counts.Entries() {
-		if one.total != 0 && one.until <= m.Now {
-			d.Write(count{name: name, by: -one.total})
+	for name, entry := range c.counts.Entries() {
+		if entry.total != 0 && entry.until <= m.Now {
+			d.Write(count{name: name, by: -entry.total})
 			return d
 		}
 	}

@@ -7,88 +7,89 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// heldAnswer may be given once everything below end is durable.
-type heldAnswer struct {
+// heldResponse may be sent once all records below end are durable.
+type heldResponse struct {
 	end      kafka.Offset
 	since    kafka.Instant
 	caller   Caller
 	response kmsg.Response
 }
 
-// heldAnswers is a queue whose memory is used again. Invariant: ends and instants rise.
-type heldAnswers struct {
-	list []heldAnswer
-	// first is where the queue begins in the list.
+// heldResponses is a FIFO queue that reuses its memory. Invariant: end and since never decrease
+// along the queue.
+type heldResponses struct {
+	list []heldResponse
+	// first is the index of the queue's head in list.
 	first int
 }
 
-// oldest is the answer that is held longest, nil if none is.
-func (h *heldAnswers) oldest() *heldAnswer {
+// oldest returns the head of the queue, or nil if it is empty.
+func (h *heldResponses) oldest() *heldResponse {
 	if h.first == len(h.list) {
 		return nil
 	}
 	return &h.list[h.first]
 }
 
-func (h *heldAnswers) push(a heldAnswer) {
+func (h *heldResponses) push(r heldResponse) {
 	if h.first > len(h.list)/2 {
 		left := copy(h.list, h.list[h.first:])
 		clear(h.list[left:])
 		h.list, h.first = h.list[:left], 0
 	}
-	h.list = append(h.list, a)
+	h.list = append(h.list, r)
 }
 
-func (h *heldAnswers) pop() heldAnswer {
-	a := h.list[h.first]
-	h.list[h.first] = heldAnswer{}
+func (h *heldResponses) pop() heldResponse {
+	r := h.list[h.first]
+	h.list[h.first] = heldResponse{}
 	h.first++
-	return a
+	return r
 }
 
-// hold keeps an answer until its end is durable.
-func (c *Coordinator) hold(a heldAnswer) {
-	if !c.watching {
-		c.watching = true
-		c.overdue.Set(a.since.Plus(c.WriteTimeout))
+// hold delays a response until the high watermark reaches its end offset.
+func (c *Coordinator) hold(r heldResponse) {
+	if !c.timerSet {
+		c.timerSet = true
+		c.writeTimer.Set(r.since.Plus(c.WriteTimeout))
 	}
-	waits := false
+	awaited := false
 	if c.held.oldest() != nil {
 		newest := c.held.list[len(c.held.list)-1].end
-		assert.That(newest <= a.end, "held responses are in offset order")
-		waits = newest == a.end
+		assert.That(newest <= r.end, "held responses are in offset order")
+		awaited = newest == r.end
 	}
-	c.held.push(a)
-	if !waits {
-		c.Log.AwaitHighWatermark(a.end, c, 0)
+	c.held.push(r)
+	if !awaited {
+		c.Log.AwaitHighWatermark(r.end, c, 0)
 	}
 }
 
 // Acknowledged implements replica.AckWaiter.
 func (c *Coordinator) Acknowledged(int) {
-	for a := c.held.oldest(); a != nil && a.end <= c.Log.HighWatermark(); a = c.held.oldest() {
+	for r := c.held.oldest(); r != nil && r.end <= c.Log.HighWatermark(); r = c.held.oldest() {
 		ready := c.held.pop()
 		ready.caller.Answered(ready.response)
 	}
 }
 
-// Abandoned implements replica.AckWaiter: the partition went before its end was durable.
-func (c *Coordinator) Abandoned(int) { c.refuseHeld(kafka.ErrNotCoordinator) }
+// Abandoned implements replica.AckWaiter. Leadership was lost before the records became durable.
+func (c *Coordinator) Abandoned(int) { c.failHeld(kafka.ErrNotCoordinator) }
 
-func (c *Coordinator) refuseHeld(code kafka.ErrorCode) {
+func (c *Coordinator) failHeld(code kafka.ErrorCode) {
 	for c.held.oldest() != nil {
 		c.held.pop().caller.Refused(code)
 	}
 }
 
-// giveUp answers for what could not be made durable in time: it may become so all the same. The
-// client tries again, and finds what it wrote or does not.
-func (c *Coordinator) giveUp() {
-	c.watching = false
-	for a := c.held.oldest(); a != nil; a = c.held.oldest() {
-		if due := a.since.Plus(c.WriteTimeout); due > c.world.Loop.Now() {
-			c.watching = true
-			c.overdue.Set(due)
+// onWriteTimeout fails the responses held for longer than WriteTimeout. Their records may still
+// become durable, so a client that retries may or may not see its write.
+func (c *Coordinator) onWriteTimeout() {
+	c.timerSet = false
+	for r := c.held.oldest(); r != nil; r = c.held.oldest() {
+		if due := r.since.Plus(c.WriteTimeout); due > c.world.Loop.Now() {
+			c.timerSet = true
+			c.writeTimer.Set(due)
 			return
 		}
 		c.held.pop().caller.Refused(kafka.ErrCoordinatorNotAvailable)

@@ -6,41 +6,41 @@ import (
 	"odradek/core/task"
 )
 
-// job is what the broker itself wants to have done between two steps.
+// job is background work that the broker runs between two steps.
 type job struct {
 	run  func(t *task.Task)
 	done task.Future[kafka.ErrorCode]
 }
 
-// Between runs fn between two steps, and waits until it has. Whoever appends something else to
-// the partition does it there. A code says that fn was not run, and is as in Caller.Refused.
+// Between runs fn between two steps and waits for it to finish. Any other append to the partition
+// must run this way. An error code, as in Caller.Refused, means that fn did not run.
 func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCode {
-	if c.refusal != kafka.None {
-		return c.refusal
+	if c.rejectCode != kafka.None {
+		return c.rejectCode
 	}
 	j := &job{run: fn}
 	c.jobs = append(c.jobs, j)
 	c.work.Notify()
-	// Without a deadline the wait only ends by the job's end.
-	refused, _ := j.done.Await(t, kafka.Never, "exclusive access to a coordinator")
-	return refused
+	// Await cannot fail without a deadline.
+	code, _ := j.done.Await(t, kafka.Never, "exclusive access to a coordinator")
+	return code
 }
 
-// Ask has the machine asked for a decision that belongs to no request, and waits until its
-// records are written. While there is More it is asked again, with others heard in between. A
-// code says that it was not asked to the end, or that the last records could not be written.
+// Ask runs a step that belongs to no request, and waits until its records are appended. It repeats
+// while the decision has More set, letting requests run in between. An error code means that the
+// work was interrupted or that the last records could not be written.
 func (c *Coordinator) Ask(t *task.Task,
-	ask func(coordinator.Machine, coordinator.Moment) coordinator.Decision) (code kafka.ErrorCode) {
+	decide func(coordinator.Machine, coordinator.Moment) coordinator.Decision) (code kafka.ErrorCode) {
 	for more := true; more; t.Yield() {
-		refused := c.Between(t, func(t *task.Task) {
+		rejected := c.Between(t, func(t *task.Task) {
 			code = c.step(t, func(m coordinator.Moment) coordinator.Decision {
-				d := ask(c.machine, m)
+				d := decide(c.machine, m)
 				more = d.More
 				return d
 			})
 		})
-		if refused != kafka.None {
-			return refused
+		if rejected != kafka.None {
+			return rejected
 		}
 		if code != kafka.None {
 			return code
@@ -49,8 +49,8 @@ func (c *Coordinator) Ask(t *task.Task,
 	return kafka.None
 }
 
-// takeJob does the job that has waited longest.
-func (c *Coordinator) takeJob(t *task.Task) {
+// runJob runs the oldest job.
+func (c *Coordinator) runJob(t *task.Task) {
 	j := c.jobs[0]
 	c.jobs[0] = nil
 	c.jobs = c.jobs[1:]

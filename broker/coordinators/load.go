@@ -11,31 +11,28 @@ import (
 	"odradek/core/task"
 )
 
-// Loaded is the kind of the trace's event by which a coordinator says that it has read its
-// log: what was in no record is forgotten. The subject is the topic.
+// Loaded is the trace event for a coordinator that has replayed its log. Any state that was not in
+// a record is lost. The subject is the topic.
 const Loaded = "coordinator loaded"
 
-// Loads is the kind of the event by which it says that it begins to, and refuses requests until
-// then.
+// Loads is the trace event for a coordinator that starts loading. It rejects requests until Loaded.
 const Loads = "coordinator loads"
 
-// Ends is the kind of the event by which it says that it answers nobody any more.
+// Ends is the trace event for a coordinator that has stopped.
 const Ends = "coordinator ends"
 
-// Writes is the kind of the event by which it says that it has written a decision, from one offset
-// on. Nobody else has it yet.
+// Writes is the trace event for an append of a decision's records, with their base offset. They are
+// not replicated yet.
 const Writes = "coordinator writes"
 
-// retryPause is how long a coordinator waits before it reads its log again when that has failed,
-// or sees again to time-outs whose records could not be written: it may work the next time, and
-// nobody shall have to wait for a restart.
+// retryPause is the delay before retrying a failed load, or an expiration whose records could not
+// be written. Such failures may be transient and must not require a restart.
 const retryPause = time.Second
 
-// errEnded ends the load of a coordinator that has ended.
+// errEnded aborts the load of a stopped coordinator.
 var errEnded = errors.New("the coordinator has stopped")
 
-// load gives all records of the log to a new machine. Until it is done, requests are told to
-// come back.
+// load replays the log into a new state machine. Meanwhile requests fail with a retriable error.
 func (c *Coordinator) load(t *task.Task) {
 	machine := c.NewMachine(c)
 	records, began := int64(0), t.Now()
@@ -51,14 +48,14 @@ func (c *Coordinator) load(t *task.Task) {
 		return
 	}
 	if err != nil {
-		c.refusal = kafka.ErrCoordinatorNotAvailable
+		c.rejectCode = kafka.ErrCoordinatorNotAvailable
 		c.world.Trace.Event("coordinator can't be loaded", err.Error(), int64(c.Partition), 0)
 		c.world.Log.Warn("coordinator failed to load; retrying", "topic", c.Topic,
 			"partition", c.Partition, "error", err)
 		t.Sleep(retryPause)
 		return
 	}
-	c.machine, c.refusal = machine, kafka.None
+	c.machine, c.rejectCode = machine, kafka.None
 	c.world.Trace.Event(Loaded, c.Topic, int64(c.Partition), records)
 	if records > 0 {
 		c.world.Log.Info("coordinator loaded", "topic", c.Topic, "partition", c.Partition,
@@ -70,7 +67,7 @@ func (c *Coordinator) load(t *task.Task) {
 	}
 }
 
-// replay gives a batch's records to a machine that is being loaded.
+// replay applies a batch's records to a state machine that is being loaded.
 func replay(machine coordinator.Machine, b batch.Batch) (count int64, err error) {
 	transactional, _ := machine.(coordinator.Transactional)
 	if b.IsControl() {
@@ -82,17 +79,17 @@ func replay(machine coordinator.Machine, b batch.Batch) (count int64, err error)
 	records := b.Records(batch.Limits{})
 	for records.Next() {
 		r := records.Record()
-		one, err := machine.Parse(r.Key, r.Value)
+		parsed, err := machine.Parse(r.Key, r.Value)
 		if err != nil {
 			return count, fmt.Errorf("offset %d: %w", b.Offset(r), err)
 		}
 		switch {
-		case one == nil:
+		case parsed == nil:
 			continue
 		case transactional != nil && b.IsTransactional():
-			transactional.ApplyOpen(b.ProducerID(), one)
+			transactional.ApplyOpen(b.ProducerID(), parsed)
 		default:
-			machine.Apply(one)
+			machine.Apply(parsed)
 		}
 		count++
 	}

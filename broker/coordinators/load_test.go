@@ -12,23 +12,22 @@ import (
 	"odradek/core/kafka"
 )
 
-// accountant is a counter that takes part in transactions, and notes what it is told of them.
-type accountant struct {
+// txnCounter is a transactional counter that records its transactional callbacks.
+type txnCounter struct {
 	*counter
-	notes []string
+	calls []string
 }
 
-func (a *accountant) ApplyOpen(producer kafka.ProducerID, r coordinator.Record) {
-	a.notes = append(a.notes, fmt.Sprintf("%s open by %d", r.(count).name, producer))
+func (c *txnCounter) ApplyOpen(producer kafka.ProducerID, r coordinator.Record) {
+	c.calls = append(c.calls, fmt.Sprintf("%s open by %d", r.(count).name, producer))
 }
 
-func (a *accountant) ApplyEnd(producer kafka.ProducerID, committed bool) {
-	a.notes = append(a.notes, fmt.Sprintf("end of %d, committed: %v", producer, committed))
+func (c *txnCounter) ApplyEnd(producer kafka.ProducerID, committed bool) {
+	c.calls = append(c.calls, fmt.Sprintf("end of %d, committed: %v", producer, committed))
 }
 
-// A machine that knows of transactions is told which records belong to one, and how it ended. Any
-// other passes over their ends. Kinds that nobody knows are left out, and what can't be read is an
-// error.
+// A transactional state machine receives open records and transaction markers; any other skips the
+// markers. Unknown record types are skipped, and a malformed record is an error.
 func TestReplay(t *testing.T) {
 	record := func(b *batch.Builder, key, value string) batch.Batch {
 		b.Append(0, []byte(key), []byte(value))
@@ -51,13 +50,13 @@ func TestReplay(t *testing.T) {
 		}
 		return records
 	}
-	a := &accountant{counter: newCounter(nil)}
+	a := &txnCounter{counter: newCounter(nil)}
 	if got := replayed(a); got != 2 {
 		t.Errorf("%d records, want 2", got)
 	}
 	want := []string{"b open by 7", "end of 7, committed: true", "end of 8, committed: false"}
-	if !slices.Equal(a.notes, want) || !slices.Equal(counts(a.counter), []string{"a=1 until 0"}) {
-		t.Errorf("%q and %q", a.notes, counts(a.counter))
+	if !slices.Equal(a.calls, want) || !slices.Equal(counts(a.counter), []string{"a=1 until 0"}) {
+		t.Errorf("%q and %q", a.calls, counts(a.counter))
 	}
 	plain := newCounter(nil)
 	if replayed(plain); !slices.Equal(counts(plain), []string{"a=1 until 0", "b=2 until 0"}) {

@@ -10,38 +10,37 @@ import (
 	"odradek/replica"
 )
 
-// Options is what a coordinator is made with.
+// Options configures a Coordinator.
 type Options struct {
 	// Topic and Partition name the partition in traces.
 	Topic     string
 	Partition kafka.Partition
 	Log       Log
-	// NewMachine makes a machine without any state. It is called for each time that the log
-	// is loaded.
+	// NewMachine returns an empty state machine. It is called for every load of the log.
 	NewMachine func(c *Coordinator) coordinator.Machine
-	// Compression is that of the records' batches.
+	// Compression is the codec of the appended batches.
 	Compression batch.Codec
-	// WriteTimeout is how long records may take to become durable. Then the request is
-	// refused, and its client looks whether they have.
+	// WriteTimeout limits how long records may take to become durable. The request then fails,
+	// although its records may still become durable.
 	WriteTimeout time.Duration
 }
 
-// Log is a coordinator's partition, as its leader sees it.
+// Log is the leader's view of a coordinator's partition.
 type Log interface {
-	// BatchBytesMax is the topic's max.message.bytes.
+	// BatchBytesMax returns the topic's max.message.bytes.
 	BatchBytesMax() int
-	// AwaitRoom waits until an append of so many bytes may find room.
+	// AwaitRoom waits until an append of the given size is likely to find space.
 	AwaitRoom(t *task.Task, bytes int)
-	// Append appends a batch without waiting. If congested is set there was no room yet; else
-	// a code says why nothing was appended.
+	// Append appends a batch without waiting. It appends nothing if it returns an error code, or
+	// congested because there is no space yet.
 	Append(b batch.Batch) (code kafka.ErrorCode, congested bool)
-	// EachBatch calls fn with the batches that the log has now, until fn returns an error.
+	// EachBatch calls fn for each batch currently in the log, until fn returns an error.
 	EachBatch(t *task.Task, fn func(batch.Batch) error) error
-	// LogEndOffset is the offset of the next record.
+	// LogEndOffset returns the offset of the next record.
 	LogEndOffset() kafka.Offset
-	// HighWatermark is the first offset that could still be taken back.
+	// HighWatermark returns the first offset that could still be lost.
 	HighWatermark() kafka.Offset
-	// AwaitHighWatermark has the waiter told when the highWatermark has reached an offset
-	// that is above it now.
+	// AwaitHighWatermark notifies waiter when the high watermark reaches offset, which must be above
+	// the current high watermark.
 	AwaitHighWatermark(offset kafka.Offset, waiter replica.AckWaiter, tag int)
 }

@@ -12,15 +12,15 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// TestAnythingInAnyOrder has requests, flushes, failures and changes of the leader come in any
-// order. The world itself finds an answer that was given too early, twice, or to the wrong state
-// of the log. Here it is held to answer everybody, and to have what a replay of the log gives.
-func TestAnythingInAnyOrder(t *testing.T) {
+// TestRandomOperations interleaves requests, flushes, failures and leader changes at random. The
+// world detects responses that are early, duplicated or based on the wrong log state. This test
+// also checks that every request completes, and that the state equals a replay of the log.
+func TestRandomOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t)
 		defer func() {
 			if t.Failed() {
-				t.Log(w.story.String())
+				t.Log(w.transcript.String())
 			}
 		}()
 		step := func(name string, steps ...string) func(*rapid.T) {
@@ -34,9 +34,9 @@ func TestAnythingInAnyOrder(t *testing.T) {
 					w.play(rapid.SampledFrom([]string{"end", "lose"}).Draw(t, "how it ends"))
 				}
 			},
-			"ask":       w.askAnything,
-			"ask 2":     w.askAnything,
-			"ask 3":     w.askAnything,
+			"ask":       w.submitRandom,
+			"ask 2":     w.submitRandom,
+			"ask 3":     w.submitRandom,
 			"flush":     step("flush", "flush", "flush-one"),
 			"fail":      step("failure", "full", "congested", "unreadable"),
 			"mend":      step("repair", "room", "flowing", "readable"),
@@ -50,9 +50,9 @@ func TestAnythingInAnyOrder(t *testing.T) {
 			w.play(line)
 		}
 		w.checkState(t)
-		for number, one := range w.waiting {
-			if one.ask.verb != "meet" {
-				t.Fatalf("no response to #%d, %+v", number, one.ask)
+		for number, pending := range w.waiting {
+			if pending.request.verb != "meet" {
+				t.Fatalf("no response to #%d, %+v", number, pending.request)
 			}
 		}
 		if w.coordinator != nil {
@@ -64,8 +64,8 @@ func TestAnythingInAnyOrder(t *testing.T) {
 	})
 }
 
-// askAnything has up to three requests come in one turn.
-func (w *world) askAnything(t *rapid.T) {
+// submitRandom submits up to three requests in one turn.
+func (w *world) submitRandom(t *rapid.T) {
 	line := ""
 	for i := range rapid.IntRange(1, 3).Draw(t, "requests") {
 		if i > 0 {
@@ -86,8 +86,8 @@ func (w *world) askAnything(t *rapid.T) {
 	w.play(line)
 }
 
-// checkState compares a machine that is loaded, and not in the middle of a step, with one that
-// replays the log.
+// checkState compares the state machine with a replay of the log, unless it is loading or in the
+// middle of a step.
 func (w *world) checkState(t *rapid.T) {
 	if w.coordinator == nil || w.coordinator.Refusal() != kafka.None || w.log.congested {
 		return
@@ -104,8 +104,8 @@ func (w *world) checkState(t *rapid.T) {
 }
 
 func counts(c *counter) (list []string) {
-	for name, one := range c.counts.Entries() {
-		list = append(list, fmt.Sprintf("%s=%d until %d", name, one.total, one.until))
+	for name, entry := range c.counts.Entries() {
+		list = append(list, fmt.Sprintf("%s=%d until %d", name, entry.total, entry.until))
 	}
 	return slices.Clip(list)
 }

@@ -6,31 +6,31 @@ import (
 	"odradek/core/task"
 )
 
-// requests are some that came one after the other, so that their tickets do.
+// requests is a list of requests in arrival order. Invariant: their tickets are consecutive.
 type requests struct {
 	bodies []coordinator.Request
-	// callers holds at index i who waits for the answer to bodies[i]; nil once it is told.
+	// callers[i] waits for the response to bodies[i]. It is nil once completed or deferred.
 	callers []Caller
 }
 
-func (r *requests) add(one coordinator.Request, caller Caller) {
-	r.bodies, r.callers = append(r.bodies, one), append(r.callers, caller)
+func (r *requests) add(request coordinator.Request, caller Caller) {
+	r.bodies, r.callers = append(r.bodies, request), append(r.callers, caller)
 }
 
-// clear empties the lists, whose memory is used again.
+// clear empties the lists and keeps their memory.
 func (r *requests) clear() {
 	clear(r.bodies)
 	clear(r.callers)
 	r.bodies, r.callers = r.bodies[:0], r.callers[:0]
 }
 
-// takeRequests takes the requests that have come: in one step, or in several where the machine
-// can't decide on all of them together.
-func (c *Coordinator) takeRequests(t *task.Task) {
+// handleRequests handles the queued requests in one step, or in several if the state machine cannot
+// batch them all.
+func (c *Coordinator) handleRequests(t *task.Task) {
 	c.arrived, c.current = c.current, c.arrived
 	for next := 0; next < len(c.current.bodies); {
-		if c.refusal != kafka.None {
-			c.settle(next, len(c.current.bodies), c.refusal)
+		if c.rejectCode != kafka.None {
+			c.failOrDefer(next, len(c.current.bodies), c.rejectCode)
 			break
 		}
 		part := c.current.bodies[next:]
@@ -39,15 +39,15 @@ func (c *Coordinator) takeRequests(t *task.Task) {
 			part = part[:taken]
 			return d
 		})
-		c.settle(next, next+len(part), code)
+		c.failOrDefer(next, next+len(part), code)
 		next += len(part)
 	}
 	c.current.clear()
 }
 
-// settle is the end of a step for those of the current requests in [from, end) that were not
-// answered by it: with a code they are refused, else their answers come later.
-func (c *Coordinator) settle(from, end int, code kafka.ErrorCode) {
+// failOrDefer disposes of the current requests in [from, end) that their step did not complete.
+// They fail if code is an error, and otherwise wait for a later step.
+func (c *Coordinator) failOrDefer(from, end int, code kafka.ErrorCode) {
 	for i := from; i < end; i++ {
 		caller := c.current.callers[i]
 		c.current.callers[i] = nil
@@ -61,8 +61,8 @@ func (c *Coordinator) settle(from, end int, code kafka.ErrorCode) {
 	}
 }
 
-// callerOf takes out who waits for an answer: it is going to be told. It returns nil if it was.
-func (c *Coordinator) callerOf(ticket coordinator.Ticket) Caller {
+// takeCaller removes and returns the caller of a request, or nil if it has already completed.
+func (c *Coordinator) takeCaller(ticket coordinator.Ticket) Caller {
 	if r := &c.current; len(r.bodies) > 0 && ticket >= r.bodies[0].Ticket {
 		i := ticket - r.bodies[0].Ticket
 		if caller := r.callers[i]; caller != nil {

@@ -28,13 +28,13 @@ func TestScripts(t *testing.T) {
 		w := newWorld(t)
 		for c := range commands {
 			w.execute(c)
-			c.Printf("%s", &w.story)
-			w.story.Reset()
+			c.Printf("%s", &w.transcript)
+			w.transcript.Reset()
 		}
 	})
 }
 
-// forget is work that the broker itself wants done. It waits until there is a coordinator that can.
+// forget starts a background job that deletes all counts once the coordinator is loaded.
 func (w *world) forget() {
 	c := w.coordinator
 	if c == nil {
@@ -42,17 +42,17 @@ func (w *world) forget() {
 	}
 	w.loop.Spawn("forget", func(t *task.Task) {
 		if !c.AwaitLoaded(t) {
-			w.say("forget: it has ended")
+			w.printf("forget: it has ended")
 			return
 		}
-		w.say("forget: %v", c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment,
+		w.printf("forget: %v", c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment,
 		) coordinator.Decision {
-			return machine.(*counter).forget(m)
+			return machine.(*counter).deleteOne(m)
 		}))
 	})
 }
 
-// play plays one step.
+// play executes one step.
 func (w *world) play(line string) { w.execute(script.Parse(w.t, line)) }
 
 func (w *world) execute(c *script.Command) {
@@ -81,8 +81,8 @@ func (w *world) execute(c *script.Command) {
 	default:
 		line := c.Name + " " + strings.Join(c.Rest(), " ")
 		for _, request := range strings.Split(line, " | ") {
-			q := &ask{}
-			// What is left out stays as it is.
+			q := &counterRequest{}
+			// Omitted fields keep their zero values.
 			_, _ = fmt.Sscan(request, &q.verb, &q.name, &q.by, &q.bytes)
 			w.submit(q)
 		}

@@ -7,32 +7,32 @@ import (
 	"odradek/core/task"
 )
 
-// step asks the machine and brings its decision into effect. A code says that its records could
-// not be written, and that nothing has happened.
+// step gets a decision from the state machine and carries it out. An error code means that the
+// records could not be written and had no effect.
 func (c *Coordinator) step(t *task.Task,
-	ask func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
-	code := c.decide(t, ask)
-	if verifier, can := c.machine.(coordinator.Verifier); can && c.world.Verifies && !c.ended {
+	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
+	code := c.execute(t, decide)
+	if verifier, ok := c.machine.(coordinator.Verifier); ok && c.world.Verifies && !c.ended {
 		verifier.Verify()
 	}
 	return code
 }
 
-// decide is step, without a look at what has become of the machine.
-func (c *Coordinator) decide(t *task.Task,
-	ask func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
+// execute is step without the verification of the state machine's invariants.
+func (c *Coordinator) execute(t *task.Task,
+	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
 	var d coordinator.Decision
 	code := kafka.None
 	for continues := true; continues && code == kafka.None; continues = d.Continues {
-		d = ask(coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall()})
+		d = decide(coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall()})
 		code = c.write(t, d.Records, d.Producer)
 	}
 	if code == kafka.None {
-		c.answer(d.Answers)
+		c.respond(d.Answers)
 		return kafka.None
 	}
 	for _, a := range d.Answers {
-		if caller := c.callerOf(a.Ticket); caller != nil { // it was told if the coordinator ended
+		if caller := c.takeCaller(a.Ticket); caller != nil { // End has already failed it otherwise
 			caller.Refused(code)
 		}
 	}
@@ -43,7 +43,7 @@ func (c *Coordinator) decide(t *task.Task,
 	return code
 }
 
-// write appends records in one batch and applies them. A code says that nothing happened.
+// write appends records as one batch and applies them. After an error, nothing has changed.
 func (c *Coordinator) write(t *task.Task, records []coordinator.Record,
 	producer *coordinator.Producer) kafka.ErrorCode {
 	if len(records) == 0 {
@@ -87,20 +87,20 @@ func (c *Coordinator) Fits(records ...coordinator.Record) bool {
 	return len(b) <= c.Log.BatchBytesMax()
 }
 
-// answer gives answers once everything that was applied is durable: at once if it is.
-func (c *Coordinator) answer(answers []coordinator.Answer) {
-	if len(answers) == 0 {
+// respond sends responses as soon as all applied records are durable.
+func (c *Coordinator) respond(responses []coordinator.Answer) {
+	if len(responses) == 0 {
 		return
 	}
 	end := c.Log.LogEndOffset()
 	durable := end <= c.Log.HighWatermark()
-	for _, a := range answers {
-		caller := c.callerOf(a.Ticket)
+	for _, a := range responses {
+		caller := c.takeCaller(a.Ticket)
 		assert.That(caller != nil, "a request gets one response")
 		if durable {
 			caller.Answered(a.Response)
 		} else {
-			c.hold(heldAnswer{end, c.world.Loop.Now(), caller, a.Response})
+			c.hold(heldResponse{end, c.world.Loop.Now(), caller, a.Response})
 		}
 	}
 }

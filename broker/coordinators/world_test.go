@@ -17,20 +17,20 @@ import (
 	"odradek/replica"
 )
 
-// world is a partition whose leader role comes and goes, with a coordinator of counts on it. It
-// writes down what happens.
+// world simulates a partition that gains and loses leadership, with a counter as its state machine.
+// It records a transcript of events.
 type world struct {
 	t    rapid.TB
 	loop *task.Loop
 	env  *env.World
 	log  *partitionLog
-	// coordinator is nil while the partition is led elsewhere. term rises with each change.
+	// coordinator is nil while another broker leads. term increases with each leader change.
 	coordinator *Coordinator
 	term        int
 	batches     Batches
-	asked       int
+	submitted   int
 	waiting     map[int]*caller
-	story       strings.Builder
+	transcript  strings.Builder
 }
 
 func newWorld(t rapid.TB) *world {
@@ -40,28 +40,30 @@ func newWorld(t rapid.TB) *world {
 	return w
 }
 
-func (w *world) say(format string, args ...any) { fmt.Fprintf(&w.story, format+"\n", args...) }
+func (w *world) printf(format string, args ...any) {
+	fmt.Fprintf(&w.transcript, format+"\n", args...)
+}
 
-// Now, Wall, Event and Sometimes make the world its own clock and trace.
+// world implements its own clock and trace.
 
 func (w *world) Now() kafka.Instant     { return w.loop.Now() }
 func (w *world) Wall() kafka.Timestamp  { return kafka.Timestamp(w.loop.Now()) / 1_000_000 }
 func (w *world) Sometimes(string, bool) {}
 func (w *world) Event(kind, _ string, _, records int64) {
 	if kind == Loaded {
-		w.say("loaded: %d records", records)
+		w.printf("loaded: %d records", records)
 		return
 	}
-	w.say("%s", kind)
+	w.printf("%s", kind)
 }
 
-// settle has everybody do what can be done at once.
+// settle runs the event loop until no task is ready.
 func (w *world) settle() {
 	for w.loop.Turn(w.loop.Now()) {
 	}
 }
 
-// pass lets time pass, with everything that comes due.
+// pass advances the clock and fires the timers that become due.
 func (w *world) pass(d time.Duration) {
 	end := w.loop.Now().Plus(d)
 	for w.settle(); w.loop.NextDeadline() <= end; w.settle() {
@@ -78,54 +80,54 @@ func (w *world) begin() {
 		NewMachine:   func(c *Coordinator) coordinator.Machine { return newCounter(c.Fits) }})
 }
 
-// end ends the leader role. What is not flushed is lost if another replica leads that lacks it.
+// end gives up leadership. If lost is set, the next leader lacks the unflushed records.
 func (w *world) end(lost bool) {
 	w.coordinator.End()
 	w.coordinator = nil
 	w.term++
 	waiters := w.log.waiters
 	w.log.waiters = nil
-	for _, one := range waiters {
-		one.who.Abandoned(one.tag)
+	for _, entry := range waiters {
+		entry.waiter.Abandoned(entry.tag)
 	}
 	if lost {
 		w.log.truncate()
 	}
 }
 
-// submit asks the coordinator, which may not be there.
-func (w *world) submit(q *ask) {
-	w.asked++
-	one := &caller{world: w, number: w.asked, ask: q}
-	w.waiting[one.number] = one
+// submit sends a request to the coordinator, or fails it if there is none.
+func (w *world) submit(q *counterRequest) {
+	w.submitted++
+	c := &caller{world: w, number: w.submitted, request: q}
+	w.waiting[c.number] = c
 	if w.coordinator == nil {
-		one.Refused(kafka.ErrNotCoordinator)
+		c.Refused(kafka.ErrNotCoordinator)
 		return
 	}
-	w.coordinator.Submit(coordinator.Client{}, q, one)
+	w.coordinator.Submit(coordinator.Client{}, q, c)
 }
 
 // caller is a client with one request.
 type caller struct {
-	world  *world
-	number int
-	ask    *ask
+	world   *world
+	number  int
+	request *counterRequest
 }
 
-// Answered implements Caller. What is told must be in the log, and durable.
+// Answered implements Caller. It checks that the returned count is durable in the log.
 func (c *caller) Answered(response kmsg.Response) {
 	c.end()
-	answer := response.(*told)
-	c.world.say("answer: #%d %s=%d", c.number, answer.name, answer.count)
-	if c.ask.verb != "drop" && !c.world.log.durable(answer.name, answer.count) {
-		c.world.t.Fatalf("%s=%d was returned before it was committed", answer.name, answer.count)
+	result := response.(*counterResponse)
+	c.world.printf("answer: #%d %s=%d", c.number, result.name, result.count)
+	if c.request.verb != "drop" && !c.world.log.durable(result.name, result.count) {
+		c.world.t.Fatalf("%s=%d was returned before it was committed", result.name, result.count)
 	}
 }
 
 // Refused implements Caller.
 func (c *caller) Refused(code kafka.ErrorCode) {
 	c.end()
-	c.world.say("answer: #%d %v", c.number, code)
+	c.world.printf("answer: #%d %v", c.number, code)
 }
 
 func (c *caller) end() {
@@ -135,22 +137,22 @@ func (c *caller) end() {
 	delete(c.world.waiting, c.number)
 }
 
-// partitionLog is the partition: what was written to it, and how far that is flushed.
+// partitionLog is a fake partition log with a flushed offset.
 type partitionLog struct {
 	world   *world
 	batches []batch.Batch
 	flushed kafka.Offset
 	waiters []ackWaiter
-	// latest are the counts of the last records by name.
+	// latest holds the last total written for each name.
 	latest map[string]int
-	// full refuses appends, congested has them wait, and unreadable fails reads.
+	// full makes appends fail, congested makes them block, and unreadable makes reads fail.
 	full, congested, unreadable bool
 	room                        task.Signal
 }
 
 type ackWaiter struct {
 	offset kafka.Offset
-	who    replica.AckWaiter
+	waiter replica.AckWaiter
 	tag    int
 }
 
@@ -164,27 +166,27 @@ func (l *partitionLog) LogEndOffset() kafka.Offset {
 	return l.batches[len(l.batches)-1].NextOffset()
 }
 
-func (l *partitionLog) AwaitHighWatermark(offset kafka.Offset, who replica.AckWaiter, tag int) {
+func (l *partitionLog) AwaitHighWatermark(offset kafka.Offset, waiter replica.AckWaiter, tag int) {
 	if offset <= l.flushed {
 		l.world.t.Fatalf("offset %d is flushed already", offset)
 	}
-	l.waiters = append(l.waiters, ackWaiter{offset, who, tag})
+	l.waiters = append(l.waiters, ackWaiter{offset, waiter, tag})
 }
 
 func (l *partitionLog) AwaitRoom(t *task.Task, _ int) {
 	for l.congested {
-		_ = l.room.Wait(t, kafka.Never, "room") // it has no deadline
+		_ = l.room.Wait(t, kafka.Never, "room") // cannot fail without a deadline
 	}
 }
 
-// leaderLog is the partition as the leader of one term has it.
+// leaderLog is the view of the partition for the leader of one term.
 type leaderLog struct {
 	*partitionLog
 	term int
 }
 
-// Append implements Log. A decision that was made on anything but the state of the log is found
-// here: its count does not follow from the last.
+// Append implements Log. It detects a decision based on stale state, whose total does not follow
+// from the previous record.
 func (l leaderLog) Append(b batch.Batch) (code kafka.ErrorCode, congested bool) {
 	if l.term != l.world.term {
 		l.world.t.Fatal("a stopped coordinator wrote to the log")
@@ -197,30 +199,30 @@ func (l leaderLog) Append(b batch.Batch) (code kafka.ErrorCode, congested bool) 
 	}
 	b.SetBaseOffset(l.LogEndOffset())
 	var words []string
-	for _, one := range l.countsOf(b) {
-		if one.gone {
-			words = append(words, one.name+" gone")
+	for _, entry := range l.countsOf(b) {
+		if entry.deleted {
+			words = append(words, entry.name+" gone")
 		} else {
-			words = append(words, fmt.Sprintf("%s=%d", one.name, one.total))
+			words = append(words, fmt.Sprintf("%s=%d", entry.name, entry.total))
 		}
-		if !one.gone && one.total != l.latest[one.name]+one.by {
-			l.world.t.Fatalf("%+v is written after a count of %d", one, l.latest[one.name])
+		if !entry.deleted && entry.total != l.latest[entry.name]+entry.by {
+			l.world.t.Fatalf("%+v is written after a count of %d", entry, l.latest[entry.name])
 		}
-		l.latest[one.name] = one.total
+		l.latest[entry.name] = entry.total
 	}
 	l.batches = append(l.batches, b)
-	l.world.say("log:    %s", strings.Join(words, ", "))
+	l.world.printf("log:    %s", strings.Join(words, ", "))
 	return kafka.None, false
 }
 
 func (l *partitionLog) countsOf(b batch.Batch) (counts []count) {
 	records := b.Records(batch.Limits{})
 	for records.Next() {
-		one, err := parseCount(records.Record().Key, records.Record().Value)
+		entry, err := parseCount(records.Record().Key, records.Record().Value)
 		if err != nil {
 			l.world.t.Fatal(err)
 		}
-		counts = append(counts, one)
+		counts = append(counts, entry)
 	}
 	return counts
 }
@@ -237,17 +239,17 @@ func (l *partitionLog) EachBatch(t *task.Task, fn func(batch.Batch) error) error
 	return nil
 }
 
-// flush makes what was written durable up to an offset.
+// flush makes the records below end durable.
 func (l *partitionLog) flush(end kafka.Offset) {
 	l.flushed = end
 	for len(l.waiters) > 0 && l.waiters[0].offset <= end {
-		one := l.waiters[0]
+		entry := l.waiters[0]
 		l.waiters = l.waiters[1:]
-		one.who.Acknowledged(one.tag)
+		entry.waiter.Acknowledged(entry.tag)
 	}
 }
 
-// flushOne makes the first batch durable that is not.
+// flushOne flushes the first unflushed batch.
 func (l *partitionLog) flushOne() {
 	for _, b := range l.batches {
 		if b.NextOffset() > l.flushed {
@@ -257,25 +259,25 @@ func (l *partitionLog) flushOne() {
 	}
 }
 
-// truncate takes back what is not flushed.
+// truncate discards the unflushed batches.
 func (l *partitionLog) truncate() {
 	for l.LogEndOffset() > l.flushed {
 		l.batches = l.batches[:len(l.batches)-1]
 	}
 	clear(l.latest)
 	for _, b := range l.batches {
-		for _, one := range l.countsOf(b) {
-			l.latest[one.name] = one.total
+		for _, entry := range l.countsOf(b) {
+			l.latest[entry.name] = entry.total
 		}
 	}
 }
 
-// durable reports whether a count was so at some offset that can't be taken back.
+// durable reports whether a flushed record has the given total for name. Zero is always durable.
 func (l *partitionLog) durable(name string, total int) bool {
 	found := total == 0
 	for _, b := range l.batches {
-		for _, one := range l.countsOf(b) {
-			found = found || b.NextOffset() <= l.flushed && one.name == name && one.total == total
+		for _, entry := range l.countsOf(b) {
+			found = found || b.NextOffset() <= l.flushed && entry.name == name && entry.total == total
 		}
 	}
 	return found

@@ -10,35 +10,33 @@ import (
 
 // Special session epochs. Source: KIP-227.
 const (
-	// InitialEpoch begins a session with a full fetch.
+	// InitialEpoch requests a full fetch that creates a session.
 	InitialEpoch int32 = 0
-	// FinalEpoch is a full fetch outside any session; it ends the one it names.
+	// FinalEpoch requests a sessionless full fetch, and closes the given session.
 	FinalEpoch int32 = -1
 )
 
-// evictAfter is how long a session must have been left unused before another
-// one may take its place regardless of size. Source: Kafka,
-// min.incremental.fetch.session.eviction.ms.
+// evictAfter is how long a session must be unused before a new session of any size may evict it.
+// Source: Kafka, min.incremental.fetch.session.eviction.ms.
 const evictAfter = 2 * time.Minute
 
 // Cache holds the sessions of one shard.
 type Cache struct {
 	max      int
 	sessions map[int32]*Session
-	// oldest to newest use would cost a list operation a fetch; eviction only
-	// happens when the cache is full and then looks at all: ids keeps an order
-	// that does not depend on the map.
+	// ids gives eviction a deterministic order in which to scan the sessions. An LRU list would cost a
+	// list operation per fetch, whereas the scan runs only when the cache is full.
 	ids []int32
 }
 
-// NewCache makes a cache of at most max sessions; zero means no sessions at all.
+// NewCache returns a cache of at most max sessions. Zero disables sessions.
 func NewCache(max int) *Cache {
 	return &Cache{max: max, sessions: map[int32]*Session{}}
 }
 
-// Find begins an incremental fetch. The error is what the client gets instead:
-// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH or
-// FETCH_SESSION_TOPIC_ID_ERROR; it then begins anew.
+// Find returns the session for an incremental fetch and advances its epoch. It fails with
+// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH or FETCH_SESSION_TOPIC_ID_ERROR, after
+// which the client starts a new session.
 func (c *Cache) Find(
 	now kafka.Instant, id, epoch int32, topicIDs bool,
 ) (*Session, kafka.ErrorCode) {
@@ -56,22 +54,22 @@ func (c *Cache) Find(
 	return s, kafka.None
 }
 
-// Want adds a partition to a session or changes what is asked of it.
+// Want adds a partition to a session or updates its fetch parameters.
 func (c *Cache) Want(s *Session, key Key, wanted Wanted) { s.want(key, wanted) }
 
-// Forget drops a partition from a session.
+// Forget removes a partition from a session.
 func (c *Cache) Forget(s *Session, key Key) { s.forget(key) }
 
-// Create makes a session, to be filled with Want. It returns nil when
-// the cache is full and nothing in it may be evicted: the client then goes on
-// with full fetches. New ids come from draw.
-func (c *Cache) Create(now kafka.Instant, topicIDs bool, size int, draw func() uint64) *Session {
-	if !c.makeRoom(now, size) {
+// Create returns an empty session, to be filled with Want. It returns nil if the cache is full and
+// no session can be evicted; the client then continues with full fetches. Session IDs are taken
+// from random.
+func (c *Cache) Create(now kafka.Instant, topicIDs bool, size int, random func() uint64) *Session {
+	if !c.ensureSlot(now, size) {
 		return nil
 	}
 	id := int32(0)
 	for id == 0 || c.sessions[id] != nil {
-		id = int32(draw() & 0x7fffffff)
+		id = int32(random() & 0x7fffffff)
 	}
 	s := &Session{id: id, epoch: 1, topicIDs: topicIDs, index: make(map[Key]*Partition, size),
 		created: now, lastUsed: now}
@@ -81,13 +79,13 @@ func (c *Cache) Create(now kafka.Instant, topicIDs bool, size int, draw func() u
 	return s
 }
 
-// Remove ends a session; an unknown id is no mistake.
+// Remove closes a session. It ignores an unknown ID.
 func (c *Cache) Remove(id int32) {
 	if c.sessions[id] == nil {
 		return
 	}
 	c.sessions[id].removed = true
-	c.sessions[id].ActivateAll() // ends the subscriptions
+	c.sessions[id].ActivateAll() // cancels the subscriptions
 	delete(c.sessions, id)
 	for i, other := range c.ids {
 		if other == id {
@@ -97,7 +95,7 @@ func (c *Cache) Remove(id int32) {
 	}
 }
 
-// RemoveFunc ends the sessions for which remove returns true.
+// RemoveFunc closes the sessions for which remove returns true.
 func (c *Cache) RemoveFunc(remove func(*Session) bool) {
 	for _, id := range slices.Clone(c.ids) {
 		if remove(c.sessions[id]) {
@@ -106,9 +104,9 @@ func (c *Cache) RemoveFunc(remove func(*Session) bool) {
 	}
 }
 
-// makeRoom evicts one session when the cache is full: one that was left unused
-// for long, else one that is smaller than the new one and not fresh.
-func (c *Cache) makeRoom(now kafka.Instant, size int) bool {
+// ensureSlot reports whether a new session fits, evicting one if the cache is full. It prefers a
+// session unused for evictAfter, and otherwise takes a smaller session that is at least that old.
+func (c *Cache) ensureSlot(now kafka.Instant, size int) bool {
 	if len(c.sessions) < c.max {
 		return true
 	}

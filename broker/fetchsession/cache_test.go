@@ -24,7 +24,7 @@ func order(s *fetchsession.Session) (list []kafka.Partition) {
 	return list
 }
 
-func TestASessionGoesFromEpochToEpoch(t *testing.T) {
+func TestSessionEpochs(t *testing.T) {
 	c := fetchsession.NewCache(2)
 	s := c.Create(0, true, 2, counter())
 	for _, step := range []struct {
@@ -49,37 +49,37 @@ func TestASessionGoesFromEpochToEpoch(t *testing.T) {
 	}
 }
 
-func TestOnlyNewsIsTold(t *testing.T) {
+func TestResponseIncludesOnlyChangedPartitions(t *testing.T) {
 	c := fetchsession.NewCache(1)
 	s := c.Create(0, true, 3, counter())
 	for p := range kafka.Partition(3) {
 		c.Want(s, key(p), fetchsession.Wanted{})
 	}
 	first := s.First()
-	tell := func(a fetchsession.Answered, want bool, why string) {
+	check := func(a fetchsession.Answered, want bool, step string) {
 		t.Helper()
 		if got := s.Tell(first, a); got != want {
-			t.Errorf("%s: included %v", why, got)
+			t.Errorf("%s: included %v", step, got)
 		}
 	}
 	at := func(highWatermark kafka.Offset) fetchsession.Answered {
 		return fetchsession.Answered{HighWatermark: highWatermark}
 	}
-	tell(at(5), true, "the first response")
-	tell(at(5), false, "nothing new")
-	tell(at(6), true, "the high watermark moved")
-	tell(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "the log start moved")
-	tell(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2, Always: true}, true, "forced")
-	tell(fetchsession.Answered{Error: kafka.ErrOffsetOutOfRange, HighWatermark: 6,
+	check(at(5), true, "the first response")
+	check(at(5), false, "nothing new")
+	check(at(6), true, "the high watermark moved")
+	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "the log start moved")
+	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2, Always: true}, true, "forced")
+	check(fetchsession.Answered{Error: kafka.ErrOffsetOutOfRange, HighWatermark: 6,
 		LogStartOffset: 2}, true, "an error")
-	tell(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "after an error")
-	tell(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2, Bytes: 9}, true, "records")
+	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2}, true, "after an error")
+	check(fetchsession.Answered{HighWatermark: 6, LogStartOffset: 2, Bytes: 9}, true, "records")
 	if got := order(s); got[0] != 1 || got[2] != 0 {
 		t.Errorf("a partition that was served goes to the end: %v", got)
 	}
 }
 
-func TestATopicThatWasThereStaysKnown(t *testing.T) {
+func TestResolvedTopicStaysResolved(t *testing.T) {
 	c := fetchsession.NewCache(1)
 	s := c.Create(0, true, 1, counter())
 	c.Want(s, key(0), fetchsession.Wanted{})
@@ -93,7 +93,7 @@ func TestATopicThatWasThereStaysKnown(t *testing.T) {
 	}
 }
 
-func TestForgettingAndUpdating(t *testing.T) {
+func TestRemoveAndUpdatePartitions(t *testing.T) {
 	c := fetchsession.NewCache(1)
 	s := c.Create(0, true, 3, counter())
 	for p := range kafka.Partition(3) {
@@ -112,16 +112,16 @@ func TestForgettingAndUpdating(t *testing.T) {
 	}
 }
 
-func TestAFullCacheEvictsTheStaleThenTheSmaller(t *testing.T) {
+func TestFullCacheEvictsStaleThenSmallerSessions(t *testing.T) {
 	c := fetchsession.NewCache(2)
-	draw := counter()
+	random := counter()
 	minute := func(n int) kafka.Instant { return kafka.Instant(n) * kafka.Instant(time.Minute) }
-	a, b := c.Create(0, true, 5, draw), c.Create(minute(1), true, 1, draw)
-	if c.Create(minute(1), true, 9, draw) != nil {
+	a, b := c.Create(0, true, 5, random), c.Create(minute(1), true, 1, random)
+	if c.Create(minute(1), true, 9, random) != nil {
 		t.Fatal("nothing may be evicted yet")
 	}
 	c.Find(minute(2), b.ID(), 1, true)
-	d := c.Create(minute(2), true, 1, draw)
+	d := c.Create(minute(2), true, 1, random)
 	gone := func(at kafka.Instant, id, epoch int32) bool {
 		_, code := c.Find(at, id, epoch, true)
 		return code == kafka.ErrFetchSessionIDNotFound
@@ -131,11 +131,11 @@ func TestAFullCacheEvictsTheStaleThenTheSmaller(t *testing.T) {
 	}
 	c.Find(minute(3), d.ID(), 1, true)
 	c.Find(minute(3), b.ID(), 2, true)
-	e := c.Create(minute(3), true, 4, draw)
+	e := c.Create(minute(3), true, 4, random)
 	if e == nil || !gone(minute(3), b.ID(), 3) {
 		t.Fatal("the older, smaller session was not evicted")
 	}
-	if fetchsession.NewCache(0).Create(0, true, 1, draw) != nil {
+	if fetchsession.NewCache(0).Create(0, true, 1, random) != nil {
 		t.Fatal("a cache without slots created a session")
 	}
 }

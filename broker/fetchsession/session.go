@@ -7,24 +7,24 @@ import (
 	"odradek/core/kafka"
 )
 
-// Key names a partition within a session: by topic id from Fetch v13 on, by
-// name before. The other half is zero.
+// Key identifies a partition within a session, by topic ID from Fetch v13 and by name before. The
+// unused field is zero.
 type Key struct {
 	Topic     kafka.TopicID
 	Name      string
 	Partition kafka.Partition
 }
 
-// Wanted is what a client asks of one partition.
+// Wanted holds the fetch parameters of one partition.
 type Wanted struct {
 	Offset             kafka.Offset
 	CurrentLeaderEpoch kafka.LeaderEpoch
 	LastFetchedEpoch   kafka.LeaderEpoch
-	// LogStartOffset is a follower's own.
+	// LogStartOffset is the follower's log start offset.
 	LogStartOffset kafka.Offset
-	// Follower: a broker asks, for its own replica.
+	// Follower is set if a broker is fetching for its replica.
 	Follower bool
-	// BytesMax bounds the records of this partition.
+	// BytesMax limits the record bytes returned for this partition.
 	BytesMax int32
 }
 
@@ -32,11 +32,11 @@ type Wanted struct {
 type Partition struct {
 	Key
 	Wanted
-	// what the client was last told; kafka.NoOffset before the first time and
-	// after an error, so that the next answer names the partition.
+	// The offsets last sent to the client. highWatermark is kafka.NoOffset initially and after an
+	// error, which forces the partition into the next response.
 	highWatermark  kafka.Offset
 	logStartOffset kafka.Offset
-	// resolved is set once the topic was there.
+	// resolved is set once the topic has been found.
 	resolved bool
 	// listed is set while the partition is in Session.active, and forgotten once it has left the
 	// session.
@@ -51,10 +51,9 @@ type Partition struct {
 	session    *Session
 }
 
-// Session is one client's remembered list of partitions, in the order in which
-// they will be served.
+// Session is one client's cached list of partitions, in serving order.
 type Session struct {
-	// State is for the user of the cache.
+	// State is reserved for the cache's user.
 	State any
 
 	id       int32
@@ -71,32 +70,32 @@ type Session struct {
 	removed  bool
 }
 
-// ID is what the client names the session by; never zero.
+// ID returns the session ID, which is never zero.
 func (s *Session) ID() int32 { return s.id }
 
 // Removed reports whether the session has been closed or evicted.
 func (s *Session) Removed() bool { return s.removed }
 
-// Len is the number of partitions.
+// Len returns the number of partitions.
 func (s *Session) Len() int { return len(s.index) }
 
-// First is the partition to serve first; Next follows it.
+// First returns the first partition in serving order. Use Next to iterate.
 func (s *Session) First() *Partition { return s.first }
 
-// Next is the partition to serve after p, nil at the end.
+// Next returns the partition after p in serving order, or nil.
 func (p *Partition) Next() *Partition { return p.next }
 
-// Resolve takes note whether the partition's topic is there now, and reports
-// whether it ever was: a topic id that a session has found once is a name to it,
-// and a topic that is gone an unknown topic, not an unknown id. Source: Kafka,
+// Resolve records whether the partition's topic exists, and reports whether it has ever existed in
+// this session. Once a topic ID is resolved, a deleted topic is reported as
+// UNKNOWN_TOPIC_OR_PARTITION, not UNKNOWN_TOPIC_ID. Source: Kafka,
 // FetchSession.CachedPartition.maybeResolveUnknownName.
-func (p *Partition) Resolve(there bool) (everThere bool) {
-	p.resolved = p.resolved || there
+func (p *Partition) Resolve(exists bool) (everExisted bool) {
+	p.resolved = p.resolved || exists
 	return p.resolved
 }
 
-// want adds a partition or updates what is asked of it. A follower that names one again is told
-// everything again: it may have passed over what it was told before.
+// want adds a partition or updates its fetch parameters. A partition that a follower lists again is
+// included in the next response, because the follower may have ignored the previous one.
 func (s *Session) want(key Key, wanted Wanted) {
 	if p := s.index[key]; p != nil {
 		p.Wanted = wanted
@@ -107,7 +106,7 @@ func (s *Session) want(key Key, wanted Wanted) {
 		return
 	}
 	if key.Name != "" {
-		key.Name = string(append([]byte(nil), key.Name...)) // it aliases a frame
+		key.Name = string(append([]byte(nil), key.Name...)) // it aliases the request frame
 	}
 	p := &Partition{Key: key, Wanted: wanted, session: s,
 		highWatermark: kafka.NoOffset, logStartOffset: kafka.NoOffset}
@@ -150,20 +149,20 @@ func (s *Session) unlink(p *Partition) {
 	p.prev, p.next = nil, nil
 }
 
-// Answered is what a partition is answered with.
+// Answered is the fetch result of one partition.
 type Answered struct {
 	Error          kafka.ErrorCode
 	HighWatermark  kafka.Offset
 	LogStartOffset kafka.Offset
 	Bytes          int64
-	// Diverging or redirected answers must always be sent.
+	// Always forces the partition into the response, for a diverging epoch or a preferred read
+	// replica.
 	Always bool
 }
 
-// Tell decides whether an incremental response must name the partition, and
-// remembers what the client then knows. A partition that got records goes to
-// the end of the list, so that under a byte limit the others are served first
-// next time.
+// Tell reports whether an incremental response must include the partition, and records the offsets
+// sent. A partition that returned records moves to the end of the list, so that a byte limit cannot
+// starve the others.
 //
 // Source: Kafka, FetchSession.CachedPartition.maybeUpdateResponseData.
 func (s *Session) Tell(p *Partition, a Answered) (include bool) {
@@ -172,7 +171,7 @@ func (s *Session) Tell(p *Partition, a Answered) (include bool) {
 		a.HighWatermark != p.highWatermark || a.LogStartOffset != p.logStartOffset
 	p.highWatermark, p.logStartOffset = a.HighWatermark, a.LogStartOffset
 	if a.Error != kafka.None {
-		// Whatever comes after an error is news.
+		// The response after an error must include the partition too.
 		p.highWatermark = kafka.NoOffset
 		include = true
 	}
@@ -188,6 +187,6 @@ func (s *Session) Tell(p *Partition, a Answered) (include bool) {
 	return include
 }
 
-// nextEpoch follows e, which is above 0: that is the epoch of a full fetch, and -1 is none, so
-// the count goes from 2^31-1 to 1.
+// nextEpoch returns the epoch after e. It wraps from 2^31-1 to 1, because 0 and -1 are reserved for
+// full fetches.
 func nextEpoch(e int32) int32 { return e%math.MaxInt32 + 1 }

@@ -2,8 +2,8 @@ package peer
 
 import "testing"
 
-func TestAnAnswerIsOverwrittenOnlyWhenItIsFree(t *testing.T) {
-	var b answerBuffer
+func TestBufferIsReusedOnlyWhenFree(t *testing.T) {
+	var b responseBuffer
 	first := b.copyOf([]byte("first"))
 	second := b.copyOf([]byte("other"))
 	b.free = true
@@ -17,8 +17,8 @@ func TestAnAnswerIsOverwrittenOnlyWhenItIsFree(t *testing.T) {
 	}
 }
 
-func TestALongBufferIsGivenUpAfterManyShortAnswers(t *testing.T) {
-	var b answerBuffer
+func TestLargeBufferIsReleasedAfterManySmallResponses(t *testing.T) {
+	var b responseBuffer
 	long := b.copyOf(make([]byte, 1<<20))
 	for count := 1; count <= oversizedMax+1; count++ {
 		b.free = true

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// identityVersion is the first ApiVersions that names the expected node (KIP-1242).
+	// identityVersion is the first version of ApiVersions that names the expected node (KIP-1242).
 	identityVersion = 5
 	// wrongNodeBackoff is the pause before an address that led to another node is dialed again.
 	wrongNodeBackoff = 200 * time.Millisecond
@@ -19,8 +19,8 @@ const (
 	unverifiedLifetime = 30 * time.Second
 )
 
-// ErrWrongNode is wrapped by the error of a request that was not sent, because the node at the
-// address has another node ID or cluster ID than Expect named.
+// ErrWrongNode is wrapped by the error of a request that was not sent because the node ID or
+// cluster ID at the address differs from the one passed to Expect.
 var ErrWrongNode = errors.New("another node listens at this address")
 
 // Expect makes every new connection verify the peer's identity before it carries credentials or
@@ -31,14 +31,15 @@ func (p *Peer) Expect(clusterID string, id kafka.BrokerID) *Peer {
 	return p
 }
 
-// ExpectLazily is Expect for requests that are safe to send to any node. The first one on a
-// connection gets a response from whichever node is there; the check follows it.
+// ExpectLazily is like Expect, for requests that are safe to send to any node. The identity is
+// verified after the first response on a connection.
 func (p *Peer) ExpectLazily(clusterID string, id kafka.BrokerID) *Peer {
 	p.lazy = true
 	return p.Expect(clusterID, id)
 }
 
-// responded accounts for a response that Ask returns.
+// responded records a response to Ask. After a connection's first response, it starts the identity
+// check that ExpectLazily deferred.
 func (p *Peer) responded(c *connection, timeout time.Duration) {
 	if c.responded {
 		return

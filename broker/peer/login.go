@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// LogIn logs a connection in by the requests that it gives to ask. It returns for how many
-// milliseconds the session holds, 0 for no limit.
-type LogIn func(ask func(kmsg.Request) (kmsg.Response, error)) (sessionMs int64, err error)
+// LogIn authenticates a connection, using send for its requests. It returns the session lifetime in
+// milliseconds, or 0 for no limit.
+type LogIn func(send func(kmsg.Request) (kmsg.Response, error)) (sessionMs int64, err error)
 
-// logIn logs a connection in, for the first time or again, and closes it if that fails. Nobody else
-// sends over it meanwhile.
-func (p *Peer) logIn(t *task.Task, c *connection, timeout time.Duration) error {
+// authenticate authenticates or reauthenticates a connection, and closes it on failure. No other
+// task sends on the connection meanwhile.
+func (p *Peer) authenticate(t *task.Task, c *connection, timeout time.Duration) error {
 	c.renewAt = kafka.Never
 	if p.LogIn == nil {
 		return nil
@@ -27,13 +27,13 @@ func (p *Peer) logIn(t *task.Task, c *connection, timeout time.Duration) error {
 			c.close()
 		}
 	}()
-	var asked kafka.Instant
+	var sentAt kafka.Instant
 	sessionMs, err := p.LogIn(func(q kmsg.Request) (kmsg.Response, error) {
-		asked = t.Now()
+		sentAt = t.Now()
 		return c.roundTrip(t, q, timeout)
 	})
 	if sessionMs > 0 {
-		c.renewAt = asked.Plus(kafka.Milliseconds(sessionMs) / 4 * 3)
+		c.renewAt = sentAt.Plus(kafka.Milliseconds(sessionMs) / 4 * 3)
 	}
 	if err == nil && p.conn != c {
 		err = env.ErrClosed

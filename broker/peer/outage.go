@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// outageLogInterval is how often a peer that stays unreachable is logged again.
+// outageLogInterval is the interval between log messages about a peer that stays unreachable.
 const outageLogInterval = 30 * time.Second
 
 // outage is a period in which all requests to a peer fail.

@@ -15,27 +15,27 @@ import (
 )
 
 const (
-	// answerBytesMax is the longest answer that is taken: a fetch's bound on its records, one batch
-	// that is larger, and what stands around them.
-	answerBytesMax = 256 << 20
-	// unsentBytesMax is how much may wait to leave: one request at a time is under way, or few.
+	// responseFrameBytesMax limits the size of a response. It covers a Fetch's record limit, one
+	// oversized batch and the surrounding fields.
+	responseFrameBytesMax = 256 << 20
+	// unsentBytesMax limits the send queue. At most a few requests are in flight.
 	unsentBytesMax = 64 << 20
-	// dialPatience is how long the first attempt to connect may take; each further one may take
-	// twice as long. All who ask the other node wait for it, and one whose packets are lost for good
-	// must not hold them up for as long as the first of them has time.
-	dialPatience = time.Second
+	// initialDialTimeout is the timeout of the first connection attempt, and doubles with each retry.
+	// All requests to the peer wait for the attempt, so one whose packets are lost must not block them
+	// until the first request's deadline.
+	initialDialTimeout = time.Second
 )
 
-// ErrGone is wrapped by the error of a request whose answer will not come: it may have been done,
-// or not, or may be done later.
+// ErrGone is wrapped by the error of a request that will get no response. The outcome is unknown:
+// the peer may have executed the request, or may still do so.
 var ErrGone = errors.New("no response from the peer")
 
 // errInterrupted marks the requests of a connection that this node has closed.
 var errInterrupted = errors.New("interrupted")
 
-// Peer is another node, at an address. It belongs to the shard that made it.
+// Peer is a client for one address of another node. It belongs to the shard that created it.
 type Peer struct {
-	// LogIn, if set, is called for each connection, and again before its session ends.
+	// LogIn, if set, is called for each new connection, and again before its session expires.
 	LogIn LogIn
 	// TLS is env.Options.TLS for its connections.
 	TLS string
@@ -50,13 +50,13 @@ type Peer struct {
 	world     *env.World
 	address   env.Address
 	formatter *kmsg.RequestFormatter
-	// conn is nil before the first request, and after the connection has ended.
+	// conn is nil before the first request and after the connection has closed.
 	conn *connection
-	// dialing is set while a task connects or logs in, dialed tells others that it has ended.
-	dialing bool
-	dialed  task.Signal
-	answers answerBuffer
-	// clusterID and id are those of Expect; id is NoBroker without it.
+	// dialing is set while a task connects or authenticates. dialed is notified when it finishes.
+	dialing   bool
+	dialed    task.Signal
+	responses responseBuffer
+	// clusterID and id are set by Expect. By default id is NoBroker.
 	clusterID string
 	id        kafka.BrokerID
 	lazy      bool
@@ -70,23 +70,23 @@ type Peer struct {
 	outage *outage
 }
 
-// New makes a peer that is asked under a name. It connects with the first request.
+// New creates a Peer that uses name as its client ID. It connects on the first request.
 func New(world *env.World, address env.Address, name string) *Peer {
 	return &Peer{world: world, address: address, id: kafka.NoBroker,
 		responseBytes: responseBytesInitial,
 		formatter:     kmsg.NewRequestFormatter(kmsg.FormatterClientID(name))}
 }
 
-// Address is where the peer is.
+// Address returns the peer's address.
 func (p *Peer) Address() env.Address { return p.address }
 
-// Connected reports whether there is a connection now.
+// Connected reports whether a connection is open.
 func (p *Peer) Connected() bool { return p.conn != nil }
 
 // Ask sends a request, in the version that VersionFor selects, and waits for the response. The time
 // until the deadline is a timeout on lack of progress: it restarts with each step of connecting,
-// and while a large request or response is moving. What the response points to is the caller's,
-// until it calls Recycle. Errors wrap ErrGone. Only ErrUnsupported may leave the connection open.
+// and while a large request or response is moving. The caller owns the response's memory until it
+// calls Recycle. Errors wrap ErrGone. Only ErrUnsupported may leave the connection open.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
 	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
@@ -108,7 +108,7 @@ func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.R
 	}
 	response, err := c.roundTrip(t, q, timeout)
 	if err != nil {
-		// An answer that came late would be taken for another's.
+		// A late response would be matched with the wrong request.
 		c.close()
 		err = fmt.Errorf("%s to %s: %w", kmsg.NameForKey(q.Key()), p.address, err)
 		p.logFailure(t.Now(), err)
@@ -118,18 +118,18 @@ func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.R
 	return response, nil
 }
 
-// Recycle says that nothing points into any answer so far: the next one may overwrite them. It is
-// for who is the peer's only user, and gets long answers.
-func (p *Peer) Recycle() { p.answers.free = true }
+// Recycle lets the next response overwrite the memory of earlier ones, which must no longer be
+// referenced. It is meant for a caller that is the Peer's only user and receives large responses.
+func (p *Peer) Recycle() { p.responses.free = true }
 
-// Close ends the connection, if there is one. Requests without an answer end with ErrGone.
+// Close closes the connection, if any. In-flight requests fail with ErrGone.
 func (p *Peer) Close() {
 	if p.conn != nil {
 		p.conn.close()
 	}
 }
 
-// connect returns the connection, and makes it if there is none.
+// connect returns an authenticated connection, and dials if necessary.
 func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error) {
 	timeout := deadline.Since(t.Now())
 	for p.dialing {
@@ -149,15 +149,16 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 		p.dialed.Broadcast()
 	}()
 	if c := p.conn; c != nil {
-		return c, p.logIn(t, c, timeout)
+		return c, p.authenticate(t, c, timeout)
 	}
 	if t.Now() < p.dialAt {
 		t.SleepUntil(min(p.dialAt, deadline))
 	}
-	options := env.Options{FrameBytesMax: answerBytesMax, UnsentBytesMax: unsentBytesMax, TLS: p.TLS}
-	for patience := dialPatience; ; patience *= 2 {
+	options := env.Options{FrameBytesMax: responseFrameBytesMax, UnsentBytesMax: unsentBytesMax,
+		TLS: p.TLS}
+	for dialTimeout := initialDialTimeout; ; dialTimeout *= 2 {
 		c := &connection{peer: p, expiresAt: kafka.Never}
-		until := min(deadline, t.Now().Plus(patience))
+		until := min(deadline, t.Now().Plus(dialTimeout))
 		conn, err := p.world.Network.Dial(t, p.address, options, c, until)
 		if errors.Is(err, env.ErrTimedOut) && t.Now() < deadline {
 			continue
@@ -169,7 +170,7 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 		if err := p.negotiate(t, c, p.id != kafka.NoBroker && !p.lazy, timeout); err != nil {
 			return nil, err
 		}
-		return c, p.logIn(t, c, timeout)
+		return c, p.authenticate(t, c, timeout)
 	}
 }
 
@@ -180,23 +181,24 @@ type connection struct {
 	frame   []byte
 	next    int32
 	pending []*call
-	// inPlace is set if the current frame is read directly into Peer.answers.
+	// inPlace is set if the current frame is read directly into Peer.responses.
 	inPlace bool
 	// woken is the value of next after the last Wake, which limits it to one per request.
 	woken int32
-	// renewAt is from when on it has to log in again before it sends.
+	// renewAt is the time from which the connection must reauthenticate before sending.
 	renewAt kafka.Instant
-	// expiresAt is when it is replaced, see unverifiedLifetime.
+	// expiresAt is when the connection is replaced; see unverifiedLifetime.
 	expiresAt kafka.Instant
-	// responded is set by its first response to Ask, served once that is of the expected node.
+	// responded is set by the first response to Ask. served is set once that response is known to come
+	// from the expected node.
 	responded, served bool
 }
 
-// call is a request, and the answer to come.
+// call is an in-flight request and its future response.
 type call struct {
 	request       kmsg.Request
 	correlation   int32
-	answer        task.Future[kmsg.Response]
+	response      task.Future[kmsg.Response]
 	responseBytes int
 }
 
@@ -205,7 +207,7 @@ func (c *connection) send(formatter *kmsg.RequestFormatter, q kmsg.Request) *cal
 	c.next++
 	c.frame = formatter.AppendRequest(c.frame[:0], q, sent.correlation)
 	c.pending = append(c.pending, sent)
-	c.conn.Send([]env.Chunk{{Bytes: c.frame}}) // which copies it
+	c.conn.Send([]env.Chunk{{Bytes: c.frame}}) // Send copies the frame
 	return sent
 }
 
@@ -214,7 +216,7 @@ func (c *connection) close() {
 	c.end(fmt.Errorf("%w: %w", errInterrupted, env.ErrClosed))
 }
 
-// end lets everybody know who waits. The peer makes another connection when it is asked again.
+// end fails all pending calls. The next request opens a new connection.
 func (c *connection) end(cause error) {
 	if c.peer.conn == c {
 		c.peer.conn = nil
@@ -228,7 +230,7 @@ func (c *connection) end(cause error) {
 	pending := c.pending
 	c.pending = nil
 	for _, waiting := range pending {
-		waiting.answer.Resolve(nil, cause)
+		waiting.response.Resolve(nil, cause)
 	}
 }
 
@@ -238,11 +240,11 @@ func (c *connection) Opened(env.Conn) {}
 // Closed implements env.Door.
 func (c *connection) Closed(_ env.Conn, cause error) { c.end(cause) }
 
-// Received implements env.Door. Answers come in the order of their requests.
+// Received implements env.Door. Responses arrive in request order.
 func (c *connection) Received(_ env.Conn, frame *env.Frame) {
-	answer := frame.Payload // the decoded response points into it
+	payload := frame.Payload // the decoded response points into it
 	if !c.inPlace {
-		answer = c.peer.answers.copyOf(answer)
+		payload = c.peer.responses.copyOf(payload)
 	}
 	c.inPlace = false
 	frame.Release()
@@ -251,38 +253,38 @@ func (c *connection) Received(_ env.Conn, frame *env.Frame) {
 		return
 	}
 	first := c.pending[0]
-	response, err := decode(first, answer)
+	response, err := decode(first, payload)
 	if err != nil {
 		c.conn.Close()
 		c.end(err)
 		return
 	}
 	c.pending = c.pending[1:]
-	first.responseBytes = len(answer)
-	first.answer.Resolve(response, nil)
+	first.responseBytes = len(payload)
+	first.response.Resolve(response, nil)
 }
 
-// errAnswer means that what came is not the answer that was due.
-var errAnswer = errors.New("cannot decode the response")
+// errBadResponse means that a response is malformed or does not match its request.
+var errBadResponse = errors.New("cannot decode the response")
 
 const apiVersions = 18
 
-// bodyOf checks and removes a response header. That of ApiVersions never has tags (KIP-511).
-func bodyOf(to *call, answer []byte) (body []byte, ok bool) {
-	if len(answer) < 4 || int32(binary.BigEndian.Uint32(answer)) != to.correlation {
+// bodyOf validates and strips a response header. The ApiVersions header never has tags (KIP-511).
+func bodyOf(to *call, payload []byte) (body []byte, ok bool) {
+	if len(payload) < 4 || int32(binary.BigEndian.Uint32(payload)) != to.correlation {
 		return nil, false
 	}
 	if to.request.IsFlexible() && to.request.Key() != apiVersions {
-		return bytes.CutPrefix(answer[4:], []byte{0})
+		return bytes.CutPrefix(payload[4:], []byte{0})
 	}
-	return answer[4:], true
+	return payload[4:], true
 }
 
 // decode decodes the response to a call.
-func decode(to *call, answer []byte) (kmsg.Response, error) {
-	body, ok := bodyOf(to, answer)
+func decode(to *call, payload []byte) (kmsg.Response, error) {
+	body, ok := bodyOf(to, payload)
 	if !ok {
-		return nil, errAnswer
+		return nil, errBadResponse
 	}
 	response := to.request.ResponseKind()
 	response.SetVersion(to.request.GetVersion())
@@ -291,7 +293,7 @@ func decode(to *call, answer []byte) (kmsg.Response, error) {
 		response.SetVersion(0)
 	}
 	if err := response.ReadFrom(body); err != nil {
-		return nil, fmt.Errorf("%w: %w", errAnswer, err)
+		return nil, fmt.Errorf("%w: %w", errBadResponse, err)
 	}
 	return response, nil
 }

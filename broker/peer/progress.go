@@ -18,12 +18,12 @@ const (
 	sendingUnit = 4 << 10
 	// responseChecks is how many progress intervals the transfer of a response should take.
 	responseChecks = 3
-	// responseBytesMin and responseBytesInitial are the least and the first ResponseBytes.
+	// responseBytesMin and responseBytesInitial are the minimum and initial ResponseBytes.
 	responseBytesMin     = 16 << 10
 	responseBytesInitial = 1 << 20
 )
 
-// roundTrip sends a request and waits for the response, until neither has moved for the timeout.
+// roundTrip sends a request and waits for the response. It fails if no bytes move for the timeout.
 func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Duration) (
 	kmsg.Response, error) {
 	p := c.peer
@@ -39,10 +39,10 @@ func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Durati
 	reason := "a response to " + kmsg.NameForKey(q.Key())
 	var sendingBefore, receivingBefore int64
 	for checks := 0; ; {
-		_, _ = sent.answer.Await(t, min(deadline, t.Now().Plus(interval)), reason) // Done tells
-		if sent.answer.Done() {
+		_, _ = sent.response.Await(t, min(deadline, t.Now().Plus(interval)), reason) // checked with Done
+		if sent.response.Done() {
 			p.adaptResponseBytes(sent.responseBytes, checks)
-			return sent.answer.Await(t, deadline, reason)
+			return sent.response.Await(t, deadline, reason)
 		}
 		sending, receiving := c.inTransit()
 		if receiving > 0 {
@@ -68,8 +68,8 @@ func (c *connection) inTransit() (sending, receiving int64) {
 	return sending, receiving
 }
 
-// Interrupt is Close, unless a response is arriving: it ends a long poll without discarding a
-// transfer.
+// Interrupt closes the connection unless a response is arriving. It cancels a long poll without
+// discarding a transfer.
 func (p *Peer) Interrupt() {
 	if c := p.conn; c != nil {
 		if _, receiving := c.inTransit(); receiving == 0 {
@@ -87,11 +87,12 @@ func (p *Peer) Wake() {
 	}
 }
 
-// ResponseBytes is how many bytes to request, up to most, so that a response takes only a few
-// progress intervals on this link. The peer takes the next request as its sign of life.
-func (p *Peer) ResponseBytes(most int) int { return min(most, p.responseBytes) }
+// ResponseBytes returns how many bytes to request, up to limit, so that a response takes only a few
+// progress intervals on this link. The peer treats the next request as a heartbeat.
+func (p *Peer) ResponseBytes(limit int) int { return min(limit, p.responseBytes) }
 
-// adaptResponseBytes accounts for a response that was found incomplete by a number of checks.
+// adaptResponseBytes adjusts the size limit after a response of the given size was in transit for
+// the given number of progress checks.
 func (p *Peer) adaptResponseBytes(size, checks int) {
 	switch {
 	case checks > responseChecks:

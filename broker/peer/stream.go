@@ -13,7 +13,7 @@ func (c *connection) FrameBuffer(size int) []byte {
 	if c.inPlace = c.streams() && size > 0; !c.inPlace {
 		return nil
 	}
-	return c.peer.answers.take(size)
+	return c.peer.responses.take(size)
 }
 
 // FrameProgress implements env.StreamingDoor.

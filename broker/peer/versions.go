@@ -37,7 +37,7 @@ const (
 // no version that can express it.
 var ErrUnsupported = errors.New("the peer does not support the request")
 
-// Software returns what the peer ran when it was last connected; see Connect.
+// Software returns the peer's implementation as of the last connection; see Connect.
 func (p *Peer) Software() Software { return p.software }
 
 // MaxVersion returns the highest version of an API that the peer supported when it was last
@@ -122,8 +122,9 @@ func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout tim
 	}
 }
 
-// softwareOf classifies the response that p.apis came from. Kafka with identityVersion differs from
-// a Legacy node in that its brokers have ShareFetch, and no listener has both Produce and Envelope.
+// softwareOf classifies the response that p.apis came from. A Kafka node that supports
+// identityVersion differs from a Legacy node in two ways: its brokers support ShareFetch, and none
+// of its listeners supports both Produce and Envelope.
 func (p *Peer) softwareOf(r *kmsg.ApiVersionsResponse) Software {
 	tagged := false
 	r.UnknownTags.Each(func(tag uint32, _ []byte) { tagged = tagged || tag == SoftwareTag })

@@ -13,7 +13,8 @@ import (
 const clusterIDRemedy = "compare cluster.id in the meta.properties of both nodes; correct the " +
 	"addresses, or restart the wrong node with an empty log directory and the cluster's settings"
 
-// foreign reports and logs a request from another cluster. One without a cluster ID is trusted.
+// foreign reports whether a request is from another cluster, and logs it if so. A request without a
+// cluster ID is trusted.
 func (q *Quorum) foreign(id *string) bool {
 	if id == nil || *id == q.ClusterID {
 		return false
@@ -26,8 +27,9 @@ func (q *Quorum) foreign(id *string) bool {
 // SoleVoter reports whether this node is the whole voter set.
 func (q *Quorum) SoleVoter() bool { return len(q.Voters()) == 1 && q.Votes() }
 
-// rejectsElection reports and logs that a candidate or leader is of another quorum with the same
-// cluster ID. No voter is added without a sole voter's knowledge, so that one rejects unknown ones.
+// rejectsElection reports whether a candidate or leader belongs to another quorum with the same
+// cluster ID, and logs it if so. A sole voter rejects unknown nodes, because no voter can be added
+// without its knowledge.
 func (q *Quorum) rejectsElection(from, epoch int32) bool {
 	id := kafka.BrokerID(from)
 	if q.SoleVoter() && !q.everVoted(func(v record.VoterNode) bool { return v.ID == id }) {
@@ -38,16 +40,16 @@ func (q *Quorum) rejectsElection(from, epoch int32) bool {
 	return q.rejectsFork(id, kafka.LeaderEpoch(epoch))
 }
 
-// noteAddressee counts the requests that a sole voter receives for its node ID and another
-// directory.
-func (q *Quorum) noteAddressee(id int32, directory [16]byte) {
+// countMisaddressed counts the requests to a sole voter that have its node ID but another directory
+// ID.
+func (q *Quorum) countMisaddressed(id int32, directory [16]byte) {
 	if q.SoleVoter() && kafka.BrokerID(id) == q.Self.ID && !q.isAddressed(id, directory) {
 		q.misaddressed++
 	}
 }
 
-// Misaddressed is how many requests this node has received, as a sole voter, from a quorum that
-// knows it with another log directory.
+// Misaddressed returns the number of requests that this node has received, as a sole voter, from a
+// quorum that knows it by another directory ID.
 func (q *Quorum) Misaddressed() int { return q.misaddressed }
 
 // ErrSnapshot is wrapped by Machine.Install when the leader's snapshot is invalid.
@@ -62,13 +64,13 @@ func (q *Quorum) logRejected(leader kafka.BrokerID, reason any) {
 
 // checkBatches validates fetched batches before any of them is appended. The metadata log has no
 // gaps and no producers.
-func checkBatches(request raft.Request, answer *raft.Answer) error {
+func checkBatches(request raft.Request, response *raft.Answer) error {
 	fetch, is := request.(*raft.Fetch)
 	if !is {
 		return nil
 	}
-	next, rest := fetch.Last.End, answer.Records
-	for range answer.Batches {
+	next, rest := fetch.Last.End, response.Records
+	for range response.Batches {
 		b, more, err := batch.Next(rest)
 		if err != nil {
 			return err

@@ -14,7 +14,8 @@ import (
 )
 
 // A majority that starts on empty directories begins a second history under the same cluster ID,
-// and Raft would take one for an outdated copy of the other. So a node probes a peer (probe.go)
+// and Raft would mistake one history for an outdated copy of the other. So a node probes a peer
+// (probe.go)
 //
 //   - on each new connection and before each pre-vote,
 //   - before it accepts a new epoch from the peer, and
@@ -23,15 +24,15 @@ import (
 // It exchanges nothing else with a peer of another history. If that peer leads, and this node's own
 // history has no leader, the node stops.
 
-// historian is a Machine that knows which history its log has.
-type historian interface {
+// lineageMachine is a Machine that tracks the lineage of its log.
+type lineageMachine interface {
 	Lineage() lineage.Lineage
 	LeaderCommitted(to kafka.Offset)
 	Conflict(fatal error)
 }
 
-// conflictTimeouts is for how many fetch timeouts only a leader of another history must be in
-// sight before the node stops. One that has lost its majority resigns sooner.
+// conflictTimeouts is the number of fetch timeouts for which the only reachable leader must have
+// another history before the node stops. A leader that has lost its majority resigns sooner.
 const conflictTimeouts = 3
 
 const conflictRemedy = "if nodes run on empty directories because their disks are not mounted, " +
@@ -40,8 +41,8 @@ const conflictRemedy = "if nodes run on empty directories because their disks ar
 
 var errUnverified = errors.New("the leader's history is not verified")
 
-// probed is the result of the last probe on the connection to a peer.
-type probed struct {
+// probeResult is the result of the last probe on the connection to a peer.
+type probeResult struct {
 	// epoch and leader are the peer's.
 	epoch  kafka.LeaderEpoch
 	leader kafka.BrokerID
@@ -56,10 +57,10 @@ type probed struct {
 // conflictPeriod is a series of probes that found a leader of another history.
 type conflictPeriod struct{ first, last kafka.Instant }
 
-// exchangeChecked is exchangeWithin, and fails if the peer has another history.
+// exchangeChecked is like exchangeWithin, but fails if the peer has another history.
 func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 	deadline kafka.Instant) (*raft.Answer, error) {
-	h, ok := q.Machine.(historian)
+	h, ok := q.Machine.(lineageMachine)
 	if !ok {
 		return q.exchangeWithin(t, to, e, deadline)
 	}
@@ -76,28 +77,29 @@ func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(h, e.To) {
 		return &raft.Answer{Epoch: p.epoch, Leader: p.leader}, nil
 	}
-	answer, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
+	response, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
 	switch {
 	case errors.Is(err, errOtherQuorum) && !votes && !fetches:
 		_ = q.checkPeer(t, h, to, e.To, q.probeEpoch(), false) // only to report a conflict
 	case err != nil:
-	case fetches && answer.Code == kafka.None:
-		if !q.isVerified(e.To, answer.Epoch) {
-			err = q.checkPeer(t, h, to, e.To, answer.Epoch, true)
+	case fetches && response.Code == kafka.None:
+		if !q.isVerified(e.To, response.Epoch) {
+			err = q.checkPeer(t, h, to, e.To, response.Epoch, true)
 		}
-		if err == nil && !q.isVerified(e.To, answer.Epoch) {
+		if err == nil && !q.isVerified(e.To, response.Epoch) {
 			err = errUnverified
 		}
 		if err == nil {
-			h.LeaderCommitted(answer.HighWatermark)
+			h.LeaderCommitted(response.HighWatermark)
 		}
-	case answer.Epoch > max(q.Epoch(), q.probes[e.To].epoch):
-		err = q.checkPeer(t, h, to, e.To, answer.Epoch, false)
+	case response.Epoch > max(q.Epoch(), q.probes[e.To].epoch):
+		err = q.checkPeer(t, h, to, e.To, response.Epoch, false)
 	}
-	return answer, err
+	return response, err
 }
 
-// expireProbe runs before each request, because a new connection may lead to another process.
+// expireProbe discards a peer's probe result if the connection has closed, because a new one may
+// lead to another process. It runs before each request.
 func (q *Quorum) expireProbe(id kafka.BrokerID, to *peer.Peer) {
 	if !to.Connected() {
 		delete(q.probes, id)
@@ -108,16 +110,17 @@ func (q *Quorum) isVerified(id kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
 	return q.probes[id].verified && q.probes[id].epoch == epoch
 }
 
-// isUnverifiedLeader reports whether another node is the leader only by hearsay or quorum-state.
+// isUnverifiedLeader reports whether id is another node whose leadership is known only from other
+// nodes or from quorum-state.
 func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
-	_, checks := q.Machine.(historian)
+	_, checks := q.Machine.(lineageMachine)
 	return checks && id != q.Self.ID && !q.isVerified(id, q.Epoch())
 }
 
-// mayRequestVote reports whether a voter's vote can be trusted. Raft assumes that no voter forgets,
-// and a static quorum has no directory IDs to notice it. These rules reject only elections that
-// could lose committed records.
-func (q *Quorum) mayRequestVote(h historian, id kafka.BrokerID) bool {
+// mayRequestVote reports whether a voter's vote can be trusted. Raft assumes that no voter loses
+// its state, and a static quorum has no directory IDs to detect such a loss. These rules reject
+// only elections that could lose committed records.
+func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 	for _, v := range q.Voters() {
 		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {
 			return false
@@ -138,7 +141,7 @@ func (q *Quorum) mayRequestVote(h historian, id kafka.BrokerID) bool {
 // whether it did. The fork lacks records that the node has applied, and a process cannot undo them.
 // A restart can, unless they are in a snapshot.
 func (q *Quorum) stopIfAheadOfFork(leader kafka.BrokerID) bool {
-	h, ok := q.Machine.(historian)
+	h, ok := q.Machine.(lineageMachine)
 	if !ok || h.Lineage().IsEmpty() || q.Epoch()-h.Lineage().Last.LeaderEpoch < GenerationGap {
 		return false
 	}
@@ -148,7 +151,8 @@ func (q *Quorum) stopIfAheadOfFork(leader kafka.BrokerID) bool {
 	return true
 }
 
-// lacks reports whether the log is known to lack a batch that no --lost-voters has given up.
+// lacks reports whether the log is known to lack b. Batches discarded by --lost-voters do not
+// count.
 func (q *Quorum) lacks(b image.Provenance) bool {
 	if b.LastOffset < q.Log.LogStartOffset() || q.Epoch()-b.LeaderEpoch >= GenerationGap {
 		return false
@@ -161,9 +165,10 @@ func (q *Quorum) lacks(b image.Provenance) bool {
 }
 
 // rejectsLeader probes the sender of a BeginQuorumEpoch or EndQuorumEpoch request that would change
-// the election state. An unreachable sender is accepted, and probed before its records are.
+// the election state. An unreachable sender is accepted, and is probed before its records are
+// applied.
 func (q *Quorum) rejectsLeader(t *task.Task, id kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
-	h, ok := q.Machine.(historian)
+	h, ok := q.Machine.(lineageMachine)
 	if !ok || id == q.Self.ID || epoch < q.Epoch() || epoch == q.Epoch() && id == q.Leader() ||
 		h.Lineage().IsEmpty() {
 		return false
@@ -174,17 +179,18 @@ func (q *Quorum) rejectsLeader(t *task.Task, id kafka.BrokerID, epoch kafka.Lead
 
 // checkPeer probes a peer in an epoch that it has reached, and records the result. The error wraps
 // lineage.ErrMetadataHistory if the peer has another history.
-func (q *Quorum) checkPeer(t *task.Task, h historian, to *peer.Peer, id kafka.BrokerID,
+func (q *Quorum) checkPeer(t *task.Task, h lineageMachine, to *peer.Peer, id kafka.BrokerID,
 	epoch kafka.LeaderEpoch, mayDownload bool) error {
 	began := t.Now()
 	p := &probe{q: q, to: to, id: id, own: h.Lineage(), mayDownload: mayDownload}
 	if p.own.IsEmpty() && mayDownload { // the peer has just served a Fetch
-		q.probes[id] = probed{epoch: epoch, leader: id, verified: true, committed: p.own.Last}
+		q.probes[id] = probeResult{epoch: epoch, leader: id, verified: true, committed: p.own.Last}
 		return nil
 	}
 	err := p.run(t, epoch)
-	if err == nil && p.answer.Code != kafka.ErrInconsistentClusterID {
-		q.probes[id] = probed{epoch: p.answer.Epoch, leader: p.answer.Leader, verified: p.verified,
+	if err == nil && p.response.Code != kafka.ErrInconsistentClusterID {
+		q.probes[id] = probeResult{epoch: p.response.Epoch, leader: p.response.Leader,
+			verified:  p.verified,
 			committed: p.theirs.Last, empty: p.reported && p.theirs.IsEmpty()}
 	}
 	if !errors.Is(err, lineage.ErrMetadataHistory) {
@@ -194,7 +200,7 @@ func (q *Quorum) checkPeer(t *task.Task, h historian, to *peer.Peer, id kafka.Br
 	q.World.Log.Error("rejected a node with another metadata history", "broker", id,
 		"address", to.Address(), "error", err, "remedy", conflictRemedy)
 	var fatal error
-	if p.answer.Leader == id && q.conflictPersists(id, began) {
+	if p.response.Leader == id && q.conflictPersists(id, began) {
 		fatal = fmt.Errorf("%w (leader: node %d at %s). This node's metadata and partitions are "+
 			"unchanged; %s", err, id, to.Address(), conflictRemedy)
 	}
@@ -202,7 +208,8 @@ func (q *Quorum) checkPeer(t *task.Task, h historian, to *peer.Peer, id kafka.Br
 	return err
 }
 
-// conflictPersists records that a probe has found a leader of another history.
+// conflictPersists records that a probe found a leader with another history, and reports whether
+// the conflict has lasted for conflictTimeouts.
 func (q *Quorum) conflictPersists(leader kafka.BrokerID, began kafka.Instant) bool {
 	c, timeout := &q.conflict, conflictTimeouts*q.node.Timing.Fetch
 	if c.last == 0 || began.Since(c.last) > timeout || q.HasLeader() && q.Leader() != leader {

@@ -15,13 +15,13 @@ import (
 	"odradek/core/task"
 )
 
-// carryOut does what the node has decided. An error is the disk's.
-func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
+// execute performs one effect of the Raft node. It returns only disk errors.
+func (q *Quorum) execute(t *task.Task, effect raft.Effect) error {
 	switch e := effect.(type) {
 	case *raft.Save:
 		return q.saveState(t, e.State)
 	case *raft.Truncate:
-		q.forgetVoters(e.To)
+		q.truncateVoters(e.To)
 		if err := q.Log.Truncate(t, e.To); err != nil {
 			return err
 		}
@@ -34,9 +34,9 @@ func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
 	case *raft.Send:
 		q.send(e)
 	case *raft.Reply:
-		if asked := q.questions[e.Tag]; asked != nil {
-			delete(q.questions, e.Tag)
-			asked.answer.Resolve(e.Answer, nil)
+		if pending := q.pending[e.Tag]; pending != nil {
+			delete(q.pending, e.Tag)
+			pending.response.Resolve(e.Answer, nil)
 		}
 	case *raft.Lead:
 		q.Log.BeginEpoch(e.Epoch)
@@ -60,17 +60,17 @@ func (q *Quorum) carryOut(t *task.Task, effect raft.Effect) error {
 	return nil
 }
 
-// store appends what the leader has sent.
-func (q *Quorum) store(t *task.Task, answer *raft.Answer) error {
-	rest := answer.Records
-	for range answer.Batches {
+// store appends the batches of a Fetch response to the log.
+func (q *Quorum) store(t *task.Task, response *raft.Answer) error {
+	rest := response.Records
+	for range response.Batches {
 		var b batch.Batch
 		var err error
 		if b, rest, err = batch.Next(rest); err != nil {
 			return err
 		}
 		if b.NextOffset() <= q.Log.LogEndOffset() {
-			continue // the disk had no room for those behind it
+			continue // appended by an earlier attempt, before the disk filled up
 		}
 		for err = journal.ErrCongested; errors.Is(err, journal.ErrCongested); {
 			if err = q.Journal.AwaitReady(t, len(b), kafka.Never); err == nil {
@@ -89,10 +89,10 @@ func (q *Quorum) store(t *task.Task, answer *raft.Answer) error {
 	return nil
 }
 
-// answerPatience is how much longer than the other node may wait its answer may take.
-const answerPatience = time.Second
+// responseGrace is the time allowed for a Fetch response beyond the request's maximum wait.
+const responseGrace = time.Second
 
-// send sends a request to another node, and tells this one what came of it.
+// send sends a request in a new task, and queues the outcome as an event for the Raft node.
 func (q *Quorum) send(e *raft.Send) {
 	to := q.contact(e.To)
 	if to == nil {
@@ -105,21 +105,21 @@ func (q *Quorum) send(e *raft.Send) {
 	q.World.Loop.SpawnUrgent("ask voter", func(t *task.Task) {
 		wait := kafka.Milliseconds(q.Cluster.FetchMs)
 		if fetch, is := e.Request.(*raft.Fetch); is {
-			wait = fetch.MaxWait + answerPatience
+			wait = fetch.MaxWait + responseGrace
 		}
 		_, begins := e.Request.(*raft.Begin)
 		reused, deadline := to.Connected(), t.Now().Plus(wait)
-		answer, err := q.exchangeChecked(t, to, e, deadline)
+		response, err := q.exchangeChecked(t, to, e, deadline)
 		if begins && reused && errors.Is(err, peer.ErrGone) && t.Now() < deadline {
-			// The connection may be that of a previous process. A voter on a new disk waits only
-			// briefly for this request before it founds a cluster.
-			answer, err = q.exchangeChecked(t, to, e, deadline)
+			// The connection may lead to a previous process. A voter on a new disk waits only briefly for
+			// this request before it bootstraps a cluster.
+			response, err = q.exchangeChecked(t, to, e, deadline)
 		}
 		if err != nil {
 			q.events.Put(&raft.Failed{To: e.To, Request: e.Request,
 				Refused: errors.Is(err, env.ErrRefused)})
 			return
 		}
-		q.events.Put(&raft.Answered{From: e.To, Request: e.Request, Answer: answer})
+		q.events.Put(&raft.Answered{From: e.To, Request: e.Request, Answer: response})
 	})
 }

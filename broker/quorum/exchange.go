@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The versions in which other nodes are asked: the newest that there are.
+// Requests to other nodes use the latest API versions.
 const (
 	voteVersion          = 2
 	quorumEpochVersion   = 1
@@ -23,15 +23,15 @@ const (
 )
 
 const (
-	// fetchBytesMax is how much of the log is asked for at a time, as in Kafka.
+	// fetchBytesMax is the size limit of a Fetch, as in Kafka.
 	fetchBytesMax = 1 << 20
-	// snapshotBytesMax is a part of a snapshot.
+	// snapshotBytesMax is the size limit of a snapshot chunk.
 	snapshotBytesMax = 1 << 20
 )
 
-var errForeignAnswer = errors.New("the response does not match the request")
+var errUnexpectedResponse = errors.New("the response does not match the request")
 
-// exchange asks another node.
+// exchange sends a request to another node and converts its response.
 func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline kafka.Instant) (
 	*raft.Answer, error) {
 	request := q.message(e.To, e.Request)
@@ -47,57 +47,57 @@ func (q *Quorum) exchange(t *task.Task, to *peer.Peer, e *raft.Send, deadline ka
 	if err != nil {
 		return nil, err
 	}
-	answer := &raft.Answer{Epoch: kafka.NoLeaderEpoch, Leader: kafka.NoBroker}
+	result := &raft.Answer{Epoch: kafka.NoLeaderEpoch, Leader: kafka.NoBroker}
 	switch r := response.(type) {
 	case *kmsg.VoteResponse:
-		answer.Code = kafka.ErrorCode(r.ErrorCode)
+		result.Code = kafka.ErrorCode(r.ErrorCode)
 		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
 			p := &r.Topics[0].Partitions[0]
-			fill(answer, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
-			answer.Granted = p.VoteGranted
-			return answer, nil
+			fill(result, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
+			result.Granted = p.VoteGranted
+			return result, nil
 		}
 	case *kmsg.BeginQuorumEpochResponse:
-		answer.Code = kafka.ErrorCode(r.ErrorCode)
+		result.Code = kafka.ErrorCode(r.ErrorCode)
 		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
 			p := &r.Topics[0].Partitions[0]
-			fill(answer, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
-			return answer, nil
+			fill(result, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
+			return result, nil
 		}
 	case *kmsg.EndQuorumEpochResponse:
-		answer.Code = kafka.ErrorCode(r.ErrorCode)
+		result.Code = kafka.ErrorCode(r.ErrorCode)
 		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
 			p := &r.Topics[0].Partitions[0]
-			fill(answer, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
-			return answer, nil
+			fill(result, p.ErrorCode, p.LeaderID, p.LeaderEpoch)
+			return result, nil
 		}
 	case *kmsg.FetchResponse:
-		answer.Code = kafka.ErrorCode(r.ErrorCode)
+		result.Code = kafka.ErrorCode(r.ErrorCode)
 		for i := range r.Brokers {
 			if q.isFork(leaderEpochIn(r)) && !q.isOrphan() {
 				break
 			}
 			b := &r.Brokers[i]
-			q.hear(config.Voter{ID: kafka.BrokerID(b.NodeID), Host: b.Host, Port: uint16(b.Port)},
+			q.updateHint(config.Voter{ID: kafka.BrokerID(b.NodeID), Host: b.Host, Port: uint16(b.Port)},
 				leaderEpochIn(r), false)
 		}
 		if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-			if err = takeFetched(answer, &r.Topics[0].Partitions[0]); err == nil {
-				err = checkBatches(e.Request, answer)
+			if err = parseFetched(result, &r.Topics[0].Partitions[0]); err == nil {
+				err = checkBatches(e.Request, result)
 			}
 			if err != nil {
 				q.logRejected(e.To, err)
 			}
-			return answer, err
+			return result, err
 		}
 	}
-	if answer.Code == kafka.None {
-		return nil, errForeignAnswer
+	if result.Code == kafka.None {
+		return nil, errUnexpectedResponse
 	}
-	return answer, nil
+	return result, nil
 }
 
-// leaderEpochIn is the epoch of the leader that an answer names.
+// leaderEpochIn returns the current leader epoch in a Fetch response.
 func leaderEpochIn(r *kmsg.FetchResponse) kafka.LeaderEpoch {
 	if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
 		return kafka.NoLeaderEpoch
@@ -105,31 +105,31 @@ func leaderEpochIn(r *kmsg.FetchResponse) kafka.LeaderEpoch {
 	return kafka.LeaderEpoch(r.Topics[0].Partitions[0].CurrentLeader.LeaderEpoch)
 }
 
-func fill(answer *raft.Answer, code int16, leader, epoch int32) {
-	if answer.Code == kafka.None {
-		answer.Code = kafka.ErrorCode(code)
+func fill(result *raft.Answer, code int16, leader, epoch int32) {
+	if result.Code == kafka.None {
+		result.Code = kafka.ErrorCode(code)
 	}
-	answer.Leader, answer.Epoch = kafka.BrokerID(leader), kafka.LeaderEpoch(epoch)
+	result.Leader, result.Epoch = kafka.BrokerID(leader), kafka.LeaderEpoch(epoch)
 }
 
-// takeFetched reads what a leader has answered to a fetch. Each batch is checked: what is damaged
-// on its way must not get into the log.
-func takeFetched(answer *raft.Answer, p *kmsg.FetchResponseTopicPartition) error {
-	fill(answer, p.ErrorCode, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
-	answer.HighWatermark = kafka.Offset(p.HighWatermark)
+// parseFetched converts a partition of a Fetch response. It validates each batch, so that data
+// corrupted in transit never enters the log.
+func parseFetched(result *raft.Answer, p *kmsg.FetchResponseTopicPartition) error {
+	fill(result, p.ErrorCode, p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch)
+	result.HighWatermark = kafka.Offset(p.HighWatermark)
 	if p.DivergingEpoch.Epoch >= 0 {
-		answer.Diverging = &raft.Position{Epoch: kafka.LeaderEpoch(p.DivergingEpoch.Epoch),
+		result.Diverging = &raft.Position{Epoch: kafka.LeaderEpoch(p.DivergingEpoch.Epoch),
 			End: kafka.Offset(p.DivergingEpoch.EndOffset)}
 	}
 	if p.SnapshotID.EndOffset >= 0 {
-		answer.Snapshot = &raft.Position{Epoch: kafka.LeaderEpoch(p.SnapshotID.Epoch),
+		result.Snapshot = &raft.Position{Epoch: kafka.LeaderEpoch(p.SnapshotID.Epoch),
 			End: kafka.Offset(p.SnapshotID.EndOffset)}
 	}
-	answer.Records = p.RecordBatches
-	for rest := answer.Records; len(rest) > 0; {
+	result.Records = p.RecordBatches
+	for rest := result.Records; len(rest) > 0; {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {
-			return nil // the last one did not fit
+			return nil // the size limit cut off the last batch
 		}
 		if err == nil {
 			err = b.Check()
@@ -137,14 +137,14 @@ func takeFetched(answer *raft.Answer, p *kmsg.FetchResponseTopicPartition) error
 		if err != nil {
 			return err
 		}
-		answer.Batches = append(answer.Batches,
+		result.Batches = append(result.Batches,
 			raft.Position{Epoch: b.LeaderEpoch(), End: b.NextOffset()})
 		rest = more
 	}
 	return nil
 }
 
-// directoryOf is the directory that a voter has its log in; zero for any.
+// directoryOf returns a voter's directory ID, or zero, which matches any directory.
 func (q *Quorum) directoryOf(id kafka.BrokerID) [16]byte {
 	for _, v := range q.Voters() {
 		if v.ID == id {
@@ -154,7 +154,7 @@ func (q *Quorum) directoryOf(id kafka.BrokerID) [16]byte {
 	return [16]byte{}
 }
 
-// message is a request as it goes to another node.
+// message converts a Raft request to its Kafka protocol message.
 func (q *Quorum) message(to kafka.BrokerID, request raft.Request) kmsg.Request {
 	switch r := request.(type) {
 	case *raft.Vote:
@@ -208,15 +208,15 @@ func (q *Quorum) fetchMessage(r *raft.Fetch) kmsg.Request {
 	m := kmsg.NewPtrFetchRequest()
 	m.Version, m.ClusterID = fetchVersion, &q.ClusterID
 	m.ReplicaState.ID, m.ReplicaState.Epoch = int32(r.From.ID), -1
-	most := int32(q.World.Limit("fetched bytes of metadata", 1, fetchBytesMax))
+	limit := int32(q.World.Limit("fetched bytes of metadata", 1, fetchBytesMax))
 	if r == q.flushing {
-		most = 1 // the records will be discarded
+		limit = 1 // the records will be discarded
 	}
-	m.MaxWaitMillis, m.MaxBytes = int32(r.MaxWait/time.Millisecond), most
+	m.MaxWaitMillis, m.MaxBytes = int32(r.MaxWait/time.Millisecond), limit
 	m.SessionEpoch = -1
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.CurrentLeaderEpoch, p.LastFetchedEpoch = int32(r.Epoch), int32(r.Last.Epoch)
-	p.FetchOffset, p.PartitionMaxBytes = int64(r.Last.End), most
+	p.FetchOffset, p.PartitionMaxBytes = int64(r.Last.End), limit
 	p.HighWatermark, p.ReplicaDirectoryID = int64(r.HighWatermark), r.From.Directory
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = kafka.MetadataTopic, kafka.MetadataTopicID()
@@ -225,7 +225,7 @@ func (q *Quorum) fetchMessage(r *raft.Fetch) kmsg.Request {
 	return m
 }
 
-// endpoint is where this node's controller listens.
+// endpoint returns this node's controller listener.
 func (q *Quorum) endpoint() (name, host string, port uint16) {
 	l := &q.Cluster.Controllers
 	for _, v := range q.Cluster.Voters {
@@ -236,18 +236,18 @@ func (q *Quorum) endpoint() (name, host string, port uint16) {
 	return l.Name, l.AdvertisedHost, l.AdvertisedPort
 }
 
-// fetchSnapshot gets a snapshot from the leader, part by part.
+// fetchSnapshot downloads a snapshot from the leader in chunks.
 func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, err error) {
 	from := q.contact(e.Leader)
 	if from == nil {
-		return nil, errForeignAnswer
+		return nil, errUnexpectedResponse
 	}
 	for {
 		m := kmsg.NewPtrFetchSnapshotRequest()
 		m.Version, m.ClusterID = fetchSnapshotVersion, &q.ClusterID
 		m.ReplicaID = int32(q.Self.ID)
-		most := q.World.Limit("bytes of a part of a snapshot", 256, snapshotBytesMax)
-		m.MaxBytes = int32(from.ResponseBytes(most))
+		limit := q.World.Limit("bytes of a part of a snapshot", 256, snapshotBytesMax)
+		m.MaxBytes = int32(from.ResponseBytes(limit))
 		p := kmsg.NewFetchSnapshotRequestTopicPartition()
 		p.CurrentLeaderEpoch, p.Position = int32(q.Epoch()), int64(len(contents))
 		p.ReplicaDirectoryID = q.Self.Directory
@@ -263,15 +263,15 @@ func (q *Quorum) fetchSnapshot(t *task.Task, e *raft.Install) (contents []byte, 
 		}
 		r := response.(*kmsg.FetchSnapshotResponse)
 		if r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
-			return nil, errForeignAnswer
+			return nil, errUnexpectedResponse
 		}
-		part := &r.Topics[0].Partitions[0]
-		if part.ErrorCode != 0 || part.Position != int64(len(contents)) || len(part.Bytes) == 0 {
-			return nil, errForeignAnswer
+		chunk := &r.Topics[0].Partitions[0]
+		if chunk.ErrorCode != 0 || chunk.Position != int64(len(contents)) || len(chunk.Bytes) == 0 {
+			return nil, errUnexpectedResponse
 		}
 		q.events.Put(&raft.SnapshotPart{Peer: raft.Voter{ID: e.Leader},
 			Epoch: kafka.LeaderEpoch(p.CurrentLeaderEpoch)})
-		if contents = append(contents, part.Bytes...); int64(len(contents)) >= part.Size {
+		if contents = append(contents, chunk.Bytes...); int64(len(contents)) >= chunk.Size {
 			return contents, nil
 		}
 	}

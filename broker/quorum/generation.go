@@ -17,15 +17,15 @@ import (
 // apart are of different generations and reject each other. The epoch is durable and part of every
 // message, so this needs neither a high watermark nor a new field.
 
-// GenerationGap is the distance between epochs from which they are of different generations.
+// GenerationGap is the minimum distance between epochs of different generations.
 const GenerationGap = 1 << 20
 
-// orphanTimeouts is for how many fetch timeouts an observer must have had no leader before it
-// follows a later generation.
+// orphanTimeouts is the number of fetch timeouts that an observer must spend without a leader
+// before it follows a later generation.
 const orphanTimeouts = 5
 
-// ForkEpoch is the epoch at which a fork begins. Rank, from 0, separates the forks that different
-// survivors make of one quorum.
+// ForkEpoch returns the first epoch of a fork. The rank, counted from 0, separates forks that
+// different survivors create from the same quorum.
 func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
 	return last + kafka.LeaderEpoch(2*GenerationGap*(1+rank))
 }
@@ -41,8 +41,8 @@ func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
 // keepOldCopy completes the advice to empty a directory.
 const keepOldCopy = "keep the old directories, which may have the only replica of a partition"
 
-// rejectsFork is isFork, and logs a fork. A request from one gets INCONSISTENT_CLUSTER_ID, which
-// carries no epoch: Apache Kafka would follow a higher one.
+// rejectsFork is like isFork, but also logs the fork. A request from a fork gets
+// INCONSISTENT_CLUSTER_ID, which carries no epoch, because Apache Kafka would follow a higher one.
 func (q *Quorum) rejectsFork(from kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
 	if !q.isFork(epoch) {
 		return false
@@ -77,47 +77,47 @@ func (q *Quorum) everVoted(match func(record.VoterNode) bool) bool {
 
 var errOtherQuorum = errors.New("the peer belongs to another quorum")
 
-// exchangeWithin is exchange, and fails if the peer is of another cluster or generation.
+// exchangeWithin is like exchange, but fails if the peer belongs to another cluster or generation.
 func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
 	deadline kafka.Instant) (*raft.Answer, error) {
-	answer, err := q.exchange(t, to, e, deadline)
-	rejected := err == nil && answer.Code == kafka.ErrInconsistentClusterID
+	response, err := q.exchange(t, to, e, deadline)
+	rejected := err == nil && response.Code == kafka.ErrInconsistentClusterID
 	if rejected {
 		// Any generation responds to the Fetch of an empty log with its epoch.
-		answer, err = q.exchange(t, to, &raft.Send{To: e.To, Request: &raft.Fetch{From: q.Self}},
+		response, err = q.exchange(t, to, &raft.Send{To: e.To, Request: &raft.Fetch{From: q.Self}},
 			deadline)
 	}
 	if err != nil {
 		return nil, err
 	}
 	_, fetched := e.Request.(*raft.Fetch)
-	fetched = fetched && answer.Code == kafka.None
+	fetched = fetched && response.Code == kafka.None
 	switch {
-	case answer.Code == kafka.ErrInconsistentClusterID:
+	case response.Code == kafka.ErrInconsistentClusterID:
 		q.World.Log.Error("a controller rejects this node's cluster ID", "broker", e.To,
 			"address", to.Address(), "cluster_id", q.ClusterID, "remedy", clusterIDRemedy)
-	case answer.Epoch > q.Epoch() && q.isFork(answer.Epoch) && q.isOrphan():
-		q.World.Log.Warn("following a recovered quorum", "broker", e.To, "epoch", answer.Epoch)
-		return answer, nil
-	case q.rejectsFork(e.To, answer.Epoch), rejected:
-	case fetched && answer.Leader != e.To:
+	case response.Epoch > q.Epoch() && q.isFork(response.Epoch) && q.isOrphan():
+		q.World.Log.Warn("following a recovered quorum", "broker", e.To, "epoch", response.Epoch)
+		return response, nil
+	case q.rejectsFork(e.To, response.Epoch), rejected:
+	case fetched && response.Leader != e.To:
 		q.World.Log.Warn("another node responds at a voter's address", "broker", e.To,
-			"address", to.Address(), "leader", answer.Leader)
-		answer.Code = kafka.ErrNotLeaderOrFollower
-		return answer, nil
+			"address", to.Address(), "leader", response.Leader)
+		response.Code = kafka.ErrNotLeaderOrFollower
+		return response, nil
 	default:
 		if fetched {
 			q.fetched = t.Now()
 		}
 		delete(q.outsiders, e.To)
-		return answer, nil
+		return response, nil
 	}
 	q.outsiders[e.To] = true
 	return nil, errOtherQuorum
 }
 
-// Outsider reports whether a leader may be of another cluster, generation or history: its last
-// response said so, or this process has not fetched from it yet.
+// Outsider reports whether a leader may belong to another cluster, generation or history: either
+// its last response showed that, or this process has not fetched from it yet.
 func (q *Quorum) Outsider(id kafka.BrokerID) bool {
 	return q.outsiders[id] || q.HighWatermark() == kafka.NoOffset || q.isUnverifiedLeader(id)
 }

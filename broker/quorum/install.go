@@ -11,8 +11,8 @@ import (
 	"odradek/core/task"
 )
 
-// install gets a snapshot from the leader, and puts it in the place of the log. If that fails the
-// next answer of a leader asks for it again.
+// install downloads a snapshot from the leader and replaces the log with it. After a failure, the
+// leader's next Fetch response triggers a retry.
 func (q *Quorum) install(t *task.Task, e *raft.Install) error {
 	defer q.events.Put(raft.Flushed{})
 	contents, err := q.fetchSnapshot(t, e)
@@ -31,11 +31,11 @@ func (q *Quorum) install(t *task.Task, e *raft.Install) error {
 	if len(voters) > 0 {
 		q.VotersAppended(e.Snapshot.End-1, voters)
 	}
-	return beginBehind(t, q.Log, e.Snapshot)
+	return resetLogAfter(t, q.Log, e.Snapshot)
 }
 
-// beginBehind gives up all that a log has: it goes on behind a snapshot.
-func beginBehind(t *task.Task, l *log.Log, snapshot raft.Position) error {
+// resetLogAfter discards the whole log and restarts it at the snapshot's end offset.
+func resetLogAfter(t *task.Task, l *log.Log, snapshot raft.Position) error {
 	if snapshot.End > l.LogEndOffset() {
 		return l.StartAt(t, snapshot.End)
 	}
@@ -45,9 +45,9 @@ func beginBehind(t *task.Task, l *log.Log, snapshot raft.Position) error {
 	return l.DeleteRecords(snapshot.End)
 }
 
-// FinishInstall is for a start: if the newest snapshot came from a leader, and a crash has left the
-// log as it was, the log is given up now. Such a log ends before the snapshot does, or has a record
-// of another epoch there, which was never committed.
+// FinishInstall completes, at startup, a snapshot installation that a crash interrupted before the
+// log was discarded. Such a log either ends before the snapshot, or has an uncommitted record of
+// another epoch at the snapshot's last offset.
 func FinishInstall(t *task.Task, disk env.Disk, l *log.Log, snapshot raft.Position) error {
 	if snapshot.End <= l.LogStartOffset() {
 		return nil
@@ -56,9 +56,9 @@ func FinishInstall(t *task.Task, disk env.Disk, l *log.Log, snapshot raft.Positi
 		(epoch == snapshot.Epoch || epoch == kafka.NoLeaderEpoch) {
 		return nil
 	}
-	// The crash may have come before the sync of the snapshot's name, too.
+	// The crash may also have preceded the sync of the snapshot's directory entry.
 	if err := disk.SyncDir(t, l.Dir()); err != nil {
 		return fmt.Errorf("sync the metadata snapshot directory: %w", err)
 	}
-	return beginBehind(t, l, snapshot)
+	return resetLogAfter(t, l, snapshot)
 }

@@ -20,12 +20,12 @@ const (
 	keepAlivesMax = 30 * ticksPerFetchTimeout
 )
 
-// tick is the longest interval between two steps of a node that is not stalled.
+// tick returns the longest interval between two steps of a node that is not stalled.
 func (q *Quorum) tick() time.Duration {
 	return kafka.Milliseconds(q.Cluster.FetchMs) / ticksPerFetchTimeout
 }
 
-// excuseStall runs before each step.
+// excuseStall excludes a local stall from the node's timeouts. It runs before each step.
 func (q *Quorum) excuseStall(now kafka.Instant) {
 	if stall := now.Since(q.stepped) - q.tick(); stall > 0 {
 		q.node.Excuse(stall)
@@ -36,7 +36,7 @@ func (q *Quorum) excuseStall(now kafka.Instant) {
 // keepAlive repeats the Fetch whose response is about to be stored, until q.flushing changes. It
 // has its own task, because the quorum's task may be waiting for journal space.
 func (q *Quorum) keepAlive() {
-	repeated := &raft.Fetch{Epoch: q.Epoch(), From: q.node.Fetcher(), Last: history{q}.Durable(),
+	repeated := &raft.Fetch{Epoch: q.Epoch(), From: q.node.Fetcher(), Last: raftLog{q}.Durable(),
 		HighWatermark: q.HighWatermark()}
 	q.flushing = repeated
 	leader := q.Leader()
@@ -48,9 +48,9 @@ func (q *Quorum) keepAlive() {
 				return
 			}
 			q.World.Trace.Sometimes("quorum: a follower repeats a fetch while it flushes", true)
-			answer, err := q.exchangeWithin(t, to, &raft.Send{To: leader, Request: repeated},
-				t.Now().Plus(answerPatience))
-			if err == nil && answer.Code == kafka.None {
+			response, err := q.exchangeWithin(t, to, &raft.Send{To: leader, Request: repeated},
+				t.Now().Plus(responseGrace))
+			if err == nil && response.Code == kafka.None {
 				q.events.Put(&raft.SnapshotPart{Peer: raft.Voter{ID: leader}, Epoch: repeated.Epoch})
 			}
 		}

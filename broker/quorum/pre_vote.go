@@ -7,9 +7,9 @@ import (
 	"odradek/core/task"
 )
 
-// emulatePreVote stands in for the pre-vote of a voter that has none, such as Kafka 3.9. That voter
-// would join any election, so it counts as granting if it responds to a Fetch and is not the
-// leader. An isolated node therefore still does not raise its epoch.
+// emulatePreVote emulates a pre-vote for a voter that does not support it, such as Kafka 3.9. Such
+// a voter would join any election, so the pre-vote counts as granted if it responds to a Fetch and
+// is not the leader. An isolated node therefore still does not raise its epoch.
 func (q *Quorum) emulatePreVote(t *task.Task, to *peer.Peer, id kafka.BrokerID, vote *raft.Vote,
 	deadline kafka.Instant) (*raft.Answer, error) {
 	fetched, err := q.exchange(t, to, &raft.Send{To: id, Request: &raft.Fetch{Epoch: vote.Epoch,
@@ -21,9 +21,9 @@ func (q *Quorum) emulatePreVote(t *task.Task, to *peer.Peer, id kafka.BrokerID, 
 }
 
 func preVoteFrom(fetched *raft.Answer) *raft.Answer {
-	answer := &raft.Answer{Code: fetched.Code, Epoch: fetched.Epoch, Leader: fetched.Leader}
-	if answer.Code == kafka.ErrNotLeaderOrFollower || answer.Code == kafka.ErrUnknownLeaderEpoch {
-		answer.Code, answer.Granted = kafka.None, true
+	response := &raft.Answer{Code: fetched.Code, Epoch: fetched.Epoch, Leader: fetched.Leader}
+	if response.Code == kafka.ErrNotLeaderOrFollower || response.Code == kafka.ErrUnknownLeaderEpoch {
+		response.Code, response.Granted = kafka.None, true
 	}
-	return answer
+	return response
 }

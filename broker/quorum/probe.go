@@ -31,15 +31,15 @@ type probe struct {
 	// mayDownload allows fetching the snapshot of a leader that reports no lineage.
 	mayDownload bool
 
-	// answer is the last response. Theirs is empty unless reported is set.
-	answer   *raft.Answer
+	// response is the last response. theirs is empty unless reported is set.
+	response *raft.Answer
 	theirs   lineage.Lineage
 	reported bool
-	// verified is as in probed.
+	// verified is as in probeResult.
 	verified bool
 }
 
-// probeEpoch is an epoch of this node's generation that deposes no leader.
+// probeEpoch returns an epoch of this node's generation that is too low to depose a leader.
 func (q *Quorum) probeEpoch() kafka.LeaderEpoch { return max(q.Epoch()-GenerationGap/2, 0) }
 
 // run returns an error that wraps lineage.ErrMetadataHistory if the histories differ.
@@ -48,28 +48,28 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 	if err := p.fetch(t, epoch, want, false); err != nil {
 		return err
 	}
-	leads := func() bool { return p.answer.Leader == p.id }
-	if p.own.IsEmpty() || !leads() || p.answer.Epoch-want.LeaderEpoch >= GenerationGap {
+	leads := func() bool { return p.response.Leader == p.id }
+	if p.own.IsEmpty() || !leads() || p.response.Epoch-want.LeaderEpoch >= GenerationGap {
 		p.verified = leads()
 		return p.compareLineages()
 	}
 	// A deposed leader may lack recent commits, but has the same records below its high watermark.
-	deposed := p.answer.Epoch < max(p.q.Epoch(), want.LeaderEpoch)
+	deposed := p.response.Epoch < max(p.q.Epoch(), want.LeaderEpoch)
 	if deposed {
 		want = p.q.firstBatch(t, want)
 	}
-	if leaderEpoch := p.answer.Epoch; deposed || leaderEpoch != epoch {
+	if leaderEpoch := p.response.Epoch; deposed || leaderEpoch != epoch {
 		// An earlier release would list a fetcher without an ID as an observer.
 		named := !p.reported && p.to.Software() != peer.Kafka
 		if err := p.fetch(t, leaderEpoch, want, named); err != nil {
 			return err
 		}
 	}
-	if p.answer.Code != kafka.None || !leads() ||
-		deposed && p.answer.HighWatermark <= want.LastOffset {
+	if p.response.Code != kafka.None || !leads() ||
+		deposed && p.response.HighWatermark <= want.LastOffset {
 		return p.compareLineages()
 	}
-	if p.answer.Snapshot != nil {
+	if p.response.Snapshot != nil {
 		return p.compareSnapshot(t, want)
 	}
 	if err := p.compareBatch(want); err != nil {
@@ -97,7 +97,7 @@ func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenan
 		return err
 	}
 	r := response.(*kmsg.FetchResponse)
-	p.answer = &raft.Answer{Code: kafka.ErrorCode(r.ErrorCode), Epoch: kafka.NoLeaderEpoch,
+	p.response = &raft.Answer{Code: kafka.ErrorCode(r.ErrorCode), Epoch: kafka.NoLeaderEpoch,
 		Leader: kafka.NoBroker}
 	p.theirs, p.reported = lineage.Of(image.Empty()), false
 	r.UnknownTags.Each(func(tag uint32, value []byte) {
@@ -106,15 +106,15 @@ func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenan
 		}
 	})
 	if len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 {
-		return takeFetched(p.answer, &r.Topics[0].Partitions[0])
+		return parseFetched(p.response, &r.Topics[0].Partitions[0])
 	}
-	if p.answer.Code == kafka.None {
-		return errForeignAnswer
+	if p.response.Code == kafka.None {
+		return errUnexpectedResponse
 	}
 	return nil
 }
 
-// firstBatch returns the log's first batch if it precedes a committed one, and otherwise that one.
+// firstBatch returns the log's first batch if it precedes committed, and otherwise committed.
 func (q *Quorum) firstBatch(t *task.Task, committed image.Provenance) image.Provenance {
 	records, _ := q.read(t, q.Log.LogStartOffset(), 1) // empty on failure
 	if b, _, err := batch.Next(records); err == nil && b.LastOffset() < committed.LastOffset {
@@ -140,7 +140,7 @@ func errUnrelated() error {
 
 // compareBatch checks the header of the first batch in a leader's response.
 func (p *probe) compareBatch(want image.Provenance) error {
-	a := p.answer
+	a := p.response
 	if a.Diverging != nil || len(a.Records) == 0 && a.HighWatermark <= want.LastOffset {
 		return errLacks(want)
 	}
@@ -156,7 +156,7 @@ func (p *probe) compareBatch(want image.Provenance) error {
 
 // compareSnapshot checks a leader whose snapshot has replaced the wanted batch.
 func (p *probe) compareSnapshot(t *task.Task, want image.Provenance) error {
-	at := *p.answer.Snapshot
+	at := *p.response.Snapshot
 	if lineage.Contradict(want, image.Provenance{LastOffset: at.End - 1, LeaderEpoch: at.Epoch,
 		Timestamp: kafka.NoTimestamp}) {
 		return errLacks(want)
@@ -201,7 +201,7 @@ func (p *probe) compareLineages() error {
 // completeProbe adds this node's lineage to the response to a probe. It keeps only the header of
 // the batch, which may be too large to cross a slow link within the fetch timeout.
 func (q *Quorum) completeProbe(response *kmsg.FetchResponse) {
-	if h, ok := q.Machine.(historian); ok {
+	if h, ok := q.Machine.(lineageMachine); ok {
 		response.UnknownTags.Set(lineageTag, h.Lineage().Encode())
 	}
 	p := &response.Topics[0].Partitions[0]

@@ -17,107 +17,105 @@ import (
 	"odradek/core/task"
 )
 
-// Machine is what the log is for. Its methods are called by the quorum's task, and may wait where
-// they have one: nothing else happens to the quorum meanwhile.
+// Machine is the replicated state machine. The quorum's task calls its methods. Those that take a
+// task may block, which also blocks the quorum.
 type Machine interface {
-	// Leads: this node leads an epoch. The Machine appends the record that begins it.
+	// Leads is called when this node becomes the leader. The Machine appends the epoch's first record.
 	Leads(t *task.Task, epoch kafka.LeaderEpoch) error
-	// Ceded: it does not lead that epoch any more. What it has appended may be cut off.
+	// Ceded is called when this node stops leading the epoch. Its appends may be truncated.
 	Ceded(epoch kafka.LeaderEpoch)
-	// Committed: what is below an offset is committed.
+	// Committed is called when the high watermark advances.
 	Committed(to kafka.Offset)
-	// Snapshot is where the newest snapshot ends; the zero value if there is none.
+	// Snapshot returns the end of the latest snapshot, or the zero value if there is none.
 	Snapshot() raft.Position
-	// ReadSnapshot returns a snapshot that there is.
+	// ReadSnapshot returns the contents of an existing snapshot.
 	ReadSnapshot(t *task.Task, at raft.Position) ([]byte, error)
-	// Install makes a leader's snapshot the Machine's own, durably, and returns who votes by it; nil
-	// if it does not say.
+	// Install durably installs the leader's snapshot and returns its voter set, or nil if it has none.
 	Install(t *task.Task, at raft.Position, contents []byte) ([]record.VoterNode, error)
-	// AppendVoters: this node leads, and a record of who votes is to be appended. VotersAppended has
-	// to be called then.
+	// AppendVoters is called on the leader to append a VotersRecord. The Machine must then call
+	// VotersAppended.
 	AppendVoters(nodes []record.VoterNode)
 }
 
-// Config makes a Quorum.
+// Config configures a Quorum.
 type Config struct {
 	World   *env.World
 	Log     *log.Log
 	Journal *journal.Journal
 	Machine Machine
-	// NewPeer makes a client of another node's listener for controllers.
+	// NewPeer creates a client for another node's controller listener.
 	NewPeer func(address env.Address, clientID string) *peer.Peer
-	// ClusterID is that of the cluster; nodes of another one are refused.
+	// ClusterID is this node's cluster ID. Requests with another one are rejected.
 	ClusterID string
 	Self      raft.Voter
 	Cluster   *config.Cluster
-	// First are who votes until a record of the log says otherwise, and Sets the records that do, in
-	// order.
+	// First is the initial voter set. Sets holds the later voter sets from the log, in offset order.
 	First []record.VoterNode
 	Sets  []VoterSet
-	// Founds: nothing says who votes, so this node begins a cluster of its own.
+	// Founds is set if no voter set is configured or stored, so that this node bootstraps a cluster.
 	Founds bool
-	// WithoutLost: a person has given up other voters, so this node may be the only one left.
+	// WithoutLost is set if an operator has declared other voters lost, so this may be the only one.
 	WithoutLost bool
 	// EpochMin is the ForkEpoch of this node's latest fork, or 0.
 	EpochMin kafka.LeaderEpoch
-	// Loss is what the node has lost of its log and its vote, and has yet to recover.
+	// Loss describes the log and vote that the node has lost and not yet recovered.
 	Loss raft.Loss
 	// FetchTimeout, if set, replaces Cluster.FetchMs as the time after which a silent leader or
 	// majority causes an election. It is called before each step.
 	FetchTimeout func() time.Duration
 }
 
-// Quorum is this node's part in the quorum. It belongs to one shard.
+// Quorum is this node's member of the metadata quorum. It belongs to one shard.
 type Quorum struct {
 	Config
 	node      *raft.Node
 	stateFile *nodefile.File
-	// events have happened and were not told to the node. Those ahead are told first: the node must
-	// not act on a log of which it does not know who votes by it.
-	events task.Queue[raft.Event]
-	ahead  []raft.Event
-	// flushed is set while a Flushed is among them.
+	// events queues the input of the Raft node. priorityEvents are delivered first, because the node
+	// must not act on a log whose voter set it does not know.
+	events         task.Queue[raft.Event]
+	priorityEvents []raft.Event
+	// flushed is set while a Flushed event is queued.
 	flushed bool
 	// stepped is the time of the node's last step.
 	stepped kafka.Instant
 	// flushing is the request that keepAlive repeats. The node's next Fetch resets it to nil.
 	flushing *raft.Fetch
-	// contacts are the nodes that were asked for something.
+	// contacts holds the clients for other nodes.
 	contacts []contact
-	// directories are those that voters have named when they fetched last.
+	// directories holds the directory ID from each voter's last Fetch.
 	directories map[kafka.BrokerID]kafka.TopicID
-	// hearsay is where a leader listens, by its own word or another node's.
-	hearsay hearsay
+	leaderHint  leaderHint
 	// fetched is when a leader last served a Fetch of this node, or when the node started.
 	fetched kafka.Instant
 	// outsiders and misaddressed are as in Outsider and Misaddressed.
 	outsiders    map[kafka.BrokerID]bool
 	misaddressed int
-	// probes and conflict are what is known of the peers' histories; see conflict.go.
-	probes   map[kafka.BrokerID]probed
+	// probes and conflict track the peers' histories; see conflict.go.
+	probes   map[kafka.BrokerID]probeResult
 	conflict conflictPeriod
-	// changing are nodes that are to become voters, or voters that listen elsewhere.
+	// changing holds the voters that are being added or updated.
 	changing []record.VoterNode
-	// questions are the requests of other nodes that were not answered, by tag.
-	questions map[int]*question
-	tags      int
-	// told is as in Told.
-	told raft.State
-	// moved is notified when another node leads, or nobody does.
-	moved   task.Signal
-	stopped bool
-	// idle is set while there is nothing to do.
+	// pending holds, by tag, the requests that await the Raft node's response.
+	pending map[int]*pendingRequest
+	tags    int
+	// visible is returned by Told.
+	visible raft.State
+	// stateChanged is notified when the epoch, leader or vote changes.
+	stateChanged task.Signal
+	stopped      bool
+	// idle is set while Run waits for an event.
 	idle bool
 	// outOfSpace is set while a write is retried on a full disk.
 	outOfSpace bool
 }
 
-// question is a request of another node.
-type question struct{ answer task.Future[*raft.Answer] }
+// pendingRequest is a request that awaits the Raft node's response.
+type pendingRequest struct{ response task.Future[*raft.Answer] }
 
-// Open makes the node's part of what is on its disk. Run begins it.
+// Open loads the quorum state from disk. The caller must then call Run.
 func Open(t *task.Task, c Config) (*Quorum, error) {
-	q := &Quorum{Config: c, questions: map[int]*question{}, probes: map[kafka.BrokerID]probed{},
+	q := &Quorum{Config: c, pending: map[int]*pendingRequest{},
+		probes:  map[kafka.BrokerID]probeResult{},
 		fetched: t.Now(), stepped: t.Now(), outsiders: map[kafka.BrokerID]bool{},
 		directories: map[kafka.BrokerID]kafka.TopicID{c.Self.ID: c.Self.Directory}}
 	state, err := q.loadState(t)
@@ -138,12 +136,12 @@ func Open(t *task.Task, c Config) (*Quorum, error) {
 			Fetch:   kafka.Milliseconds(c.Cluster.FetchMs),
 			Backoff: kafka.Milliseconds(c.Cluster.BackoffMs),
 			Retry:   kafka.Milliseconds(c.Cluster.RetryMs)},
-		Log: history{q}, Random: c.World.Random.Fork("quorum"), State: state, Loss: c.Loss})
-	q.told = state
+		Log: raftLog{q}, Random: c.World.Random.Fork("quorum"), State: state, Loss: c.Loss})
+	q.visible = state
 	return q, nil
 }
 
-// Run takes part in the quorum until Stop. An error is that of the disk, which ends the node.
+// Run drives the Raft node until Stop is called. It returns only disk errors, which are fatal.
 func (q *Quorum) Run(t *task.Task) error {
 	q.Log.OnFlushed(func() {
 		if !q.flushed {
@@ -159,32 +157,32 @@ func (q *Quorum) Run(t *task.Task) error {
 		}
 		before := q.node.State()
 		for _, effect := range q.node.Step(t.Now(), event) {
-			err := q.carryOut(t, effect)
+			err := q.execute(t, effect)
 			for isFull(err) {
 				q.flushing, q.outOfSpace = nil, true
-				t.Sleep(roomPause)
-				err = q.carryOut(t, effect)
+				t.Sleep(diskFullBackoff)
+				err = q.execute(t, effect)
 			}
 			q.outOfSpace = false
 			if err != nil {
 				return fmt.Errorf("metadata quorum: %w", err)
 			}
 		}
-		q.told, q.Loss = q.node.State(), q.node.Loss
-		if q.told != before {
+		q.visible, q.Loss = q.node.State(), q.node.Loss
+		if q.visible != before {
 			q.logElection(before)
-			q.moved.Broadcast()
+			q.stateChanged.Broadcast()
 		}
-		if len(q.ahead) > 0 {
-			event, q.ahead = q.ahead[0], q.ahead[1:]
+		if len(q.priorityEvents) > 0 {
+			event, q.priorityEvents = q.priorityEvents[0], q.priorityEvents[1:]
 			continue
 		}
 		var err error
-		wake := max(q.node.Wake(), t.Now()+1) // others have their turn in any case
+		wake := max(q.node.Wake(), t.Now()+1) // always yield to other tasks
 		wake = min(wake, t.Now().Plus(q.tick()))
 		q.idle = true
 		if event, err = q.events.Take(t, wake, "the quorum"); err != nil {
-			event = nil // time has passed
+			event = nil // timer expired
 		}
 		q.idle = false
 		if _, is := event.(raft.Flushed); is {
@@ -194,21 +192,21 @@ func (q *Quorum) Run(t *task.Task) error {
 	return nil
 }
 
-// roomPause is how long the quorum waits before it tries again what the disk had no room for. It
-// says nothing meanwhile, so that others go on without this node.
-const roomPause = 100 * time.Millisecond
+// diskFullBackoff is the delay before a write is retried on a full disk. The node sends nothing
+// meanwhile, so that the other voters continue without it.
+const diskFullBackoff = 100 * time.Millisecond
 
-// isFull reports whether an error only says that something was not written.
+// isFull reports whether a write failed only because the disk is full.
 func isFull(err error) bool { return errors.Is(err, env.ErrNoSpace) && !errors.Is(err, env.ErrIO) }
 
-// Stop gives up leading, if this node leads, so that another one can do so at once, and takes no
-// more part. It waits until the others know, but not for long.
+// Stop leaves the quorum. A leader first resigns, so that a successor is elected at once, and waits
+// up to one fetch timeout for the next epoch.
 func (q *Quorum) Stop(t *task.Task) {
 	if q.Leads() && len(q.Voters()) > 1 {
 		q.events.Put(raft.Resign{})
 		until := t.Now().Plus(kafka.Milliseconds(q.Cluster.FetchMs))
 		for epoch := q.Epoch(); t.Now() < until && q.Epoch() == epoch; {
-			if q.moved.Wait(t, until, "another controller") != nil {
+			if q.stateChanged.Wait(t, until, "another controller") != nil {
 				break
 			}
 		}
@@ -217,54 +215,52 @@ func (q *Quorum) Stop(t *task.Task) {
 	q.events.Put(nil)
 }
 
-// Leader is who leads in the Epoch, or NoBroker.
+// Leader returns the leader of the current epoch, or NoBroker.
 func (q *Quorum) Leader() kafka.BrokerID { return q.node.State().Leader }
 
-// Epoch is the newest epoch that the node has heard of.
+// Epoch returns the highest epoch that the node has seen.
 func (q *Quorum) Epoch() kafka.LeaderEpoch { return q.node.State().Epoch }
 
-// Told is the state of which others may have heard: it has to be on disk.
-func (q *Quorum) Told() raft.State { return q.told }
+// Told returns the election state that other nodes may have seen. It must be on disk.
+func (q *Quorum) Told() raft.State { return q.visible }
 
-// Idle reports whether the node has done all that there was to do, and waits for something to
-// happen.
-func (q *Quorum) Idle() bool { return q.idle && len(q.ahead) == 0 }
+// Idle reports whether the node has finished its work and is waiting for an event.
+func (q *Quorum) Idle() bool { return q.idle && len(q.priorityEvents) == 0 }
 
-// HighWatermark is how far the node knows the log to be committed; NoOffset if it does not.
+// HighWatermark returns the high watermark, or NoOffset if it is unknown.
 func (q *Quorum) HighWatermark() kafka.Offset { return q.node.HighWatermark() }
 
-// Leads reports whether this node leads.
+// Leads reports whether this node is the leader.
 func (q *Quorum) Leads() bool { return q.node.Role() == raft.Leader }
 
-// Followers are the other nodes, as far as the leader knows; nil on any other node.
+// Followers returns the replication progress of the other nodes, or nil unless this is the leader.
 func (q *Quorum) Followers() []raft.Progress { return q.node.Followers() }
 
-// AwaitMove waits until another node leads than when it was called, or until the deadline.
+// AwaitMove waits until the epoch, leader or vote changes, or until the deadline.
 func (q *Quorum) AwaitMove(t *task.Task, deadline kafka.Instant) {
-	_ = q.moved.Wait(t, deadline, "a quorum leader") // either way the caller looks again
+	_ = q.stateChanged.Wait(t, deadline, "a quorum leader") // the caller checks again in either case
 }
 
-// Appended: the Machine has appended records, as the leader of an epoch.
+// Appended notifies the quorum that the Machine has appended records as the leader of epoch.
 func (q *Quorum) Appended(epoch kafka.LeaderEpoch) { q.events.Put(raft.Appended{Epoch: epoch}) }
 
-// ask has the node answer another node's request.
-func (q *Quorum) ask(t *task.Task, request raft.Request) *raft.Answer {
-	tag := q.nextQuestion()
+// handle passes another node's request to the Raft node and waits for the response.
+func (q *Quorum) handle(t *task.Task, request raft.Request) *raft.Answer {
+	tag := q.addPending()
 	q.events.Put(&raft.Asked{Request: request, Tag: tag})
-	return q.answerTo(t, tag)
+	return q.awaitResponse(t, tag)
 }
 
-// nextQuestion is the tag of a request that the node will answer.
-func (q *Quorum) nextQuestion() int {
+// addPending registers a pending request and returns its tag.
+func (q *Quorum) addPending() int {
 	q.tags++
-	q.questions[q.tags] = &question{}
+	q.pending[q.tags] = &pendingRequest{}
 	return q.tags
 }
 
-// answerTo waits for the node's answer.
-func (q *Quorum) answerTo(t *task.Task, tag int) *raft.Answer {
-	// Without a deadline the wait only ends by an answer, which every request gets that comes before
-	// the Stop; those after it end with the process.
-	answer, _ := q.questions[tag].answer.Await(t, kafka.Never, "the quorum's response")
-	return answer
+func (q *Quorum) awaitResponse(t *task.Task, tag int) *raft.Answer {
+	// No deadline is needed. Every request that arrives before Stop gets a response, and later ones
+	// wait until the process exits.
+	response, _ := q.pending[tag].response.Await(t, kafka.Never, "the quorum's response")
+	return response
 }

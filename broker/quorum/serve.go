@@ -13,11 +13,11 @@ import (
 	"odradek/core/wire"
 )
 
-// Vote answers a Vote request.
+// Vote handles a Vote request.
 func (q *Quorum) Vote(t *task.Task, body *kmsg.VoteRequest) kmsg.Response {
 	response := kmsg.NewPtrVoteResponse()
 	if len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 {
-		q.noteAddressee(body.VoterID, body.Topics[0].Partitions[0].VoterDirectoryID)
+		q.countMisaddressed(body.VoterID, body.Topics[0].Partitions[0].VoterDirectoryID)
 	}
 	if code := q.check(body.ClusterID, len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 &&
 		body.Topics[0].Topic == kafka.MetadataTopic &&
@@ -25,24 +25,24 @@ func (q *Quorum) Vote(t *task.Task, body *kmsg.VoteRequest) kmsg.Response {
 		response.ErrorCode = int16(code)
 		return response
 	}
-	asked := &body.Topics[0].Partitions[0]
-	if q.rejectsElection(asked.CandidateID, asked.CandidateEpoch) {
+	request := &body.Topics[0].Partitions[0]
+	if q.rejectsElection(request.CandidateID, request.CandidateEpoch) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
 	p := kmsg.NewVoteResponseTopicPartition()
 	p.LeaderID, p.LeaderEpoch = int32(q.Leader()), int32(q.Epoch())
-	if !isPossible(asked) {
+	if !isValidVote(request) {
 		p.ErrorCode = int16(kafka.ErrInvalidRequest)
-	} else if !q.isAddressed(body.VoterID, asked.VoterDirectoryID) {
+	} else if !q.isAddressed(body.VoterID, request.VoterDirectoryID) {
 		p.ErrorCode = int16(kafka.ErrInvalidVoterKey)
 	} else {
-		answer := q.ask(t, &raft.Vote{Epoch: kafka.LeaderEpoch(asked.CandidateEpoch),
-			Candidate: q.voter(asked.CandidateID, asked.CandidateDirectoryID), Pre: asked.PreVote,
-			Last: raft.Position{Epoch: kafka.LeaderEpoch(asked.LastOffsetEpoch),
-				End: kafka.Offset(asked.LastOffset)}})
-		p.ErrorCode, p.VoteGranted = int16(answer.Code), answer.Granted
-		p.LeaderID, p.LeaderEpoch = int32(answer.Leader), int32(answer.Epoch)
+		result := q.handle(t, &raft.Vote{Epoch: kafka.LeaderEpoch(request.CandidateEpoch),
+			Candidate: q.voter(request.CandidateID, request.CandidateDirectoryID), Pre: request.PreVote,
+			Last: raft.Position{Epoch: kafka.LeaderEpoch(request.LastOffsetEpoch),
+				End: kafka.Offset(request.LastOffset)}})
+		p.ErrorCode, p.VoteGranted = int16(result.Code), result.Granted
+		p.LeaderID, p.LeaderEpoch = int32(result.Leader), int32(result.Epoch)
 	}
 	if host, port, known := q.Endpoint(kafka.BrokerID(p.LeaderID)); known && body.Version >= 1 {
 		at := kmsg.NewVoteResponseNodeEndpoint()
@@ -55,15 +55,15 @@ func (q *Quorum) Vote(t *task.Task, body *kmsg.VoteRequest) kmsg.Response {
 	return response
 }
 
-// isPossible reports whether a candidate can be as it says: it stands in an epoch that it has just
-// begun, or only asks whether to.
-func isPossible(asked *kmsg.VoteRequestTopicPartition) bool {
-	return asked.LastOffset >= 0 && asked.LastOffsetEpoch >= 0 && asked.CandidateID >= 0 &&
-		(asked.LastOffsetEpoch < asked.CandidateEpoch ||
-			asked.PreVote && asked.LastOffsetEpoch == asked.CandidateEpoch)
+// isValidVote reports whether a Vote request is consistent. The candidate's epoch must be higher
+// than that of its last record; in a pre-vote they may be equal.
+func isValidVote(request *kmsg.VoteRequestTopicPartition) bool {
+	return request.LastOffset >= 0 && request.LastOffsetEpoch >= 0 && request.CandidateID >= 0 &&
+		(request.LastOffsetEpoch < request.CandidateEpoch ||
+			request.PreVote && request.LastOffsetEpoch == request.CandidateEpoch)
 }
 
-// voter is who sends a request. Where the settings say who votes, directories do not count.
+// voter returns the identity of a request's sender. A static quorum ignores directory IDs.
 func (q *Quorum) voter(id int32, directory [16]byte) raft.Voter {
 	if !q.Dynamic() {
 		directory = [16]byte{}
@@ -71,15 +71,15 @@ func (q *Quorum) voter(id int32, directory [16]byte) raft.Voter {
 	return raft.Voter{ID: kafka.BrokerID(id), Directory: directory}
 }
 
-// isAddressed reports whether a request is for this node, with the log that it has: one whose disk
-// was replaced must not speak for the one that it was. That holds whatever its settings say of
-// voters: its new log does not know yet that the cluster has got kraft.version 1.
+// isAddressed reports whether a request names this node's ID and directory ID. A node whose disk
+// was replaced must not vote as its former self. The check also applies with a static voter
+// configuration, because the new log does not yet show that the cluster uses kraft.version 1.
 func (q *Quorum) isAddressed(id int32, directory [16]byte) bool {
 	return (id < 0 || kafka.BrokerID(id) == q.Self.ID) &&
 		q.Self.Is(raft.Voter{ID: q.Self.ID, Directory: directory})
 }
 
-// check refuses what is about another cluster or another log.
+// check rejects a request for another cluster or partition.
 func (q *Quorum) check(cluster *string, valid bool) kafka.ErrorCode {
 	switch {
 	case q.foreign(cluster):
@@ -90,11 +90,11 @@ func (q *Quorum) check(cluster *string, valid bool) kafka.ErrorCode {
 	return kafka.None
 }
 
-// BeginEpoch answers a BeginQuorumEpoch request.
+// BeginEpoch handles a BeginQuorumEpoch request.
 func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) kmsg.Response {
 	response := kmsg.NewPtrBeginQuorumEpochResponse()
 	if len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 {
-		q.noteAddressee(body.VoterID, body.Topics[0].Partitions[0].VoterDirectoryID)
+		q.countMisaddressed(body.VoterID, body.Topics[0].Partitions[0].VoterDirectoryID)
 	}
 	if code := q.check(body.ClusterID, len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 &&
 		body.Topics[0].Topic == kafka.MetadataTopic &&
@@ -102,30 +102,30 @@ func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) km
 		response.ErrorCode = int16(code)
 		return response
 	}
-	asked := &body.Topics[0].Partitions[0]
-	if q.rejectsElection(asked.LeaderID, asked.LeaderEpoch) {
+	request := &body.Topics[0].Partitions[0]
+	if q.rejectsElection(request.LeaderID, request.LeaderEpoch) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
-	heard := q.hearsay
-	// The leader may have become a voter by a record that this node has yet to fetch from it.
+	previousHint := q.leaderHint
+	// The leader may have become a voter in a record that this node has not yet fetched.
 	for i := range body.LeaderEndpoints {
 		at := &body.LeaderEndpoints[i]
 		if i == 0 || at.Name == q.Cluster.Controllers.Name {
-			q.hear(config.Voter{ID: kafka.BrokerID(asked.LeaderID), Host: at.Host, Port: at.Port},
-				kafka.LeaderEpoch(asked.LeaderEpoch), true)
+			q.updateHint(config.Voter{ID: kafka.BrokerID(request.LeaderID), Host: at.Host, Port: at.Port},
+				kafka.LeaderEpoch(request.LeaderEpoch), true)
 		}
 	}
-	if q.rejectsLeader(t, kafka.BrokerID(asked.LeaderID), kafka.LeaderEpoch(asked.LeaderEpoch)) {
-		q.hearsay, response.ErrorCode = heard, int16(kafka.ErrInconsistentClusterID)
+	if q.rejectsLeader(t, kafka.BrokerID(request.LeaderID), kafka.LeaderEpoch(request.LeaderEpoch)) {
+		q.leaderHint, response.ErrorCode = previousHint, int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
-	answer := q.ask(t, &raft.Begin{Epoch: kafka.LeaderEpoch(asked.LeaderEpoch),
-		Leader: kafka.BrokerID(asked.LeaderID)})
+	result := q.handle(t, &raft.Begin{Epoch: kafka.LeaderEpoch(request.LeaderEpoch),
+		Leader: kafka.BrokerID(request.LeaderID)})
 	p := kmsg.NewBeginQuorumEpochResponseTopicPartition()
-	p.ErrorCode = int16(answer.Code)
-	p.LeaderID, p.LeaderEpoch = int32(answer.Leader), int32(answer.Epoch)
-	if host, port, known := q.Endpoint(answer.Leader); known && body.Version >= 1 {
+	p.ErrorCode = int16(result.Code)
+	p.LeaderID, p.LeaderEpoch = int32(result.Leader), int32(result.Epoch)
+	if host, port, known := q.Endpoint(result.Leader); known && body.Version >= 1 {
 		at := kmsg.NewBeginQuorumEpochResponseNodeEndpoint()
 		at.NodeID, at.Host, at.Port = p.LeaderID, host, port
 		response.NodeEndpoints = append(response.NodeEndpoints, at)
@@ -137,7 +137,7 @@ func (q *Quorum) BeginEpoch(t *task.Task, body *kmsg.BeginQuorumEpochRequest) km
 	return response
 }
 
-// EndEpoch answers an EndQuorumEpoch request.
+// EndEpoch handles an EndQuorumEpoch request.
 func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.Response {
 	response := kmsg.NewPtrEndQuorumEpochResponse()
 	if code := q.check(body.ClusterID, len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 &&
@@ -146,25 +146,26 @@ func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.R
 		response.ErrorCode = int16(code)
 		return response
 	}
-	asked := &body.Topics[0].Partitions[0]
-	if q.rejectsElection(asked.LeaderID, asked.LeaderEpoch) ||
-		q.rejectsLeader(t, kafka.BrokerID(asked.LeaderID), kafka.LeaderEpoch(asked.LeaderEpoch)) {
+	request := &body.Topics[0].Partitions[0]
+	if q.rejectsElection(request.LeaderID, request.LeaderEpoch) ||
+		q.rejectsLeader(t, kafka.BrokerID(request.LeaderID), kafka.LeaderEpoch(request.LeaderEpoch)) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
-	end := &raft.End{Epoch: kafka.LeaderEpoch(asked.LeaderEpoch),
-		Leader: kafka.BrokerID(asked.LeaderID)}
-	for _, id := range asked.PreferredSuccessors {
+	end := &raft.End{Epoch: kafka.LeaderEpoch(request.LeaderEpoch),
+		Leader: kafka.BrokerID(request.LeaderID)}
+	for _, id := range request.PreferredSuccessors {
 		end.Successors = append(end.Successors, kafka.BrokerID(id))
 	}
-	for i := range asked.PreferredCandidates {
-		end.Successors = append(end.Successors, kafka.BrokerID(asked.PreferredCandidates[i].CandidateID))
+	for i := range request.PreferredCandidates {
+		end.Successors = append(end.Successors,
+			kafka.BrokerID(request.PreferredCandidates[i].CandidateID))
 	}
-	answer := q.ask(t, end)
+	result := q.handle(t, end)
 	p := kmsg.NewEndQuorumEpochResponseTopicPartition()
-	p.ErrorCode = int16(answer.Code)
-	p.LeaderID, p.LeaderEpoch = int32(answer.Leader), int32(answer.Epoch)
-	if host, port, known := q.Endpoint(answer.Leader); known && body.Version >= 1 {
+	p.ErrorCode = int16(result.Code)
+	p.LeaderID, p.LeaderEpoch = int32(result.Leader), int32(result.Epoch)
+	if host, port, known := q.Endpoint(result.Leader); known && body.Version >= 1 {
 		at := kmsg.NewEndQuorumEpochResponseNodeEndpoint()
 		at.NodeID, at.Host, at.Port = p.LeaderID, host, port
 		response.NodeEndpoints = append(response.NodeEndpoints, at)
@@ -176,53 +177,54 @@ func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.R
 	return response
 }
 
-// Fetch answers a Fetch of the metadata log, which it may keep for a while.
-func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
+// Fetch handles a Fetch request for the metadata log. It may block for the request's maximum wait.
+func (q *Quorum) Fetch(t *task.Task, request *wire.FetchRequest) kmsg.Response {
 	response := kmsg.NewPtrFetchResponse()
-	if asked.ClusterID != nil && q.foreign(kmsg.StringPtr(string(asked.ClusterID))) {
+	if request.ClusterID != nil && q.foreign(kmsg.StringPtr(string(request.ClusterID))) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
-	if len(asked.Topics) != 1 || len(asked.Topics[0].Partitions) != 1 || asked.MaxWaitMillis < 0 ||
-		asked.Topics[0].Partitions[0].FetchOffset < 0 {
+	if len(request.Topics) != 1 || len(request.Topics[0].Partitions) != 1 ||
+		request.MaxWaitMillis < 0 ||
+		request.Topics[0].Partitions[0].FetchOffset < 0 {
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		return response
 	}
-	from := &asked.Topics[0].Partitions[0]
+	from := &request.Topics[0].Partitions[0]
 	if (from.FetchOffset > 0 || from.CurrentLeaderEpoch > q.Epoch()) &&
-		q.rejectsFork(asked.ReplicaID, from.CurrentLeaderEpoch) {
+		q.rejectsFork(request.ReplicaID, from.CurrentLeaderEpoch) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
-	q.hearDirectory(asked.ReplicaID, from.ReplicaDirectoryID)
-	answer := q.ask(t, &raft.Fetch{Epoch: from.CurrentLeaderEpoch,
-		From:          q.voter(int32(asked.ReplicaID), from.ReplicaDirectoryID),
+	q.recordDirectory(request.ReplicaID, from.ReplicaDirectoryID)
+	result := q.handle(t, &raft.Fetch{Epoch: from.CurrentLeaderEpoch,
+		From:          q.voter(int32(request.ReplicaID), from.ReplicaDirectoryID),
 		Last:          raft.Position{Epoch: max(from.LastFetchedEpoch, 0), End: from.FetchOffset},
-		HighWatermark: from.HighWatermark, MaxWait: kafka.Milliseconds(int64(asked.MaxWaitMillis))})
+		HighWatermark: from.HighWatermark, MaxWait: kafka.Milliseconds(int64(request.MaxWaitMillis))})
 	p := kmsg.NewFetchResponseTopicPartition()
-	p.ErrorCode, p.HighWatermark = int16(answer.Code), int64(answer.HighWatermark)
+	p.ErrorCode, p.HighWatermark = int16(result.Code), int64(result.HighWatermark)
 	p.LogStartOffset = int64(q.Log.LogStartOffset())
-	p.CurrentLeader.LeaderID = int32(answer.Leader)
-	p.CurrentLeader.LeaderEpoch = int32(answer.Epoch)
+	p.CurrentLeader.LeaderID = int32(result.Leader)
+	p.CurrentLeader.LeaderEpoch = int32(result.Epoch)
 	switch {
-	case answer.Code != kafka.None:
-	case answer.Diverging != nil:
-		p.DivergingEpoch.Epoch = int32(answer.Diverging.Epoch)
-		p.DivergingEpoch.EndOffset = int64(answer.Diverging.End)
-	case answer.Snapshot != nil:
-		p.SnapshotID.Epoch, p.SnapshotID.EndOffset = int32(answer.Snapshot.Epoch),
-			int64(answer.Snapshot.End)
+	case result.Code != kafka.None:
+	case result.Diverging != nil:
+		p.DivergingEpoch.Epoch = int32(result.Diverging.Epoch)
+		p.DivergingEpoch.EndOffset = int64(result.Diverging.End)
+	case result.Snapshot != nil:
+		p.SnapshotID.Epoch, p.SnapshotID.EndOffset = int32(result.Snapshot.Epoch),
+			int64(result.Snapshot.End)
 	default:
 		// Apache Kafka sets only the limit of the whole request.
-		bytesMax := cmp.Or(int(from.MaxBytes), int(asked.MaxBytes))
+		bytesMax := cmp.Or(int(from.MaxBytes), int(request.MaxBytes))
 		records, err := q.read(t, from.FetchOffset, min(bytesMax, fetchBytesMax))
-		if err != nil || q.Epoch() != answer.Epoch {
-			// What was read may be of another log than the one that was spoken of.
+		if err != nil || q.Epoch() != result.Epoch {
+			// The log may have changed since the Raft node accepted the request.
 			p.ErrorCode, records = int16(kafka.ErrNotLeaderOrFollower), nil
 		}
 		p.RecordBatches = records
 	}
-	if at, known := q.leaderEndpoint(answer.Leader); known {
+	if at, known := q.leaderEndpoint(result.Leader); known {
 		response.Brokers = append(response.Brokers, at)
 	}
 	topic := kmsg.NewFetchResponseTopic()
@@ -230,13 +232,13 @@ func (q *Quorum) Fetch(t *task.Task, asked *wire.FetchRequest) kmsg.Response {
 	topic.Partitions = append(topic.Partitions, p)
 	response.Topics = append(response.Topics, topic)
 	// A voter that has lost its vote also has no replica ID, but names its directory.
-	if asked.ReplicaID < 0 && from.ReplicaDirectoryID == [16]byte{} {
+	if request.ReplicaID < 0 && from.ReplicaDirectoryID == [16]byte{} {
 		q.completeProbe(response)
 	}
 	return response
 }
 
-// leaderEndpoint is where the leader is, for nodes that do not know all voters.
+// leaderEndpoint returns the leader's endpoint, for nodes that do not know all voters.
 func (q *Quorum) leaderEndpoint(leader kafka.BrokerID) (at kmsg.FetchResponseBroker, ok bool) {
 	at = kmsg.NewFetchResponseBroker()
 	host, port, known := q.Endpoint(leader)
@@ -244,9 +246,9 @@ func (q *Quorum) leaderEndpoint(leader kafka.BrokerID) (at kmsg.FetchResponseBro
 	return at, known
 }
 
-// Endpoint is where the controller of a voter listens.
+// Endpoint returns the host and port of a voter's controller listener.
 func (q *Quorum) Endpoint(id kafka.BrokerID) (host string, port uint16, known bool) {
-	if h := &q.hearsay; q.holds(id) && h.own {
+	if h := &q.leaderHint; q.hasCurrentHint(id) && h.fromLeader {
 		return h.at.Host, h.at.Port, true
 	}
 	for _, v := range q.Voters() {
@@ -257,7 +259,7 @@ func (q *Quorum) Endpoint(id kafka.BrokerID) (host string, port uint16, known bo
 	return "", 0, false
 }
 
-// read returns whole batches from an offset on.
+// read returns whole batches, starting at from.
 func (q *Quorum) read(t *task.Task, from kafka.Offset, bytesMax int) ([]byte, error) {
 	end := q.Log.LogEndOffset()
 	if from >= end {
@@ -272,12 +274,12 @@ func (q *Quorum) read(t *task.Task, from kafka.Offset, bytesMax int) ([]byte, er
 	}
 	bytes, err := found.ReadAll(t)
 	if err == nil && int64(len(bytes)) < found.Length {
-		err = log.ErrOutOfRange // it was cut off meanwhile
+		err = log.ErrOutOfRange // truncated during the read
 	}
 	return bytes, err
 }
 
-// FetchSnapshot answers a FetchSnapshot request.
+// FetchSnapshot handles a FetchSnapshot request.
 func (q *Quorum) FetchSnapshot(t *task.Task, body *kmsg.FetchSnapshotRequest) kmsg.Response {
 	response := kmsg.NewPtrFetchSnapshotResponse()
 	if code := q.check(body.ClusterID, len(body.Topics) == 1 && len(body.Topics[0].Partitions) == 1 &&
@@ -286,26 +288,26 @@ func (q *Quorum) FetchSnapshot(t *task.Task, body *kmsg.FetchSnapshotRequest) km
 		response.ErrorCode = int16(code)
 		return response
 	}
-	asked := &body.Topics[0].Partitions[0]
+	request := &body.Topics[0].Partitions[0]
 	p := kmsg.NewFetchSnapshotResponseTopicPartition()
-	p.SnapshotID.EndOffset, p.SnapshotID.Epoch = asked.SnapshotID.EndOffset, asked.SnapshotID.Epoch
+	p.SnapshotID.EndOffset, p.SnapshotID.Epoch = request.SnapshotID.EndOffset, request.SnapshotID.Epoch
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = int32(q.Leader()), int32(q.Epoch())
-	p.Position = asked.Position
+	p.Position = request.Position
 	contents, err := q.Machine.ReadSnapshot(t, raft.Position{Epoch: kafka.LeaderEpoch(
-		asked.SnapshotID.Epoch), End: kafka.Offset(asked.SnapshotID.EndOffset)})
+		request.SnapshotID.Epoch), End: kafka.Offset(request.SnapshotID.EndOffset)})
 	switch {
 	case !q.Leads():
 		p.ErrorCode = int16(kafka.ErrNotLeaderOrFollower)
 	case err != nil:
 		p.ErrorCode = int16(kafka.ErrSnapshotNotFound)
-	case asked.Position < 0 || asked.Position >= int64(len(contents)):
+	case request.Position < 0 || request.Position >= int64(len(contents)):
 		p.ErrorCode = int16(kafka.ErrPositionOutOfRange)
 	default:
 		p.Size = int64(len(contents))
-		rest := contents[asked.Position:]
+		rest := contents[request.Position:]
 		p.Bytes = rest[:min(len(rest), max(int(body.MaxBytes), 0), snapshotBytesMax)]
-		q.events.Put(&raft.SnapshotPart{Peer: q.voter(body.ReplicaID, asked.ReplicaDirectoryID),
-			Epoch: kafka.LeaderEpoch(asked.CurrentLeaderEpoch)})
+		q.events.Put(&raft.SnapshotPart{Peer: q.voter(body.ReplicaID, request.ReplicaDirectoryID),
+			Epoch: kafka.LeaderEpoch(request.CurrentLeaderEpoch)})
 	}
 	if host, port, known := q.Endpoint(kafka.BrokerID(p.CurrentLeader.LeaderID)); known &&
 		body.Version >= 1 {

@@ -17,7 +17,7 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// StateName is the file that has what a node must not forget, beside its log, in Kafka's format:
+// StateName is the file in the log's directory that stores the election state, in Kafka's format:
 //
 //	{"clusterId":"","leaderId":1,"leaderEpoch":2,"votedId":-1,"appliedOffset":0,
 //	 "currentVoters":[{"voterId":1}],"data_version":0}
@@ -26,16 +26,16 @@ import (
 // Kafka ignores the field odradekChecksum.
 const StateName = "quorum-state"
 
-// stateBytesMax bounds what is read of it.
+// stateBytesMax limits the size of the file.
 const stateBytesMax = 64 << 10
 
 type stateFile struct {
 	LeaderID    int32 `json:"leaderId"`
 	LeaderEpoch int32 `json:"leaderEpoch"`
 	VotedID     int32 `json:"votedId"`
-	// These are of version 1.
+	// Version 1 only.
 	VotedDirectoryID *string `json:"votedDirectoryId,omitempty"`
-	// These are of version 0.
+	// Version 0 only.
 	ClusterID     *string      `json:"clusterId,omitempty"`
 	AppliedOffset *int64       `json:"appliedOffset,omitempty"`
 	CurrentVoters []stateVoter `json:"currentVoters,omitempty"`
@@ -47,7 +47,7 @@ type stateVoter struct {
 	VoterID int32 `json:"voterId"`
 }
 
-// ErrState: quorum-state can't be read. The node must not use it: it might vote twice in an epoch.
+// ErrState means that quorum-state is unreadable. Continuing could cast two votes in one epoch.
 var ErrState = errors.New("cannot read the quorum state")
 
 // ErrStateCorrupt accompanies ErrState unless the file is of a later version.
@@ -60,8 +60,8 @@ func corruptState(name string, cause any) error {
 func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
 	name := q.Log.Dir() + "/" + StateName
 	q.stateFile = nodefile.New(q.World.Disk, name, ".tmp")
-	// The process before may have ended between the file's new name and the sync of its directory.
-	// Others must not hear of a vote that a loss of power would take back.
+	// The previous process may have exited between renaming the file and syncing its directory. Other
+	// nodes must not see a vote that a power failure could undo.
 	if err := q.World.Disk.SyncDir(t, q.Log.Dir()); err != nil {
 		return raft.State{}, fmt.Errorf("sync the directory of %s: %w", name, err)
 	}
@@ -74,13 +74,13 @@ func (q *Quorum) loadState(t *task.Task) (raft.State, error) {
 	} else if lost := q.Loss.Log; lost.End < math.MaxInt64 {
 		saved.State.Epoch = lost.Epoch
 	}
-	return saved.State, q.mayBegin(saved.State, saved.Voters)
+	return saved.State, q.checkBootstrap(saved.State, saved.Voters)
 }
 
 // Saved is the content of quorum-state.
 type Saved struct {
 	State raft.State
-	// Voters are those of controller.quorum.voters when the file was written.
+	// Voters is the value of controller.quorum.voters when the file was written.
 	Voters []kafka.BrokerID
 	// Ours is set if Apache Kafka cannot have written it: in version 0 it puts clusterId first.
 	Ours bool
@@ -131,12 +131,12 @@ func ReadSaved(t *task.Task, disk env.Disk, dir string) (Saved, error) {
 	return saved, nil
 }
 
-// ErrOthers: a node that has been one of several is about to begin a cluster of its own.
+// ErrOthers means that a member of a multi-node cluster is about to bootstrap its own cluster.
 var ErrOthers = errors.New("this node belongs to a cluster but has no cluster settings")
 
-// mayBegin refuses a node that would be the only voter of a new cluster, as nothing says otherwise,
-// and has had other voters, or a leader.
-func (q *Quorum) mayBegin(state raft.State, before []kafka.BrokerID) error {
+// checkBootstrap fails if the node would bootstrap a new cluster although its saved state names
+// other voters or another leader.
+func (q *Quorum) checkBootstrap(state raft.State, before []kafka.BrokerID) error {
 	alone := q.Founds && !q.WithoutLost
 	switch {
 	case alone && len(before) > 1:

@@ -24,7 +24,7 @@ func (q *Quorum) progressInterval() time.Duration {
 	return kafka.Milliseconds(q.Cluster.FetchMs) / 6
 }
 
-// dial makes the client of another voter.
+// dial creates the client for another voter.
 func (q *Quorum) dial(id kafka.BrokerID, at env.Address) *peer.Peer {
 	p := q.NewPeer(at, fmt.Sprintf("quorum-%d", q.Self.ID)).ExpectLazily(q.ClusterID, id)
 	p.ProgressInterval = q.progressInterval()
@@ -61,7 +61,7 @@ func (q *Quorum) WatchTransfer(conn env.Conn, to kafka.BrokerID, response kmsg.R
 	})
 }
 
-// payloadBytes is the size of the records or the snapshot chunk in one of this node's responses.
+// payloadBytes returns the size of the records or snapshot chunk in one of this node's responses.
 func payloadBytes(response kmsg.Response) int64 {
 	if r, ok := response.(*kmsg.FetchResponse); ok && len(r.Topics) > 0 {
 		return int64(len(r.Topics[0].Partitions[0].RecordBatches))

@@ -7,7 +7,7 @@ import (
 
 // Verifier is a Machine that checks the log's batches before they are sent to another node.
 type Verifier interface {
-	// VerifyLog calls log.(*Log).Verify, and starts to repair what is corrupt.
+	// VerifyLog calls log.(*Log).Verify, and starts repairing any corruption.
 	VerifyLog(t *task.Task, from kafka.Offset, bytesMax int) error
 }
 

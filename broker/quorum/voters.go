@@ -14,7 +14,7 @@ import (
 	"odradek/core/task"
 )
 
-// VoterSet is who votes from an offset of the log on.
+// VoterSet is a voter set and the log offset at which it takes effect.
 type VoterSet struct {
 	From  kafka.Offset
 	Nodes []record.VoterNode
@@ -26,8 +26,7 @@ type contact struct {
 	peer *peer.Peer
 }
 
-// Voters are who votes, by the newest record of the log that says so, committed or not. Nobody may
-// change them.
+// Voters returns the latest voter set in the log, committed or not. The caller must not modify it.
 func (q *Quorum) Voters() []record.VoterNode {
 	if last := len(q.Sets) - 1; last >= 0 {
 		return q.Sets[last].Nodes
@@ -35,8 +34,8 @@ func (q *Quorum) Voters() []record.VoterNode {
 	return q.First
 }
 
-// Dynamic reports whether the log says who votes, and not the settings (KIP-853). Only the log
-// names directories.
+// Dynamic reports whether the voter set comes from the log (KIP-853) rather than the configuration.
+// Only the log has directory IDs.
 func (q *Quorum) Dynamic() bool { return len(q.Cluster.Voters) == 0 || q.Reconfigurable() }
 
 // Reconfigurable reports whether the voters have directory IDs, as with kraft.version 1. Unlike
@@ -52,19 +51,18 @@ func (q *Quorum) Votes() bool {
 		func(v record.VoterNode) bool { return q.Self.Is(identityOf(v)) })
 }
 
-// hearDirectory takes in the directory that a node names in a Fetch, if it is another voter.
-func (q *Quorum) hearDirectory(id kafka.BrokerID, directory kafka.TopicID) {
+// recordDirectory records the directory ID in another voter's Fetch request.
+func (q *Quorum) recordDirectory(id kafka.BrokerID, directory kafka.TopicID) {
 	if id != q.Self.ID &&
 		slices.ContainsFunc(q.Voters(), func(v record.VoterNode) bool { return v.ID == id }) {
 		q.directories[id] = directory
 	}
 }
 
-// DirectoryHeard is the directory of this node, or the one that a voter has named when it fetched
-// here last; zero if it has not.
+// DirectoryHeard returns this node's directory ID, or the one in a voter's last Fetch request, or
+// zero if that voter has not fetched.
 func (q *Quorum) DirectoryHeard(id kafka.BrokerID) kafka.TopicID { return q.directories[id] }
 
-// identityOf is who a voter is.
 func identityOf(v record.VoterNode) raft.Voter {
 	return raft.Voter{ID: v.ID, Directory: kafka.TopicID(v.DirectoryID)}
 }
@@ -77,24 +75,24 @@ func identitiesOf(nodes []record.VoterNode) []raft.Voter {
 	return all
 }
 
-// Address is where the controller of a node listens: by what was heard of the present leader, or
-// else by what the log says of a voter.
+// Address returns the address of a node's controller listener. The current leader hint takes
+// precedence over the voter set.
 func (q *Quorum) Address(id kafka.BrokerID) (env.Address, bool) {
-	if q.holds(id) {
-		return env.Address(q.hearsay.at.Address()), true
+	if q.hasCurrentHint(id) {
+		return env.Address(q.leaderHint.at.Address()), true
 	}
 	for _, v := range q.Voters() {
 		if v.ID == id {
 			return q.AddressOf(v)
 		}
 	}
-	if q.hearsay.at.ID == id && q.hearsay.at.Host != "" {
-		return env.Address(q.hearsay.at.Address()), true
+	if q.leaderHint.at.ID == id && q.leaderHint.at.Host != "" {
+		return env.Address(q.leaderHint.at.Address()), true
 	}
 	return "", false
 }
 
-// AddressOf is the endpoint of a voter that has the name of this node's listener, or the first.
+// AddressOf returns the voter's endpoint for this node's listener name, or else its first endpoint.
 func (q *Quorum) AddressOf(v record.VoterNode) (env.Address, bool) {
 	if len(v.Endpoints) == 0 {
 		return "", false
@@ -108,7 +106,7 @@ func (q *Quorum) AddressOf(v record.VoterNode) (env.Address, bool) {
 	return env.Address(config.JoinHostPort(at.Host, at.Port)), true
 }
 
-// contact returns the connection to a node; nil if nobody knows where it is.
+// contact returns the client for a node, or nil if its address is unknown.
 func (q *Quorum) contact(id kafka.BrokerID) *peer.Peer {
 	at, known := q.Address(id)
 	if !known {
@@ -128,20 +126,21 @@ func (q *Quorum) contact(id kafka.BrokerID) *peer.Peer {
 	return q.contacts[len(q.contacts)-1].peer
 }
 
-// VotersAppended takes in that the log has a record of who votes at an offset.
+// VotersAppended records that the log has a VotersRecord at the given offset.
 func (q *Quorum) VotersAppended(at kafka.Offset, nodes []record.VoterNode) {
-	q.forgetVoters(at)
+	q.truncateVoters(at)
 	q.Sets = append(q.Sets, VoterSet{at, nodes})
-	q.ahead = append(q.ahead, &raft.VotersAppended{At: at, Voters: identitiesOf(nodes)})
-	q.events.Put(nil) // it may be waiting for something to happen
+	q.priorityEvents = append(q.priorityEvents,
+		&raft.VotersAppended{At: at, Voters: identitiesOf(nodes)})
+	q.events.Put(nil) // wake Run
 }
 
-// forgetVoters takes back the sets of records that are cut off.
-func (q *Quorum) forgetVoters(to kafka.Offset) {
+// truncateVoters removes the voter sets at and after an offset.
+func (q *Quorum) truncateVoters(to kafka.Offset) {
 	q.Sets = slices.DeleteFunc(q.Sets, func(s VoterSet) bool { return s.From >= to })
 }
 
-// VotersIn returns who votes by a batch of the log; nil if it says nothing of that.
+// VotersIn returns the voter set in a batch, or nil if it has none.
 func VotersIn(b batch.Batch) ([]record.VoterNode, error) {
 	if !b.IsControl() {
 		return nil, nil
@@ -163,17 +162,17 @@ func VotersIn(b batch.Batch) ([]record.VoterNode, error) {
 	return nil, records.Err()
 }
 
-// Add has a node become a voter. It returns when that is committed, or refused.
+// Add adds a voter. It returns when the change is committed or rejected.
 func (q *Quorum) Add(t *task.Task, node record.VoterNode) kafka.ErrorCode {
 	return q.changeTo(t, node, &raft.Change{Add: identityOf(node)})
 }
 
-// Update writes down where a voter listens now. It returns as Add does.
+// Update changes a voter's endpoints. It returns as Add does.
 func (q *Quorum) Update(t *task.Task, node record.VoterNode) kafka.ErrorCode {
 	return q.changeTo(t, node, &raft.Change{Update: identityOf(node)})
 }
 
-// changeTo makes a change after which the voters have a node as it is given.
+// changeTo performs a change that adds or updates node.
 func (q *Quorum) changeTo(t *task.Task, node record.VoterNode,
 	change *raft.Change) kafka.ErrorCode {
 	q.changing = append(q.changing, node)
@@ -184,7 +183,7 @@ func (q *Quorum) changeTo(t *task.Task, node record.VoterNode,
 	return q.change(t, change)
 }
 
-// Remove has a voter become none. It returns as Add does.
+// Remove removes a voter. It returns as Add does.
 func (q *Quorum) Remove(t *task.Task, voter record.Voter) kafka.ErrorCode {
 	return q.change(t, &raft.Change{Remove: identityOf(record.VoterNode{Voter: voter})})
 }
@@ -193,12 +192,12 @@ func (q *Quorum) change(t *task.Task, change *raft.Change) kafka.ErrorCode {
 	if q.Leads() && !q.Reconfigurable() {
 		return kafka.ErrUnsupportedVersion
 	}
-	change.Tag = q.nextQuestion()
+	change.Tag = q.addPending()
 	q.events.Put(change)
-	return q.answerTo(t, change.Tag).Code
+	return q.awaitResponse(t, change.Tag).Code
 }
 
-// appendVoters has the Machine write down who is to vote.
+// appendVoters makes the Machine append the new voter set.
 func (q *Quorum) appendVoters(e *raft.AppendVoters) {
 	var nodes []record.VoterNode
 	for _, wanted := range e.Voters {

@@ -7,12 +7,12 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// Changes counts what happens to partitions. Each change is counted by one node of the cluster: one
-// of the ISR by the leader, an election by the active controller.
+// Changes counts ISR changes and leader elections. Only one node counts each: the leader for an ISR
+// change, and the active controller for an election.
 type Changes struct{ shrinks, expands, elections, unclean int64 }
 
-// Count takes in the changes between two images.
-func (c *Changes) Count(topics []image.TopicChange, self kafka.BrokerID, controls bool) {
+// Count counts the changes between two images.
+func (c *Changes) Count(topics []image.TopicChange, self kafka.BrokerID, isController bool) {
 	for _, change := range topics {
 		if change.Old == nil || change.New == nil {
 			continue
@@ -26,7 +26,7 @@ func (c *Changes) Count(topics []image.TopicChange, self kafka.BrokerID, control
 				c.shrinks += One(len(now.ISR) < len(old.ISR))
 				c.expands += One(len(now.ISR) > len(old.ISR))
 			}
-			if controls && now.Leader != old.Leader && now.Leader != kafka.NoBroker {
+			if isController && now.Leader != old.Leader && now.Leader != kafka.NoBroker {
 				c.elections++
 				// With several changes in one step, the leader may have joined the ISR first.
 				c.unclean += One(len(now.ISR) == 1 && !slices.Contains(old.ISR, now.Leader) &&
@@ -36,7 +36,7 @@ func (c *Changes) Count(topics []image.TopicChange, self kafka.BrokerID, control
 	}
 }
 
-// AddTo copies the counters.
+// AddTo adds the counters to s.
 func (c *Changes) AddTo(s *Snapshot) {
 	s.Add(c.shrinks, "kafka_server_replicamanager_isrshrinks_total")
 	s.Add(c.expands, "kafka_server_replicamanager_isrexpands_total")
@@ -44,10 +44,10 @@ func (c *Changes) AddTo(s *Snapshot) {
 	s.Add(c.unclean, "kafka_controller_controllerstats_uncleanleaderelections_total")
 }
 
-// AddCluster adds the state of the cluster. It is zero on all nodes but the active controller, so
-// that the sum over the nodes is right.
-func (s *Snapshot) AddCluster(img *image.Image, controls bool) {
-	if !controls {
+// AddCluster adds the cluster-wide gauges. They are zero except on the active controller, so that
+// they can be summed over nodes.
+func (s *Snapshot) AddCluster(img *image.Image, isController bool) {
+	if !isController {
 		img = image.Empty()
 	}
 	var offline, imbalanced, fenced int64
@@ -61,7 +61,7 @@ func (s *Snapshot) AddCluster(img *image.Image, controls bool) {
 		fenced += One(broker.Fenced)
 	}
 	const prefix = "kafka_controller_kafkacontroller_"
-	s.Add(One(controls), prefix+"activecontrollercount")
+	s.Add(One(isController), prefix+"activecontrollercount")
 	s.Add(offline, prefix+"offlinepartitionscount")
 	s.Add(imbalanced, prefix+"preferredreplicaimbalancecount")
 	s.Add(int64(img.TopicCount()), prefix+"globaltopiccount")
@@ -70,9 +70,9 @@ func (s *Snapshot) AddCluster(img *image.Image, controls bool) {
 	s.Add(fenced, prefix+"fencedbrokercount")
 }
 
-// One is 1 if a condition holds, and 0 otherwise.
-func One(holds bool) int64 {
-	if holds {
+// One returns 1 if the condition is true, and 0 otherwise.
+func One(condition bool) int64 {
+	if condition {
 		return 1
 	}
 	return 0

@@ -13,7 +13,8 @@ const (
 	microsBits = 32
 )
 
-// Latency is a histogram of durations, exact to a microsecond or to an eighth of the duration.
+// Latency is a histogram of durations. Its resolution is 1 microsecond or an eighth of the
+// duration, whichever is larger.
 type Latency struct {
 	Count, SumMicros int64
 	buckets          [(microsBits - stepBits + 1) * steps]int64
@@ -36,8 +37,8 @@ func (l *Latency) Merge(other *Latency) {
 	}
 }
 
-// Quantile is an upper bound for so many thousandths of the durations that were counted since an
-// earlier copy of the histogram; zero if there are none.
+// Quantile returns an upper bound for a quantile, given in thousandths, of the durations observed
+// since the copy earlier was taken. It returns zero if there are none.
 func (l *Latency) Quantile(thousandths int64, earlier *Latency) time.Duration {
 	left, i := ((l.Count-earlier.Count)*thousandths+999)/1000, 0
 	for ; i < len(l.buckets)-1; i++ {

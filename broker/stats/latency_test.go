@@ -10,7 +10,7 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-func TestAQuantileIsAtMostAnEighthTooHigh(t *testing.T) {
+func TestQuantileErrorBound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l Latency
 		l.Observe(1000 * time.Hour)

@@ -15,20 +15,20 @@ import (
 // Requests counts requests by API.
 type Requests struct {
 	byKey [kmsg.MaxKey + 1]*API
-	// Follower counts the fetches of other nodes; those of consumers are under the key of Fetch.
+	// Follower counts fetches from other nodes. Consumer fetches are counted under the Fetch key.
 	Follower API
 }
 
 // API counts the requests of one API.
 type API struct {
-	// Latency is from the arrival of a request until its response is given to the connection.
+	// Latency runs from a request's arrival until its response is passed to the connection.
 	Latency Latency
 	errors  opaque.Map[kafka.ErrorCode, int64]
-	// codes is where the API's response has error codes; nil before the first.
+	// codes locates the error code fields of the API's response. It is computed on first use.
 	codes []codeField
 }
 
-// Of returns the counters of an API that is served.
+// Of returns the counters of a supported API.
 func (r *Requests) Of(key int16) *API {
 	if r.byKey[key] == nil {
 		r.byKey[key] = &API{}
@@ -36,7 +36,7 @@ func (r *Requests) Of(key int16) *API {
 	return r.byKey[key]
 }
 
-// AddTo copies the counters, with the names of Kafka's RequestMetrics.
+// AddTo adds the counters to s, named as in Kafka's RequestMetrics.
 func (r *Requests) AddTo(s *Snapshot) {
 	for key, counted := range &r.byKey {
 		if counted != nil {
@@ -61,7 +61,7 @@ func (a *API) addTo(s *Snapshot, name string) {
 	}
 }
 
-// CountError counts a code of a response, unless it is NONE.
+// CountError counts an error code other than NONE.
 func (a *API) CountError(code kafka.ErrorCode) {
 	if code == kafka.None {
 		return
@@ -73,7 +73,7 @@ func (a *API) CountError(code kafka.ErrorCode) {
 	a.errors.Put(code, count+1)
 }
 
-// CountErrors counts the codes at every depth of a response.
+// CountErrors counts all error codes in a response, including nested ones.
 func (r *Requests) CountErrors(response kmsg.Response) {
 	a, value := r.Of(response.Key()), reflect.ValueOf(response).Elem()
 	if a.codes == nil {
@@ -82,15 +82,16 @@ func (r *Requests) CountErrors(response kmsg.Response) {
 	a.countFields(value, a.codes)
 }
 
-// codeField is a field that is an error code or, with inner fields, a list of structs with some.
+// codeField is an error code field or, if inner is set, a slice of structs that contain error
+// codes.
 type codeField struct {
 	index int
 	inner []codeField
 }
 
-func codeFields(of reflect.Type) (fields []codeField) {
-	for i := range of.NumField() {
-		switch f := of.Field(i); {
+func codeFields(structType reflect.Type) (fields []codeField) {
+	for i := range structType.NumField() {
+		switch f := structType.Field(i); {
 		case f.Name == "ErrorCode":
 			fields = append(fields, codeField{index: i})
 		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:

@@ -6,20 +6,20 @@ type Snapshot struct {
 	Latencies []LatencySample
 }
 
-// Series names a metric as Prometheus does. The name of a counter ends in _total.
+// Series identifies a Prometheus time series. Counter names end in _total.
 type Series struct {
 	Name string
-	// Labels are key, value, key, value and so on.
+	// Labels alternates keys and values.
 	Labels []string
 }
 
-// Sample is a shard's part of the value of a series.
+// Sample is one shard's contribution to a series.
 type Sample struct {
 	Series
 	Value int64
 }
 
-// LatencySample is a shard's part of a distribution.
+// LatencySample is one shard's contribution to a distribution.
 type LatencySample struct {
 	Series
 	Latency

@@ -1,9 +1,9 @@
 package stats
 
-// Flow is one of the things that Traffic counts.
+// Flow identifies a counter in Traffic.
 type Flow int
 
-// The flows. Bytes are those of record batches; requests are counted for each partition.
+// Byte counters measure record batches. Request counters count once per partition.
 const (
 	BytesIn Flow = iota
 	MessagesIn
@@ -17,11 +17,11 @@ const (
 	flows
 )
 
-// Traffic counts for one topic, or for all.
+// Traffic holds the counters of one topic or of all topics.
 type Traffic [flows]int64
 
-// AddTo copies the counters, with the names of Kafka's BrokerTopicMetrics. For a topic it omits
-// what is zero.
+// AddTo adds the counters to s, named as in Kafka's BrokerTopicMetrics. Per-topic counters that are
+// zero are omitted.
 func (t *Traffic) AddTo(s *Snapshot, labels ...string) {
 	const prefix = "kafka_server_brokertopicmetrics_"
 	for flow, name := range [flows]string{"bytesin", "messagesin", "bytesout", "totalproducerequests",

@@ -18,7 +18,7 @@ import (
 // Offset -1 means the high watermark. A compact-only topic fails with POLICY_VIOLATION.
 // REQUEST_TIMED_OUT means that the followers did not apply the change in time; the records are
 // still deleted unless the leader changes first. Source: KIP-107.
-func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
+func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 	body *kmsg.DeleteRecordsRequest) kmsg.Response {
 	response := kmsg.NewPtrDeleteRecordsResponse()
 	var ids []kafka.TopicPartition
@@ -37,7 +37,7 @@ func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
 			entry := &result.Partitions[i]
 			*entry = kmsg.NewDeleteRecordsResponseTopicPartition()
 			entry.Partition, entry.LowWatermark = partition.Partition, int64(kafka.NoOffset)
-			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
+			id, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			if !known {
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
@@ -46,8 +46,8 @@ func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
 			before = append(before, kafka.Offset(partition.Offset))
 		}
 	}
-	deadlines := make([]kafka.Instant, s.World.Shards.Count()) // each shard has its own clock
-	s.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
+	deadlines := make([]kafka.Instant, h.World.Shards.Count()) // each shard has its own clock
+	h.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
 		code kafka.ErrorCode, i int) {
 		var start kafka.Offset
 		if hosted != nil {
@@ -67,11 +67,11 @@ func (s *Handler) deleteRecords(t *task.Task, _ *session.Request,
 
 // deduplicatePartitions keeps the last entry for each partition, at the position of the first.
 func deduplicatePartitions(
-	named []kmsg.DeleteRecordsRequestTopicPartition,
+	requested []kmsg.DeleteRecordsRequestTopicPartition,
 ) []kmsg.DeleteRecordsRequestTopicPartition {
-	indexes := make(map[int32]int, len(named))
+	indexes := make(map[int32]int, len(requested))
 	var unique []kmsg.DeleteRecordsRequestTopicPartition
-	for _, p := range named {
+	for _, p := range requested {
 		if at, duplicate := indexes[p.Partition]; duplicate {
 			unique[at] = p
 			continue
@@ -83,26 +83,27 @@ func deduplicatePartitions(
 }
 
 // deleteBefore advances one partition's log start offset, on the shard that owns it.
-func deleteBefore(t *task.Task, h *partitions.Hosted, before kafka.Offset, deadline kafka.Instant,
+func deleteBefore(t *task.Task, hosted *partitions.Hosted, before kafka.Offset,
+	deadline kafka.Instant,
 ) (kafka.Offset, kafka.ErrorCode) {
 	switch {
-	case h.Log.Failed() != nil:
+	case hosted.Log.Failed() != nil:
 		return 0, kafka.ErrKafkaStorageError
-	case !h.Leads():
+	case !hosted.Leads():
 		return 0, kafka.ErrNotLeaderOrFollower
-	case h.CompactOnly:
+	case hosted.CompactOnly:
 		return 0, kafka.ErrPolicyViolation
 	}
 	if before == kafka.NoOffset {
-		before = h.HighWatermark()
+		before = hosted.HighWatermark()
 	}
-	if before < 0 || before > h.HighWatermark() {
+	if before < 0 || before > hosted.HighWatermark() {
 		return 0, kafka.ErrOffsetOutOfRange
 	}
-	if p := h.Metadata(); p != nil && len(p.Replicas) == 1 {
+	if p := hosted.Metadata(); p != nil && len(p.Replicas) == 1 {
 		deadline = kafka.Never // as in Kafka, the timeout applies only to followers
 	}
-	start, err := h.DeleteRecords(t, before, deadline)
+	start, err := hosted.DeleteRecords(t, before, deadline)
 	switch {
 	case errors.Is(err, task.ErrDeadline):
 		return 0, kafka.ErrRequestTimedOut

@@ -8,21 +8,21 @@ import (
 	"odradek/core/task"
 )
 
-// workerACLsMin is the number of ACLs from which the search runs on a worker thread.
+// With at least workerACLsMin ACLs, the search runs on a worker thread.
 const workerACLsMin = 10_000
 
 // DescribeAcls (key 29) lists the ACLs in the shard's image that match a filter. Without an
 // authorizer it fails with SECURITY_DISABLED.
 //
 // Versions: 1 prefixed patterns (KIP-290); 3 user resources (KIP-373).
-func (s *Handler) describeACLs(t *task.Task, q *session.Request,
+func (h *Handler) describeACLs(t *task.Task, q *session.Request,
 	body *kmsg.DescribeACLsRequest) (response kmsg.Response) {
-	view := s.View(s.Image)
+	view := h.View(h.Image)
 	describe := func() { response = controller.DescribeACLs(view, q.Caller, body) }
 	if view.Image.ACLs().Len() < workerACLsMin {
 		describe()
 	} else {
-		s.World.Beside(t, describe)
+		h.World.Beside(t, describe)
 	}
 	return response
 }

@@ -10,11 +10,11 @@ import (
 
 // DeleteAcls (key 31) is forwarded to the controller; see controller.DeleteACLs. A node without an
 // authorizer rejects it locally. The versions match DescribeAcls.
-func (s *Handler) deleteACLs(t *task.Task, q *session.Request,
+func (h *Handler) deleteACLs(t *task.Task, q *session.Request,
 	body *kmsg.DeleteACLsRequest) kmsg.Response {
-	if s.Node.Authorization != nil {
-		return s.forward(t, q)
+	if h.Node.Authorization != nil {
+		return h.forward(t, q)
 	}
-	_, disabled := controller.DeleteACLs(s.View(s.Image), q.Caller, body)
+	_, disabled := controller.DeleteACLs(h.View(h.Image), q.Caller, body)
 	return disabled
 }

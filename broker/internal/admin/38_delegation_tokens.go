@@ -14,13 +14,13 @@ import (
 // Source: KIP-48.
 //
 // Versions: 3 of keys 38 and 41 distinguishes the owner from the requester (KIP-373).
-func (s *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Response {
+func (h *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Response {
 	// Tokens require an authenticated user, and a token must not be used to obtain more tokens.
 	if q.Caller.Principal == kafka.Anonymous() || q.Caller.ByToken {
 		return controller.RefuseTokens(q.Caller, q.Body, kafka.ErrDelegationTokenRequestNotAllowed)
 	}
 	if body, ok := q.Body.(*kmsg.DescribeDelegationTokenRequest); ok {
-		return controller.DescribeTokens(s.View(s.Image), q.Caller, body)
+		return controller.DescribeTokens(h.View(h.Image), q.Caller, body)
 	}
-	return s.forward(t, q)
+	return h.forward(t, q)
 }

@@ -15,23 +15,23 @@ import (
 
 // DescribeClientQuotas (key 48) lists the quotas of users, client IDs and IP addresses. An invalid
 // filter is rejected with Kafka's message. Source: KIP-546.
-func (s *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
+func (h *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
 	body *kmsg.DescribeClientQuotasRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeClientQuotasResponse()
 	code, problem := checkQuotaFilter(body.Components)
 	response.ErrorCode, response.ErrorMessage = int16(code), &problem
 	if code == kafka.None {
-		response.Entries = s.listQuotas(body)
+		response.Entries = h.listQuotas(body)
 	}
 	return response
 }
 
 // listQuotas returns the quotas that match a filter, grouped by entity.
-func (s *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
+func (h *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	entries []kmsg.DescribeClientQuotasResponseEntry) {
-	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is for errors
+	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is reserved for errors
 	var last []record.QuotaEntity
-	for quota := range s.Image.Quotas() {
+	for quota := range h.Image.Quotas() {
 		if !matchesFilter(filter, quota.Entity) {
 			continue
 		}
@@ -92,7 +92,7 @@ const entityTypeBytesMax = 255
 
 func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (kafka.ErrorCode,
 	string) {
-	named := map[string]bool{}
+	seen := map[string]bool{}
 	for _, c := range components {
 		switch c.EntityType {
 		case "":
@@ -104,11 +104,11 @@ func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (k
 			}
 			return kafka.ErrUnsupportedVersion, "Unsupported entity type " + c.EntityType
 		}
-		if named[c.EntityType] {
+		if seen[c.EntityType] {
 			return kafka.ErrInvalidRequest, "Entity type " + c.EntityType +
 				" cannot appear more than once in the filter."
 		}
-		named[c.EntityType] = true
+		seen[c.EntityType] = true
 		switch {
 		case c.MatchType < matchExactly || c.MatchType > matchAny:
 			return kafka.ErrInvalidRequest, fmt.Sprintf("Unknown match type %d", c.MatchType)
@@ -123,7 +123,7 @@ func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (k
 				"Request specified MATCH_TYPE_SPECIFIED, but also specified a match string."
 		}
 	}
-	if named["ip"] && len(named) > 1 {
+	if seen["ip"] && len(seen) > 1 {
 		return kafka.ErrInvalidRequest, "Invalid entity filter component combination. IP filter" +
 			" component should not be used with user or clientId filter component."
 	}

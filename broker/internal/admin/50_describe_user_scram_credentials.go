@@ -13,40 +13,40 @@ import (
 
 // DescribeUserScramCredentials (key 50) lists the SCRAM mechanisms of the requested users, once
 // each, or of all users. It never returns salts or keys. Source: KIP-554.
-func (s *Handler) describeUserSCRAMCredentials(_ *task.Task, _ *session.Request,
+func (h *Handler) describeUserSCRAMCredentials(_ *task.Task, _ *session.Request,
 	body *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
 	response.ErrorMessage = new(string) // empty, as in Kafka
 	var users []string
-	times := map[string]int{}
+	counts := map[string]int{}
 	for _, user := range body.Users {
-		if times[user.Name]++; times[user.Name] == 1 {
+		if counts[user.Name]++; counts[user.Name] == 1 {
 			users = append(users, user.Name)
 		}
 	}
 	if len(users) == 0 {
-		for credential := range s.Image.Credentials() {
+		for credential := range h.Image.Credentials() {
 			users = append(users, credential.Name)
 		}
 		slices.Sort(users)
 	}
 	for _, user := range slices.Compact(users) {
-		response.Results = append(response.Results, s.describeUser(user, times[user] > 1))
+		response.Results = append(response.Results, h.describeUser(user, counts[user] > 1))
 	}
 	return response
 }
 
-func (s *Handler) describeUser(user string,
-	twice bool) kmsg.DescribeUserSCRAMCredentialsResponseResult {
+func (h *Handler) describeUser(user string,
+	duplicate bool) kmsg.DescribeUserSCRAMCredentialsResponseResult {
 	result := kmsg.DescribeUserSCRAMCredentialsResponseResult{User: user, ErrorMessage: new(string)}
-	if twice {
+	if duplicate {
 		result.ErrorCode = int16(kafka.ErrDuplicateResource)
 		*result.ErrorMessage = "Cannot describe SCRAM credentials for the same user twice in a single" +
 			" request: " + user
 		return result
 	}
 	for _, mechanism := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
-		if c := s.Image.Credential(user, int8(mechanism)); c != nil {
+		if c := h.Image.Credential(user, int8(mechanism)); c != nil {
 			result.CredentialInfos = append(result.CredentialInfos,
 				kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{Mechanism: c.Mechanism,
 					Iterations: c.Iterations})

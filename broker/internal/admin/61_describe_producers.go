@@ -23,7 +23,7 @@ const (
 
 // DescribeProducers (key 61) returns a partition's active producers, with the last sequence number
 // and open transaction of each. As in Kafka, followers serve it too. Source: KIP-664.
-func (s *Handler) describeProducers(t *task.Task, _ *session.Request,
+func (h *Handler) describeProducers(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeProducersRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeProducersResponse()
 	var ids []kafka.TopicPartition
@@ -48,10 +48,10 @@ func (s *Handler) describeProducers(t *task.Task, _ *session.Request,
 				}
 				continue
 			}
-			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition))
+			id, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition))
 			if !known {
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
-				if s.partitions.TopicNamed(topic.Topic) == nil {
+				if h.partitions.TopicNamed(topic.Topic) == nil {
 					entry.ErrorMessage = kmsg.StringPtr(session.NotHosted)
 				}
 				continue
@@ -64,7 +64,7 @@ func (s *Handler) describeProducers(t *task.Task, _ *session.Request,
 			ids, results = append(ids, id), append(results, entry)
 		}
 	}
-	s.partitions.AtPartitions(t, "DescribeProducers", ids,
+	h.partitions.AtPartitions(t, "DescribeProducers", ids,
 		func(_ *task.Task, hosted *partitions.Hosted,
 			absent kafka.ErrorCode, i int) {
 			if hosted == nil {

@@ -13,27 +13,27 @@ import (
 // their behaviour and versions. Requests that change metadata are forwarded; controller.Decisions
 // lists them.
 
-func (s *Handler) describeConfigs(_ *task.Task, q *session.Request,
+func (h *Handler) describeConfigs(_ *task.Task, q *session.Request,
 	body *kmsg.DescribeConfigsRequest) kmsg.Response {
-	return s.addLogLevel(body, controller.DescribeConfigs(s.View(s.Image), q.Caller, body))
+	return h.addLogLevel(body, controller.DescribeConfigs(h.View(h.Image), q.Caller, body))
 }
 
-func (s *Handler) listConfigResources(_ *task.Task, q *session.Request,
+func (h *Handler) listConfigResources(_ *task.Task, q *session.Request,
 	body *kmsg.ListConfigResourcesRequest) kmsg.Response {
-	return controller.ListConfigResources(s.View(s.Image), q.Caller, body)
+	return controller.ListConfigResources(h.View(h.Image), q.Caller, body)
 }
 
-func (s *Handler) describeTopicPartitions(_ *task.Task, q *session.Request,
+func (h *Handler) describeTopicPartitions(_ *task.Task, q *session.Request,
 	body *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
-	return controller.DescribeTopicPartitions(s.View(s.Image), q.Caller, body)
+	return controller.DescribeTopicPartitions(h.View(h.Image), q.Caller, body)
 }
 
-func (s *Handler) describeCluster(t *task.Task, q *session.Request,
+func (h *Handler) describeCluster(t *task.Task, q *session.Request,
 	body *kmsg.DescribeClusterRequest) kmsg.Response {
 	if q.Session.ControllerListener {
-		return s.cluster.DescribeControllers(t, body)
+		return h.cluster.DescribeControllers(t, body)
 	}
-	response := controller.DescribeCluster(s.View(s.Image), q.Caller, body)
+	response := controller.DescribeCluster(h.View(h.Image), q.Caller, body)
 	for i := range response.Brokers {
 		response.Brokers[i].Host = q.Session.AdvertisedHost(response.Brokers[i].Host)
 	}

@@ -34,42 +34,42 @@ type Handler struct {
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, table *partitions.Table, cluster Controller, keystores Keystores,
 	setLogLevel func(env.Level)) *Handler {
-	s := &Handler{Context: ctx, partitions: table, cluster: cluster, keystores: keystores,
+	h := &Handler{Context: ctx, partitions: table, cluster: cluster, keystores: keystores,
 		logging: logging{setLevel: setLogLevel}}
-	s.shards = shard.Register(ctx, s)
-	return s
+	h.shards = shard.Register(ctx, h)
+	return h
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Handler) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.deleteRecords)
-	session.Route(routes, s.describeACLs)
-	session.Route(routes, s.createACLs)
-	session.Route(routes, s.deleteACLs)
-	session.Route(routes, s.describeConfigs)
-	session.Route(routes, s.incrementalAlterConfigs)
-	session.Route(routes, s.describeClientQuotas)
-	session.Route(routes, s.alterClientQuotas)
-	session.Route(routes, s.describeUserSCRAMCredentials)
-	session.Route(routes, s.describeCluster)
-	session.Route(routes, s.describeProducers)
-	session.Route(routes, s.listConfigResources)
-	session.Route(routes, s.describeTopicPartitions)
+func (h *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, h.deleteRecords)
+	session.Route(routes, h.describeACLs)
+	session.Route(routes, h.createACLs)
+	session.Route(routes, h.deleteACLs)
+	session.Route(routes, h.describeConfigs)
+	session.Route(routes, h.incrementalAlterConfigs)
+	session.Route(routes, h.describeClientQuotas)
+	session.Route(routes, h.alterClientQuotas)
+	session.Route(routes, h.describeUserSCRAMCredentials)
+	session.Route(routes, h.describeCluster)
+	session.Route(routes, h.describeProducers)
+	session.Route(routes, h.listConfigResources)
+	session.Route(routes, h.describeTopicPartitions)
 	for key := wire.KeyCreateDelegationToken; key <= wire.KeyDescribeDelegationToken; key++ {
-		routes[key] = s.delegationTokens
+		routes[key] = h.delegationTokens
 	}
 	// The other requests that change metadata are forwarded unchanged.
 	for _, decision := range controller.Decisions() {
 		if _, served := wire.Lookup(decision.Key); served && routes[decision.Key] == nil {
-			routes[decision.Key] = s.forward
+			routes[decision.Key] = h.forward
 		}
 	}
 }
 
 // forward sends a client's request to the active controller and returns the response.
-func (s *Handler) forward(t *task.Task, q *session.Request) kmsg.Response {
-	if s.keystores != nil && s.Node.TLSListeners() != nil { //sim:unreached it has no TLS
-		return s.forwardWithTLS(t, q)
+func (h *Handler) forward(t *task.Task, q *session.Request) kmsg.Response {
+	if h.keystores != nil && h.Node.TLSListeners() != nil { //sim:unreached it has no TLS
+		return h.forwardWithTLS(t, q)
 	}
-	return s.cluster.SendToController(t, q.Caller, q.Body)
+	return h.cluster.SendToController(t, q.Caller, q.Body)
 }

@@ -24,37 +24,37 @@ import (
 // removed from the request and fails with INVALID_REQUEST.
 //
 //sim:unreached it has no TLS
-func (s *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response {
+func (h *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response {
 	switch body := q.Body.(type) {
 	case *kmsg.AlterConfigsRequest:
-		return s.alterWithTLS(t, q.Caller, body)
+		return h.alterWithTLS(t, q.Caller, body)
 	case *kmsg.IncrementalAlterConfigsRequest:
-		return s.alterIncrementallyWithTLS(t, q.Caller, body)
+		return h.alterIncrementallyWithTLS(t, q.Caller, body)
 	}
-	return s.cluster.SendToController(t, q.Caller, q.Body)
+	return h.cluster.SendToController(t, q.Caller, q.Body)
 }
 
 //sim:unreached it has no TLS
-func (s *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
+func (h *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 	body *kmsg.AlterConfigsRequest) kmsg.Response {
 	var rejected []kmsg.AlterConfigsResponseResource
 	isOwn := func(r kmsg.AlterConfigsRequestResource) bool {
-		return s.isOwnResource(r.ResourceType, r.ResourceName)
+		return h.isOwnResource(r.ResourceType, r.ResourceName)
 	}
 	if at := slices.IndexFunc(body.Resources, isOwn); at >= 0 {
 		trial := *body
 		trial.Resources, trial.ValidateOnly = body.Resources[at:at+1], false
-		records, _ := controller.AlterConfigs(s.View(s.Image), caller, &trial)
+		records, _ := controller.AlterConfigs(h.View(h.Image), caller, &trial)
 		trial.ValidateOnly = true
-		tried, ok := s.cluster.SendToController(t, caller, &trial).(*kmsg.AlterConfigsResponse)
+		tried, ok := h.cluster.SendToController(t, caller, &trial).(*kmsg.AlterConfigsResponse)
 		if !ok || len(tried.Resources) != 1 {
 			return nil
 		}
-		if r := &tried.Resources[0]; !s.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
+		if r := &tried.Resources[0]; !h.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
 			rejected, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
 		}
 	}
-	response := s.cluster.SendToController(t, caller, body)
+	response := h.cluster.SendToController(t, caller, body)
 	if altered, ok := response.(*kmsg.AlterConfigsResponse); ok {
 		altered.Resources = append(altered.Resources, rejected...)
 	}
@@ -62,26 +62,26 @@ func (s *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 }
 
 //sim:unreached it has no TLS
-func (s *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
+func (h *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
 	var rejected []kmsg.IncrementalAlterConfigsResponseResource
 	isOwn := func(r kmsg.IncrementalAlterConfigsRequestResource) bool {
-		return s.isOwnResource(r.ResourceType, r.ResourceName)
+		return h.isOwnResource(r.ResourceType, r.ResourceName)
 	}
 	if at := slices.IndexFunc(body.Resources, isOwn); at >= 0 {
 		trial := *body
 		trial.Resources, trial.ValidateOnly = body.Resources[at:at+1], false
-		records, _ := controller.IncrementalAlterConfigs(s.View(s.Image), caller, &trial)
+		records, _ := controller.IncrementalAlterConfigs(h.View(h.Image), caller, &trial)
 		trial.ValidateOnly = true
-		tried, ok := s.cluster.SendToController(t, caller, &trial).(*kmsg.IncrementalAlterConfigsResponse)
+		tried, ok := h.cluster.SendToController(t, caller, &trial).(*kmsg.IncrementalAlterConfigsResponse)
 		if !ok || len(tried.Resources) != 1 {
 			return nil
 		}
-		if r := &tried.Resources[0]; !s.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
+		if r := &tried.Resources[0]; !h.checkKeystores(t, records, &r.ErrorCode, &r.ErrorMessage) {
 			rejected, body.Resources = tried.Resources, slices.DeleteFunc(body.Resources, isOwn)
 		}
 	}
-	response := s.cluster.SendToController(t, caller, body)
+	response := h.cluster.SendToController(t, caller, body)
 	if altered, ok := response.(*kmsg.IncrementalAlterConfigsResponse); ok {
 		altered.Resources = append(altered.Resources, rejected...)
 	}
@@ -89,8 +89,8 @@ func (s *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 }
 
 //sim:unreached it has no TLS
-func (s *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool {
-	return kind == kmsg.ConfigResourceTypeBroker && name == strconv.Itoa(int(s.Node.NodeID))
+func (h *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool {
+	return kind == kmsg.ConfigResourceTypeBroker && name == strconv.Itoa(int(h.Node.NodeID))
 }
 
 // checkKeystores reports whether this broker's config records are valid, and sets code and message
@@ -98,21 +98,21 @@ func (s *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool 
 // unauthorized caller.
 //
 //sim:unreached it has no TLS
-func (s *Handler) checkKeystores(t *task.Task, records []record.Record, code *int16,
+func (h *Handler) checkKeystores(t *task.Task, records []record.Record, code *int16,
 	message **string) bool {
 	if *code != 0 {
 		return false
 	}
-	layers := s.View(s.Image).Layers()
+	layers := h.View(h.Image).Layers()
 	altered := alteredSettings{layers.Broker, records}
 	layers.Broker = altered
-	for _, listener := range s.Node.TLSListeners() {
+	for _, listener := range h.Node.TLSListeners() {
 		if !altered.touches(config.ListenerSetting(listener, "ssl.")) {
 			continue
 		}
 		var err error
 		settings := layers.TLS(listener)
-		s.World.Beside(t, func() { err = s.keystores.Check(listener, settings) })
+		h.World.Beside(t, func() { err = h.keystores.Check(listener, settings) })
 		if err != nil {
 			*code = int16(kafka.ErrInvalidRequest)
 			*message = kmsg.StringPtr(fmt.Sprintf("listener %s: %v", listener, err))
@@ -122,7 +122,7 @@ func (s *Handler) checkKeystores(t *task.Task, records []record.Record, code *in
 	return true
 }
 
-// alteredSettings are a broker's settings as they will be after some ConfigRecords.
+// alteredSettings overlays ConfigRecords on a broker's settings.
 type alteredSettings struct {
 	before  config.Overrides
 	records []record.Record

@@ -13,7 +13,7 @@ import (
 	"odradek/core/task"
 )
 
-// logging is a shard's state for the node's own log.
+// logging is a shard's copy of the node's log level state.
 type logging struct {
 	// level is the level set by IncrementalAlterConfigs, or "". setLevel is broker.Config.SetLogLevel.
 	level    string
@@ -21,7 +21,7 @@ type logging struct {
 }
 
 // addLogLevel completes the logger resources of a DescribeConfigs response.
-func (s *Handler) addLogLevel(q *kmsg.DescribeConfigsRequest,
+func (h *Handler) addLogLevel(q *kmsg.DescribeConfigsRequest,
 	response *kmsg.DescribeConfigsResponse) kmsg.Response {
 	for i := range response.Resources {
 		r, names := &response.Resources[i], q.Resources[i].ConfigNames
@@ -29,9 +29,9 @@ func (s *Handler) addLogLevel(q *kmsg.DescribeConfigsRequest,
 			len(names) > 0 && !slices.Contains(names, controller.RootLogger) {
 			continue
 		}
-		initial, _, _ := config.StaticLayers(s.Static).BrokerValue(config.LoggerLevel)
+		initial, _, _ := config.StaticLayers(h.Static).BrokerValue(config.LoggerLevel)
 		r.Configs = []kmsg.DescribeConfigsResponseResourceConfig{{Name: controller.RootLogger,
-			Value: new(cmp.Or(s.logging.level, initial)), Documentation: new(""),
+			Value: new(cmp.Or(h.logging.level, initial)), Documentation: new(""),
 			Source: kmsg.ConfigSourceDynamicBrokerLoggerConfig}}
 	}
 	return response
@@ -39,7 +39,7 @@ func (s *Handler) addLogLevel(q *kmsg.DescribeConfigsRequest,
 
 // IncrementalAlterConfigs (key 44) is forwarded to the controller, except for loggers. Their level
 // belongs to this process, so it can be changed without a quorum. Source: KIP-412.
-func (s *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
+func (h *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
 	loggers, others := *body, *body
 	loggers.Resources, others.Resources = nil, nil
@@ -52,12 +52,12 @@ func (s *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 		}
 	}
 	if len(indexes) == 0 {
-		return s.forward(t, q)
+		return h.forward(t, q)
 	}
-	local := controller.ValidateLoggers(s.View(s.Image), &loggers)
+	local := controller.ValidateLoggers(h.View(h.Image), &loggers)
 	for i, r := range loggers.Resources {
 		if local.Resources[i].ErrorCode == 0 && len(r.Configs) > 0 && !body.ValidateOnly {
-			s.setLogLevel(t, *r.Configs[0].Value, q.Caller.Principal.Name) // there is one logger
+			h.setLogLevel(t, *r.Configs[0].Value, q.Caller.Principal.Name) // there is one logger
 		}
 	}
 	if len(others.Resources) == 0 {
@@ -65,7 +65,7 @@ func (s *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	}
 	rest := *q
 	rest.Body = &others
-	response := s.forward(t, &rest)
+	response := h.forward(t, &rest)
 	if all, ok := response.(*kmsg.IncrementalAlterConfigsResponse); ok {
 		merged, forwarded := all.Resources[:0:0], all.Resources
 		for i, index := range indexes {
@@ -78,8 +78,8 @@ func (s *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 }
 
 // setLogLevel goes through shard 0, so that all shards see concurrent changes in the same order.
-func (s *Handler) setLogLevel(t *task.Task, name, user string) {
-	s.shards.On(t, 0, "set the log level", func(t *task.Task, first *Handler) {
+func (h *Handler) setLogLevel(t *task.Task, name, user string) {
+	h.shards.On(t, 0, "set the log level", func(t *task.Task, first *Handler) {
 		first.World.Log.Warn("log level changed", "to", name, "user", user)
 		if level, _ := config.ParseLogLevel(name); first.logging.setLevel != nil {
 			first.logging.setLevel(level)

@@ -17,8 +17,8 @@ import (
 type Writer struct {
 	Log  env.Log
 	Node kafka.BrokerID
-	// Active is set on the active controller, which logs all partitions. Other nodes log those of
-	// which they have a replica.
+	// Active is set on the active controller, which logs all partitions. Other nodes log only the
+	// partitions that they replicate.
 	Active bool
 	// after is the image that Write is logging.
 	after *image.Image
@@ -57,10 +57,10 @@ func (w Writer) Write(before, after *image.Image, changes image.Changes) {
 	}
 }
 
-// quotas logs the quotas in of that are missing from other and, if changed is set, those that
+// quotas logs the quotas in img that are missing from other and, if changed is set, those that
 // differ.
-func (w Writer) quotas(message string, of, other *image.Image, changed bool) {
-	for q := range of.Quotas() {
+func (w Writer) quotas(message string, img, other *image.Image, changed bool) {
+	for q := range img.Quotas() {
 		if o := other.Quota(q); o == nil || changed && o.Value != q.Value {
 			attrs := []any{"name", q.Name}
 			for _, e := range q.Entity {
@@ -71,9 +71,9 @@ func (w Writer) quotas(message string, of, other *image.Image, changed bool) {
 	}
 }
 
-func voters(of *image.Image) []kafka.BrokerID {
+func voters(img *image.Image) []kafka.BrokerID {
 	ids := []kafka.BrokerID{}
-	for _, v := range of.Quorum().Voters {
+	for _, v := range img.Quorum().Voters {
 		ids = append(ids, v.ID)
 	}
 	return ids
@@ -201,7 +201,7 @@ func (w Writer) configs(r image.Resource, before, after *image.Config) {
 	}
 }
 
-// isSensitive reports whether a broker config may be a secret. An unknown one may.
+// isSensitive reports whether a broker config may be a secret. Unknown configs count as sensitive.
 func isSensitive(name string) bool {
 	definition, known := config.Broker(name)
 	if !known {

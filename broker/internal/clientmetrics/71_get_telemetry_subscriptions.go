@@ -14,13 +14,13 @@ import (
 // a client instance ID if needed. A repeat within the interval fails with
 // THROTTLING_QUOTA_EXCEEDED, unless a push error required it. It requests cumulative sums, as
 // Prometheus expects. Source: KIP-714.
-func (s *Handler) getTelemetrySubscriptions(t *task.Task, q *session.Request,
+func (h *Handler) getTelemetrySubscriptions(t *task.Task, q *session.Request,
 	body *kmsg.GetTelemetrySubscriptionsRequest) kmsg.Response {
 	response, id := kmsg.NewPtrGetTelemetrySubscriptionsResponse(), body.ClientInstanceID
 	if id == ([16]byte{}) {
-		id = controller.RandomUUID(s.ids)
+		id = controller.RandomUUID(h.ids)
 	}
-	c := s.clientInstance(t, q, id)
+	c := h.clientInstance(t, q, id)
 	if t.Now() < c.nextGet {
 		response.ErrorCode = int16(kafka.ErrThrottlingQuotaExceeded)
 		return response
@@ -29,7 +29,7 @@ func (s *Handler) getTelemetrySubscriptions(t *task.Task, q *session.Request,
 	response.ClientInstanceID, response.SubscriptionID = id, c.assignment.ID
 	response.RequestedMetrics = c.assignment.Metrics
 	response.PushIntervalMillis = int32(c.assignment.Interval.Milliseconds())
-	response.TelemetryMaxBytes = int32(s.bytesMax)
+	response.TelemetryMaxBytes = int32(h.bytesMax)
 	response.AcceptedCompressionTypes = []int8{int8(batch.Zstd), int8(batch.LZ4), int8(batch.Gzip),
 		int8(batch.Snappy)}
 	return response

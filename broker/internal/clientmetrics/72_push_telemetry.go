@@ -16,9 +16,9 @@ import (
 // PushTelemetry (key 72) passes a client's metrics to broker.Config.Telemetry. A push within the
 // interval fails with THROTTLING_QUOTA_EXCEEDED, unless it is the first or the terminating one.
 // Source: KIP-714.
-func (s *Handler) pushTelemetry(t *task.Task, q *session.Request,
+func (h *Handler) pushTelemetry(t *task.Task, q *session.Request,
 	body *kmsg.PushTelemetryRequest) kmsg.Response {
-	c, code := s.clientInstance(t, q, body.ClientInstanceID), kafka.None
+	c, code := h.clientInstance(t, q, body.ClientInstanceID), kafka.None
 	switch {
 	case body.ClientInstanceID == [16]byte{} || c.terminated:
 		code = kafka.ErrInvalidRequest
@@ -28,28 +28,28 @@ func (s *Handler) pushTelemetry(t *task.Task, q *session.Request,
 		code, c.nextGet = kafka.ErrUnknownSubscriptionID, t.Now()
 	case !batch.Codec(body.CompressionType).Valid():
 		code, c.nextGet = kafka.ErrUnsupportedCompressionType, t.Now()
-	case len(body.Metrics) > s.bytesMax:
+	case len(body.Metrics) > h.bytesMax:
 		code = kafka.ErrTelemetryTooLarge
 	default:
 		c.nextGet, c.nextPush, c.terminated = c.due(t.Now()), c.due(t.Now()), body.Terminating
 		// Copy the payload: unwinding the task releases the frame while the worker may still run.
 		push := &telemetry.Push{User: q.Caller.Principal.Name, Client: c.client,
 			Assignment: c.assignment, Terminating: body.Terminating, Metrics: bytes.Clone(body.Metrics)}
-		s.telemetryWork(t, func() { code = s.deliver(push, batch.Codec(body.CompressionType)) })
+		h.telemetryWork(t, func() { code = h.deliver(push, batch.Codec(body.CompressionType)) })
 	}
 	return &kmsg.PushTelemetryResponse{ErrorCode: int16(code)}
 }
 
 // deliver decompresses a push and passes it to the receiver. It runs on a worker thread.
-func (s *Handler) deliver(push *telemetry.Push, codec batch.Codec) kafka.ErrorCode {
+func (h *Handler) deliver(push *telemetry.Push, codec batch.Codec) kafka.ErrorCode {
 	var err error
 	if codec != batch.Uncompressed && len(push.Metrics) > 0 {
-		push.Metrics, err = s.codecs.DecompressAll(codec, push.Metrics, s.bytesMax)
+		push.Metrics, err = h.codecs.DecompressAll(codec, push.Metrics, h.bytesMax)
 	}
 	switch {
 	case errors.Is(err, batch.ErrTooLarge):
 		return kafka.ErrTelemetryTooLarge
-	case err != nil || s.receive(push) != nil:
+	case err != nil || h.receive(push) != nil:
 		return kafka.ErrInvalidRecord
 	}
 	return kafka.None

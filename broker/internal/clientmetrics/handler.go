@@ -24,14 +24,14 @@ type Handler struct {
 	receive  func(*telemetry.Push) error
 	bytesMax int
 	ids      env.Random
-	// version rises when subscriptions change.
+	// version increases whenever the subscriptions change.
 	version int
-	// busy is set while a worker thread runs and owns the fields below.
+	// busy is set while a worker thread runs. The worker then owns the fields below.
 	busy bool
 	idle task.Signal
 
 	codecs batch.Codecs
-	// subscriptions are parsed from the metadata of parsedVersion.
+	// subscriptions is the parsed form of the subscriptions at parsedVersion.
 	subscriptions []telemetry.Subscription
 	parsedVersion int
 }
@@ -48,13 +48,13 @@ func New(ctx *shard.Context, receive func(*telemetry.Push) error) *Handler {
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Handler) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.getTelemetrySubscriptions)
-	session.Route(routes, s.pushTelemetry)
+func (h *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, h.getTelemetrySubscriptions)
+	session.Route(routes, h.pushTelemetry)
 }
 
 // clientInstance is the telemetry state of a connection. A client that reconnects keeps its
-// subscription id, since that only depends on the client and the subscriptions.
+// subscription ID, which depends only on the client and the subscriptions.
 type clientInstance struct {
 	client     telemetry.Client
 	version    int
@@ -69,37 +69,37 @@ func (c *clientInstance) due(now kafka.Instant) kafka.Instant {
 	return now.Plus(c.assignment.Interval * 9 / 10)
 }
 
-// NoteChanges invalidates the parsed subscriptions if one of them has changed. s may be nil.
-func (s *Handler) NoteChanges(changed []image.Resource) {
-	if s != nil && slices.ContainsFunc(changed, func(resource image.Resource) bool {
+// NoteChanges invalidates the parsed subscriptions if one of them has changed. h may be nil.
+func (h *Handler) NoteChanges(changed []image.Resource) {
+	if h != nil && slices.ContainsFunc(changed, func(resource image.Resource) bool {
 		return resource.Type == record.ClientMetricsResource
 	}) {
-		s.version++
+		h.version++
 	}
 }
 
-// clientInstance returns the state of a request's connection, for the present subscriptions.
-func (s *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) *clientInstance {
+// clientInstance returns the connection's telemetry state, updated for the current subscriptions.
+func (h *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) *clientInstance {
 	remote := string(q.Session.Conn.Remote())
 	client := telemetry.Client{InstanceID: kafka.TopicID(id).String(), ID: q.Caller.ClientID,
 		SoftwareName: q.Session.SoftwareName, SoftwareVersion: q.Session.SoftwareVersion,
 		Address: q.Caller.Host, Port: remote[strings.LastIndexByte(remote, ':')+1:]}
 	known := shard.Attached[*clientInstance](&q.Session.Telemetry)
-	if c := *known; c != nil && c.client == client && c.version == s.version {
+	if c := *known; c != nil && c.client == client && c.version == h.version {
 		return c
 	}
-	c, view := &clientInstance{client: client, version: s.version}, s.View(s.Image)
-	s.telemetryWork(t, func() {
-		if s.parsedVersion < c.version {
-			s.subscriptions, s.parsedVersion = nil, c.version
+	c, view := &clientInstance{client: client, version: h.version}, h.View(h.Image)
+	h.telemetryWork(t, func() {
+		if h.parsedVersion < c.version {
+			h.subscriptions, h.parsedVersion = nil, c.version
 			for _, resource := range view.Subscriptions() {
-				// One that Kafka has accepted may have a pattern that only Java understands.
+				// Skip a subscription that Kafka accepted but whose pattern is valid only in Java.
 				if item, _, problem := telemetry.Parse(view.Image.Config(resource)); problem == nil {
-					s.subscriptions = append(s.subscriptions, item)
+					h.subscriptions = append(h.subscriptions, item)
 				}
 			}
 		}
-		c.assignment = telemetry.Assign(s.subscriptions, &c.client)
+		c.assignment = telemetry.Assign(h.subscriptions, &c.client)
 	})
 	*known = c
 	return c
@@ -107,13 +107,13 @@ func (s *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) 
 
 // telemetryWork runs work on a worker thread, one job at a time. Each connection queues at most
 // one.
-func (s *Handler) telemetryWork(t *task.Task, work func()) {
-	for s.busy {
+func (h *Handler) telemetryWork(t *task.Task, work func()) {
+	for h.busy {
 		// Wait cannot fail without a deadline.
-		_ = s.idle.Wait(t, kafka.Never, "the telemetry of other clients")
+		_ = h.idle.Wait(t, kafka.Never, "the telemetry of other clients")
 	}
-	s.busy = true
-	s.World.Beside(t, work)
-	s.busy = false
-	s.idle.Notify()
+	h.busy = true
+	h.World.Beside(t, work)
+	h.busy = false
+	h.idle.Notify()
 }

@@ -13,27 +13,27 @@ import (
 // ListPartitionReassignments (key 46) lists the reassignments in progress. Tools take an empty list
 // to mean that a reassignment has completed, so a broker with stale metadata must not respond: it
 // first catches up with the quorum leader, or fails with REQUEST_TIMED_OUT. Source: KIP-455.
-func (s *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
+func (m *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
 	body *kmsg.ListPartitionReassignmentsRequest) kmsg.Response {
-	current := s.Image
-	if s.Node.Cluster != nil {
-		current = s.committedImage(t, q.Caller)
+	current := m.Image
+	if m.Node.Cluster != nil {
+		current = m.committedImage(t, q.Caller)
 	}
 	if current == nil {
 		return controller.ErrorResponse(q.Caller, body, kafka.ErrRequestTimedOut,
 			kmsg.StringPtr("This node could not catch up with the active controller."))
 	}
-	return controller.ListPartitionReassignments(s.View(current), q.Caller, body)
+	return controller.ListPartitionReassignments(m.View(current), q.Caller, body)
 }
 
 // committedImage returns a metadata image that reaches the quorum leader's high watermark, or nil
 // after a timeout.
-func (s *Manager) committedImage(t *task.Task, caller *kafka.Caller) (current *image.Image) {
-	end, ok := s.committedEnd(t, caller)
+func (m *Manager) committedImage(t *task.Task, caller *kafka.Caller) (current *image.Image) {
+	end, ok := m.committedEnd(t, caller)
 	if !ok {
 		return nil
 	}
-	s.shards.On(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Manager) {
+	m.shards.On(t, 0, "catch up with the quorum leader", func(t *task.Task, first *Manager) {
 		deadline := t.Now().Plus(quorumRequestTimeout)
 		for t.Now() < deadline && !first.Stopping {
 			if first.metadataLoader.next >= end {
@@ -47,12 +47,12 @@ func (s *Manager) committedImage(t *task.Task, caller *kafka.Caller) (current *i
 }
 
 // committedEnd requests the quorum leader's high watermark.
-func (s *Manager) committedEnd(t *task.Task, caller *kafka.Caller) (end kafka.Offset, ok bool) {
+func (m *Manager) committedEnd(t *task.Task, caller *kafka.Caller) (end kafka.Offset, ok bool) {
 	body := kmsg.NewPtrDescribeQuorumRequest()
 	body.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	q := &session.Request{Caller: caller, Session: &session.Session{}, Body: body}
-	described := describedMetadataLog(s.describeQuorum(t, q, body))
+	described := describedMetadataLog(m.describeQuorum(t, q, body))
 	if described == nil || described.ErrorCode != 0 {
 		return 0, false
 	}

@@ -16,10 +16,10 @@ import (
 //
 // Versions: 1 last fetch and caught-up times (KIP-836); 2 directory IDs, error messages and voter
 // endpoints (KIP-853).
-func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
+func (m *Manager) describeQuorum(t *task.Task, q *session.Request,
 	body *kmsg.DescribeQuorumRequest) kmsg.Response {
-	if s.Node.Cluster != nil && !q.Session.ControllerListener {
-		return s.forwardToQuorumLeader(t, q,
+	if m.Node.Cluster != nil && !q.Session.ControllerListener {
+		return m.forwardToQuorumLeader(t, q,
 			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
 				return first.describeQuorum(t, q, body)
 			})
@@ -31,10 +31,10 @@ func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 	if valid {
 		topic := kmsg.NewDescribeQuorumResponseTopic()
 		topic.Topic = kafka.MetadataTopic
-		topic.Partitions = []kmsg.DescribeQuorumResponseTopicPartition{s.describeMetadataLog(t)}
+		topic.Partitions = []kmsg.DescribeQuorumResponseTopicPartition{m.describeMetadataLog(t)}
 		response.Topics = append(response.Topics, topic)
-		response.Nodes = s.quorumNodes(t) // also on followers: discovery may contact any voter
-		s.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
+		response.Nodes = m.quorumNodes(t) // also on followers: discovery may contact any voter
+		m.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
 		return response
 	}
 	for _, requested := range body.Topics {
@@ -53,38 +53,38 @@ func (s *Manager) describeQuorum(t *task.Task, q *session.Request,
 }
 
 // describeMetadataLog reads the state of the metadata log on shard 0.
-func (s *Manager) describeMetadataLog(t *task.Task) kmsg.DescribeQuorumResponseTopicPartition {
+func (m *Manager) describeMetadataLog(t *task.Task) kmsg.DescribeQuorumResponseTopicPartition {
 	partition := kmsg.NewDescribeQuorumResponseTopicPartition()
 	partition.ErrorMessage = new(string)
-	if s.Node.Cluster != nil {
-		s.shards.On(t, 0, "describe the quorum", func(_ *task.Task, first *Manager) {
+	if m.Node.Cluster != nil {
+		m.shards.On(t, 0, "describe the quorum", func(_ *task.Task, first *Manager) {
 			first.describeVoters(&partition)
 		})
 		return partition
 	}
-	partition.LeaderID = int32(s.Node.NodeID)
+	partition.LeaderID = int32(m.Node.NodeID)
 	self := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 	self.ReplicaID = partition.LeaderID
-	s.shards.On(t, 0, "describe the quorum", func(_ *task.Task, first *Manager) {
+	m.shards.On(t, 0, "describe the quorum", func(_ *task.Task, first *Manager) {
 		leader := first.metadataLog.leader
 		partition.LeaderEpoch = int32(leader.Epoch())
 		partition.HighWatermark = int64(leader.HighWatermark())
 		self.LogEndOffset = int64(leader.Log.LogEndOffset())
 	})
-	now := int64(s.World.Clock.Wall())
+	now := int64(m.World.Clock.Wall())
 	self.LastFetchTimestamp, self.LastCaughtUpTimestamp = now, now
 	partition.CurrentVoters = append(partition.CurrentVoters, self)
 	return partition
 }
 
 // quorumNodes returns the voters and their controller endpoints.
-func (s *Manager) quorumNodes(t *task.Task) (nodes []kmsg.DescribeQuorumResponseNode) {
-	if s.Node.Cluster == nil {
+func (m *Manager) quorumNodes(t *task.Task) (nodes []kmsg.DescribeQuorumResponseNode) {
+	if m.Node.Cluster == nil {
 		node := kmsg.NewDescribeQuorumResponseNode()
-		node.NodeID = int32(s.Node.NodeID)
+		node.NodeID = int32(m.Node.NodeID)
 		return []kmsg.DescribeQuorumResponseNode{node}
 	}
-	s.shards.On(t, 0, "describe the voters", func(_ *task.Task, first *Manager) {
+	m.shards.On(t, 0, "describe the voters", func(_ *task.Task, first *Manager) {
 		for _, v := range first.quorum.Voters() {
 			node := kmsg.NewDescribeQuorumResponseNode()
 			node.NodeID = int32(v.ID)
@@ -105,15 +105,15 @@ const notLeaderMessage = "For requests intended only for the leader, this error 
 	"indicates that the broker is not a replica of the topic partition."
 
 // describeVoters fills in the quorum leader's view of the replicas. It runs on shard 0.
-func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPartition) {
-	if !s.quorum.Leads() {
+func (m *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPartition) {
+	if !m.quorum.Leads() {
 		partition.ErrorCode = int16(kafka.ErrNotLeaderOrFollower)
 		partition.ErrorMessage = kmsg.StringPtr(notLeaderMessage)
 		return
 	}
-	partition.LeaderID, partition.LeaderEpoch = int32(s.Node.NodeID), int32(s.quorum.Epoch())
-	partition.HighWatermark = int64(s.metadataLog.committedEnd())
-	now, wall := s.World.Loop.Now(), s.World.Clock.Wall()
+	partition.LeaderID, partition.LeaderEpoch = int32(m.Node.NodeID), int32(m.quorum.Epoch())
+	partition.HighWatermark = int64(m.metadataLog.committedEnd())
+	now, wall := m.World.Loop.Now(), m.World.Clock.Wall()
 	at := func(when kafka.Instant) int64 {
 		if when == 0 {
 			return -1
@@ -121,15 +121,15 @@ func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPart
 		return int64(wall) - now.Since(when).Milliseconds()
 	}
 	self := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
-	self.ReplicaID, self.LogEndOffset = partition.LeaderID, int64(s.metadataLog.end())
+	self.ReplicaID, self.LogEndOffset = partition.LeaderID, int64(m.metadataLog.end())
 	self.LastFetchTimestamp, self.LastCaughtUpTimestamp = int64(wall), int64(wall)
-	if s.quorum.Dynamic() {
-		self.ReplicaDirectoryID = s.quorum.Self.Directory
+	if m.quorum.Dynamic() {
+		self.ReplicaDirectoryID = m.quorum.Self.Directory
 	}
-	if s.quorum.Votes() { // false while the leader's own removal is uncommitted
+	if m.quorum.Votes() { // false while the leader's own removal is uncommitted
 		partition.CurrentVoters = append(partition.CurrentVoters, self)
 	}
-	for _, f := range s.quorum.Followers() {
+	for _, f := range m.quorum.Followers() {
 		item := kmsg.NewDescribeQuorumResponseTopicPartitionReplicaState()
 		item.ReplicaDirectoryID = f.Voter.Directory
 		item.ReplicaID, item.LogEndOffset = int32(f.Voter.ID), int64(f.End)
@@ -143,8 +143,8 @@ func (s *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPart
 }
 
 // DescribeControllers handles DescribeCluster on the controller listener.
-func (s *Manager) DescribeControllers(t *task.Task,
+func (m *Manager) DescribeControllers(t *task.Task,
 	body *kmsg.DescribeClusterRequest) kmsg.Response {
-	return controller.DescribeControllers(s.ClusterID, s.quorum.Leader(), s.quorumNodes(t),
+	return controller.DescribeControllers(m.ClusterID, m.quorum.Leader(), m.quorumNodes(t),
 		body)
 }

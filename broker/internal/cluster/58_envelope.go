@@ -18,7 +18,7 @@ const metadataTag = 10_000
 
 // Envelope (key 58) carries a client's request from a broker to the active controller, which
 // authorizes it as the client's. A Kafka broker forwards without authorizing. Source: KIP-590.
-func (s *Manager) envelope(t *task.Task, outer *session.Request,
+func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	body *kmsg.EnvelopeRequest) kmsg.Response {
 	reject := func(code kafka.ErrorCode) kmsg.Response {
 		return &kmsg.EnvelopeResponse{ErrorCode: int16(code)}
@@ -32,8 +32,8 @@ func (s *Manager) envelope(t *task.Task, outer *session.Request,
 		return reject(kafka.ErrUnsupportedVersion)
 	}
 	// The quorum leader can be described before it is active, provided that it has loaded the ACLs.
-	c := s.leadingController()
-	if c == nil && !(isQuorumRequest(header.Key) && s.quorum.Leads() && s.Serving) {
+	c := m.leadingController()
+	if c == nil && !(isQuorumRequest(header.Key) && m.quorum.Leads() && m.Serving) {
 		return reject(kafka.ErrNotController)
 	}
 	caller.ClientID = string(header.ClientID)
@@ -46,7 +46,7 @@ func (s *Manager) envelope(t *task.Task, outer *session.Request,
 	if q.Body == nil || err != nil {
 		return reject(kafka.ErrInvalidRequest)
 	}
-	reply := s.authorizeForwarded(t, c, q)
+	reply := m.authorizeForwarded(t, c, q)
 	if reply == nil {
 		return nil
 	}
@@ -66,31 +66,31 @@ func isQuorumRequest(key int16) bool {
 }
 
 // authorizeForwarded passes the authorized part of a request to handleForwarded.
-func (s *Manager) authorizeForwarded(t *task.Task, c *activeController,
+func (m *Manager) authorizeForwarded(t *task.Task, c *activeController,
 	q *session.Request) kmsg.Response {
-	if s.Node.Authorization == nil {
-		return s.handleForwarded(t, c, q)
+	if m.Node.Authorization == nil {
+		return m.handleForwarded(t, c, q)
 	}
-	guard := s.access.Guard(q.Caller, true)
-	guard.Forwarded = q.Session.SoftwareName != kafkaSoftwareName // which has no audit log entry
-	return guard.Answer(q.Body, func() kmsg.Response { return s.handleForwarded(t, c, q) })
+	guard := m.access.Guard(q.Caller, true)
+	guard.Forwarded = q.Session.SoftwareName != kafkaSoftwareName // Kafka brokers write no audit log
+	return guard.Answer(q.Body, func() kmsg.Response { return m.handleForwarded(t, c, q) })
 }
 
 // kafkaSoftwareName is the client software name of Apache Kafka's brokers.
 const kafkaSoftwareName = "apache-kafka-java"
 
 // handleForwarded handles the content of an Envelope. c may be nil for a quorum request.
-func (s *Manager) handleForwarded(t *task.Task, c *activeController,
+func (m *Manager) handleForwarded(t *task.Task, c *activeController,
 	q *session.Request) kmsg.Response {
 	switch body := q.Body.(type) {
 	case *kmsg.DescribeQuorumRequest:
-		return s.describeQuorum(t, q, body)
+		return m.describeQuorum(t, q, body)
 	case *kmsg.AddRaftVoterRequest:
-		return s.addRaftVoter(t, q, body)
+		return m.addRaftVoter(t, q, body)
 	case *kmsg.RemoveRaftVoterRequest:
-		return s.removeRaftVoter(t, q, body)
+		return m.removeRaftVoter(t, q, body)
 	case *kmsg.ListPartitionReassignmentsRequest:
-		return controller.ListPartitionReassignments(s.View(c.loader.image), q.Caller, body)
+		return controller.ListPartitionReassignments(m.View(c.loader.image), q.Caller, body)
 	case *kmsg.CreateDelegationTokenRequest, *kmsg.RenewDelegationTokenRequest,
 		*kmsg.ExpireDelegationTokenRequest:
 		if q.Caller.ByToken {

@@ -17,15 +17,15 @@ import (
 //
 // Versions: 1 the sender can choose not to wait for the commit (KIP-1186). The response always
 // waits, because a joining node keeps fetching in the meantime.
-func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
+func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	body *kmsg.AddRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrAddRaftVoterResponse()
-	if response.ErrorCode, response.ErrorMessage = s.validateVoter("Add", "adding", body.ClusterID,
+	if response.ErrorCode, response.ErrorMessage = m.validateVoter("Add", "adding", body.ClusterID,
 		body.VoterID, body.VoterDirectoryID); response.ErrorCode != 0 {
 		return response
 	}
 	if !q.Session.ControllerListener {
-		return s.forwardToQuorumLeader(t, q,
+		return m.forwardToQuorumLeader(t, q,
 			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
 				return first.addRaftVoter(t, q, body)
 			})
@@ -35,16 +35,16 @@ func (s *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	for _, l := range body.Listeners {
 		node.Endpoints = append(node.Endpoints, record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
-	at, reachable := s.quorum.AddressOf(node)
+	at, reachable := m.quorum.AddressOf(node)
 	if !reachable {
 		response.ErrorCode, response.ErrorMessage = int16(kafka.ErrInvalidRequest), kmsg.StringPtr(
 			"Add voter request didn't include the endpoint for the default listener "+
-				s.Node.Cluster.Controllers.Name)
+				m.Node.Cluster.Controllers.Name)
 		return response
 	}
 	code := kafka.ErrRequestTimedOut
-	if s.dialer.Reachable(t, at) {
-		code = s.quorum.Add(t, node)
+	if m.dialer.Reachable(t, at) {
+		code = m.quorum.Add(t, node)
 	}
 	response.ErrorCode, response.ErrorMessage = voterChangeError(code, node.Voter)
 	return response
@@ -73,20 +73,20 @@ func voterChangeError(code kafka.ErrorCode, voter record.Voter) (int16, *string)
 
 // validateVoter checks the cluster ID, voter and kraft.version of a voter change. Code 0 means
 // valid.
-func (s *Manager) validateVoter(verb, gerund string, cluster *string, voter int32,
+func (m *Manager) validateVoter(verb, gerund string, cluster *string, voter int32,
 	directory [16]byte) (code int16, message *string) {
 	reject := func(code kafka.ErrorCode, format string, arguments ...any) (int16, *string) {
 		text := fmt.Sprintf(format, arguments...)
 		return int16(code), &text
 	}
 	switch {
-	case cluster != nil && *cluster != s.ClusterID:
+	case cluster != nil && *cluster != m.ClusterID:
 		return reject(kafka.ErrInconsistentClusterID,
-			`The given id "%s" doesn't match the cluster id "%s"`, *cluster, s.ClusterID)
+			`The given id "%s" doesn't match the cluster id "%s"`, *cluster, m.ClusterID)
 	case voter < 0 || directory == [16]byte{}:
 		return reject(kafka.ErrInvalidRequest, "%s voter request didn't include a valid voter", verb)
-	case s.Node.Cluster == nil ||
-		len(s.Node.Cluster.Voters) > 0 && s.Image.Quorum().KRaftVersion == 0:
+	case m.Node.Cluster == nil ||
+		len(m.Node.Cluster.Voters) > 0 && m.Image.Quorum().KRaftVersion == 0:
 		return reject(kafka.ErrUnsupportedVersion,
 			"Cluster doesn't support %s voter because the kraft.version feature is 0", gerund)
 	}

@@ -12,18 +12,18 @@ import (
 
 // UpdateRaftVoter (key 82) reports a voter's changed endpoints to the quorum leader. Source:
 // KIP-853.
-func (s *Manager) updateRaftVoter(t *task.Task, _ *session.Request,
+func (m *Manager) updateRaftVoter(t *task.Task, _ *session.Request,
 	body *kmsg.UpdateRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrUpdateRaftVoterResponse()
 	epoch := kafka.LeaderEpoch(body.CurrentLeaderEpoch)
-	rejection, _ := s.validateVoter("Update", "updating", body.ClusterID, body.VoterID,
+	rejection, _ := m.validateVoter("Update", "updating", body.ClusterID, body.VoterID,
 		body.VoterDirectoryID)
 	switch {
 	case kafka.ErrorCode(rejection) == kafka.ErrInconsistentClusterID:
 		response.ErrorCode = rejection
-	case epoch < s.quorum.Epoch():
+	case epoch < m.quorum.Epoch():
 		response.ErrorCode = int16(kafka.ErrFencedLeaderEpoch)
-	case epoch > s.quorum.Epoch():
+	case epoch > m.quorum.Epoch():
 		response.ErrorCode = int16(kafka.ErrUnknownLeaderEpoch)
 	case rejection != 0:
 		response.ErrorCode = rejection
@@ -36,16 +36,16 @@ func (s *Manager) updateRaftVoter(t *task.Task, _ *session.Request,
 				record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 		}
 		code := kafka.ErrInvalidRequest
-		if at, ok := s.quorum.AddressOf(node); ok && node.KRaftMax >= membership.KRaftVersion {
-			if code = kafka.ErrRequestTimedOut; s.dialer.Reachable(t, at) {
-				code = s.quorum.Update(t, node)
+		if at, ok := m.quorum.AddressOf(node); ok && node.KRaftMax >= membership.KRaftVersion {
+			if code = kafka.ErrRequestTimedOut; m.dialer.Reachable(t, at) {
+				code = m.quorum.Update(t, node)
 			}
 		}
 		response.ErrorCode = int16(code)
 	}
 	leader := &response.CurrentLeader
-	leader.LeaderID, leader.LeaderEpoch = int32(s.quorum.Leader()), int32(s.quorum.Epoch())
-	if host, port, known := s.quorum.Endpoint(s.quorum.Leader()); known {
+	leader.LeaderID, leader.LeaderEpoch = int32(m.quorum.Leader()), int32(m.quorum.Epoch())
+	if host, port, known := m.quorum.Endpoint(m.quorum.Leader()); known {
 		leader.Host, leader.Port = host, int32(port)
 	}
 	return response

@@ -41,15 +41,15 @@ type activeController struct {
 	sessions *controller.Sessions
 	// balancedAt is the last offset of the image that preferLeaders has scanned.
 	balancedAt kafka.Offset
-	// impaired are the brokers that had a full or stalled log directory at the last relieveBrokers,
+	// impaired lists the brokers that had a full or stalled log directory at the last relieveBrokers,
 	// which runs again at nextRelief.
 	impaired   []kafka.BrokerID
 	nextRelief kafka.Instant
 }
 
-func newActiveController(s *Manager) *activeController {
-	c := &activeController{manager: s, log: s.metadataLog, loader: s.metadataLoader,
-		decisions: map[int16]controller.Decision{}, image: s.metadataLoader.image}
+func newActiveController(m *Manager) *activeController {
+	c := &activeController{manager: m, log: m.metadataLog, loader: m.metadataLoader,
+		decisions: map[int16]controller.Decision{}, image: m.metadataLoader.image}
 	for _, decision := range controller.Decisions() {
 		c.decisions[decision.Key] = decision
 	}
@@ -58,11 +58,11 @@ func newActiveController(s *Manager) *activeController {
 
 // leadingController returns the controller that may respond to clients, or nil. A deposed leader
 // keeps its controller until it has stored the new epoch, which takes long on a stalled disk.
-func (s *Manager) leadingController() *activeController {
-	if s.quorum != nil && !s.quorum.Leads() {
+func (m *Manager) leadingController() *activeController {
+	if m.quorum != nil && !m.quorum.Leads() {
 		return nil
 	}
-	return s.controller
+	return m.controller
 }
 
 // handle processes a request and returns the response once every shard has applied the metadata it
@@ -189,7 +189,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	if err != nil {
 		assert.Unreachable(err.Error())
 	}
-	if c.resigned { // during compute; this node may lead again with different metadata
+	if c.resigned { // leadership was lost during compute, and the metadata may differ now
 		return errNotLeader
 	}
 	if err := c.log.appendAll(t, batches); err != nil {
@@ -256,6 +256,6 @@ func (c *activeController) logUnclean(q kmsg.Request, records []record.Record) {
 // Tests use it to set up states that only a larger cluster reaches.
 //
 //sim:unreached simulated clusters reach these states themselves
-func (s *Manager) Propose(t *task.Task, records []record.Record) error {
-	return s.controller.propose(t, records)
+func (m *Manager) Propose(t *task.Task, records []record.Record) error {
+	return m.controller.propose(t, records)
 }

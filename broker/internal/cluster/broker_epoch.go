@@ -30,7 +30,7 @@ const (
 	epochFileBytesMax = 256
 )
 
-// epochFile is the content of that file.
+// epochFile is the content of epochFileName.
 type epochFile struct {
 	// epoch is the PreviousBrokerEpoch to send after a crash; -1 if there is no file.
 	epoch kafka.BrokerEpoch
@@ -65,41 +65,41 @@ func parseEpochFile(text []byte) (f epochFile, ok bool) {
 }
 
 // registerWithEpoch registers this process with its PreviousBrokerEpoch, and stores the new epoch.
-func (s *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
-	s.epochFile = s.store.Metadata.NodeFile(epochFileName, ".new")
-	previous, err := s.previousEpoch(t)
+func (m *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
+	m.epochFile = m.store.Metadata.NodeFile(epochFileName, ".new")
+	previous, err := m.previousEpoch(t)
 	if err != nil {
 		return err
 	}
 	if previous.pending != [16]byte{} {
 		repeated := *request
 		repeated.IncarnationID, repeated.PreviousBrokerEpoch = previous.pending, int64(previous.epoch)
-		if err := s.sendRegistration(t, &repeated); err != nil {
+		if err := m.sendRegistration(t, &repeated); err != nil {
 			return err
 		}
-		previous.epoch = s.registered
+		previous.epoch = m.registered
 	}
-	if err := s.storeEpoch(t, epochFile{previous.epoch, request.IncarnationID}); err != nil {
+	if err := m.storeEpoch(t, epochFile{previous.epoch, request.IncarnationID}); err != nil {
 		return err
 	}
 	request.PreviousBrokerEpoch = int64(previous.epoch)
-	if err := s.sendRegistration(t, request); err != nil {
+	if err := m.sendRegistration(t, request); err != nil {
 		return err
 	}
 	next := epochFile{epoch: controller.UncleanEpoch}
-	if s.Node.FlushDurable {
-		next.epoch = s.registered
+	if m.Node.FlushDurable {
+		next.epoch = m.registered
 	}
-	if err := s.storeEpoch(t, next); err != nil {
+	if err := m.storeEpoch(t, next); err != nil {
 		return err
 	}
-	return s.awaitRegistration(t)
+	return m.awaitRegistration(t)
 }
 
-// previousEpoch combines the file with what recovery has found.
-func (s *Manager) previousEpoch(t *task.Task) (epochFile, error) {
-	stored, err := s.loadEpochFile(t)
-	switch clean, incomplete := s.store.LastShutdown(); {
+// previousEpoch returns the stored epoch, adjusted for the last shutdown as found by log recovery.
+func (m *Manager) previousEpoch(t *task.Task) (epochFile, error) {
+	stored, err := m.loadEpochFile(t)
+	switch clean, incomplete := m.store.LastShutdown(); {
 	case incomplete:
 		stored = epochFile{epoch: controller.UncleanEpoch}
 	case clean > stored.epoch:
@@ -108,40 +108,40 @@ func (s *Manager) previousEpoch(t *task.Task) (epochFile, error) {
 	return stored, err
 }
 
-func (s *Manager) loadEpochFile(t *task.Task) (epochFile, error) {
-	text, err := nodefile.Read(t, s.World.Disk, epochFileName, epochFileBytesMax)
+func (m *Manager) loadEpochFile(t *task.Task) (epochFile, error) {
+	text, err := nodefile.Read(t, m.World.Disk, epochFileName, epochFileBytesMax)
 	if errors.Is(err, env.ErrNotExist) {
 		return epochFile{epoch: -1}, nil
 	}
 	f := decodeEpochFile(text)
 	if err == nil && !bytes.Equal(f.encode(), text) {
-		s.World.Log.Warn("the stored broker epoch is corrupt",
+		m.World.Log.Warn("the stored broker epoch is corrupt",
 			"corrected", f != epochFile{epoch: controller.UncleanEpoch},
-			"file", s.store.Metadata.PathOf(epochFileName), "remedy", "check the disk")
+			"file", m.store.Metadata.PathOf(epochFileName), "remedy", "check the disk")
 	}
 	return f, err
 }
 
 // storeEpoch replaces the file durably. It waits while the disk is full.
-func (s *Manager) storeEpoch(t *task.Task, f epochFile) error {
+func (m *Manager) storeEpoch(t *task.Task, f epochFile) error {
 	for {
-		err := s.epochFile.Write(t, f.encode())
+		err := m.epochFile.Write(t, f.encode())
 		if err == nil {
 			return nil
 		}
 		if !shard.IsFullDisk(err) {
 			return fmt.Errorf("write %s: %w", epochFileName, err)
 		}
-		s.World.Log.Error("cannot store the broker epoch", "error", err, "remedy", "free disk space")
+		m.World.Log.Error("cannot store the broker epoch", "error", err, "remedy", "free disk space")
 		t.Sleep(retryBackoff)
 	}
 }
 
 // ShutdownEpoch returns the broker epoch for the clean shutdown marker, or -1 if this process has
 // not registered.
-func (s *Manager) ShutdownEpoch() kafka.BrokerEpoch {
-	if s.Serving {
-		return s.BrokerEpoch()
+func (m *Manager) ShutdownEpoch() kafka.BrokerEpoch {
+	if m.Serving {
+		return m.BrokerEpoch()
 	}
-	return s.registered
+	return m.registered
 }

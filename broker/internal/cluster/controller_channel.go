@@ -25,7 +25,7 @@ const (
 	channelCount
 )
 
-// activePeer is a connection to a node that leads, or has led, the quorum.
+// activePeer is a connection to the current or a former quorum leader.
 type activePeer struct {
 	id   kafka.BrokerID
 	peer *peer.Peer
@@ -34,19 +34,19 @@ type activePeer struct {
 // callController sends this node's request to the active controller, local or remote. It runs on
 // shard 0. A nil response means that the outcome is unknown; NOT_CONTROLLER means that the request
 // was not executed.
-func (s *Manager) callController(t *task.Task, via channel, q kmsg.Request,
+func (m *Manager) callController(t *task.Task, via channel, q kmsg.Request,
 	deadline kafka.Instant) kmsg.Response {
-	for s.quorum.Leader() == kafka.NoBroker {
-		if s.Stopping || t.Now() >= deadline {
+	for m.quorum.Leader() == kafka.NoBroker {
+		if m.Stopping || t.Now() >= deadline {
 			return nil
 		}
-		s.quorum.AwaitMove(t, min(deadline, t.Now().Plus(time.Second)))
+		m.quorum.AwaitMove(t, min(deadline, t.Now().Plus(time.Second)))
 	}
-	s.disconnectFormerLeaders()
-	if s.quorum.Leads() {
-		return s.handleLocally(t, access.Self(), q)
+	m.disconnectFormerLeaders()
+	if m.quorum.Leads() {
+		return m.handleLocally(t, access.Self(), q)
 	}
-	p := s.activePeer(via)
+	p := m.activePeer(via)
 	if p == nil {
 		return nil
 	}
@@ -59,37 +59,37 @@ func (s *Manager) callController(t *task.Task, via channel, q kmsg.Request,
 
 // disconnectFormerLeaders fails the requests that still wait for a replaced quorum leader, which
 // may hang or be unreachable. It runs with each heartbeat.
-func (s *Manager) disconnectFormerLeaders() {
-	for _, at := range s.activePeers {
-		if at.peer != nil && at.id != s.quorum.Leader() {
+func (m *Manager) disconnectFormerLeaders() {
+	for _, at := range m.activePeers {
+		if at.peer != nil && at.id != m.quorum.Leader() {
 			at.peer.Close()
 		}
 	}
 }
 
 // activePeer returns a channel's connection to the quorum leader, or nil.
-func (s *Manager) activePeer(via channel) *peer.Peer {
-	leader := s.quorum.Leader()
-	address, ok := s.quorum.Address(leader)
-	if !ok || s.quorum.Outsider(leader) {
+func (m *Manager) activePeer(via channel) *peer.Peer {
+	leader := m.quorum.Leader()
+	address, ok := m.quorum.Address(leader)
+	if !ok || m.quorum.Outsider(leader) {
 		return nil
 	}
-	at := &s.activePeers[via]
+	at := &m.activePeers[via]
 	if at.peer == nil || at.id != leader || at.peer.Address() != address {
 		if at.peer != nil {
 			at.peer.Close()
 		}
-		name := fmt.Sprintf("broker-%d-controller", s.Node.NodeID)
-		*at = activePeer{leader, s.dialer.NewControllerPeer(address, name)}
-		at.peer.Expect(s.ClusterID, leader)
+		name := fmt.Sprintf("broker-%d-controller", m.Node.NodeID)
+		*at = activePeer{leader, m.dialer.NewControllerPeer(address, name)}
+		at.peer.Expect(m.ClusterID, leader)
 	}
 	return at.peer
 }
 
 // handleLocally passes a request to this node's controller, or returns NOT_CONTROLLER if it is not
 // active. It returns nil for quorum requests, which a node no longer needs to send once it leads.
-func (s *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
-	if c := s.controller; c != nil {
+func (m *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
+	if c := m.controller; c != nil {
 		if _, decides := c.decisions[q.Key()]; !decides {
 			return nil
 		}
@@ -99,18 +99,18 @@ func (s *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Reque
 }
 
 // AlterPartition sends q to the active controller. It returns nil if there is no response.
-func (s *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
+func (m *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 	timeout time.Duration) (response kmsg.Response) {
-	s.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
+	m.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
 		response = first.callController(t, isrChannel, q, t.Now().Plus(timeout))
 	})
 	return response
 }
 
 // SendLogReports sends the log reports of unclean recovery, under the broker epoch of this process.
-func (s *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
+func (m *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
 	timeout time.Duration) {
-	s.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
+	m.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
 		q.BrokerEpoch = int64(first.registered)
 		first.AlterPartition(t, q, timeout)
 	})
@@ -118,10 +118,10 @@ func (s *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
 
 // ControllerIsKafka reports whether the last AlterPartition went to an Apache Kafka controller that
 // is still active. Kafka accepts only a leader's ISR changes.
-func (s *Manager) ControllerIsKafka(t *task.Task) (is bool) {
-	s.shards.On(t, 0, "identify the controller", func(_ *task.Task, first *Manager) {
+func (m *Manager) ControllerIsKafka(t *task.Task) (isKafka bool) {
+	m.shards.On(t, 0, "identify the controller", func(_ *task.Task, first *Manager) {
 		at := first.activePeers[isrChannel]
-		is = at.peer != nil && at.id == first.quorum.Leader() && at.peer.Software() == peer.Kafka
+		isKafka = at.peer != nil && at.id == first.quorum.Leader() && at.peer.Software() == peer.Kafka
 	})
-	return is
+	return isKafka
 }

@@ -10,46 +10,47 @@ import (
 
 // activateController makes this node the active controller once it has loaded the log through the
 // first record of its epoch (KAFKA-15345).
-func (s *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch, begun kafka.Offset) {
-	leads := func() bool { return s.quorum.Leads() && s.quorum.Epoch() == epoch && !s.Stopping }
-	for s.metadataLoader.next < begun && leads() {
-		_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the beginning of the epoch")
+func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
+	epochStartEnd kafka.Offset) {
+	leads := func() bool { return m.quorum.Leads() && m.quorum.Epoch() == epoch && !m.Stopping }
+	for m.metadataLoader.next < epochStartEnd && leads() {
+		_ = m.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the beginning of the epoch")
 	}
 	if !leads() {
 		return
 	}
-	c := newActiveController(s)
-	cluster := s.Node.Cluster
+	c := newActiveController(m)
+	cluster := m.Node.Cluster
 	c.sessions = controller.NewSessions(t.Now(), kafka.Milliseconds(cluster.SessionMs), c.image)
-	c.sessions.SetSlowTimeout(s.slowSessionTimeout())
-	for _, decision := range c.sessions.Decisions(s.World.Loop.Now) {
+	c.sessions.SetSlowTimeout(m.slowSessionTimeout())
+	for _, decision := range c.sessions.Decisions(m.World.Loop.Now) {
 		c.decisions[decision.Key] = decision
 	}
-	s.controller = c
+	m.controller = c
 	if !c.lock(t) {
 		return
 	}
 	written := c.writeFirstRecords(t, leads)
 	if c.unlock(); written {
-		s.World.Trace.Event("active controller", "", int64(epoch), 0)
-		s.World.Loop.SpawnUrgent("watch over brokers", c.watchBrokers)
+		m.World.Trace.Event("active controller", "", int64(epoch), 0)
+		m.World.Loop.SpawnUrgent("watch over brokers", c.watchBrokers)
 		for b := range c.image.Brokers() {
-			if b.ID != s.Node.NodeID {
+			if b.ID != m.Node.NodeID {
 				c.probeBroker(b.ID) // it may have exited with the previous controller
 			}
 		}
 	}
 }
 
-// writeFirstRecords writes what must precede any decision, and waits if the disk is full or hung.
-// It returns false if leadership ends first.
+// writeFirstRecords appends the records that must precede any decision, retrying while the disk is
+// full or hung. It returns false if leadership is lost first.
 func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bool {
-	s := c.manager
+	m := c.manager
 	for _, step := range []func() error{
 		func() error { return c.abortOpenTransaction(t, leads) },
 		func() error { return c.initializeVoters(t) },
 		func() error {
-			return c.propose(t, controller.Bootstrap(c.image, s.Node.NodeID, s.firstUsers...))
+			return c.propose(t, controller.Bootstrap(c.image, m.Node.NodeID, m.firstUsers...))
 		},
 		func() error { return c.propose(t, controller.BootstrapCluster(c.image)) },
 		func() error { return c.propose(t, beginGeneration(c.image, c.log.epoch())) },

@@ -26,18 +26,18 @@ const (
 //
 // An exiting process may close its listening socket last, so the probe retries with backoff.
 func (c *activeController) probeBroker(id kafka.BrokerID) {
-	s := c.manager
-	s.World.Loop.Spawn("look for a broker", func(t *task.Task) {
+	m := c.manager
+	m.World.Loop.Spawn("look for a broker", func(t *task.Task) {
 		b := c.image.Broker(id)
 		if b == nil || b.Fenced || c.resigned {
 			return
 		}
-		at, ok := s.addressOf(id)
+		at, ok := m.addressOf(id)
 		if !ok {
 			return
 		}
 		for pause := probeBackoffMin; pause <= probeBackoffMax; pause *= 2 {
-			conn, err := s.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1,
+			conn, err := m.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1,
 				UnsentBytesMax: 1}, dial.SilentDoor{}, t.Now().Plus(time.Second))
 			if errors.Is(err, env.ErrRefused) {
 				c.fenceExited(t, b)
@@ -52,23 +52,23 @@ func (c *activeController) probeBroker(id kafka.BrokerID) {
 }
 
 // fenceExited fences a broker whose process has exited, unless it has registered again.
-func (c *activeController) fenceExited(t *task.Task, removed *image.Broker) {
-	if !removed.InControlledShutdown {
-		c.manager.World.Log.Warn("broker refuses connections", "broker", removed.ID)
+func (c *activeController) fenceExited(t *task.Task, exited *image.Broker) {
+	if !exited.InControlledShutdown {
+		c.manager.World.Log.Warn("broker refuses connections", "broker", exited.ID)
 	}
-	c.manager.World.Trace.Event("broker is gone", "", int64(removed.ID), int64(removed.Epoch))
+	c.manager.World.Trace.Event("broker is gone", "", int64(exited.ID), int64(exited.Epoch))
 	c.runDecision(t, func(v controller.View) []record.Record {
-		if now := v.Image.Broker(removed.ID); now == nil || now.Epoch != removed.Epoch {
+		if now := v.Image.Broker(exited.ID); now == nil || now.Epoch != exited.Epoch {
 			return nil
 		}
-		return v.Fence(removed.ID)
+		return v.Fence(exited.ID)
 	})
 }
 
 // BrokerDisconnected makes the active controller probe a broker whose connection has closed.
-func (s *Manager) BrokerDisconnected(id kafka.BrokerID) {
-	if s.controller != nil {
-		s.controller.probeBroker(id)
+func (m *Manager) BrokerDisconnected(id kafka.BrokerID) {
+	if m.controller != nil {
+		m.controller.probeBroker(id)
 	}
 }
 
@@ -143,12 +143,12 @@ func (c *activeController) decide(t *task.Task,
 }
 
 // addressOf returns a node's controller address, or else its inter-broker address.
-func (s *Manager) addressOf(id kafka.BrokerID) (env.Address, bool) {
-	if at, ok := s.quorum.Address(id); ok {
+func (m *Manager) addressOf(id kafka.BrokerID) (env.Address, bool) {
+	if at, ok := m.quorum.Address(id); ok {
 		return at, true
 	}
-	if b := s.metadataLoader.image.Broker(id); b != nil {
-		at, ok := b.Endpoint(s.Node.Cluster.Brokers)
+	if b := m.metadataLoader.image.Broker(id); b != nil {
+		at, ok := b.Endpoint(m.Node.Cluster.Brokers)
 		if !ok && len(b.Endpoints) > 0 { // a controller-only node has no inter-broker listener name
 			at, ok = b.Endpoints[0], true
 		}

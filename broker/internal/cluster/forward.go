@@ -27,12 +27,12 @@ import (
 const forwardTimeout = 20 * time.Second
 
 // forwardToController passes a request to the active controller, local or remote.
-func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
+func (m *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	deadline := t.Now().Plus(forwardTimeout)
-	for ; t.Now() < deadline && !s.Stopping; t.Sleep(retryBackoff) {
-		leader := s.connectToQuorumLeader(t, deadline)
-		if c := s.leadingController(); c != nil {
+	for ; t.Now() < deadline && !m.Stopping; t.Sleep(retryBackoff) {
+		leader := m.connectToQuorumLeader(t, deadline)
+		if c := m.leadingController(); c != nil {
 			if response := c.handle(t, caller, q); response != nil {
 				return response
 			}
@@ -41,31 +41,31 @@ func (s *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 		if leader == nil {
 			continue // this node may be about to become the active controller
 		}
-		response, tags, err := s.forwardTo(t, leader, caller, q, deadline)
+		response, tags, err := m.forwardTo(t, leader, caller, q, deadline)
 		if errors.Is(err, kafka.ErrNotController) {
 			continue
 		} else if err != nil {
 			break
 		}
-		if !s.isKafka(leader) {
-			s.awaitMetadata(t, metadataOffsetIn(&tags))
+		if !m.isKafka(leader) {
+			m.awaitMetadata(t, metadataOffsetIn(&tags))
 		} else if q.Key() != wire.KeyAllocateProducerIDs {
-			s.awaitMetadata(t, s.lastCommittedOffset(t))
+			m.awaitMetadata(t, m.lastCommittedOffset(t))
 		}
 		return response
 	}
-	return s.forwardingFailed(caller, q, deadline)
+	return m.forwardingFailed(caller, q, deadline)
 }
 
 // connectToQuorumLeader waits for a connection to the quorum leader. It returns nil if this node is
 // the leader or is stopping, and at the deadline.
-func (s *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *peer.Peer {
-	// An attempt is short at first, so that an unreachable leader's successor is noticed.
-	for timeout := time.Second; t.Now() < deadline && !s.Stopping && !s.quorum.Leads(); {
-		id, until := s.quorum.Leader(), min(deadline, t.Now().Plus(timeout))
-		if id != kafka.NoBroker && id != s.Node.NodeID {
-			if p := s.activePeer(forwardingChannel); p != nil && p.Connect(t, until) == nil {
-				if s.quorum.Leader() == id && s.activePeers[forwardingChannel].peer == p {
+func (m *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *peer.Peer {
+	// Start with a short timeout, so that an unreachable leader's successor is noticed quickly.
+	for timeout := time.Second; t.Now() < deadline && !m.Stopping && !m.quorum.Leads(); {
+		id, until := m.quorum.Leader(), min(deadline, t.Now().Plus(timeout))
+		if id != kafka.NoBroker && id != m.Node.NodeID {
+			if p := m.activePeer(forwardingChannel); p != nil && p.Connect(t, until) == nil {
+				if m.quorum.Leader() == id && m.activePeers[forwardingChannel].peer == p {
 					return p
 				}
 				p.Close()
@@ -74,22 +74,22 @@ func (s *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *p
 		if t.Now() >= until {
 			timeout *= 2
 		}
-		s.quorum.AwaitMove(t, t.Now().Plus(retryBackoff)) // a new leader ends the backoff
+		m.quorum.AwaitMove(t, t.Now().Plus(retryBackoff)) // a new leader ends the backoff
 	}
 	return nil
 }
 
 // forwardingFailed returns the retriable error for a request that got no response.
-func (s *Manager) forwardingFailed(caller *kafka.Caller, q kmsg.Request,
+func (m *Manager) forwardingFailed(caller *kafka.Caller, q kmsg.Request,
 	deadline kafka.Instant) kmsg.Response {
 	code := kafka.ErrNotController
 	message := "The connection to the active controller was lost. The request may have taken effect."
-	if s.World.Loop.Now() >= deadline {
+	if m.World.Loop.Now() >= deadline {
 		code = kafka.ErrRequestTimedOut
 		message = "No active controller responded. Check that a majority of the voters is running."
 	}
-	s.World.Log.Warn("no response from the active controller to a forwarded request",
-		"api", kmsg.NameForKey(q.Key()), "leader", s.quorum.Leader(), "error", code)
+	m.World.Log.Warn("no response from the active controller to a forwarded request",
+		"api", kmsg.NameForKey(q.Key()), "leader", m.quorum.Leader(), "error", code)
 	return controller.ErrorResponse(caller, q, code, &message)
 }
 
@@ -106,9 +106,9 @@ func metadataOffsetIn(tags *kmsg.Tags) kafka.Offset {
 
 // lastCommittedOffset requests the quorum leader's last committed offset, in place of the
 // metadataTag that Kafka lacks. It returns NoOffset if that fails.
-func (s *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
-	end, ok := s.committedEnd(t, access.Self())
-	s.World.Trace.Sometimes("a broker catches up after forwarding as to Kafka", ok)
+func (m *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
+	end, ok := m.committedEnd(t, access.Self())
+	m.World.Trace.Sometimes("a broker catches up after forwarding as to Kafka", ok)
 	if !ok {
 		return kafka.NoOffset
 	}
@@ -116,10 +116,10 @@ func (s *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
 }
 
 // awaitMetadata waits until this node has applied the metadata that a response is based on.
-func (s *Manager) awaitMetadata(t *task.Task, upTo kafka.Offset) {
+func (m *Manager) awaitMetadata(t *task.Task, upTo kafka.Offset) {
 	until := t.Now().Plus(forwardTimeout)
-	for !s.metadataLoader.isApplied(upTo) && t.Now() < until && !s.Stopping {
-		_ = s.metadataLoader.advanced.Wait(t, until, "the metadata of a forwarded request")
+	for !m.metadataLoader.isApplied(upTo) && t.Now() < until && !m.Stopping {
+		_ = m.metadataLoader.advanced.Wait(t, until, "the metadata of a forwarded request")
 	}
 }
 
@@ -128,10 +128,10 @@ const quorumRequestTimeout = 5 * time.Second
 
 // forwardToQuorumLeader sends a quorum request to the leader, or calls handle if this node leads.
 // DescribeQuorum is read-only, so it is retried after any failure.
-func (s *Manager) forwardToQuorumLeader(t *task.Task, q *session.Request,
+func (m *Manager) forwardToQuorumLeader(t *task.Task, q *session.Request,
 	handle func(t *task.Task, first *Manager,
 		q *session.Request) kmsg.Response) (response kmsg.Response) {
-	s.shards.On(t, 0, "forward to the quorum leader", func(t *task.Task, first *Manager) {
+	m.shards.On(t, 0, "forward to the quorum leader", func(t *task.Task, first *Manager) {
 		deadline := t.Now().Plus(quorumRequestTimeout)
 		_, readOnly := q.Body.(*kmsg.DescribeQuorumRequest)
 		for ; t.Now() < deadline && !first.Stopping; t.Sleep(retryBackoff) {
@@ -174,9 +174,9 @@ func describedMetadataLog(response kmsg.Response) *kmsg.DescribeQuorumResponseTo
 // SendToController passes a request to the active controller and returns the response after this
 // node has applied the change. A client can therefore create a topic and produce to it immediately.
 // It returns nil if a standalone node is stopping.
-func (s *Manager) SendToController(t *task.Task, caller *kafka.Caller,
+func (m *Manager) SendToController(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) (response kmsg.Response) {
-	s.shards.On(t, 0, kmsg.NameForKey(q.Key())+" at the controller",
+	m.shards.On(t, 0, kmsg.NameForKey(q.Key())+" at the controller",
 		func(t *task.Task, first *Manager) {
 			if first.quorum != nil {
 				response = first.forwardToController(t, caller, q)

@@ -27,7 +27,7 @@ import (
 // forwardTo sends a request to a connected quorum leader, and returns the response and the tags of
 // its Envelope. The error is kafka.ErrNotController if the request can be retried. Any other leaves
 // the outcome unknown.
-func (s *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Caller, q kmsg.Request,
+func (m *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Caller, q kmsg.Request,
 	deadline kafka.Instant) (response kmsg.Response, tags kmsg.Tags, err error) {
 	version, err := leader.VersionFor(q)
 	if err != nil {
@@ -35,7 +35,7 @@ func (s *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Calle
 			"The active controller is too old for this request.")), tags, nil
 	}
 	legacy := leader.Software() == peer.Legacy
-	if legacy && isQuorumRequest(q.Key()) || s.isKafka(leader) && caller.Principal == acl.Node() {
+	if legacy && isQuorumRequest(q.Key()) || m.isKafka(leader) && caller.Principal == acl.Node() {
 		if response, err = leader.Ask(t, q, deadline); isNotController(response) {
 			return nil, tags, kafka.ErrNotController
 		}
@@ -50,17 +50,17 @@ func (s *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Calle
 	if err == nil || errors.Is(err, kafka.ErrNotController) {
 		return response, envelope.UnknownTags, err
 	}
-	s.World.Log.Error("the controller rejected a forwarded request",
+	m.World.Log.Error("the controller rejected a forwarded request",
 		"api", kmsg.NameForKey(q.Key()), "address", leader.Address(), "error", err,
 		"remedy", "check the controller's version and this node's CLUSTER_ACTION permission")
 	return controller.ErrorResponse(caller, q, kafka.ErrUnknownServerError, kmsg.StringPtr(
 		"The controller rejected the forwarded request; see the broker's log.")), tags, nil
 }
 
-// isKafka reports whether to forward as to Apache Kafka. Our controller accepts that form too, so
-// some simulated runs use it.
-func (s *Manager) isKafka(leader *peer.Peer) bool {
-	return leader.Software() == peer.Kafka || s.World.Limit("forms of forwarding", 1, 2) == 1
+// isKafka reports whether to use the forwarding format for Apache Kafka. Odradek's controller
+// accepts it too, so some simulated runs use it.
+func (m *Manager) isKafka(leader *peer.Peer) bool {
+	return leader.Software() == peer.Kafka || m.World.Limit("forms of forwarding", 1, 2) == 1
 }
 
 // isNotController reports whether a former controller rejected one of this node's own requests.

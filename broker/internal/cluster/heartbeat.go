@@ -16,39 +16,39 @@ var ErrUnregistered = errors.New("the broker's registration was removed or repla
 	"node")
 
 // heartbeat builds a BrokerHeartbeat, which requests a controlled shutdown if stop is set.
-func (s *Manager) heartbeat(stop bool) *kmsg.BrokerHeartbeatRequest {
+func (m *Manager) heartbeat(stop bool) *kmsg.BrokerHeartbeatRequest {
 	q := kmsg.NewPtrBrokerHeartbeatRequest()
-	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(s.Node.NodeID), int64(s.registered)
-	q.CurrentMetadataOffset, q.WantShutdown = int64(s.metadataLoader.appliedEverywhere()), stop
-	q.OfflineLogDirs = rawIDs(s.store.FailedIDs())
-	s.addProgress(q)
+	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(m.Node.NodeID), int64(m.registered)
+	q.CurrentMetadataOffset, q.WantShutdown = int64(m.metadataLoader.appliedEverywhere()), stop
+	q.OfflineLogDirs = rawIDs(m.store.FailedIDs())
+	m.addProgress(q)
 	return q
 }
 
 // sendHeartbeat sends a heartbeat to the active controller. It returns nil on failure.
-func (s *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatResponse {
-	q, interval := s.heartbeat(stop), kafka.Milliseconds(s.Node.Cluster.HeartbeatMs)
-	response, _ := s.callController(t, lifecycleChannel, q, t.Now().Plus(max(interval,
+func (m *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatResponse {
+	q, interval := m.heartbeat(stop), kafka.Milliseconds(m.Node.Cluster.HeartbeatMs)
+	response, _ := m.callController(t, lifecycleChannel, q, t.Now().Plus(max(interval,
 		time.Second))).(*kmsg.BrokerHeartbeatResponse)
 	if response != nil && kafka.ErrorCode(response.ErrorCode) == kafka.ErrStaleBrokerEpoch && !stop {
-		// A controller with another metadata history rejects the epoch too, so the broker waits for
-		// its own metadata to agree, unless it cannot apply any.
-		if s.MetadataStalled || s.brokerEpochIn(s.metadataLoader) != s.registered {
-			s.World.Halt(ErrUnregistered)
+		// A controller with a different metadata history also rejects the epoch. Halt only once the local
+		// metadata confirms that the registration is gone, or if metadata is stalled.
+		if m.MetadataStalled || m.brokerEpochIn(m.metadataLoader) != m.registered {
+			m.World.Halt(ErrUnregistered)
 		}
 	}
 	if response != nil && response.ErrorCode != 0 {
 		return nil
 	}
-	s.withdrawIfFenced(response)
+	m.withdrawIfFenced(response)
 	return response
 }
 
 // heartbeatLoop sends heartbeats. It calls unfenced once this broker may serve.
-func (s *Manager) heartbeatLoop(t *task.Task, unfenced func()) {
-	interval := kafka.Milliseconds(s.Node.Cluster.HeartbeatMs)
-	for !s.Stopping && !s.leaving {
-		response := s.sendHeartbeat(t, false)
+func (m *Manager) heartbeatLoop(t *task.Task, unfenced func()) {
+	interval := kafka.Milliseconds(m.Node.Cluster.HeartbeatMs)
+	for !m.Stopping && !m.leaving {
+		response := m.sendHeartbeat(t, false)
 		switch {
 		case response == nil:
 			t.Sleep(retryBackoff)
@@ -56,11 +56,11 @@ func (s *Manager) heartbeatLoop(t *task.Task, unfenced func()) {
 		case !response.IsFenced && unfenced != nil:
 			unfenced()
 			unfenced = nil
-		case response.IsFenced && !s.wantsFence():
+		case response.IsFenced && !m.wantsFence():
 			t.Sleep(min(interval, retryBackoff))
 			continue
 		}
-		s.startVoterLoop()
+		m.startVoterLoop()
 		t.Sleep(interval)
 	}
 }
@@ -75,17 +75,17 @@ const (
 
 // Leave performs a controlled shutdown and stops the quorum. It returns even if no controller or
 // replacement leader is available.
-func (s *Manager) Leave(t *task.Task) {
-	if s.quorum == nil {
+func (m *Manager) Leave(t *task.Task) {
+	if m.quorum == nil {
 		return
 	}
 	lastResponse, until := t.Now(), t.Now().Plus(controlledShutdownTimeout)
-	if enabled, _ := s.Static.Get(config.ControlledShutdown); enabled == "false" {
+	if enabled, _ := m.Static.Get(config.ControlledShutdown); enabled == "false" {
 		until = t.Now()
 	}
-	s.leaving = true // a regular heartbeat after the shutdown is granted would unfence the broker
-	for s.registered >= 0 && t.Now() < until && t.Now().Since(lastResponse) < noControllerTimeout {
-		if response := s.sendHeartbeat(t, true); response != nil {
+	m.leaving = true // a regular heartbeat after the shutdown is granted would unfence the broker
+	for m.registered >= 0 && t.Now() < until && t.Now().Since(lastResponse) < noControllerTimeout {
+		if response := m.sendHeartbeat(t, true); response != nil {
 			lastResponse = t.Now()
 			if response.ShouldShutdown {
 				break
@@ -93,5 +93,5 @@ func (s *Manager) Leave(t *task.Task) {
 		}
 		t.Sleep(retryBackoff)
 	}
-	s.quorum.Stop(t)
+	m.quorum.Stop(t)
 }

@@ -20,23 +20,23 @@ const (
 )
 
 // slowSessionTimeout returns the session timeout of brokers with a long heartbeat interval.
-func (s *Manager) slowSessionTimeout() time.Duration {
-	if _, set := s.Static.Get(config.BrokerSessionMs); set {
-		return kafka.Milliseconds(s.Node.Cluster.SessionMs)
+func (m *Manager) slowSessionTimeout() time.Duration {
+	if _, set := m.Static.Get(config.BrokerSessionMs); set {
+		return kafka.Milliseconds(m.Node.Cluster.SessionMs)
 	}
 	return kafkaSessionTimeout
 }
 
 // quorumFetchTimeout returns the fetch timeout for the current voters.
-func (s *Manager) quorumFetchTimeout() time.Duration {
-	if _, set := s.Static.Get(config.QuorumFetchTimeout); !set && s.hasKafkaVoter() {
+func (m *Manager) quorumFetchTimeout() time.Duration {
+	if _, set := m.Static.Get(config.QuorumFetchTimeout); !set && m.hasKafkaVoter() {
 		return kafkaFetchTimeout
 	}
-	return kafka.Milliseconds(s.Node.Cluster.FetchMs)
+	return kafka.Milliseconds(m.Node.Cluster.FetchMs)
 }
 
-func (s *Manager) hasKafkaVoter() bool {
-	return slices.ContainsFunc(s.quorum.Voters(), func(v record.VoterNode) bool {
-		return v.ID != s.Node.NodeID && controller.RunsKafka(s.metadataLoader.image, v.ID)
+func (m *Manager) hasKafkaVoter() bool {
+	return slices.ContainsFunc(m.quorum.Voters(), func(v record.VoterNode) bool {
+		return v.ID != m.Node.NodeID && controller.RunsKafka(m.metadataLoader.image, v.ID)
 	})
 }

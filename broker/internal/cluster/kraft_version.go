@@ -76,8 +76,9 @@ func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeature
 	return true
 }
 
-// votersWithDirectories returns the voters with the directory IDs in their fetches. A registration
-// does not tell which directory holds the metadata log. If one is unknown, it returns a reason.
+// votersWithDirectories returns the voters with the directory IDs from their fetches, because a
+// registration does not identify the metadata log directory. If an ID is unknown, it returns an
+// error message instead.
 func (c *activeController) votersWithDirectories() (voters []record.VoterNode, reason string) {
 	for _, v := range c.manager.quorum.Voters() {
 		if b := c.image.Broker(v.ID); b == nil || membership.SupportsKRaftVersion(b.Features) {

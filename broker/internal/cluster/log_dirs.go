@@ -16,8 +16,8 @@ import (
 const assignmentTimeout = 5 * time.Second
 
 // addLogDirs adds the online log directories to a registration.
-func (s *Manager) addLogDirs(q *kmsg.BrokerRegistrationRequest) {
-	if q.LogDirs = rawIDs(s.store.OnlineIDs()); len(s.store.All) > 1 {
+func (m *Manager) addLogDirs(q *kmsg.BrokerRegistrationRequest) {
+	if q.LogDirs = rawIDs(m.store.OnlineIDs()); len(m.store.All) > 1 {
 		q.Features = append(q.Features, kmsg.BrokerRegistrationRequestFeature{
 			Name: controller.LogDirsFeature, MaxSupportedVersion: 1})
 	}
@@ -30,12 +30,12 @@ func rawIDs(ids []record.UUID) (raw [][16]byte) {
 	return raw
 }
 
-// AssignReplicasToDirs sends q to the active controller, and returns the error of the request. The
-// metadata shows the result for each partition.
-func (s *Manager) AssignReplicasToDirs(t *task.Task,
+// AssignReplicasToDirs sends q to the active controller and returns the top-level error code. The
+// result for each partition appears in the metadata.
+func (m *Manager) AssignReplicasToDirs(t *task.Task,
 	q *kmsg.AssignReplicasToDirsRequest) kafka.ErrorCode {
 	var response kmsg.Response
-	s.shards.On(t, 0, "AssignReplicasToDirs", func(t *task.Task, first *Manager) {
+	m.shards.On(t, 0, "AssignReplicasToDirs", func(t *task.Task, first *Manager) {
 		if first.quorum == nil {
 			response = first.handleLocally(t, access.Self(), q)
 		} else {

@@ -32,7 +32,7 @@ type Listener interface {
 	DisconnectClients()
 }
 
-// Host is the shard that acts on the metadata.
+// Host is the shard that applies the metadata.
 type Host interface {
 	// EnqueueImage queues an update. The shard calls Manager.ReportApplied when it has applied it.
 	EnqueueImage(update ImageUpdate)
@@ -40,8 +40,8 @@ type Host interface {
 	AwaitDisqualified(t *task.Task)
 }
 
-// Manager runs the node's part in the cluster on shard 0. On the other shards it has no state, and
-// passes calls on to shard 0.
+// Manager runs the node's cluster membership and metadata on shard 0. On other shards it is
+// stateless and forwards calls to shard 0.
 type Manager struct {
 	*shard.Context
 	shards   shard.Siblings[*Manager]
@@ -101,40 +101,40 @@ type Dependencies struct {
 // New returns the Manager of a shard.
 func New(ctx *shard.Context, d Dependencies,
 	firstUsers []*record.UserScramCredentialRecord) *Manager {
-	s := &Manager{Context: ctx, host: d.Host, store: d.Store, member: d.Member, dialer: d.Dialer,
+	m := &Manager{Context: ctx, host: d.Host, store: d.Store, member: d.Member, dialer: d.Dialer,
 		access: d.Access, quotas: d.Quotas, scrubber: d.Scrubber, sessions: d.Sessions,
 		firstUsers: firstUsers, registered: -1, topicIDs: ctx.World.Random.Fork("topic ids")}
-	s.shards = shard.Register(ctx, s)
-	d.Store.OnDirFailed(s.recordFailedDir)
-	return s
+	m.shards = shard.Register(ctx, m)
+	d.Store.OnDirFailed(m.recordFailedDir)
+	return m
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Manager) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.listPartitionReassignments)
-	session.Route(routes, s.describeQuorum)
-	session.Route(routes, s.addRaftVoter)
-	session.Route(routes, s.removeRaftVoter)
-	session.Route(routes, s.updateRaftVoter)
-	session.Route(routes, s.vote)
-	session.Route(routes, s.beginQuorumEpoch)
-	session.Route(routes, s.endQuorumEpoch)
-	session.Route(routes, s.fetchSnapshot)
-	session.Route(routes, s.envelope)
+func (m *Manager) AddRoutes(routes session.Routes) {
+	session.Route(routes, m.listPartitionReassignments)
+	session.Route(routes, m.describeQuorum)
+	session.Route(routes, m.addRaftVoter)
+	session.Route(routes, m.removeRaftVoter)
+	session.Route(routes, m.updateRaftVoter)
+	session.Route(routes, m.vote)
+	session.Route(routes, m.beginQuorumEpoch)
+	session.Route(routes, m.endQuorumEpoch)
+	session.Route(routes, m.fetchSnapshot)
+	session.Route(routes, m.envelope)
 	for _, key := range []int16{wire.KeyAlterPartition, wire.KeyBrokerRegistration,
 		wire.KeyBrokerHeartbeat, wire.KeyAllocateProducerIDs, wire.KeyControllerRegistration,
 		wire.KeyAssignReplicasToDirs} {
-		routes[key] = s.handleBrokerRequest
+		routes[key] = m.handleBrokerRequest
 	}
 }
 
 // Receive handles a message from another shard and reports whether it was for this package.
-func (s *Manager) Receive(message any) bool {
-	switch m := message.(type) {
+func (m *Manager) Receive(message any) bool {
+	switch msg := message.(type) {
 	case ImageUpdate:
-		s.host.EnqueueImage(m)
+		m.host.EnqueueImage(msg)
 	case imageApplied:
-		s.metadataLoader.appliedBy(m)
+		m.metadataLoader.appliedBy(msg)
 	default:
 		return false
 	}

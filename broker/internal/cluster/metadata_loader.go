@@ -25,7 +25,7 @@ type metadataLoader struct {
 	manager *Manager
 	// image includes all committed records except those of an open transaction.
 	image *image.Image
-	// delta follows the image. It has the records of an open transaction.
+	// delta holds the changes after image, which are the records of an open transaction.
 	delta *image.Delta
 	// next is the offset of the next batch to load, even within a transaction.
 	next kafka.Offset
@@ -42,29 +42,29 @@ type metadataLoader struct {
 }
 
 // newMetadataLoader returns a loader that starts from an image.
-func newMetadataLoader(s *Manager, from *image.Image) *metadataLoader {
-	applied := make([]kafka.Offset, s.World.Shards.Count())
+func newMetadataLoader(m *Manager, from *image.Image) *metadataLoader {
+	applied := make([]kafka.Offset, m.World.Shards.Count())
 	for i := range applied {
 		applied[i] = kafka.NoOffset
 	}
-	return &metadataLoader{manager: s, image: from, delta: from.Begin(), applied: applied,
-		publisher: newPublisher(s), next: from.Provenance().LastOffset + 1}
+	return &metadataLoader{manager: m, image: from, delta: from.Begin(), applied: applied,
+		publisher: newPublisher(m), next: from.Provenance().LastOffset + 1}
 }
 
 // OpenMetadata opens and loads the metadata log. It returns the topics deleted since the last
 // snapshot. A topic that is in neither this list nor the image is unknown to the metadata.
-func (s *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error) {
-	l, newest, err := s.openMetadataFiles(t)
+func (m *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error) {
+	l, newest, err := m.openMetadataFiles(t)
 	if err != nil {
 		return nil, err
 	}
 	id, from := metadataLogID(), newest.Provenance().LastOffset+1
-	loader := newMetadataLoader(s, newest)
-	if s.Node.Cluster != nil {
-		if err := s.member.Check(t, l, s.recovery.loss.withVoters(newest)); err != nil {
+	loader := newMetadataLoader(m, newest)
+	if m.Node.Cluster != nil {
+		if err := m.member.Check(t, l, m.recovery.loss.withVoters(newest)); err != nil {
 			return nil, err
 		}
-		return nil, s.openAsVoter(t, loader, l, id)
+		return nil, m.openAsVoter(t, loader, l, id)
 	}
 	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
 		_, err := loader.load(b)
@@ -72,28 +72,28 @@ func (s *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error
 	})
 	if errors.Is(err, log.ErrCorrupt) || errors.Is(err, batch.ErrCorrupt) ||
 		errors.Is(err, batch.ErrShort) {
-		return nil, s.giveUpLog(t, fmt.Errorf("%s: %w", l.Dir(), err), raft.Position{})
+		return nil, m.markLogLost(t, fmt.Errorf("%s: %w", l.Dir(), err), raft.Position{})
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err)
 	}
-	if s.member.MayBeMember(loader.image) {
-		if err := s.member.Check(t, l, newest); err != nil {
+	if m.member.MayBeMember(loader.image) {
+		if err := m.member.Check(t, l, newest); err != nil {
 			return nil, err
 		}
 	}
 	epoch := 1 + max(l.LastLeaderEpoch(), loader.image.Provenance().LeaderEpoch,
-		s.member.ForkEpoch())
-	s.metadataLoader = loader
-	s.metadataSnapshots = newMetadataSnapshots(s, l, newest)
-	s.metadataLog = &metadataLog{manager: s, committed: s.metadataCommitted,
-		leader: replica.New(kafka.MetadataTopic, l, id, s.Node.NodeID)}
-	s.metadataLog.leader.SetLeader(s.Node.NodeID, epoch)
+		m.member.ForkEpoch())
+	m.metadataLoader = loader
+	m.metadataSnapshots = newMetadataSnapshots(m, l, newest)
+	m.metadataLog = &metadataLog{manager: m, committed: m.metadataCommitted,
+		leader: replica.New(kafka.MetadataTopic, l, id, m.Node.NodeID)}
+	m.metadataLog.leader.SetLeader(m.Node.NodeID, epoch)
 	return loader.removed, nil
 }
 
 // metadataCommitted loads and publishes a committed batch of the metadata log.
-func (s *Manager) metadataCommitted(b batch.Batch) {
-	l := s.metadataLoader
+func (m *Manager) metadataCommitted(b batch.Batch) {
+	l := m.metadataLoader
 	if l.failed {
 		return
 	}
@@ -101,7 +101,7 @@ func (s *Manager) metadataCommitted(b batch.Batch) {
 	changes, err := l.load(b)
 	if err != nil {
 		l.failed = true
-		s.Refuse(fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err))
+		m.Refuse(fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err))
 		return
 	}
 	l.logChanges(before, changes)
@@ -109,8 +109,8 @@ func (s *Manager) metadataCommitted(b batch.Batch) {
 		l.publish(changes)
 	}
 	l.advanced.Broadcast()
-	s.metadataSnapshots.addCommitted(len(b))
-	s.saveHistory()
+	m.metadataSnapshots.addCommitted(len(b))
+	m.saveHistory()
 }
 
 // load applies the next committed batch and returns the changes, which are empty while a
@@ -153,9 +153,9 @@ func (l *metadataLoader) publish(changes image.Changes) {
 }
 
 // appliedBy records a shard's progress.
-func (l *metadataLoader) appliedBy(now imageApplied) {
-	l.applied[now.shard] = now.upTo
-	l.publisher.appliedBy(now.shard, now.number)
+func (l *metadataLoader) appliedBy(progress imageApplied) {
+	l.applied[progress.shard] = progress.upTo
+	l.publisher.appliedBy(progress.shard, progress.number)
 	l.advanced.Broadcast()
 }
 
@@ -178,8 +178,8 @@ func (l *metadataLoader) awaitApplied(t *task.Task, upTo kafka.Offset) (waited b
 // AwaitMetadataApplied waits until every shard has applied the latest published image, which a
 // client may already have seen on another shard. It reports whether it waited, in which case a
 // failed lookup is worth retrying.
-func (s *Manager) AwaitMetadataApplied(t *task.Task) (changed bool) {
-	s.shards.On(t, 0, "wait for metadata", func(t *task.Task, first *Manager) {
+func (m *Manager) AwaitMetadataApplied(t *task.Task) (changed bool) {
+	m.shards.On(t, 0, "wait for metadata", func(t *task.Task, first *Manager) {
 		if l := first.metadataLoader; l != nil {
 			changed = l.awaitApplied(t, l.image.Provenance().LastOffset)
 		}
@@ -197,19 +197,19 @@ func changesFromEmpty(whole *image.Image) image.Changes {
 }
 
 // FinishMetadata waits for a snapshot that is being written.
-func (s *Manager) FinishMetadata(t *task.Task) {
-	if s.metadataLog != nil {
-		s.metadataSnapshots.finish(t)
-		s.finishHistory(t)
+func (m *Manager) FinishMetadata(t *task.Task) {
+	if m.metadataLog != nil {
+		m.metadataSnapshots.finish(t)
+		m.finishHistory(t)
 	}
 }
 
 // receivedMetadataTimeout limits AwaitReceivedMetadata, because received records may never commit.
 const receivedMetadataTimeout = 500 * time.Millisecond
 
-// AwaitReceivedMetadata waits until every shard has applied what the metadata log has now.
-func (s *Manager) AwaitReceivedMetadata(t *task.Task) {
-	s.shards.On(t, 0, "wait for received metadata", func(t *task.Task, first *Manager) {
+// AwaitReceivedMetadata waits until every shard has applied the records now in the metadata log.
+func (m *Manager) AwaitReceivedMetadata(t *task.Task) {
+	m.shards.On(t, 0, "wait for received metadata", func(t *task.Task, first *Manager) {
 		loader, upTo := first.metadataLoader, first.metadataLog.end()-1
 		until := t.Now().Plus(receivedMetadataTimeout)
 		for !loader.isApplied(upTo) && t.Now() < until && !first.Stopping {
@@ -218,11 +218,11 @@ func (s *Manager) AwaitReceivedMetadata(t *task.Task) {
 	})
 }
 
-// logChanges logs what the loader's image has changed, unless the node is replaying history.
+// logChanges logs the changes to the loader's image, except during the replay at startup.
 func (l *metadataLoader) logChanges(before *image.Image, changes image.Changes) {
-	s := l.manager
-	if active := s.controller != nil; s.Serving || s.quorum != nil && (l.publishing || active) {
-		changelog.Writer{Log: s.World.Log, Node: s.Node.NodeID, Active: active}.
+	m := l.manager
+	if active := m.controller != nil; m.Serving || m.quorum != nil && (l.publishing || active) {
+		changelog.Writer{Log: m.World.Log, Node: m.Node.NodeID, Active: active}.
 			Write(before, l.image, changes)
 	}
 }

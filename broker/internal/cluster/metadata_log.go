@@ -30,32 +30,32 @@ type metadataLog struct {
 	// committedTo.
 	leader      *replica.Replica
 	committedTo kafka.Offset
-	// uncommitted are the batches that were appended and are not committed, in order.
+	// uncommitted holds the appended batches that are not yet committed, in order.
 	uncommitted []batch.Batch
-	// committed is called with each batch once it is committed, in order. It does not wait.
+	// committed is called in order with each committed batch. It must not wait.
 	committed func(batch.Batch)
-	// advanced is notified when more is committed.
+	// advanced is notified when the committed offset advances.
 	advanced task.Signal
 }
 
 // end returns the log end offset.
-func (m *metadataLog) end() kafka.Offset { return m.leader.Log.LogEndOffset() }
+func (l *metadataLog) end() kafka.Offset { return l.leader.Log.LogEndOffset() }
 
 // committedEnd returns the offset after the last committed record. With one voter, a flushed record
 // is committed.
-func (m *metadataLog) committedEnd() kafka.Offset {
-	if m.manager.quorum != nil {
-		return m.committedTo
+func (l *metadataLog) committedEnd() kafka.Offset {
+	if l.manager.quorum != nil {
+		return l.committedTo
 	}
-	return m.leader.HighWatermark()
+	return l.leader.HighWatermark()
 }
 
 // epoch returns the leader epoch for new records.
-func (m *metadataLog) epoch() kafka.LeaderEpoch {
-	if m.manager.quorum != nil {
-		return m.manager.quorum.Epoch()
+func (l *metadataLog) epoch() kafka.LeaderEpoch {
+	if l.manager.quorum != nil {
+		return l.manager.quorum.Epoch()
 	}
-	return m.leader.Epoch()
+	return l.leader.Epoch()
 }
 
 // errNotLeader means that this node has lost the quorum leadership.
@@ -66,15 +66,15 @@ var errNotLeader = errors.New("another node is the active controller")
 const transactionsLevelMin = 13
 
 // batchMax returns the maximum number of records in a batch.
-func (m *metadataLog) batchMax() int {
-	return m.manager.World.Limit("metadata records per batch", 1, recordsPerBatchMax)
+func (l *metadataLog) batchMax() int {
+	return l.manager.World.Limit("metadata records per batch", 1, recordsPerBatchMax)
 }
 
 // atomic wraps a change in a transaction if it spans several batches and the metadata.version level
 // supports transactions.
-func (m *metadataLog) atomic(level int16, records []record.Record) []record.Record {
+func (l *metadataLog) atomic(level int16, records []record.Record) []record.Record {
 	_, begun := records[0].(*record.BeginTransactionRecord)
-	if begun || len(records) <= m.batchMax() || level < transactionsLevelMin {
+	if begun || len(records) <= l.batchMax() || level < transactionsLevelMin {
 		return records
 	}
 	name := "a large change"
@@ -85,11 +85,11 @@ func (m *metadataLog) atomic(level int16, records []record.Record) []record.Reco
 // propose encodes records for a metadata.version level and appends them in as few batches as
 // possible. It waits for journal space but not for the commit. On error nothing was appended,
 // unless leadership was lost or the node halts.
-func (m *metadataLog) propose(t *task.Task, level int16, records []record.Record) error {
-	return m.appendAll(t, encodeBatches(records, level, m.batchMax(), m.manager.World.Clock.Wall()))
+func (l *metadataLog) propose(t *task.Task, level int16, records []record.Record) error {
+	return l.appendAll(t, encodeBatches(records, level, l.batchMax(), l.manager.World.Clock.Wall()))
 }
 
-// encodeBatches is the first half of propose. It may run on a worker thread.
+// encodeBatches encodes records into batches of at most batchMax. It may run on a worker thread.
 func encodeBatches(records []record.Record, level int16, batchMax int,
 	wall kafka.Timestamp) (batches []batch.Batch) {
 	var value []byte
@@ -104,21 +104,21 @@ func encodeBatches(records []record.Record, level int16, batchMax int,
 	return batches
 }
 
-// appendAll is the second half of propose.
-func (m *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
+// appendAll appends the batches of one change; see propose.
+func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 	bytes := int64(0)
 	for _, b := range batches {
 		bytes += int64(len(b))
 	}
 	if len(batches) > 1 {
-		if err := m.leader.Log.TakeRoom(bytes); err != nil { // a full disk rejects all batches or none
+		if err := l.leader.Log.TakeRoom(bytes); err != nil { // a full disk rejects all batches or none
 			return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 		}
 	}
 	for i, b := range batches {
-		err := m.append(t, b)
+		err := l.append(t, b)
 		if i > 0 && err != nil {
-			err = m.retryInTransaction(t, b, err)
+			err = l.retryInTransaction(t, b, err)
 		}
 		if err != nil {
 			return err
@@ -127,92 +127,92 @@ func (m *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 	return nil
 }
 
-// retryInTransaction appends a batch that has failed with err after earlier ones of its change were
-// appended. No other change can follow those, so it waits for a disk that is hung or exhausted.
-// After any other disk error, or with an exhausted disk at shutdown, the node halts, and the next
-// active controller aborts the transaction.
-func (m *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error) error {
-	s, epoch := m.manager, m.epoch()
-	for shard.IsFullDisk(err) && (!s.Stopping || errors.Is(err, env.ErrHung)) {
-		s.World.Trace.Event("metadata transaction waits for the disk", "", int64(m.end()), 0)
-		s.resignation.appendFailed = true
-		if t.Sleep(retryBackoff); m.epoch() != epoch {
+// retryInTransaction retries a batch that failed with err after earlier batches of its transaction
+// were appended. No other change can follow those, so it waits while the disk is hung or full. On
+// any other disk error, or a full disk at shutdown, the node halts and the next active controller
+// aborts the transaction.
+func (l *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error) error {
+	m, epoch := l.manager, l.epoch()
+	for shard.IsFullDisk(err) && (!m.Stopping || errors.Is(err, env.ErrHung)) {
+		m.World.Trace.Event("metadata transaction waits for the disk", "", int64(l.end()), 0)
+		m.resignation.appendFailed = true
+		if t.Sleep(retryBackoff); l.epoch() != epoch {
 			return errNotLeader
 		}
-		err = m.append(t, b)
+		err = l.append(t, b)
 	}
 	if err != nil && !errors.Is(err, errNotLeader) {
-		s.World.Halt(fmt.Errorf("a metadata transaction was only partly written: %w", err))
+		m.World.Halt(fmt.Errorf("a metadata transaction was only partly written: %w", err))
 	}
 	return err
 }
 
 // proposeLeader appends the record with which every leader begins its epoch.
-func (m *metadataLog) proposeLeader(t *task.Task) error {
-	self := m.manager.Node.NodeID
+func (l *metadataLog) proposeLeader(t *task.Task) error {
+	self := l.manager.Node.NodeID
 	voters := []record.Voter{{ID: self}}
-	if m.manager.quorum != nil {
+	if l.manager.quorum != nil {
 		voters = nil
-		for _, v := range m.manager.quorum.Voters() {
+		for _, v := range l.manager.quorum.Voters() {
 			// Directory IDs would need version 1, and Apache Kafka parses the record as version 0.
 			voters = append(voters, record.Voter{ID: v.ID})
 		}
 	}
 	change := &record.LeaderChange{LeaderID: self, Voters: voters, GrantingVoters: voters}
 	b := batch.NewBuilder().Control()
-	b.Append(m.manager.World.Clock.Wall(), record.AppendControlKey(nil, change),
+	b.Append(l.manager.World.Clock.Wall(), record.AppendControlKey(nil, change),
 		record.AppendControl(nil, change))
-	return m.append(t, b.Build())
+	return l.append(t, b.Build())
 }
 
-func (m *metadataLog) append(t *task.Task, b batch.Batch) error {
-	if m.manager.quorum != nil {
-		return m.appendAsVoter(t, b)
+func (l *metadataLog) append(t *task.Task, b batch.Batch) error {
+	if l.manager.quorum != nil {
+		return l.appendAsVoter(t, b)
 	}
 	var appended log.Appended
 	var code kafka.ErrorCode
-	err := m.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never)
+	err := l.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never)
 	if err == nil {
-		appended, code, err = m.leader.Append(b)
+		appended, code, err = l.leader.Append(b)
 	}
 	if err == nil && code != kafka.None {
 		err = code
 	}
 	if err != nil {
-		m.manager.DiskFailed(err)
+		l.manager.DiskFailed(err)
 		return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 	}
 	assert.That(b.NextOffset() == appended.LastOffset+1, "Append assigns the offsets in the batch")
-	m.uncommitted = append(m.uncommitted, b)
-	if b.NextOffset() <= m.committedEnd() {
-		m.Acknowledged(0)
+	l.uncommitted = append(l.uncommitted, b)
+	if b.NextOffset() <= l.committedEnd() {
+		l.Acknowledged(0)
 	} else {
-		m.leader.AwaitHighWatermark(b.NextOffset(), m, 0)
+		l.leader.AwaitHighWatermark(b.NextOffset(), l, 0)
 	}
 	return nil
 }
 
-// Acknowledged implements replica.AckWaiter: more is committed.
-func (m *metadataLog) Acknowledged(int) {
+// Acknowledged implements replica.AckWaiter. It delivers the newly committed batches.
+func (l *metadataLog) Acknowledged(int) {
 	n := 0
-	for n < len(m.uncommitted) && m.uncommitted[n].NextOffset() <= m.committedEnd() {
+	for n < len(l.uncommitted) && l.uncommitted[n].NextOffset() <= l.committedEnd() {
 		n++
 	}
-	ready := m.uncommitted[:n]
-	m.uncommitted = m.uncommitted[n:]
+	ready := l.uncommitted[:n]
+	l.uncommitted = l.uncommitted[n:]
 	for _, b := range ready {
-		m.committed(b)
+		l.committed(b)
 	}
-	m.advanced.Broadcast()
+	l.advanced.Broadcast()
 }
 
 // Abandoned implements replica.AckWaiter. The metadata log is never retired.
-func (m *metadataLog) Abandoned(int) {}
+func (l *metadataLog) Abandoned(int) {}
 
-// awaitCommitted waits until all that was appended is committed.
-func (m *metadataLog) awaitCommitted(t *task.Task) {
-	for end := m.end(); m.committedEnd() < end; {
+// awaitCommitted waits until all appended records are committed.
+func (l *metadataLog) awaitCommitted(t *task.Task) {
+	for end := l.end(); l.committedEnd() < end; {
 		// Wait cannot fail without a deadline.
-		_ = m.advanced.Wait(t, kafka.Never, "the metadata log to be committed")
+		_ = l.advanced.Wait(t, kafka.Never, "the metadata log to be committed")
 	}
 }

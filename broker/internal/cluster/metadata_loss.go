@@ -17,8 +17,9 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// The loss file exists from before a corrupt metadata log or quorum-state is set aside until the
-// node has recovered. Without it, a restart in between would vote with an incomplete log.
+// The loss file is written before a corrupt metadata log or quorum-state is moved aside, and
+// removed once the node has recovered. Without it, a node restarted in between would vote with an
+// incomplete log.
 const (
 	lossFileName     = "odradek.metadata-recovery"
 	lossFileBytesMax = 64 << 10
@@ -27,7 +28,8 @@ const (
 // metadataLoss is the content of the loss file.
 type metadataLoss struct {
 	raft.Loss
-	// voters are those to fetch from while the log has none, or nil if the settings list them.
+	// voters lists the nodes to fetch from until the log has a voter set. It is nil if the voters are
+	// configured statically.
 	voters []record.VoterNode
 }
 
@@ -39,12 +41,12 @@ type lossJSON struct {
 	Sum    string            `json:"checksum"`
 }
 
-// unknownEnd is the bound for a lost log whose records are at most of an epoch.
+// unknownEnd returns an upper bound for a lost log whose last epoch is at most epoch.
 func unknownEnd(epoch kafka.LeaderEpoch) raft.Position {
 	return raft.Position{Epoch: epoch, End: math.MaxInt64}
 }
 
-// unknownEpoch is the bound for a lost epoch.
+// unknownEpoch is the upper bound for a lost epoch.
 const unknownEpoch = kafka.LeaderEpoch(math.MaxInt32)
 
 // later returns the later of two log ends.
@@ -65,7 +67,7 @@ func (l metadataLoss) encode() []byte {
 	return textsum.Seal(text)
 }
 
-// decodeLoss assumes the worst of a corrupt file.
+// decodeLoss parses the loss file. A corrupt file counts as a loss of both log and vote.
 func decodeLoss(text []byte) metadataLoss {
 	var file lossJSON
 	text, status := textsum.Verify(text)
@@ -81,8 +83,8 @@ func decodeLoss(text []byte) metadataLoss {
 	return l
 }
 
-// withVoters returns the snapshot that determines the node's membership at startup. A log that is
-// being fetched again has no voter set at first, and the node must not take itself for a founder.
+// withVoters returns the image that determines the node's membership at startup. A log that is
+// being re-fetched has no voter set at first, and the node must not bootstrap a new quorum.
 func (l metadataLoss) withVoters(newest *image.Image) *image.Image {
 	if len(l.voters) == 0 || len(newest.Quorum().Voters) > 0 {
 		return newest
@@ -94,29 +96,29 @@ func (l metadataLoss) withVoters(newest *image.Image) *image.Image {
 	return with
 }
 
-func (s *Manager) loadLoss(t *task.Task) error {
-	s.recovery.file = s.store.Metadata.NodeFile(lossFileName, ".new")
-	text, err := nodefile.Read(t, s.World.Disk, lossFileName, lossFileBytesMax)
+func (m *Manager) loadLoss(t *task.Task) error {
+	m.recovery.file = m.store.Metadata.NodeFile(lossFileName, ".new")
+	text, err := nodefile.Read(t, m.World.Disk, lossFileName, lossFileBytesMax)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	s.recovery.loss = decodeLoss(text)
-	s.recovery.file.Expect(nil, s.recovery.loss.encode())
-	return s.World.Disk.SyncDir(t, "") // the last process may have been killed before that
+	m.recovery.loss = decodeLoss(text)
+	m.recovery.file.Expect(nil, m.recovery.loss.encode())
+	return m.World.Disk.SyncDir(t, "") // the previous process may have been killed before syncing
 }
 
 // storeLoss makes a loss durable, or removes the file if nothing is lost.
-func (s *Manager) storeLoss(t *task.Task, l metadataLoss) (err error) {
+func (m *Manager) storeLoss(t *task.Task, l metadataLoss) (err error) {
 	if l.Loss == (raft.Loss{}) {
-		err = s.recovery.file.Remove(t)
+		err = m.recovery.file.Remove(t)
 	} else {
-		err = s.recovery.file.Write(t, l.encode())
+		err = m.recovery.file.Write(t, l.encode())
 	}
 	if err != nil {
 		return fmt.Errorf("update %s: %w", lossFileName, err)
 	}
-	s.recovery.loss = l
+	m.recovery.loss = l
 	return nil
 }

@@ -28,17 +28,17 @@ type metadataMachine struct{ manager *Manager }
 var _ quorum.Machine = metadataMachine{}
 
 // appendAsVoter appends a batch if this node leads the quorum.
-func (m *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
-	q := m.manager.quorum
+func (l *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
+	q := l.manager.quorum
 	for epoch := q.Epoch(); ; {
-		if err := m.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
-			m.manager.DiskFailed(err)
+		if err := l.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
+			l.manager.DiskFailed(err)
 			return err
 		}
 		if !q.Leads() || q.Epoch() != epoch {
 			return errNotLeader
 		}
-		_, code, err := m.leader.Log.Append(b, epoch)
+		_, code, err := l.leader.Log.Append(b, epoch)
 		if errors.Is(err, journal.ErrCongested) {
 			continue
 		}
@@ -46,7 +46,7 @@ func (m *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
 			err = code
 		}
 		if err != nil {
-			m.manager.DiskFailed(err)
+			l.manager.DiskFailed(err)
 			return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 		}
 		q.Appended(epoch)
@@ -56,14 +56,14 @@ func (m *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
 
 // Leads implements quorum.Machine.
 func (m metadataMachine) Leads(t *task.Task, epoch kafka.LeaderEpoch) error {
-	s := m.manager
-	s.World.Trace.Event("leads the quorum", "", int64(epoch), 0)
-	if err := s.metadataLog.proposeLeader(t); err != nil {
+	manager := m.manager
+	manager.World.Trace.Event("leads the quorum", "", int64(epoch), 0)
+	if err := manager.metadataLog.proposeLeader(t); err != nil {
 		return err
 	}
-	begun := s.metadataLog.end()
-	s.World.Loop.Spawn("become the active controller", func(t *task.Task) {
-		s.activateController(t, epoch, begun)
+	begun := manager.metadataLog.end()
+	manager.World.Loop.Spawn("become the active controller", func(t *task.Task) {
+		manager.activateController(t, epoch, begun)
 	})
 	return nil
 }
@@ -88,9 +88,9 @@ func (m metadataMachine) Committed(to kafka.Offset) {
 }
 
 // followMetadata loads batches as they are committed.
-func (s *Manager) followMetadata(t *task.Task) {
-	loader, log := s.metadataLoader, s.metadataLog
-	for !s.Stopping && !loader.failed {
+func (m *Manager) followMetadata(t *task.Task) {
+	loader, log := m.metadataLoader, m.metadataLog
+	for !m.Stopping && !loader.failed {
 		if loader.next >= log.committedTo {
 			// Wait cannot fail without a deadline.
 			_ = log.advanced.Wait(t, kafka.Never, "metadata to be committed")
@@ -98,18 +98,18 @@ func (s *Manager) followMetadata(t *task.Task) {
 		}
 		upTo := log.committedTo
 		l := log.leader.Log
-		err := storage.EachBatchRead(t, l, s.readMetadata, loader.next, upTo, func(b batch.Batch) error {
+		err := storage.EachBatchRead(t, l, m.readMetadata, loader.next, upTo, func(b batch.Batch) error {
 			if b.BaseOffset() >= loader.next { // otherwise a snapshot has superseded it
-				s.metadataCommitted(b)
+				m.metadataCommitted(b)
 			}
 			return nil
 		})
-		if err != nil && (l.Failed() != nil || s.DiskError != nil) {
-			s.DiskFailed(err)
+		if err != nil && (l.Failed() != nil || m.DiskError != nil) {
+			m.DiskFailed(err)
 			return
 		}
 		if err != nil {
-			s.World.Trace.Event("metadata can't be read now", err.Error(), int64(upTo), 0)
+			m.World.Trace.Event("metadata can't be read now", err.Error(), int64(upTo), 0)
 			t.Yield()
 		}
 	}
@@ -140,34 +140,34 @@ func (m metadataMachine) ReadSnapshot(t *task.Task, at raft.Position) ([]byte, e
 // Install implements quorum.Machine.
 func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte) (
 	[]record.VoterNode, error) {
-	s := m.manager
+	manager := m.manager
 	id := snapshot.ID{End: at.End, Epoch: at.Epoch}
 	var loaded *image.Image
 	var err error
-	s.World.Beside(t, func() { loaded, err = snapshot.Parse(contents, id) })
+	manager.World.Beside(t, func() { loaded, err = snapshot.Parse(contents, id) })
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w", quorum.ErrSnapshot, id.Name(), err)
 	}
-	dir := s.MetadataLog().Dir()
+	dir := manager.MetadataLog().Dir()
 	name := dir + "/" + id.Name()
-	if err := env.ReplaceFile(t, s.World.Disk, name, name+".tmp", contents); err != nil {
+	if err := env.ReplaceFile(t, manager.World.Disk, name, name+".tmp", contents); err != nil {
 		return nil, err
 	}
-	if err := s.World.Disk.SyncDir(t, dir); err != nil {
+	if err := manager.World.Disk.SyncDir(t, dir); err != nil {
 		return nil, err
 	}
-	s.World.Trace.Event(SnapshotInstalledEvent, kafka.MetadataTopic, int64(id.End),
+	manager.World.Trace.Event(SnapshotInstalledEvent, kafka.MetadataTopic, int64(id.End),
 		int64(len(contents)))
-	s.metadataSnapshots.newest = id
-	s.World.Log.Info("metadata snapshot installed", "offset", id.End, "bytes", len(contents))
-	s.metadataLoader.replace(loaded)
-	s.metadataLoader.advanced.Broadcast()
+	manager.metadataSnapshots.newest = id
+	manager.World.Log.Info("metadata snapshot installed", "offset", id.End, "bytes", len(contents))
+	manager.metadataLoader.replace(loaded)
+	manager.metadataLoader.advanced.Broadcast()
 	return loaded.Quorum().Voters, nil
 }
 
 // replace resets the loader to a snapshot and publishes the difference.
 func (l *metadataLoader) replace(loaded *image.Image) {
-	forked := IsFork(l.image, loaded) // it has other records at the same offsets
+	forked := IsFork(l.image, loaded) // a fork has different records at the same offsets
 	if loaded.Provenance().LastOffset < l.next && !forked {
 		return
 	}

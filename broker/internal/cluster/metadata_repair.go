@@ -17,33 +17,33 @@ import (
 )
 
 // A running node has the applied metadata in memory, so it needs no peer to repair its metadata log
-// or snapshot: it writes a new snapshot, and deletes what that replaces.
+// or snapshot. It writes a new snapshot and deletes the files that the snapshot covers.
 
 // ScrubMetadata verifies the metadata log and the newest snapshot.
-func (s *Manager) ScrubMetadata(t *task.Task) {
-	s.scrubHistory(t)
-	m, l := metadataMachine{s}, s.MetadataLog()
+func (m *Manager) ScrubMetadata(t *task.Task) {
+	m.scrubHistory(t)
+	machine, l := metadataMachine{m}, m.MetadataLog()
 	// The zero ID sorts before all partitions.
-	s.scrubber.ScrubLog(t, kafka.TopicPartition{}, l, func(_, _ kafka.Offset, err error) {
+	m.scrubber.ScrubLog(t, kafka.TopicPartition{}, l, func(_, _ kafka.Offset, err error) {
 		if nodefile.IsLost(err) {
-			s.replaceSnapshot(err)
+			m.replaceSnapshot(err)
 		}
-		s.repairMetadataLog()
+		m.repairMetadataLog()
 	})
-	// The active segment stays readable through its open file after it has been removed. Only a
-	// node with other voters can wait for a restart to notice that.
-	entries, err := s.World.Disk.List(l.Dir())
+	// A deleted active segment stays readable through its open file. A node without other voters must
+	// detect the deletion now, because it could not recover after a restart.
+	entries, err := m.World.Disk.List(l.Dir())
 	isSegment := func(e env.Entry) bool { return strings.HasSuffix(e.Name, ".log") }
-	alone := s.quorum == nil || s.quorum.SoleVoter()
-	if err == nil && alone && s.scrubber.Enabled() && !slices.ContainsFunc(entries, isSegment) {
-		s.replaceLogBySnapshot(log.Missing("the segment of %s is missing", l.Dir()), l.Roll)
+	alone := m.quorum == nil || m.quorum.SoleVoter()
+	if err == nil && alone && m.scrubber.Enabled() && !slices.ContainsFunc(entries, isSegment) {
+		m.replaceLogBySnapshot(log.Missing("the segment of %s is missing", l.Dir()), l.Roll)
 	}
-	if at := m.Snapshot(); at.End > 0 && s.scrubber.Enabled() {
-		contents, err := m.ReadSnapshot(t, at) // it replaces a snapshot that is corrupt
-		if nodefile.IsLost(err) && at == m.Snapshot() {
-			s.replaceSnapshot(err)
+	if at := machine.Snapshot(); at.End > 0 && m.scrubber.Enabled() {
+		contents, err := machine.ReadSnapshot(t, at) // also replaces a corrupt snapshot
+		if nodefile.IsLost(err) && at == machine.Snapshot() {
+			m.replaceSnapshot(err)
 		}
-		s.scrubber.CountScrubbed(len(contents))
+		m.scrubber.CountScrubbed(len(contents))
 	}
 }
 
@@ -54,59 +54,59 @@ func (m metadataMachine) VerifyLog(t *task.Task, from kafka.Offset, bytesMax int
 	return err
 }
 
-// repairMetadataLog starts to replace the metadata log by a snapshot, if it is known to be corrupt.
-// Records that the node has not applied are not in memory: then it stops, so that it cannot lead.
-func (s *Manager) repairMetadataLog() {
-	l := s.MetadataLog()
+// repairMetadataLog starts replacing a corrupt metadata log with a snapshot. If the corrupt records
+// are not applied yet, they are not in memory either, and the node stops so that it cannot lead.
+func (m *Manager) repairMetadataLog() {
+	l := m.MetadataLog()
 	all := l.Corruptions()
 	if len(all) == 0 {
 		return
 	}
 	last := all[len(all)-1]
-	if last.End > s.metadataLoader.next {
-		s.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
+	if last.End > m.metadataLoader.next {
+		m.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
 			"other voters", snapshot.ErrMetadataLog, last))
 		return
 	}
-	s.replaceLogBySnapshot(last, l.RollPastCorruption)
+	m.replaceLogBySnapshot(last, l.RollPastCorruption)
 }
 
 // replaceLogBySnapshot rolls the log, and writes snapshots until one covers the earlier segments.
-func (s *Manager) replaceLogBySnapshot(cause error, roll func() error) {
-	if s.repairingMetadata {
+func (m *Manager) replaceLogBySnapshot(cause error, roll func() error) {
+	if m.repairingMetadata {
 		return
 	}
-	s.repairingMetadata = true
-	l := s.MetadataLog()
+	m.repairingMetadata = true
+	l := m.MetadataLog()
 	if err := roll(); err != nil {
-		s.DiskFailed(err)
+		m.DiskFailed(err)
 	}
 	end := l.LogEndOffset()
-	s.World.Loop.Spawn("repair the metadata log", func(t *task.Task) {
-		for ; !s.Stopping && l.LogStartOffset() < min(end, l.LogEndOffset()); t.Sleep(time.Second) {
-			if s.metadataLoader.image.Provenance().LastOffset >= l.LogStartOffset() {
-				s.replaceSnapshot(cause)
+	m.World.Loop.Spawn("repair the metadata log", func(t *task.Task) {
+		for ; !m.Stopping && l.LogStartOffset() < min(end, l.LogEndOffset()); t.Sleep(time.Second) {
+			if m.metadataLoader.image.Provenance().LastOffset >= l.LogStartOffset() {
+				m.replaceSnapshot(cause)
 			}
 		}
-		s.repairingMetadata = false
+		m.repairingMetadata = false
 	})
 }
 
 // replaceSnapshot writes a snapshot now, because the log or the last snapshot is corrupt.
-func (s *Manager) replaceSnapshot(cause error) {
-	m := s.metadataSnapshots
-	if m.writing || s.metadataLoader.image.Provenance().LastOffset < 0 {
+func (m *Manager) replaceSnapshot(cause error) {
+	snapshots := m.metadataSnapshots
+	if snapshots.writing || m.metadataLoader.image.Provenance().LastOffset < 0 {
 		return
 	}
-	s.snapshotsReplaced++
-	s.World.Log.Warn("replacing corrupt metadata files with a new snapshot", "error", cause)
-	m.bytes = max(m.bytes, s.Node.MetadataSnapshotBytes)
-	m.addCommitted(0)
+	m.snapshotsReplaced++
+	m.World.Log.Warn("replacing corrupt metadata files with a new snapshot", "error", cause)
+	snapshots.bytes = max(snapshots.bytes, m.Node.MetadataSnapshotBytes)
+	snapshots.addCommitted(0)
 }
 
 // checkSnapshot verifies the batches of a snapshot that was read, and replaces it if it is corrupt.
-func (s *Manager) checkSnapshot(t *task.Task, id snapshot.ID, contents []byte) (err error) {
-	s.World.Beside(t, func() {
+func (m *Manager) checkSnapshot(t *task.Task, id snapshot.ID, contents []byte) (err error) {
+	m.World.Beside(t, func() {
 		var b batch.Batch
 		for rest := contents; err == nil && (b == nil || len(rest) > 0); {
 			if b, rest, err = batch.Next(rest); err == nil {
@@ -119,23 +119,23 @@ func (s *Manager) checkSnapshot(t *task.Task, id snapshot.ID, contents []byte) (
 	})
 	if err != nil {
 		err = fmt.Errorf("metadata snapshot %s: %w", id.Name(), err)
-		s.replaceSnapshot(err)
+		m.replaceSnapshot(err)
 	}
 	return err
 }
 
-// readMetadata is the metadata log's ReadCold after verification.
-func (s *Manager) readMetadata(t *task.Task, offset, upTo kafka.Offset, bytesMax int,
+// readMetadata verifies a range of the metadata log and then reads it with ReadCold.
+func (m *Manager) readMetadata(t *task.Task, offset, upTo kafka.Offset, bytesMax int,
 	atLeastOne bool) (log.Range, error) {
-	err := metadataMachine{s}.VerifyLog(t, offset, bytesMax)
+	err := metadataMachine{m}.VerifyLog(t, offset, bytesMax)
 	if errors.Is(err, log.ErrCorrupt) {
-		s.DiskFailed(err)
+		m.DiskFailed(err)
 	}
 	if err != nil && !errors.Is(err, log.ErrInterrupted) {
 		return log.Range{}, err
 	}
-	return s.MetadataLog().ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+	return m.MetadataLog().ReadCold(t, offset, upTo, bytesMax, atLeastOne)
 }
 
 // ReplacedSnapshots returns how often corrupt metadata files were replaced with a new snapshot.
-func (s *Manager) ReplacedSnapshots() int64 { return s.snapshotsReplaced }
+func (m *Manager) ReplacedSnapshots() int64 { return m.snapshotsReplaced }

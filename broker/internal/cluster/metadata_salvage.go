@@ -54,8 +54,9 @@ func salvageFile(t *task.Task, w *env.World, name string) (voters []record.Voter
 	return voters, nil
 }
 
-// lastVoters returns the last voter set among the intact batches in data, or else before.
-func lastVoters(data []byte, before []record.VoterNode) []record.VoterNode {
+// lastVoters returns the last voter set among the intact batches in data, or fallback if there is
+// none.
+func lastVoters(data []byte, fallback []record.VoterNode) []record.VoterNode {
 	for len(data) >= batch.HeaderSize {
 		size := batch.Batch(data).SizeInHeader()
 		if size < batch.HeaderSize || size > int64(len(data)) ||
@@ -64,9 +65,9 @@ func lastVoters(data []byte, before []record.VoterNode) []record.VoterNode {
 			continue
 		}
 		if voters, _ := quorum.VotersIn(batch.Batch(data[:size])); voters != nil { // nil on error
-			before = voters
+			fallback = voters
 		}
 		data = data[size:]
 	}
-	return before
+	return fallback
 }

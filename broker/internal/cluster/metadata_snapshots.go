@@ -26,70 +26,71 @@ type metadataSnapshots struct {
 	written task.Signal
 }
 
-// newMetadataSnapshots takes the snapshot that startup has loaded, or the empty image.
-func newMetadataSnapshots(s *Manager, l *log.Log, loaded *image.Image) *metadataSnapshots {
-	m := &metadataSnapshots{manager: s, bytes: l.SizeBytes()}
+// newMetadataSnapshots returns the snapshot writer. loaded is the snapshot read at startup, or the
+// empty image.
+func newMetadataSnapshots(m *Manager, l *log.Log, loaded *image.Image) *metadataSnapshots {
+	snapshots := &metadataSnapshots{manager: m, bytes: l.SizeBytes()}
 	if at := loaded.Provenance(); at.LastOffset >= 0 {
-		m.newest = snapshot.ID{End: at.LastOffset + 1, Epoch: at.LeaderEpoch}
+		snapshots.newest = snapshot.ID{End: at.LastOffset + 1, Epoch: at.LeaderEpoch}
 	}
-	return m
+	return snapshots
 }
 
 // addCommitted counts committed bytes and starts a snapshot if one is due.
-func (m *metadataSnapshots) addCommitted(bytes int) {
-	m.bytes += int64(bytes)
-	if m.writing || !m.due() {
+func (s *metadataSnapshots) addCommitted(bytes int) {
+	s.bytes += int64(bytes)
+	if s.writing || !s.due() {
 		return
 	}
-	m.writing = true
-	m.manager.World.Loop.Spawn("write a metadata snapshot", func(t *task.Task) {
-		for m.due() {
-			m.bytes = 0
-			if err := m.write(t); err != nil {
-				m.manager.World.Trace.Event("no snapshot", err.Error(), 0, 0)
-				m.manager.DiskFailed(err)
+	s.writing = true
+	s.manager.World.Loop.Spawn("write a metadata snapshot", func(t *task.Task) {
+		for s.due() {
+			s.bytes = 0
+			if err := s.write(t); err != nil {
+				s.manager.World.Trace.Event("no snapshot", err.Error(), 0, 0)
+				s.manager.DiskFailed(err)
 			}
 		}
-		m.writing = false
-		m.written.Broadcast()
+		s.writing = false
+		s.written.Broadcast()
 	})
 }
 
 // due reports whether to write a snapshot. None is written before the broker has registered.
-func (m *metadataSnapshots) due() bool {
-	return m.bytes >= m.manager.Node.MetadataSnapshotBytes && m.manager.metadataLoader.publishing &&
-		!m.manager.Stopping
+func (s *metadataSnapshots) due() bool {
+	return s.bytes >= s.manager.Node.MetadataSnapshotBytes && s.manager.metadataLoader.publishing &&
+		!s.manager.Stopping
 }
 
 // finish waits for a snapshot in progress. The node is stopping, so no new one starts.
-func (m *metadataSnapshots) finish(t *task.Task) {
-	m.manager.metadataLoader.advanced.Broadcast()
-	for m.writing {
+func (s *metadataSnapshots) finish(t *task.Task) {
+	s.manager.metadataLoader.advanced.Broadcast()
+	for s.writing {
 		// Wait cannot fail without a deadline.
-		_ = m.written.Wait(t, kafka.Never, "a metadata snapshot to be written")
+		_ = s.written.Wait(t, kafka.Never, "a metadata snapshot to be written")
 	}
 }
 
 // write saves the committed image, then deletes the log before it and older snapshots. It first
 // waits until every shard has applied the image, because startup needs the deletion records to
 // remove the logs of deleted topics.
-func (m *metadataSnapshots) write(t *task.Task) error {
-	now, history := m.manager.metadataLoader.image, m.manager.MetadataLog()
-	id := snapshot.ID{End: now.Provenance().LastOffset + 1, Epoch: now.Provenance().LeaderEpoch}
-	for !m.manager.metadataLoader.isApplied(now.Provenance().LastOffset) {
-		if m.manager.Stopping {
+func (s *metadataSnapshots) write(t *task.Task) error {
+	img, metadataLog := s.manager.metadataLoader.image, s.manager.MetadataLog()
+	id := snapshot.ID{End: img.Provenance().LastOffset + 1, Epoch: img.Provenance().LeaderEpoch}
+	for !s.manager.metadataLoader.isApplied(img.Provenance().LastOffset) {
+		if s.manager.Stopping {
 			return nil
 		}
 		// Wait cannot fail without a deadline.
-		_ = m.manager.metadataLoader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
+		_ = s.manager.metadataLoader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
 	}
-	dir := history.Dir()
+	dir := metadataLog.Dir()
 	var contents []byte
-	recordsMax := m.manager.World.Limit("records per batch of a snapshot", 1, snapshot.RecordsPerBatch)
-	m.manager.World.Beside(t, func() {
-		contents = slices.Concat(snapshot.Batches(now, recordsMax)...)
+	recordsMax := s.manager.World.Limit("records per batch of a snapshot", 1, snapshot.RecordsPerBatch)
+	s.manager.World.Beside(t, func() {
+		contents = slices.Concat(snapshot.Batches(img, recordsMax)...)
 	})
-	disk, name := m.manager.World.Disk, dir+"/"+id.Name()
+	disk, name := s.manager.World.Disk, dir+"/"+id.Name()
 	err := env.ReplaceFile(t, disk, name, name+".tmp", contents)
 	if err == nil {
 		err = disk.SyncDir(t, dir)
@@ -97,12 +98,12 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 	if err != nil {
 		return fmt.Errorf("write the metadata snapshot %s: %w", id.Name(), err)
 	}
-	m.manager.World.Trace.Event("snapshot", kafka.MetadataTopic, int64(id.End), int64(len(contents)))
-	if id.End < m.newest.End || id.End > history.LogEndOffset() {
-		return nil // a leader's snapshot has arrived meanwhile, and its install replaces the log
+	s.manager.World.Trace.Event("snapshot", kafka.MetadataTopic, int64(id.End), int64(len(contents)))
+	if id.End < s.newest.End || id.End > metadataLog.LogEndOffset() {
+		return nil // a snapshot from the leader has arrived and replaces the log
 	}
-	m.newest = id
-	if err := history.DeleteRecords(id.End); err != nil {
+	s.newest = id
+	if err := metadataLog.DeleteRecords(id.End); err != nil {
 		return err
 	}
 	names, err := snapshot.List(disk, dir)
@@ -112,7 +113,7 @@ func (m *metadataSnapshots) write(t *task.Task) error {
 	for _, old := range names {
 		if old.End < id.End {
 			// A leftover file is harmless, and the next snapshot retries.
-			_ = m.manager.World.Disk.Remove(dir + "/" + old.Name())
+			_ = s.manager.World.Disk.Remove(dir + "/" + old.Name())
 		}
 	}
 	return nil

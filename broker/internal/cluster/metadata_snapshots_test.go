@@ -9,24 +9,25 @@ import (
 	"odradek/core/task"
 )
 
-// The install is emptying the log at that moment. Deleting records from it would stop the node.
+// A local snapshot must not delete records from a log that a snapshot installation is emptying.
+// That would stop the node.
 func TestOwnSnapshotYieldsToAnInstalledOne(t *testing.T) {
 	node := shardtest.New(t)
 	store := node.OpenStore()
-	s := New(node.Context, Dependencies{Store: store, Member: membership.New(node.Context, nil, nil)},
+	m := New(node.Context, Dependencies{Store: store, Member: membership.New(node.Context, nil, nil)},
 		nil)
 	node.Run(func(on *task.Task) error {
-		if _, err := s.OpenMetadata(on); err != nil {
+		if _, err := m.OpenMetadata(on); err != nil {
 			return err
 		}
-		return newActiveController(s).activateStandalone(on)
+		return newActiveController(m).activateStandalone(on)
 	})
-	m, l := s.metadataSnapshots, s.MetadataLog()
-	s.ReportApplied(ImageUpdate{upTo: l.LogEndOffset() - 1})
+	snapshots, l := m.metadataSnapshots, m.MetadataLog()
+	m.ReportApplied(ImageUpdate{upTo: l.LogEndOffset() - 1})
 	installed := snapshot.ID{End: l.LogEndOffset() + 10, Epoch: 9}
-	m.newest = installed
-	node.Run(m.write)
-	if m.newest != installed || l.LogStartOffset() != 0 {
-		t.Errorf("newest %v, log start %d", m.newest, l.LogStartOffset())
+	snapshots.newest = installed
+	node.Run(snapshots.write)
+	if snapshots.newest != installed || l.LogStartOffset() != 0 {
+		t.Errorf("newest %v, log start %d", snapshots.newest, l.LogStartOffset())
 	}
 }

@@ -32,12 +32,12 @@ func skipProducerIDs(next kafka.ProducerID) record.Record {
 }
 
 // beginGeneration returns the records that move leader epochs and producer IDs into the range of
-// the quorum's generation, or nil if that has been done.
-func beginGeneration(now *image.Image, epoch kafka.LeaderEpoch) (records []record.Record) {
-	if now.NextProducerID() >= firstProducerID(epoch) {
+// the quorum's generation, or nil if they are already there.
+func beginGeneration(current *image.Image, epoch kafka.LeaderEpoch) (records []record.Record) {
+	if current.NextProducerID() >= firstProducerID(epoch) {
 		return nil
 	}
-	for topic := range now.Topics() {
+	for topic := range current.Topics() {
 		for i, p := range topic.Partitions() {
 			r := p.Record(topic.ID, i)
 			r.LeaderEpoch = max(p.LeaderEpoch+1, epoch-epoch%quorum.GenerationGap)
@@ -45,17 +45,17 @@ func beginGeneration(now *image.Image, epoch kafka.LeaderEpoch) (records []recor
 			records = append(records, r)
 		}
 	}
-	// It comes last, so that the next controller repeats a change that was only partly written.
+	// This record comes last, so that the next controller repeats a partly written change.
 	return append(records, skipProducerIDs(firstProducerID(epoch)))
 }
 
 // catchUpWithLogs returns the records that a standalone node needs if its metadata may be older
 // than its logs.
-func (s *Manager) catchUpWithLogs(now *image.Image) (records []record.Record) {
-	for topic := range now.Topics() {
+func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record) {
+	for topic := range current.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if epoch := s.store.RecoveredEpoch(id); epoch > p.LeaderEpoch {
+			if epoch := m.store.RecoveredEpoch(id); epoch > p.LeaderEpoch {
 				r := p.Record(topic.ID, i)
 				r.LeaderEpoch, r.PartitionEpoch = epoch, p.PartitionEpoch+1
 				records = append(records, r)
@@ -63,18 +63,18 @@ func (s *Manager) catchUpWithLogs(now *image.Image) (records []record.Record) {
 		}
 	}
 	// Producer IDs follow the clock, because the same backup may be restored twice.
-	next := firstProducerID(s.metadataLog.epoch()) + kafka.ProducerID(s.World.Clock.Wall())
+	next := firstProducerID(m.metadataLog.epoch()) + kafka.ProducerID(m.World.Clock.Wall())
 	switch {
 	case len(records) > 0:
-		s.World.Log.Warn("the metadata is older than the logs; advancing leader epochs and producer IDs",
+		m.World.Log.Warn("the metadata is older than the logs; advancing leader epochs and producer IDs",
 			"partitions", len(records),
 			"remedy", "repeat any newer changes of topics, configs, users and ACLs")
-		next = max(next, now.NextProducerID()) + skippedProducerIDs
-	case len(s.store.All) > 1 && now.TopicCount() > 0 && next > now.NextProducerID():
+		next = max(next, current.NextProducerID()) + skippedProducerIDs
+	case len(m.store.All) > 1 && current.TopicCount() > 0 && next > current.NextProducerID():
 		// A restore may go unnoticed, for example while the directory with the newer logs is absent.
 	default:
 		return nil
 	}
-	// It comes first, in case only a part of the records is written.
+	// This record comes first, in case the change is only partly written.
 	return append([]record.Record{skipProducerIDs(next)}, records...)
 }

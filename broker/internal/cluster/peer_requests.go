@@ -16,58 +16,58 @@ import (
 // BrokerHeartbeat (63), AllocateProducerIds (67), ControllerRegistration (70), UpdateRaftVoter
 // (82), and client requests forwarded in an Envelope (58).
 
-func (s *Manager) vote(t *task.Task, _ *session.Request, body *kmsg.VoteRequest) kmsg.Response {
-	return s.quorum.Vote(t, body)
+func (m *Manager) vote(t *task.Task, _ *session.Request, body *kmsg.VoteRequest) kmsg.Response {
+	return m.quorum.Vote(t, body)
 }
 
-func (s *Manager) beginQuorumEpoch(t *task.Task, _ *session.Request,
+func (m *Manager) beginQuorumEpoch(t *task.Task, _ *session.Request,
 	body *kmsg.BeginQuorumEpochRequest) kmsg.Response {
-	return s.quorum.BeginEpoch(t, body)
+	return m.quorum.BeginEpoch(t, body)
 }
 
-func (s *Manager) endQuorumEpoch(t *task.Task, _ *session.Request,
+func (m *Manager) endQuorumEpoch(t *task.Task, _ *session.Request,
 	body *kmsg.EndQuorumEpochRequest) kmsg.Response {
-	return s.quorum.EndEpoch(t, body)
+	return m.quorum.EndEpoch(t, body)
 }
 
-func (s *Manager) fetchSnapshot(t *task.Task, q *session.Request,
+func (m *Manager) fetchSnapshot(t *task.Task, q *session.Request,
 	body *kmsg.FetchSnapshotRequest) kmsg.Response {
-	response := s.quorum.FetchSnapshot(t, body)
-	s.quorum.WatchTransfer(q.Session.Conn, kafka.BrokerID(body.ReplicaID), response)
+	response := m.quorum.FetchSnapshot(t, body)
+	m.quorum.WatchTransfer(q.Session.Conn, kafka.BrokerID(body.ReplicaID), response)
 	return response
 }
 
 // handleBrokerRequest handles a broker's request if this node is the active controller. It never
 // forwards: the broker must find the controller itself.
-func (s *Manager) handleBrokerRequest(t *task.Task, q *session.Request) kmsg.Response {
+func (m *Manager) handleBrokerRequest(t *task.Task, q *session.Request) kmsg.Response {
 	switch body := q.Body.(type) {
 	case *kmsg.BrokerRegistrationRequest:
 		q.Session.Broker = kafka.BrokerID(body.BrokerID)
 	case *kmsg.BrokerHeartbeatRequest:
 		q.Session.Broker = kafka.BrokerID(body.BrokerID)
 	}
-	return s.handleLocally(t, q.Caller, q.Body)
+	return m.handleLocally(t, q.Caller, q.Body)
 }
 
 // BeginPeerFetch handles a Fetch of the metadata log in a new task.
-func (s *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
+func (m *Manager) BeginPeerFetch(k session.Ticket, r session.RawRequest) {
 	request := &wire.FetchRequest{}
 	if err := request.Parse(r.Header.Version, r.Body); err != nil {
 		r.Frame.Release()
 		k.Disconnect()
 		return
 	}
-	if s.Node.Authorization != nil &&
+	if m.Node.Authorization != nil &&
 		!k.Session.Authorize(wire.KeyFetch, acl.Cluster, acl.ClusterName) {
 		rejection := &kmsg.FetchResponse{ErrorCode: int16(kafka.ErrClusterAuthorizationFailed)}
 		r.Frame.Release()
 		k.RespondKmsg(rejection, r.Header.Version, r.Header.CorrelationID)
 		return
 	}
-	s.World.Loop.SpawnUrgent("Fetch of the metadata", func(t *task.Task) {
+	m.World.Loop.SpawnUrgent("Fetch of the metadata", func(t *task.Task) {
 		defer r.Frame.Release()
-		response := s.quorum.Fetch(t, request)
-		s.quorum.WatchTransfer(k.Session.Conn, request.ReplicaID, response)
+		response := m.quorum.Fetch(t, request)
+		m.quorum.WatchTransfer(k.Session.Conn, request.ReplicaID, response)
 		k.RespondKmsg(response, r.Header.Version, r.Header.CorrelationID)
 	})
 }

@@ -7,26 +7,26 @@ import (
 	"odradek/core/task"
 )
 
-// prefetchInterval is how soon the name of a new node is resolved.
+// prefetchInterval is the maximum delay before a new node's name is resolved.
 const prefetchInterval = time.Second
 
 // PrefetchNames keeps the names of all voters and brokers resolved, on shard 0. A failover connects
 // nodes that had no connection before, and must not wait for the name service.
 //
 //sim:unreached the simulated network caches no names
-func (s *Manager) PrefetchNames(t *task.Task) {
-	names := s.World.Network.(env.Resolver)
-	for ; !s.Stopping; t.Sleep(prefetchInterval) {
-		if s.quorum == nil || s.Image == nil {
+func (m *Manager) PrefetchNames(t *task.Task) {
+	names := m.World.Network.(env.Resolver)
+	for ; !m.Stopping; t.Sleep(prefetchInterval) {
+		if m.quorum == nil || m.Image == nil {
 			continue
 		}
-		for _, v := range s.quorum.Voters() {
-			if at, ok := s.quorum.AddressOf(v); ok && v.ID != s.Node.NodeID {
+		for _, v := range m.quorum.Voters() {
+			if at, ok := m.quorum.AddressOf(v); ok && v.ID != m.Node.NodeID {
 				names.Prefetch(at)
 			}
 		}
-		for b := range s.Image.Brokers() {
-			if at, ok := s.BrokerAddress(b.ID); ok && b.ID != s.Node.NodeID {
+		for b := range m.Image.Brokers() {
+			if at, ok := m.BrokerAddress(b.ID); ok && b.ID != m.Node.NodeID {
 				names.Prefetch(at)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// encodePrincipal writes a principal as Kafka's nodes send it to each other: a version, then a
-// struct of compact strings.
+// encodePrincipal encodes a principal in Kafka's inter-node format: a version, then a struct of
+// compact strings.
 //
 //	+---------+---------------+---------------+----------------+------+
 //	| int16 0 | type, compact | name, compact | token? 1 byte  | tags |
@@ -25,7 +25,7 @@ func encodePrincipal(c *kafka.Caller) []byte {
 	return append(bytes, 0, 0)
 }
 
-// parsePrincipal reads what encodePrincipal wrote.
+// parsePrincipal is the inverse of encodePrincipal.
 func parsePrincipal(bytes []byte) (c kafka.Caller, ok bool) {
 	if len(bytes) < 2 || bytes[0] != 0 || bytes[1] != 0 {
 		return c, false
@@ -44,7 +44,7 @@ func parsePrincipal(bytes []byte) (c kafka.Caller, ok bool) {
 }
 
 // encodeClientHost returns the 4 or 16 bytes of an IP address, or its text for a legacy controller.
-// A caller without an IP address gets the unspecified one.
+// A host that is not an IP address is encoded as 0.0.0.0.
 func encodeClientHost(host string, legacy bool) []byte {
 	if legacy {
 		return []byte(host)
@@ -56,8 +56,9 @@ func encodeClientHost(host string, legacy bool) []byte {
 	return address.Unmap().AsSlice()
 }
 
-// parseClientHost reads what encodeClientHost wrote. The length does not tell the forms apart:
-// "1::1" is also the bytes of 49.58.58.49. Only a sender that skipped ApiVersions may be legacy.
+// parseClientHost is the inverse of encodeClientHost. The length alone is ambiguous: the text
+// "1::1" is also the binary form of 49.58.58.49. Only a sender that skipped ApiVersions may be
+// legacy.
 func parseClientHost(bytes []byte, maybeLegacy bool) string {
 	address, isBinary := netip.AddrFromSlice(bytes)
 	if _, err := netip.ParseAddr(string(bytes)); !isBinary || maybeLegacy && err == nil {

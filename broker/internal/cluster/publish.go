@@ -37,8 +37,8 @@ type deletingTopic struct {
 	deletion int
 }
 
-func newPublisher(s *Manager) *publisher {
-	return &publisher{manager: s, applied: make([]int, s.World.Shards.Count())}
+func newPublisher(m *Manager) *publisher {
+	return &publisher{manager: m, applied: make([]int, m.World.Shards.Count())}
 }
 
 // publish queues an update and sends it as soon as possible.
@@ -90,19 +90,19 @@ func (p *publisher) canPublish(update *ImageUpdate) bool {
 }
 
 // ReportApplied notifies shard 0 that this shard has applied all updates up to last.
-func (s *Manager) ReportApplied(last ImageUpdate) {
-	applied := imageApplied{s.Index(), last.upTo, last.number}
-	if s.Index() == 0 {
-		s.metadataLoader.appliedBy(applied)
+func (m *Manager) ReportApplied(last ImageUpdate) {
+	applied := imageApplied{m.Index(), last.upTo, last.number}
+	if m.Index() == 0 {
+		m.metadataLoader.appliedBy(applied)
 	} else {
-		s.World.Shards.Send(0, applied)
+		m.World.Shards.Send(0, applied)
 	}
 }
 
 // imageApplied notifies shard 0 that another shard has applied an image.
 type imageApplied struct {
 	shard int
-	// upTo and number are the update's.
+	// upTo and number are copied from the ImageUpdate.
 	upTo   kafka.Offset
 	number int
 }

@@ -10,16 +10,16 @@ import (
 )
 
 // decideWithinQuota makes a decision under the caller's controller_mutation_rate. Only the active
-// controller counts mutations, so that quota holds for the cluster. The broker that has the
-// client's connection mutes it: see session.setThrottle.
+// controller counts mutations, so the quota is cluster-wide. The client's broker mutes the
+// connection; see session.setThrottle.
 func (c *activeController) decideWithinQuota(decision controller.Decision, caller *kafka.Caller,
 	q kmsg.Request) ([]record.Record, kmsg.Response) {
-	s, view := c.manager, c.view()
-	limit := s.quotas.Rules.Find(quota.Mutations, caller.Principal.Name, caller.ClientID)
+	m, view := c.manager, c.view()
+	limit := m.quotas.Rules.Find(quota.Mutations, caller.Principal.Name, caller.ClientID)
 	if limit == nil {
 		return decision.Decide(view, caller, q)
 	}
-	view.Mutations = controller.NewMutationQuota(s.quotas.BucketOf(limit), s.World.Loop.Now(), q)
+	view.Mutations = controller.NewMutationQuota(m.quotas.BucketOf(limit), m.World.Loop.Now(), q)
 	records, response := decision.Decide(view, caller, q)
 	if throttle := view.Mutations.Throttle; throttle > 0 {
 		response.(kmsg.SetThrottleResponse).SetThrottle(quota.Millis(throttle))

@@ -16,10 +16,10 @@ import (
 )
 
 // sendRegistration retries until the active controller has assigned a broker epoch.
-func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
+func (m *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistrationRequest) error {
 	duplicateSince, warned := kafka.Never, false
-	for !s.Stopping {
-		response, _ := s.callController(t, lifecycleChannel, request,
+	for !m.Stopping {
+		response, _ := m.callController(t, lifecycleChannel, request,
 			t.Now().Plus(registrationTimeout)).(*kmsg.BrokerRegistrationResponse)
 		code := kafka.ErrNotController
 		if response != nil {
@@ -27,16 +27,16 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 		}
 		switch code {
 		case kafka.None:
-			s.registered = kafka.BrokerEpoch(response.BrokerEpoch)
+			m.registered = kafka.BrokerEpoch(response.BrokerEpoch)
 			return nil
 		case kafka.ErrDuplicateBrokerRegistration:
 			if duplicateSince == kafka.Never {
 				duplicateSince = t.Now()
-				s.World.Log.Info("waiting for the session of the previous process with this node ID to expire")
+				m.World.Log.Info("waiting for the session of the previous process with this node ID to expire")
 			}
-			if !warned && t.Now().Since(duplicateSince) >= 2*s.previousSessionTimeout() {
+			if !warned && t.Now().Since(duplicateSince) >= 2*m.previousSessionTimeout() {
 				warned = true
-				s.Notify(s.errDuplicate())
+				m.Notify(m.errDuplicate())
 			}
 			t.Sleep(retryBackoff)
 		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
@@ -49,27 +49,27 @@ func (s *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 }
 
 // previousSessionTimeout estimates how long the session of this node's previous process lasts.
-func (s *Manager) previousSessionTimeout() time.Duration {
-	if s.hasKafkaVoter() || controller.RunsKafka(s.metadataLoader.image, s.Node.NodeID) ||
-		s.hasSlowHeartbeats() {
-		return s.slowSessionTimeout()
+func (m *Manager) previousSessionTimeout() time.Duration {
+	if m.hasKafkaVoter() || controller.RunsKafka(m.metadataLoader.image, m.Node.NodeID) ||
+		m.hasSlowHeartbeats() {
+		return m.slowSessionTimeout()
 	}
-	return kafka.Milliseconds(s.Node.Cluster.SessionMs)
+	return kafka.Milliseconds(m.Node.Cluster.SessionMs)
 }
 
-func (s *Manager) hasSlowHeartbeats() bool {
-	return kafka.Milliseconds(s.Node.Cluster.HeartbeatMs) > fastHeartbeatMax
+func (m *Manager) hasSlowHeartbeats() bool {
+	return kafka.Milliseconds(m.Node.Cluster.HeartbeatMs) > fastHeartbeatMax
 }
 
 // errDuplicate explains a persistent DUPLICATE_BROKER_REGISTRATION.
-func (s *Manager) errDuplicate() error {
-	if s.store.HasPartitions() {
+func (m *Manager) errDuplicate() error {
+	if m.store.HasPartitions() {
 		return fmt.Errorf("node.id %d still has a session at the controller; keep the log directory, "+
-			"stop any other process with this ID, and wait for the controller's %s", s.Node.NodeID,
+			"stop any other process with this ID, and wait for the controller's %s", m.Node.NodeID,
 			config.BrokerSessionMs)
 	}
 	return fmt.Errorf("node.id %d is in use by a running node; set a unique node.id and use an "+
-		"empty log directory", s.Node.NodeID)
+		"empty log directory", m.Node.NodeID)
 }
 
 const (
@@ -78,10 +78,10 @@ const (
 )
 
 // registration builds this node's BrokerRegistration request.
-func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistrationRequest {
+func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistrationRequest {
 	q := kmsg.NewPtrBrokerRegistrationRequest()
-	q.Version, q.BrokerID, q.ClusterID = 4, int32(s.Node.NodeID), s.ClusterID
-	random := s.World.Random.Fork("incarnation")
+	q.Version, q.BrokerID, q.ClusterID = 4, int32(m.Node.NodeID), m.ClusterID
+	random := m.World.Random.Fork("incarnation")
 	q.IncarnationID = controller.RandomUUID(random)
 	for _, l := range listeners {
 		item := kmsg.NewBrokerRegistrationRequestListener()
@@ -90,10 +90,10 @@ func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 		q.Listeners = append(q.Listeners, item)
 	}
 	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1})
-	if s.Node.FlushDurable {
+	if m.Node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
 	}
-	if s.hasSlowHeartbeats() {
+	if m.hasSlowHeartbeats() {
 		features = append(features, record.Feature{Name: controller.SlowHeartbeatFeature, Max: 1})
 	}
 	for _, f := range features {
@@ -101,8 +101,8 @@ func (s *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 		item.Name, item.MinSupportedVersion, item.MaxSupportedVersion = f.Name, f.Min, f.Max
 		q.Features = append(q.Features, item)
 	}
-	q.Rack = s.Node.Rack
-	s.addLogDirs(q)
+	q.Rack = m.Node.Rack
+	m.addLogDirs(q)
 	return q
 }
 
@@ -114,21 +114,21 @@ func Features() []record.Feature {
 
 // awaitRegistration waits until the loaded metadata contains this process's registration. If the
 // loader passes that offset without it, the broker has been unregistered.
-func (s *Manager) awaitRegistration(t *task.Task) error {
-	for s.brokerEpochIn(s.metadataLoader) != s.registered {
-		if s.Stopping {
+func (m *Manager) awaitRegistration(t *task.Task) error {
+	for m.brokerEpochIn(m.metadataLoader) != m.registered {
+		if m.Stopping {
 			return errors.New("the node was stopped during startup")
 		}
-		if s.metadataLoader.image.Provenance().LastOffset >= kafka.Offset(s.registered) {
+		if m.metadataLoader.image.Provenance().LastOffset >= kafka.Offset(m.registered) {
 			return ErrUnregistered
 		}
-		_ = s.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the node's registration")
+		_ = m.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the node's registration")
 	}
 	return nil
 }
 
-func (s *Manager) brokerEpochIn(l *metadataLoader) kafka.BrokerEpoch {
-	if b := l.image.Broker(s.Node.NodeID); b != nil {
+func (m *Manager) brokerEpochIn(l *metadataLoader) kafka.BrokerEpoch {
+	if b := l.image.Broker(m.Node.NodeID); b != nil {
 		return b.Epoch
 	}
 	return -1

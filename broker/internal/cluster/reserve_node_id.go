@@ -11,9 +11,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// NodeIDTag is a tagged field of DescribeQuorum, which Apache Kafka ignores. In the request it has
-// the lowest node ID that a joining node found unused, in 4 bytes. In the response it has the ID
-// that the leader has reserved for it, so that nodes which join concurrently get different ones.
+// NodeIDTag is a tagged field of DescribeQuorum, which Apache Kafka ignores. The request carries
+// the lowest node ID that a joining node found unused, in 4 bytes. The response carries the ID that
+// the leader has reserved, so that concurrently joining nodes get distinct IDs.
 const NodeIDTag = 10_001
 
 const (
@@ -22,26 +22,26 @@ const (
 	reservationsMax    = 1000
 )
 
-// reservedID is a node ID that was given to a joining node. If the leader changes and gives it out
-// again, the second registration fails with DUPLICATE_BROKER_REGISTRATION.
+// reservedID is a node ID reserved for a joining node. If a new leader assigns it again, the second
+// registration fails with DUPLICATE_BROKER_REGISTRATION.
 type reservedID struct {
 	id    uint32
 	until kafka.Instant
 }
 
 // reserveNodeID serves NodeIDTag, on shard 0.
-func (s *Manager) reserveNodeID(request, response *kmsg.Tags) {
+func (m *Manager) reserveNodeID(request, response *kmsg.Tags) {
 	request.Each(func(tag uint32, value []byte) {
-		if tag != NodeIDTag || len(value) != 4 || s.quorum == nil || !s.quorum.Leads() {
+		if tag != NodeIDTag || len(value) != 4 || m.quorum == nil || !m.quorum.Leads() {
 			return
 		}
-		now, id := s.World.Loop.Now(), binary.BigEndian.Uint32(value)
-		s.reservedIDs = slices.DeleteFunc(s.reservedIDs, func(r reservedID) bool { return r.until < now })
-		for slices.ContainsFunc(s.reservedIDs, func(r reservedID) bool { return r.id == id }) {
+		now, id := m.World.Loop.Now(), binary.BigEndian.Uint32(value)
+		m.reservedIDs = slices.DeleteFunc(m.reservedIDs, func(r reservedID) bool { return r.until < now })
+		for slices.ContainsFunc(m.reservedIDs, func(r reservedID) bool { return r.id == id }) {
 			id++
 		}
-		if id <= math.MaxInt32 && len(s.reservedIDs) < reservationsMax {
-			s.reservedIDs = append(s.reservedIDs, reservedID{id, now.Plus(reservationTimeout)})
+		if id <= math.MaxInt32 && len(m.reservedIDs) < reservationsMax {
+			m.reservedIDs = append(m.reservedIDs, reservedID{id, now.Plus(reservationTimeout)})
 			response.Set(NodeIDTag, binary.BigEndian.AppendUint32(nil, id))
 		}
 	})

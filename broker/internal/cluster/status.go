@@ -11,29 +11,29 @@ import (
 
 // LoadedImage returns the image of the committed metadata, which the shards may not have applied
 // yet. It returns nil until the metadata log is open.
-func (s *Manager) LoadedImage() *image.Image {
-	if s.metadataLoader == nil {
+func (m *Manager) LoadedImage() *image.Image {
+	if m.metadataLoader == nil {
 		return nil
 	}
-	return s.metadataLoader.image
+	return m.metadataLoader.image
 }
 
 // ControllerImage returns LoadedImage on the active controller, and nil elsewhere.
-func (s *Manager) ControllerImage() *image.Image {
-	if s.controller == nil {
+func (m *Manager) ControllerImage() *image.Image {
+	if m.controller == nil {
 		return nil
 	}
-	return s.metadataLoader.image
+	return m.metadataLoader.image
 }
 
 // IsActiveController reports whether this shard runs the active controller.
-func (s *Manager) IsActiveController() bool { return s.controller != nil }
+func (m *Manager) IsActiveController() bool { return m.controller != nil }
 
 // IsPublishing reports whether the node has caught up and publishes images to its shards.
-func (s *Manager) IsPublishing() bool { return s.metadataLoader.publishing }
+func (m *Manager) IsPublishing() bool { return m.metadataLoader.publishing }
 
-// Quorum returns this node's part in the KRaft quorum, or nil on a single node.
-func (s *Manager) Quorum() *quorum.Quorum { return s.quorum }
+// Quorum returns this node's KRaft quorum state, or nil on a standalone node.
+func (m *Manager) Quorum() *quorum.Quorum { return m.quorum }
 
 // Offsets are positions in the metadata log.
 type Offsets struct {
@@ -44,54 +44,54 @@ type Offsets struct {
 }
 
 // Offsets returns the positions in the metadata log, which must be open.
-func (s *Manager) Offsets() Offsets {
-	return Offsets{End: s.metadataLog.end(), Committed: s.metadataLog.committedEnd(),
-		Loaded: s.metadataLoader.next, Applied: s.metadataLoader.appliedEverywhere()}
+func (m *Manager) Offsets() Offsets {
+	return Offsets{End: m.metadataLog.end(), Committed: m.metadataLog.committedEnd(),
+		Loaded: m.metadataLoader.next, Applied: m.metadataLoader.appliedEverywhere()}
 }
 
 // StartupStage describes what a starting node waits for after it has recovered its logs.
-func (s *Manager) StartupStage() string {
+func (m *Manager) StartupStage() string {
 	switch {
-	case s.metadataLoader == nil:
+	case m.metadataLoader == nil:
 		return "opening the journal and the metadata log"
-	case s.quorum == nil:
+	case m.quorum == nil:
 		return "opening partitions"
-	case !s.quorum.HasLeader() && s.IsRecovering():
+	case !m.quorum.HasLeader() && m.IsRecovering():
 		return "waiting for the other voters, to recover corrupt metadata"
-	case !s.quorum.HasLeader():
+	case !m.quorum.HasLeader():
 		return "waiting for a quorum leader"
-	case s.IsBroker() && s.registered < 0:
+	case m.IsBroker() && m.registered < 0:
 		return "registering with the active controller"
-	case !s.metadataLoader.publishing:
+	case !m.metadataLoader.publishing:
 		return "catching up with the metadata log"
-	case s.metadataLoader.appliedEverywhere() < 0:
+	case m.metadataLoader.appliedEverywhere() < 0:
 		return "opening partitions"
 	}
 	return "waiting for the controller to unfence this broker"
 }
 
 // IsFenced reports whether this node is a cluster broker that is fenced or unregistered.
-func (s *Manager) IsFenced() bool {
-	b := s.Image.Broker(s.Node.NodeID)
-	return s.quorum != nil && s.IsBroker() && (b == nil || b.Fenced)
+func (m *Manager) IsFenced() bool {
+	b := m.Image.Broker(m.Node.NodeID)
+	return m.quorum != nil && m.IsBroker() && (b == nil || b.Fenced)
 }
 
 // AddMetrics adds the quorum and cluster metrics to a snapshot. It runs on shard 0.
-func (s *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
-	s.Counters.Changes.AddTo(into)
-	if q := s.quorum; q != nil {
-		into.Add(stats.One(s.IsRecovering()), "odradek_metadata_recovering")
+func (m *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
+	m.Counters.Changes.AddTo(into)
+	if q := m.quorum; q != nil {
+		into.Add(stats.One(m.IsRecovering()), "odradek_metadata_recovering")
 		into.Add(int64(q.Leader()), "kafka_server_raftmetrics_current_leader")
 		into.Add(stats.One(q.HasLeader()), "odradek_quorum_has_leader")
-		into.Add(s.history.conflicts, "odradek_quorum_history_conflicts_total")
+		into.Add(m.history.conflicts, "odradek_quorum_history_conflicts_total")
 		into.Add(int64(q.Epoch()), "kafka_server_raftmetrics_current_epoch")
 		into.Add(int64(q.HighWatermark()), "kafka_server_raftmetrics_high_watermark")
-	} else if s.Node.Cluster != nil {
+	} else if m.Node.Cluster != nil {
 		into.Add(0, "odradek_quorum_has_leader") // the node has not found its cluster yet
 	}
-	img, controls := s.Image, s.controller != nil
-	s.World.Beside(t, func() { into.AddCluster(img, controls) })
+	img, isController := m.Image, m.controller != nil
+	m.World.Beside(t, func() { into.AddCluster(img, isController) })
 }
 
 // MetadataLog returns the log of __cluster_metadata, which must be open.
-func (s *Manager) MetadataLog() *log.Log { return s.metadataLog.leader.Log }
+func (m *Manager) MetadataLog() *log.Log { return m.metadataLog.leader.Log }

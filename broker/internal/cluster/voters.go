@@ -56,18 +56,18 @@ func (c *activeController) initializeVoters(t *task.Task) error {
 // AppendVoters implements quorum.Machine. It takes the controller's lock, because nothing else may
 // append during a decision.
 func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
-	s := m.manager
-	epoch := s.quorum.Epoch()
-	s.World.Loop.Spawn("change who votes", func(t *task.Task) {
-		for s.controller == nil && s.quorum.Leads() && s.quorum.Epoch() == epoch {
-			s.quorum.AwaitMove(t, t.Now().Plus(retryBackoff))
+	manager := m.manager
+	epoch := manager.quorum.Epoch()
+	manager.World.Loop.Spawn("change who votes", func(t *task.Task) {
+		for manager.controller == nil && manager.quorum.Leads() && manager.quorum.Epoch() == epoch {
+			manager.quorum.AwaitMove(t, t.Now().Plus(retryBackoff))
 		}
 		// If this node stops leading, the quorum responds to the requester. Until then it accepts no
-		// other change, so the append must outlast a disk that is hung or full.
-		for c := s.controller; c != nil && !s.Stopping && c.lock(t); t.Sleep(retryBackoff) {
+		// other change, so the append is retried while the disk is hung or full.
+		for c := manager.controller; c != nil && !manager.Stopping && c.lock(t); t.Sleep(retryBackoff) {
 			err := c.log.proposeVoters(t, &record.Voters{Voters: nodes})
 			if c.unlock(); err != nil {
-				s.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
+				manager.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
 			}
 			if !shard.IsFullDisk(err) {
 				return
@@ -77,20 +77,20 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 }
 
 // proposeVoters appends control records. The last one must be the voter set.
-func (m *metadataLog) proposeVoters(t *task.Task, records ...record.Control) error {
+func (l *metadataLog) proposeVoters(t *task.Task, records ...record.Control) error {
 	b := batch.NewBuilder().Control()
 	for _, control := range records {
-		b.Append(m.manager.World.Clock.Wall(), record.AppendControlKey(nil, control),
+		b.Append(l.manager.World.Clock.Wall(), record.AppendControlKey(nil, control),
 			record.AppendControl(nil, control))
 	}
 	built := b.Build()
-	if err := m.append(t, built); err != nil {
+	if err := l.append(t, built); err != nil {
 		return err
 	}
 	voters, ok := records[len(records)-1].(*record.Voters)
 	assert.That(ok, "the last record is the voter set")
-	m.manager.quorum.VotersAppended(m.end()-kafka.Offset(len(records)), voters.Voters)
-	m.manager.World.Trace.Event(VotersChangeEvent, "", int64(len(voters.Voters)), int64(m.end()))
+	l.manager.quorum.VotersAppended(l.end()-kafka.Offset(len(records)), voters.Voters)
+	l.manager.World.Trace.Event(VotersChangeEvent, "", int64(len(voters.Voters)), int64(l.end()))
 	return nil
 }
 
@@ -104,18 +104,18 @@ func shouldAddVoter(voters, otherCandidates int) bool {
 	return voters < votersAutoMax && (voters%2 == 0 || otherCandidates > 0)
 }
 
-// otherActiveObservers counts the other observers that have fetched recently and are registered. A
-// node that was just removed is no candidate.
-func (s *Manager) otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPartition) int {
+// otherActiveObservers counts the other observers that have fetched recently and are registered,
+// which excludes a node that was just removed.
+func (m *Manager) otherActiveObservers(state *kmsg.DescribeQuorumResponseTopicPartition) int {
 	latest := int64(0)
-	for i := range now.CurrentVoters { // the leader's entry has its current time
-		latest = max(latest, now.CurrentVoters[i].LastFetchTimestamp)
+	for i := range state.CurrentVoters { // the leader's entry has its current time
+		latest = max(latest, state.CurrentVoters[i].LastFetchTimestamp)
 	}
 	others := 0
-	for i := range now.Observers {
-		item := &now.Observers[i]
+	for i := range state.Observers {
+		item := &state.Observers[i]
 		id := kafka.BrokerID(item.ReplicaID)
-		if id != s.Node.NodeID && (s.Image.Broker(id) != nil || s.Image.Controller(id) != nil) &&
+		if id != m.Node.NodeID && (m.Image.Broker(id) != nil || m.Image.Controller(id) != nil) &&
 			latest-item.LastFetchTimestamp < observerTimeout.Milliseconds() {
 			others++
 		}
@@ -127,32 +127,32 @@ func (s *Manager) otherActiveObservers(now *kmsg.DescribeQuorumResponseTopicPart
 const observerTimeout = 5 * time.Second
 
 // startVoterLoop starts voterLoop once, when the quorum is dynamic.
-func (s *Manager) startVoterLoop() {
-	if !s.voterLoopStarted && s.quorum.Dynamic() {
-		s.voterLoopStarted = true
-		s.World.Loop.Spawn("keep its place in the quorum", s.voterLoop)
+func (m *Manager) startVoterLoop() {
+	if !m.voterLoopStarted && m.quorum.Dynamic() {
+		m.voterLoopStarted = true
+		m.World.Loop.Spawn("keep its place in the quorum", m.voterLoop)
 	}
 }
 
 // voterLoop adds this node to the voter set when appropriate, and reports changed endpoints to the
 // leader. A leader updates its own endpoints in initializeVoters.
-func (s *Manager) voterLoop(t *task.Task) {
-	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs)) {
+func (m *Manager) voterLoop(t *task.Task) {
+	for ; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs)) {
 		switch {
-		case s.quorum.Leader() == kafka.NoBroker || s.quorum.Leads():
-		case s.quorum.Votes():
-			s.updateVoterEndpoints(t)
-		case s.Node.Cluster.AutoJoin || s.member.IsRejoining() && s.Node.Cluster.Roles.Controller:
-			if now := s.requestQuorumState(t); now != nil {
-				s.joinVoterSet(t, now)
+		case m.quorum.Leader() == kafka.NoBroker || m.quorum.Leads():
+		case m.quorum.Votes():
+			m.updateVoterEndpoints(t)
+		case m.Node.Cluster.AutoJoin || m.member.IsRejoining() && m.Node.Cluster.Roles.Controller:
+			if state := m.requestQuorumState(t); state != nil {
+				m.joinVoterSet(t, state)
 			}
 		}
 	}
 }
 
 // requestQuorumState sends DescribeQuorum to the leader. It returns nil on failure.
-func (s *Manager) requestQuorumState(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
-	reply, _ := s.callController(t, forwardingChannel, membership.DescribeQuorumRequest(),
+func (m *Manager) requestQuorumState(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition {
+	reply, _ := m.callController(t, forwardingChannel, membership.DescribeQuorumRequest(),
 		t.Now().Plus(quorumRequestTimeout)).(*kmsg.DescribeQuorumResponse)
 	if reply == nil || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 ||
 		reply.Topics[0].Partitions[0].ErrorCode != 0 {
@@ -162,15 +162,15 @@ func (s *Manager) requestQuorumState(t *task.Task) *kmsg.DescribeQuorumResponseT
 }
 
 // updateVoterEndpoints sends UpdateRaftVoter if the log has outdated endpoints for this voter.
-func (s *Manager) updateVoterEndpoints(t *task.Task) {
-	self := s.member.SelfAsVoter()
-	if !slices.ContainsFunc(s.quorum.Voters(), func(v record.VoterNode) bool {
+func (m *Manager) updateVoterEndpoints(t *task.Task) {
+	self := m.member.SelfAsVoter()
+	if !slices.ContainsFunc(m.quorum.Voters(), func(v record.VoterNode) bool {
 		return v.Voter == self.Voter && !slices.Equal(v.Endpoints, self.Endpoints)
 	}) {
 		return
 	}
 	q := kmsg.NewPtrUpdateRaftVoterRequest()
-	q.ClusterID, q.CurrentLeaderEpoch = &s.ClusterID, int32(s.quorum.Epoch())
+	q.ClusterID, q.CurrentLeaderEpoch = &m.ClusterID, int32(m.quorum.Epoch())
 	q.VoterID, q.VoterDirectoryID = int32(self.ID), self.DirectoryID
 	q.KRaftVersionFeature.MaxSupportedVersion = membership.KRaftVersion
 	for _, at := range self.Endpoints {
@@ -178,29 +178,29 @@ func (s *Manager) updateVoterEndpoints(t *task.Task) {
 		l.Name, l.Host, l.Port = at.Name, at.Host, at.Port
 		q.Listeners = append(q.Listeners, l)
 	}
-	s.callController(t, forwardingChannel, q, t.Now().Plus(quorumRequestTimeout))
+	m.callController(t, forwardingChannel, q, t.Now().Plus(quorumRequestTimeout))
 }
 
 // joinVoterSet requests that the leader add this node as a voter. It first removes a voter with the
 // same node ID and another directory ID, which is left from a replaced disk.
-func (s *Manager) joinVoterSet(t *task.Task, now *kmsg.DescribeQuorumResponseTopicPartition) {
-	self := s.member.SelfAsVoter()
+func (m *Manager) joinVoterSet(t *task.Task, state *kmsg.DescribeQuorumResponseTopicPartition) {
+	self := m.member.SelfAsVoter()
 	var change kmsg.Request
-	for i := range now.CurrentVoters {
-		v := &now.CurrentVoters[i]
+	for i := range state.CurrentVoters {
+		v := &state.CurrentVoters[i]
 		if v.ReplicaID == int32(self.ID) && v.ReplicaDirectoryID == [16]byte(self.DirectoryID) {
 			return // already a voter, but the local log lags
 		}
 		if v.ReplicaID == int32(self.ID) {
 			remove := kmsg.NewPtrRemoveRaftVoterRequest()
-			remove.ClusterID = &s.ClusterID
+			remove.ClusterID = &m.ClusterID
 			remove.VoterID, remove.VoterDirectoryID = v.ReplicaID, v.ReplicaDirectoryID
 			change = remove
 		}
 	}
-	if change == nil && shouldAddVoter(len(now.CurrentVoters), s.otherActiveObservers(now)) {
+	if change == nil && shouldAddVoter(len(state.CurrentVoters), m.otherActiveObservers(state)) {
 		add := kmsg.NewPtrAddRaftVoterRequest()
-		add.Version, add.ClusterID = 1, &s.ClusterID
+		add.Version, add.ClusterID = 1, &m.ClusterID
 		add.VoterID, add.VoterDirectoryID = int32(self.ID), self.DirectoryID
 		for _, at := range self.Endpoints {
 			l := kmsg.NewAddRaftVoterRequestListener()
@@ -210,6 +210,6 @@ func (s *Manager) joinVoterSet(t *task.Task, now *kmsg.DescribeQuorumResponseTop
 		change = add
 	}
 	if change != nil {
-		s.callController(t, forwardingChannel, change, t.Now().Plus(quorumRequestTimeout))
+		m.callController(t, forwardingChannel, change, t.Now().Plus(quorumRequestTimeout))
 	}
 }

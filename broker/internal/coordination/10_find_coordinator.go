@@ -16,11 +16,11 @@ import (
 // COORDINATOR_NOT_AVAILABLE during the creation, whereas this response waits for it.
 //
 // Versions: 1 coordinator type (KIP-98); 4 batched keys (KIP-699); 6 share groups (KIP-932).
-func (s *Router) findCoordinator(t *task.Task, q *session.Request,
+func (r *Router) findCoordinator(t *task.Task, q *session.Request,
 	body *kmsg.FindCoordinatorRequest) kmsg.Response {
 	response := kmsg.NewPtrFindCoordinatorResponse()
 	if body.Version < 4 {
-		found := s.coordinatorOf(t, q, body.CoordinatorType, body.CoordinatorKey, body.Version)
+		found := r.coordinatorOf(t, q, body.CoordinatorType, body.CoordinatorKey, body.Version)
 		response.ErrorCode = int16(found.code)
 		response.NodeID, response.Host, response.Port = found.node.ID, found.node.Host, found.node.Port
 		response.ErrorMessage = found.message
@@ -30,7 +30,7 @@ func (s *Router) findCoordinator(t *task.Task, q *session.Request,
 		return response
 	}
 	for _, key := range body.CoordinatorKeys {
-		found := s.coordinatorOf(t, q, body.CoordinatorType, key, body.Version)
+		found := r.coordinatorOf(t, q, body.CoordinatorType, key, body.Version)
 		c := kmsg.NewFindCoordinatorResponseCoordinator()
 		c.Key, c.NodeID, c.Host, c.Port = key, found.node.ID, found.node.Host, found.node.Port
 		c.ErrorCode, c.ErrorMessage = int16(found.code), found.message
@@ -54,22 +54,22 @@ func noCoordinator(code kafka.ErrorCode, message string) foundCoordinator {
 		&message}
 }
 
-func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, key string,
+func (r *Router) coordinatorOf(t *task.Task, q *session.Request, keyType int8, key string,
 	version int16) foundCoordinator {
-	kind := s.Kinds.byKeyType(number)
+	kind := r.Kinds.byKeyType(keyType)
 	switch {
-	case kind == nil || number == shareKeyType && version < 4:
+	case kind == nil || keyType == shareKeyType && version < 4:
 		return noCoordinator(kafka.ErrInvalidRequest, "This most likely occurs because of a request"+
 			" being malformed by the client library or the message was sent to an incompatible"+
 			" broker. See the broker logs for more details.")
 	case kind.ValidKey != nil && !kind.ValidKey(key, version):
 		return noCoordinator(kafka.ErrInvalidRequest, "")
 	}
-	location, ok := s.LocateOrCreate(t, q, kind, key)
+	location, ok := r.LocateOrCreate(t, q, kind, key)
 	if !ok { // the client retries
 		return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
 	}
-	leader := s.Image.Partition(location.Partition).Leader
+	leader := r.Image.Partition(location.Partition).Leader
 	for _, b := range q.Session.ReachableBrokers() {
 		if b.ID == int32(leader) {
 			return foundCoordinator{node: b}
@@ -79,11 +79,11 @@ func (s *Router) coordinatorOf(t *task.Task, q *session.Request, number int8, ke
 }
 
 // LocateOrCreate is like Locate, but creates the internal topic if it is missing.
-func (s *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
+func (r *Router) LocateOrCreate(t *task.Task, q *session.Request, kind *Kind, key string) (
 	location Location, ok bool) {
-	if location, ok = s.Locate(kind, key); !ok {
-		s.cluster.SendToController(t, access.AsNode(q.Caller), kind.Creation(s.View(s.Image)))
-		location, ok = s.Locate(kind, key)
+	if location, ok = r.Locate(kind, key); !ok {
+		r.cluster.SendToController(t, access.AsNode(q.Caller), kind.Creation(r.View(r.Image)))
+		location, ok = r.Locate(kind, key)
 	}
 	return location, ok
 }

@@ -31,26 +31,26 @@ type Kind struct {
 // shareKeyType is the FindCoordinator key type of share partitions.
 const shareKeyType = 2
 
-// Kinds are all types of coordinators.
+// Kinds holds all types of coordinator.
 type Kinds struct{ Group, Transaction, Share Kind }
 
 // byKeyType returns the kind for a FindCoordinator key type, or nil.
-func (kinds *Kinds) byKeyType(number int8) *Kind {
-	switch number {
+func (k *Kinds) byKeyType(keyType int8) *Kind {
+	switch keyType {
 	case 0:
-		return &kinds.Group
+		return &k.Group
 	case 1:
-		return &kinds.Transaction
+		return &k.Transaction
 	case shareKeyType:
-		return &kinds.Share
+		return &k.Share
 	}
 	return nil
 }
 
 // ofTopic returns the kind that stores its state in a topic, or nil.
-func (kinds *Kinds) ofTopic(name string) *Kind {
-	for number := int8(0); ; number++ {
-		if kind := kinds.byKeyType(number); kind == nil || kind.Topic == name {
+func (k *Kinds) ofTopic(name string) *Kind {
+	for keyType := int8(0); ; keyType++ {
+		if kind := k.byKeyType(keyType); kind == nil || kind.Topic == name {
 			return kind
 		}
 	}

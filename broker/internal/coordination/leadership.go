@@ -11,35 +11,35 @@ import (
 
 // BecameLeader starts the partition's coordinator, if it has one. It is not called when only the
 // leader epoch changes.
-func (s *Router) BecameLeader(hosted *partitions.Hosted) {
-	kind := s.Kinds.ofTopic(hosted.Topic)
+func (r *Router) BecameLeader(hosted *partitions.Hosted) {
+	kind := r.Kinds.ofTopic(hosted.Topic)
 	if kind == nil {
 		return
 	}
 	o := kind.Options()
 	o.Topic, o.Partition = hosted.Topic, hosted.Partition.Partition
-	o.Log = coordinatorLog{hosted, s}
-	s.coordinators[hosted.Partition] = coordinators.Begin(s.World, &s.coordinatorBatches, o)
+	o.Log = coordinatorLog{hosted, r}
+	r.coordinators[hosted.Partition] = coordinators.Begin(r.World, &r.coordinatorBatches, o)
 }
 
 // LostLeadership stops the partition's coordinator, which appends nothing afterwards. It is also
 // called at shutdown.
-func (s *Router) LostLeadership(hosted *partitions.Hosted) {
-	if c := s.coordinators[hosted.Partition]; c != nil {
-		delete(s.coordinators, hosted.Partition)
+func (r *Router) LostLeadership(hosted *partitions.Hosted) {
+	if c := r.coordinators[hosted.Partition]; c != nil {
+		delete(r.coordinators, hosted.Partition)
 		c.End()
 	}
 }
 
 // CoordinatorsOf lists the shard's coordinators of a type by partition.
-func (s *Router) CoordinatorsOf(kind *Kind) (list []*coordinators.Coordinator) {
-	topic := s.partitions.TopicNamed(kind.Topic)
+func (r *Router) CoordinatorsOf(kind *Kind) (list []*coordinators.Coordinator) {
+	topic := r.partitions.TopicNamed(kind.Topic)
 	if topic == nil {
 		return nil
 	}
 	for i := range topic.Partitions {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if c := s.coordinators[id]; c != nil {
+		if c := r.coordinators[id]; c != nil {
 			list = append(list, c)
 		}
 	}
@@ -47,6 +47,6 @@ func (s *Router) CoordinatorsOf(kind *Kind) (list []*coordinators.Coordinator) {
 }
 
 // CoordinatorAt returns the coordinator of a partition that this shard leads, or nil.
-func (s *Router) CoordinatorAt(id kafka.TopicPartition) *coordinators.Coordinator {
-	return s.coordinators[id]
+func (r *Router) CoordinatorAt(id kafka.TopicPartition) *coordinators.Coordinator {
+	return r.coordinators[id]
 }

@@ -19,8 +19,8 @@ type Location struct {
 }
 
 // Locate returns the location of a key's coordinator. ok is false until the internal topic exists.
-func (s *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
-	route := s.partitions.TopicNamed(kind.Topic)
+func (r *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
+	route := r.partitions.TopicNamed(kind.Topic)
 	if route == nil || len(route.Partitions) == 0 {
 		return Location{}, false
 	}
@@ -31,15 +31,15 @@ func (s *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
 
 // Send passes a request to a key's coordinator and returns the response. It may wait for other
 // clients, as in a rebalance.
-func (s *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) (
+func (r *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) (
 	response kmsg.Response) {
-	location, ok := s.Locate(kind, key)
+	location, ok := r.Locate(kind, key)
 	if !ok {
 		return kind.Reject(q.Body, kafka.ErrNotCoordinator)
 	}
 	from := q.Client()
 	from.Topics = q.TopicFilter()
-	s.shards.On(t, location.Shard, kmsg.NameForKey(q.Header.Key)+" at the coordinator",
+	r.shards.On(t, location.Shard, kmsg.NameForKey(q.Header.Key)+" at the coordinator",
 		func(t *task.Task, owner *Router) {
 			response = owner.Call(t, kind, location.Partition, from, q.Body)
 		})
@@ -48,9 +48,9 @@ func (s *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) 
 
 // Call passes a request to a partition's coordinator. It must run on the shard that owns the
 // partition.
-func (s *Router) Call(t *task.Task, kind *Kind, id kafka.TopicPartition,
+func (r *Router) Call(t *task.Task, kind *Kind, id kafka.TopicPartition,
 	from coordinator.Client, q kmsg.Request) kmsg.Response {
-	c := s.coordinators[id]
+	c := r.coordinators[id]
 	if c == nil {
 		return kind.Reject(q, kafka.ErrNotCoordinator)
 	}
@@ -61,7 +61,7 @@ func (s *Router) Call(t *task.Task, kind *Kind, id kafka.TopicPartition,
 	return response
 }
 
-// coordinatorPart is the part of a request of several keys that concerns one partition.
+// coordinatorPart is the part of a multi-key request that goes to one partition.
 type coordinatorPart struct {
 	location Location
 	// indexes are the positions of its keys in the request.
@@ -73,12 +73,12 @@ type coordinatorPart struct {
 // SendEach splits a multi-key request by coordinator and runs the shards concurrently. part builds
 // the request for the keys at some indexes, and merge receives each response with those indexes. If
 // the internal topic does not exist, every part is rejected.
-func (s *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []string,
+func (r *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []string,
 	part func(indexes []int) kmsg.Request, merge func(response kmsg.Response, indexes []int)) {
 	var parts []*coordinatorPart
 	var shards []int
 	for index, key := range keys {
-		location, ok := s.Locate(kind, key)
+		location, ok := r.Locate(kind, key)
 		if !ok {
 			indexes := []int{index}
 			merge(kind.Reject(part(indexes), kafka.ErrNotCoordinator), indexes)
@@ -98,7 +98,7 @@ func (s *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []s
 		p.request = part(p.indexes)
 	}
 	from := q.Client()
-	s.shards.OnEach(t, shards, kmsg.NameForKey(q.Header.Key)+" at the coordinators",
+	r.shards.OnEach(t, shards, kmsg.NameForKey(q.Header.Key)+" at the coordinators",
 		func(t *task.Task, owner *Router) {
 			for _, p := range parts {
 				if p.location.Shard == owner.Index() {
@@ -114,10 +114,10 @@ func (s *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []s
 // Distinct returns the first occurrence of each name and its index. Handlers use it so that a small
 // request with many duplicates cannot exhaust memory.
 func Distinct(names []string) (unique []string, indexes []int) {
-	named := make(map[string]bool, len(names))
+	seen := make(map[string]bool, len(names))
 	for index, name := range names {
-		if !named[name] {
-			named[name] = true
+		if !seen[name] {
+			seen[name] = true
 			unique, indexes = append(unique, name), append(indexes, index)
 		}
 	}

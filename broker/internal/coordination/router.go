@@ -42,13 +42,13 @@ type Router struct {
 // New returns the Router of a shard.
 func New(ctx *shard.Context, table *partitions.Table, cluster Controller,
 	replication Reader) *Router {
-	s := &Router{Context: ctx, partitions: table, cluster: cluster,
+	r := &Router{Context: ctx, partitions: table, cluster: cluster,
 		replication: replication, coordinators: map[kafka.TopicPartition]*coordinators.Coordinator{}}
-	s.shards = shard.Register(ctx, s)
-	return s
+	r.shards = shard.Register(ctx, r)
+	return r
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Router) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.findCoordinator)
+func (r *Router) AddRoutes(routes session.Routes) {
+	session.Route(routes, r.findCoordinator)
 }

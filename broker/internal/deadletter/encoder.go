@@ -12,7 +12,7 @@ import (
 const (
 	// endOfLog is above every offset.
 	endOfLog kafka.Offset = math.MaxInt64
-	// headersMax is the most headers that package batch decodes in one record.
+	// headersMax is the maximum number of headers that package batch decodes in one record.
 	headersMax = 1 << 16
 )
 
@@ -92,7 +92,7 @@ func (e *encoder) addCopy(r batch.Record, codec batch.Codec) {
 	if !e.add(r) {
 		return
 	}
-	if e.builder.Size() > e.bytesMax { // it is alone in the batch, and may fit with its codec
+	if e.builder.Size() > e.bytesMax { // a lone record may still fit when compressed
 		packed := e.builder.Compress(codec, batch.DefaultLevel).Build()
 		if len(packed) > e.bytesMax {
 			e.builder.Reset()

@@ -14,7 +14,7 @@ var (
 	errUnreadable = errors.New("cannot read the source record")
 )
 
-// remedy returns what an operator can do about an error that persists.
+// remedy returns advice for the operator on a persistent error.
 func remedy(err error) string {
 	switch {
 	case errors.Is(err, errName):

@@ -10,7 +10,7 @@ import (
 )
 
 // readBytesMax limits a read of several source batches. A larger batch is decoded on a worker
-// thread, as is a compressed one, whose size says little about its cost.
+// thread, as is a compressed one, whose decoded size is unknown.
 const readBytesMax = 64 << 10
 
 // copyRecords fills a batch with copies from the source log. A corrupt batch is an error, because

@@ -22,10 +22,10 @@ const (
 	concurrentWritesMax = 16
 )
 
-// Cause is why a record is dead-lettered.
+// Cause is the reason why a record is dead-lettered.
 type Cause int8
 
-// The causes.
+// Values of Cause.
 const (
 	Rejected Cause = iota
 	DeliveryLimit
@@ -72,7 +72,8 @@ type Writer struct {
 	// writing counts the writes in progress, and finished signals the end of one.
 	writing  int
 	finished task.Signal
-	// Counters: acknowledged dead letters, those of them that lack a requested copy, failed writes.
+	// written counts acknowledged dead letters, uncopied those that lack a requested copy, and
+	// failures the failed writes.
 	written, uncopied, failures int64
 }
 
@@ -125,7 +126,7 @@ func (w *Writer) write(t *task.Task, source *partitions.Hosted, q *Request) (kaf
 		}
 		b := e.build()
 		code := w.send(t, to.partition, b)
-		// Recompression, the segment size and the journal can reject less than max.message.bytes.
+		// Recompression, the segment size or the journal can reject a batch below max.message.bytes.
 		tooLarge := code == kafka.ErrMessageTooLarge || code == kafka.ErrRecordListTooLarge
 		switch {
 		case code == kafka.None:

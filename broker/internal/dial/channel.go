@@ -38,7 +38,7 @@ type Protocol[Q any, K comparable, A any] struct {
 	// Request combines items, and Results splits the response.
 	Request func([]Q) kmsg.Request
 	Results func(kmsg.Response) map[K]*A
-	// Local handles a request to this broker. It may be nil if there are none.
+	// Local handles a request addressed to this broker. It may be nil if that never happens.
 	Local func(*task.Task, kmsg.Request) kmsg.Response
 }
 

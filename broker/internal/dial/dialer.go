@@ -33,46 +33,46 @@ func New(ctx *shard.Context, sessions Authentication) *Dialer {
 
 // newPeer returns a client for another node's listener, with the security settings of the local
 // listener of the same name.
-func (s *Dialer) newPeer(listener string, address env.Address, clientID string) *peer.Peer {
-	p := peer.New(s.World, address, clientID)
-	login := s.Node.Cluster.BrokerLogin
-	if listener == s.Node.Cluster.Controllers.Name {
-		login = s.Node.Cluster.ControllerLogin
+func (d *Dialer) newPeer(listener string, address env.Address, clientID string) *peer.Peer {
+	p := peer.New(d.World, address, clientID)
+	login := d.Node.Cluster.BrokerLogin
+	if listener == d.Node.Cluster.Controllers.Name {
+		login = d.Node.Cluster.ControllerLogin
 	}
 	if login != nil {
-		p.LogIn = s.authenticator(address, *login)
+		p.LogIn = d.authenticator(address, *login)
 	}
-	p.TLS = s.TLSOf(listener)
+	p.TLS = d.TLSOf(listener)
 	return p
 }
 
 // authenticator returns the SASL client for a peer. It logs rejected credentials, which only an
 // operator can fix.
-func (s *Dialer) authenticator(address env.Address, as config.Login) peer.LogIn {
+func (d *Dialer) authenticator(address env.Address, login config.Login) peer.LogIn {
 	return func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
-		sessionMs, err := sasl.Client{Login: as, Nonce: s.sessions.Nonce(), Ask: send}.LogIn()
+		sessionMs, err := sasl.Client{Login: login, Nonce: d.sessions.Nonce(), Ask: send}.LogIn()
 		if errors.Is(err, sasl.ErrRefused) {
-			s.sessions.ReportAuthFailure(fmt.Errorf("SASL authentication to %s failed: %w", address, err))
+			d.sessions.ReportAuthFailure(fmt.Errorf("SASL authentication to %s failed: %w", address, err))
 		}
 		return sessionMs, err
 	}
 }
 
 // NewControllerPeer returns a client for another node's controller listener.
-func (s *Dialer) NewControllerPeer(address env.Address, clientID string) *peer.Peer {
-	return s.newPeer(s.Node.Cluster.Controllers.Name, address, clientID)
+func (d *Dialer) NewControllerPeer(address env.Address, clientID string) *peer.Peer {
+	return d.newPeer(d.Node.Cluster.Controllers.Name, address, clientID)
 }
 
 // NewBrokerPeer returns a client for another node's inter-broker listener.
-func (s *Dialer) NewBrokerPeer(address env.Address, clientID string) *peer.Peer {
-	return s.newPeer(s.Node.Cluster.Brokers, address, clientID)
+func (d *Dialer) NewBrokerPeer(address env.Address, clientID string) *peer.Peer {
+	return d.newPeer(d.Node.Cluster.Brokers, address, clientID)
 }
 
 // ResolvesToSeveralHosts reports whether a dialed name has several addresses of one family. Such a
 // name may lead to other nodes even if it has led to this one.
-func (s *Dialer) ResolvesToSeveralHosts(at env.Address) bool {
+func (d *Dialer) ResolvesToSeveralHosts(at env.Address) bool {
 	var ipv4, ipv6 int
-	if names, ok := s.World.Network.(env.Resolver); ok { //sim:unreached it caches no names
+	if names, ok := d.World.Network.(env.Resolver); ok { //sim:unreached it caches no names
 		for _, address := range names.Addresses(at) {
 			if strings.HasPrefix(string(address), "[") {
 				ipv6++

@@ -12,8 +12,8 @@ const probeTimeout = time.Second
 
 // Reachable reports whether an address accepts connections. Adding an unreachable voter could stall
 // the quorum.
-func (s *Dialer) Reachable(t *task.Task, at env.Address) bool {
-	conn, err := s.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1, UnsentBytesMax: 1},
+func (d *Dialer) Reachable(t *task.Task, at env.Address) bool {
+	conn, err := d.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1, UnsentBytesMax: 1},
 		SilentDoor{}, t.Now().Plus(probeTimeout))
 	if err == nil {
 		conn.Close()

@@ -38,7 +38,7 @@ type fetch struct {
 	splices  []wire.Splice
 	chunks   []env.Chunk
 
-	// limits are those of every leg, without bytesLeft.
+	// limits is the template for each leg's limits, without bytesLeft.
 	limits       fetchLimits
 	sessionCache *fetchsession.Cache
 	session      *fetchsession.Session
@@ -62,7 +62,7 @@ type fetch struct {
 	rejected int
 	// rereads counts the rereads that shrink has started.
 	rereads int
-	// authorizedAt is the offset of the metadata by which the entries were authorized.
+	// authorizedAt is the metadata offset at which the entries were authorized.
 	authorizedAt kafka.Offset
 }
 
@@ -91,16 +91,16 @@ type fetchLeg struct {
 func (leg *fetchLeg) isNeeded() bool { return len(leg.entries) > 0 || leg.barrier }
 
 // Begin starts a Fetch request. It never blocks.
-func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
-	f := s.takeFetch()
-	f.ticket, f.raw = k, *held
-	if err := f.request.Parse(held.Header.Version, held.Body); err != nil {
-		s.recycleFetch(f)
+func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
+	f := h.takeFetch()
+	f.ticket, f.raw = k, *raw
+	if err := f.request.Parse(raw.Header.Version, raw.Body); err != nil {
+		h.recycleFetch(f)
 		k.Disconnect()
 		return
 	}
-	f.deadline = s.World.Loop.Now().Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
-	f.bytesMax = min(int64(f.request.MaxBytes), s.fetchBytesMax())
+	f.deadline = h.World.Loop.Now().Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
+	f.bytesMax = min(int64(f.request.MaxBytes), h.fetchBytesMax())
 	if f.request.IsolationLevel < 0 || f.request.IsolationLevel > 1 {
 		f.rejectEach(kafka.ErrUnknownServerError) // as in Kafka
 		return
@@ -155,7 +155,7 @@ func (f *fetch) route() {
 		}
 		if name.member != nil && name.member.Resolve(code == kafka.None) &&
 			code == kafka.ErrUnknownTopicID {
-			code = kafka.ErrUnknownTopicOrPartition // the session has seen its name
+			code = kafka.ErrUnknownTopicOrPartition // the session has resolved this ID before
 		}
 		if route != nil {
 			name.topic, name.id = route.NameBytes, route.ID
@@ -221,11 +221,11 @@ func (f *fetch) read() {
 }
 
 // begin reads a leg's partitions, on the shard that owns them.
-func (leg *fetchLeg) begin(s *Handler) {
-	leg.handler = s
+func (leg *fetchLeg) begin(h *Handler) {
+	leg.handler = h
 	if leg.rereadFrom > 0 {
-		if leg.reread(s) {
-			s.World.Loop.Spawn("cold fetch", leg.readCold)
+		if leg.reread(h) {
+			h.World.Loop.Spawn("cold fetch", leg.readCold)
 		} else {
 			leg.finish()
 		}
@@ -237,7 +237,7 @@ func (leg *fetchLeg) begin(s *Handler) {
 		e := &leg.fetch.entries[i]
 		hosted := leg.partitionOf(e)
 		if hosted == nil {
-			e.outcome = failedFetch(s.partitions.AbsentCode(e.id))
+			e.outcome = failedFetch(h.partitions.AbsentCode(e.id))
 			continue
 		}
 		hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
@@ -246,7 +246,7 @@ func (leg *fetchLeg) begin(s *Handler) {
 	}
 	if cold {
 		leg.pin()
-		s.World.Loop.Spawn("cold fetch", leg.readCold)
+		h.World.Loop.Spawn("cold fetch", leg.readCold)
 		return
 	}
 	leg.finish()
@@ -446,29 +446,29 @@ func noneAborted() []wire.AbortedTransaction { return []wire.AbortedTransaction{
 
 // send encodes the response around its records and gives it to the connection.
 func (f *fetch) send() {
-	s, header := f.handler, f.raw.Header
+	h, header := f.handler, f.raw.Header
 	f.leaveSession() // the response may start the next request
-	s.sessions.Scratch, f.splices = f.response.AppendFrame(
-		s.sessions.Scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
+	h.sessions.Scratch, f.splices = f.response.AppendFrame(
+		h.sessions.Scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
 	f.throttle()
-	if s.Counters != nil {
+	if h.Counters != nil {
 		f.count()
 	}
 	f.chunks = f.chunks[:0]
 	at := 0
 	for _, splice := range f.splices {
 		o := &f.entries[splice.Partition].outcome
-		f.chunks = append(f.chunks, env.Chunk{Bytes: s.sessions.Scratch[at:splice.At]}, env.Chunk{
+		f.chunks = append(f.chunks, env.Chunk{Bytes: h.sessions.Scratch[at:splice.At]}, env.Chunk{
 			Bytes: o.copied, File: o.records.File, Position: o.records.Position, Length: o.records.Length})
 		at = splice.At
 	}
-	if at < len(s.sessions.Scratch) {
-		f.chunks = append(f.chunks, env.Chunk{Bytes: s.sessions.Scratch[at:]})
+	if at < len(h.sessions.Scratch) {
+		f.chunks = append(f.chunks, env.Chunk{Bytes: h.sessions.Scratch[at:]})
 	}
 	f.ticket.Respond(f.chunks)
-	s.sessions.TrimScratch()
+	h.sessions.TrimScratch()
 	f.unpin()
-	s.recycleFetch(f)
+	h.recycleFetch(f)
 }
 
 // unpin releases the pinned files.
@@ -492,31 +492,31 @@ func (o *fetchOutcome) unpin() {
 	}
 }
 
-// drop takes the records out of an outcome.
+// drop removes the records from an outcome.
 func (o *fetchOutcome) drop() {
 	o.unpin()
 	o.records, o.copied, o.aborted = log.Range{}, nil, nil
 }
 
 // takeFetch returns a fetch from the pool, or a new one.
-func (s *Handler) takeFetch() *fetch {
+func (h *Handler) takeFetch() *fetch {
 	var f *fetch
-	if n := len(s.idleFetches); n > 0 {
-		f = s.idleFetches[n-1]
-		s.idleFetches = s.idleFetches[:n-1]
+	if n := len(h.freeFetches); n > 0 {
+		f = h.freeFetches[n-1]
+		h.freeFetches = h.freeFetches[:n-1]
 	} else {
-		f = &fetch{handler: s, legs: make([]fetchLeg, s.World.Shards.Count())}
+		f = &fetch{handler: h, legs: make([]fetchLeg, h.World.Shards.Count())}
 		for i := range f.legs {
 			f.legs[i].fetch = f
 		}
-		f.timer = s.World.Loop.NewTimer(f.Expire)
+		f.timer = h.World.Loop.NewTimer(f.Expire)
 	}
-	s.fetches++
-	f.number = s.fetches
+	h.fetches++
+	f.number = h.fetches
 	return f
 }
 
-func (s *Handler) recycleFetch(f *fetch) {
+func (h *Handler) recycleFetch(f *fetch) {
 	f.timer.Stop()
 	f.raw.Frame.Release()
 	f.raw, f.ticket = session.RawRequest{}, session.Ticket{}
@@ -526,8 +526,8 @@ func (s *Handler) recycleFetch(f *fetch) {
 	clear(f.chunks)
 	f.chunks = f.chunks[:0]
 	f.number = 0
-	if len(s.idleFetches) < shard.PooledRequestsMax && cap(f.entries) <= shard.PooledEntriesMax {
-		s.idleFetches = append(s.idleFetches, f)
+	if len(h.freeFetches) < shard.PooledRequestsMax && cap(f.entries) <= shard.PooledEntriesMax {
+		h.freeFetches = append(h.freeFetches, f)
 	}
 }
 
@@ -541,4 +541,4 @@ func (f *fetch) clearEntries() {
 }
 
 // fetchBytesMax returns fetch.max.bytes.
-func (s *Handler) fetchBytesMax() int64 { return int64(s.Node.FetchMaxBytes) }
+func (h *Handler) fetchBytesMax() int64 { return int64(h.Node.FetchMaxBytes) }

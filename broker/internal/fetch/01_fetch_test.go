@@ -9,11 +9,11 @@ import (
 
 // Pinning and unpinning are idempotent. A single local leg is sent immediately and needs no pin.
 func TestFetchPinsFilesOnce(t *testing.T) {
-	f := &pinned{}
-	s := &Handler{}
-	all := &fetch{handler: s, entries: make([]fetchEntry, 2), legs: make([]fetchLeg, 2)}
+	f := &pinCountingFile{}
+	h := &Handler{}
+	all := &fetch{handler: h, entries: make([]fetchEntry, 2), legs: make([]fetchLeg, 2)}
 	for i := range all.legs {
-		all.legs[i] = fetchLeg{fetch: all, handler: s, entries: []int{i}}
+		all.legs[i] = fetchLeg{fetch: all, handler: h, entries: []int{i}}
 		all.entries[i].outcome.records = log.Range{File: f, Length: int64(i)}
 	}
 	leg := &all.legs[1]
@@ -41,12 +41,12 @@ func TestFetchPinsFilesOnce(t *testing.T) {
 	}
 }
 
-// pinned is a file that counts its pins.
-type pinned struct {
+// pinCountingFile is a file that counts its pins.
+type pinCountingFile struct {
 	env.File
 	pins int
 }
 
-func (f *pinned) Pin() { f.pins++ }
+func (f *pinCountingFile) Pin() { f.pins++ }
 
-func (f *pinned) Unpin() { f.pins-- }
+func (f *pinCountingFile) Unpin() { f.pins-- }

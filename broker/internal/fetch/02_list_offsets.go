@@ -22,17 +22,17 @@ import (
 //
 // Versions: 2 isolation level; 4 leader epochs (KIP-320); 7 max timestamp (KIP-734); 8, 9, 11
 // tiered storage.
-func (s *Handler) listOffsets(t *task.Task, _ *session.Request,
+func (h *Handler) listOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.ListOffsetsRequest) kmsg.Response {
-	response := s.listOffsetsNow(t, body)
-	if s.shouldRetryListOffsets(response) {
-		s.cluster.AwaitReceivedMetadata(t)
-		return s.listOffsetsNow(t, body)
+	response := h.listOffsetsNow(t, body)
+	if h.shouldRetryListOffsets(response) {
+		h.cluster.AwaitReceivedMetadata(t)
+		return h.listOffsetsNow(t, body)
 	}
 	return response
 }
 
-func (s *Handler) listOffsetsNow(t *task.Task,
+func (h *Handler) listOffsetsNow(t *task.Task,
 	body *kmsg.ListOffsetsRequest) *kmsg.ListOffsetsResponse {
 	response := kmsg.NewPtrListOffsetsResponse()
 	var ids []kafka.TopicPartition
@@ -40,7 +40,7 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 	var results []*kmsg.ListOffsetsResponseTopicPartition
 	for _, topic := range body.Topics {
 		if len(topic.Partitions) == 0 {
-			continue // Kafka leaves it out, too
+			continue // Kafka omits it too
 		}
 		result := kmsg.NewListOffsetsResponseTopic()
 		result.Topic = topic.Topic
@@ -55,7 +55,7 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 			result.Partitions = append(result.Partitions, kmsg.NewListOffsetsResponseTopicPartition())
 			entry := &result.Partitions[len(result.Partitions)-1]
 			entry.Partition = partition.Partition
-			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
+			id, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			switch {
 			case body.IsolationLevel < 0 || body.IsolationLevel > 1:
 				entry.ErrorCode = int16(kafka.ErrUnknownServerError)
@@ -75,9 +75,9 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 		response.Topics = append(response.Topics, result)
 	}
 	committed := body.IsolationLevel == 1
-	s.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, hosted *partitions.Hosted,
+	h.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, hosted *partitions.Hosted,
 		code kafka.ErrorCode, i int) {
-		found := nothingListed()
+		found := noListedOffset()
 		if hosted != nil {
 			found, code = listOffset(t, hosted, requested[i], committed, kafka.BrokerID(body.ReplicaID))
 		}
@@ -95,7 +95,7 @@ func (s *Handler) listOffsetsNow(t *task.Task,
 	return response
 }
 
-// countPartitions counts how often each partition is named.
+// countPartitions counts the occurrences of each partition.
 func countPartitions(partitions []kmsg.ListOffsetsRequestTopicPartition) map[int32]int {
 	counts := make(map[int32]int, len(partitions))
 	for i := range partitions {
@@ -111,50 +111,50 @@ type listedOffset struct {
 	epoch     kafka.LeaderEpoch
 }
 
-func nothingListed() listedOffset {
+func noListedOffset() listedOffset {
 	return listedOffset{kafka.NoOffset, kafka.NoTimestamp, kafka.NoLeaderEpoch}
 }
 
 // listOffset looks up one partition's offset, on the shard that owns it.
-func listOffset(t *task.Task, h *partitions.Hosted, q kmsg.ListOffsetsRequestTopicPartition,
+func listOffset(t *task.Task, p *partitions.Hosted, q kmsg.ListOffsetsRequestTopicPartition,
 	committed bool, from kafka.BrokerID) (listedOffset, kafka.ErrorCode) {
-	if h.Log.Failed() != nil {
-		return nothingListed(), kafka.ErrKafkaStorageError
+	if p.Log.Failed() != nil {
+		return noListedOffset(), kafka.ErrKafkaStorageError
 	}
-	if code := h.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
-		return nothingListed(), code
+	if code := p.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
+		return noListedOffset(), code
 	}
-	if h.HasFollower(from) && kafka.Timestamp(q.Timestamp) == kafka.LatestTimestamp {
+	if p.HasFollower(from) && kafka.Timestamp(q.Timestamp) == kafka.LatestTimestamp {
 		// A Kafka follower truncates to this after OFFSET_OUT_OF_RANGE, and the high watermark may be
 		// waiting for that follower.
-		return listedOffset{h.Log.LogEndOffset(), kafka.NoTimestamp, h.Epoch()}, kafka.None
+		return listedOffset{p.Log.LogEndOffset(), kafka.NoTimestamp, p.Epoch()}, kafka.None
 	}
-	if !h.IsSettled() && kafka.Timestamp(q.Timestamp) != kafka.EarliestTimestamp {
-		return nothingListed(), kafka.ErrOffsetNotAvailable
+	if !p.IsSettled() && kafka.Timestamp(q.Timestamp) != kafka.EarliestTimestamp {
+		return noListedOffset(), kafka.ErrOffsetNotAvailable
 	}
 	switch kafka.Timestamp(q.Timestamp) {
 	case kafka.LatestTimestamp:
-		return listedOffset{h.FetchLimit(committed), kafka.NoTimestamp, h.Epoch()}, kafka.None
+		return listedOffset{p.FetchLimit(committed), kafka.NoTimestamp, p.Epoch()}, kafka.None
 	case kafka.EarliestTimestamp, kafka.EarliestLocalTimestamp:
-		start := h.Log.FlushedStartOffset()
-		return listedOffset{start, kafka.NoTimestamp, h.Log.EpochAt(start)}, kafka.None
+		start := p.Log.FlushedStartOffset()
+		return listedOffset{start, kafka.NoTimestamp, p.Log.EpochAt(start)}, kafka.None
 	case kafka.LatestTieredTimestamp, kafka.EarliestPendingUpload:
-		return nothingListed(), kafka.None
+		return noListedOffset(), kafka.None
 	case kafka.MaxTimestamp:
-		found, err := h.Log.OffsetOfMaxTimestamp(t, h.FetchLimit(committed))
-		return listed(h, found, err)
+		found, err := p.Log.OffsetOfMaxTimestamp(t, p.FetchLimit(committed))
+		return listed(p, found, err)
 	}
-	found, err := h.Log.OffsetForTimestamp(t, kafka.Timestamp(q.Timestamp), h.FetchLimit(committed))
-	return listed(h, found, err)
+	found, err := p.Log.OffsetForTimestamp(t, kafka.Timestamp(q.Timestamp), p.FetchLimit(committed))
+	return listed(p, found, err)
 }
 
-func listed(h *partitions.Hosted, found log.Found, err error) (listedOffset, kafka.ErrorCode) {
+func listed(p *partitions.Hosted, found log.Found, err error) (listedOffset, kafka.ErrorCode) {
 	switch {
 	case err != nil:
-		h.ReportReadError(err)
-		return nothingListed(), kafka.ErrKafkaStorageError
+		p.ReportReadError(err)
+		return noListedOffset(), kafka.ErrKafkaStorageError
 	case !found.Found:
-		return nothingListed(), kafka.None
+		return noListedOffset(), kafka.None
 	}
 	return listedOffset{found.Offset, found.Timestamp, found.Epoch}, kafka.None
 }
@@ -172,17 +172,17 @@ func specialTimestampSince(timestamp kafka.Timestamp) int16 {
 		return 11
 	}
 	if timestamp < kafka.EarliestPendingUpload {
-		return math.MaxInt16 // no version has it
+		return math.MaxInt16 // no version supports it
 	}
 	return 0
 }
 
 // shouldRetryListOffsets reports whether a partition may have failed because local metadata lags.
-func (s *Handler) shouldRetryListOffsets(response *kmsg.ListOffsetsResponse) bool {
+func (h *Handler) shouldRetryListOffsets(response *kmsg.ListOffsetsResponse) bool {
 	return slices.ContainsFunc(response.Topics, func(topic kmsg.ListOffsetsResponseTopic) bool {
 		return slices.ContainsFunc(topic.Partitions, func(p kmsg.ListOffsetsResponseTopicPartition) bool {
-			id, _ := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition))
-			return s.partitions.MetadataMayLag(id, kafka.ErrorCode(p.ErrorCode))
+			id, _ := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition))
+			return h.partitions.MetadataMayLag(id, kafka.ErrorCode(p.ErrorCode))
 		})
 	})
 }

@@ -16,7 +16,7 @@ import (
 // its end offset. Consumers use it to detect log truncation.
 //
 // Sources: KIP-101, KIP-279, KIP-320.
-func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
+func (h *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 	body *kmsg.OffsetForLeaderEpochRequest) kmsg.Response {
 	response := kmsg.NewPtrOffsetForLeaderEpochResponse()
 	var ids []kafka.TopicPartition
@@ -31,7 +31,7 @@ func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 			entry := &result.Partitions[i]
 			*entry = kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
 			entry.Partition, entry.EndOffset = partition.Partition, int64(kafka.NoOffset)
-			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
+			id, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition.Partition))
 			if !known {
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				continue
@@ -39,7 +39,7 @@ func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 			ids, requested, results = append(ids, id), append(requested, partition), append(results, entry)
 		}
 	}
-	s.partitions.AtPartitions(t, "OffsetForLeaderEpoch", ids,
+	h.partitions.AtPartitions(t, "OffsetForLeaderEpoch", ids,
 		func(_ *task.Task, hosted *partitions.Hosted,
 			absent kafka.ErrorCode, i int) {
 			if hosted == nil {
@@ -52,27 +52,27 @@ func (s *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 }
 
 // epochEnd fills in the result for one partition, on the shard that owns it.
-func epochEnd(h *partitions.Hosted, q kmsg.OffsetForLeaderEpochRequestTopicPartition,
+func epochEnd(p *partitions.Hosted, q kmsg.OffsetForLeaderEpochRequestTopicPartition,
 	result *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
-	if code := h.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
+	if code := p.CheckLeader(kafka.LeaderEpoch(q.CurrentLeaderEpoch)); code != kafka.None {
 		result.ErrorCode = int16(code)
 		return
 	}
 	requested := kafka.LeaderEpoch(q.LeaderEpoch)
-	epoch, end := h.Log.EndOffsetForEpoch(requested)
-	if requested < kafka.NoLeaderEpoch && h.Log.LastLeaderEpoch() != kafka.NoLeaderEpoch {
+	epoch, end := p.Log.EndOffsetForEpoch(requested)
+	if requested < kafka.NoLeaderEpoch && p.Log.LastLeaderEpoch() != kafka.NoLeaderEpoch {
 		// As in Kafka, an epoch older than all known ones ends at the log start offset.
-		epoch, end = requested, h.Log.LogStartOffset()
+		epoch, end = requested, p.Log.LogStartOffset()
 	}
 	result.LeaderEpoch, result.EndOffset = int32(epoch), int64(end)
-	reportExpiredEnd(h, &q.UnknownTags, &result.UnknownTags)
+	reportExpiredEnd(p, &q.UnknownTags, &result.UnknownTags)
 }
 
 // reportExpiredEnd sets replication.ExpiredEndTag in the response if the request has it.
-func reportExpiredEnd(h *partitions.Hosted, request, response *kmsg.Tags) {
+func reportExpiredEnd(p *partitions.Hosted, request, response *kmsg.Tags) {
 	request.Each(func(tag uint32, _ []byte) {
 		if tag == replication.ExpiredEndTag {
-			response.Set(tag, binary.BigEndian.AppendUint64(nil, uint64(h.Log.ExpiredEndOffset())))
+			response.Set(tag, binary.BigEndian.AppendUint64(nil, uint64(p.Log.ExpiredEndOffset())))
 		}
 	})
 }

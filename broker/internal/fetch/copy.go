@@ -7,21 +7,22 @@ import (
 	"odradek/core/task"
 )
 
-// When responses already hold their share of a shard's open files, records are copied into the
-// response instead; see log.Range.Lend. A response then counts as full at a lower size, so that a
-// paused client holds little memory.
+// When responses already pin their share of a shard's open files, further records are copied into
+// the response; see log.Range.Lend. Such a response has a lower size limit, so that a paused client
+// holds little memory.
 
 const (
-	// copiedBytesMax is that size. Each shard has a part of it, but at least copiedPerLegMin.
+	// copiedBytesMax is that limit. It is divided among the shards, each of which gets at least
+	// copiedPerLegMin.
 	copiedBytesMax  = 1 << 20
 	copiedPerLegMin = 64 << 10
 )
 
 // copyBudget decides which cold entries of a leg are still read.
 type copyBudget struct {
-	// left is negative or zero once the leg has copied enough.
+	// left is the remaining budget in bytes. It may become negative.
 	left int64
-	// extra is the one entry that is read after that, or -1 until it is chosen.
+	// extra is the one entry that is read after the budget is spent, or -1 until it is chosen.
 	extra int
 }
 
@@ -33,9 +34,9 @@ func (leg *fetchLeg) newCopyBudget() copyBudget {
 	return b
 }
 
-// skips reports whether to leave the first of the remaining entries, which is cold, to a later
-// fetch. Sessions and most clients rotate their partitions. One entry is also chosen at random, so
-// that a client with a fixed order is served from every partition.
+// skips reports whether to defer the cold entry remaining[0] to a later fetch. Sessions and most
+// clients rotate their partitions. One extra entry is chosen at random, so that a client with a
+// fixed order is also served from every partition.
 func (b *copyBudget) skips(leg *fetchLeg, remaining []int) bool {
 	if b.left > 0 {
 		return false
@@ -53,17 +54,17 @@ func (b *copyBudget) skips(leg *fetchLeg, remaining []int) bool {
 }
 
 // load makes an entry's records ready to be sent: it pins and prefetches them, or copies them.
-func (h *partition) load(t *task.Task, e *fetchEntry, records log.Range) (log.Range, error) {
-	s := h.handler
+func (p *partition) load(t *task.Task, e *fetchEntry, records log.Range) (log.Range, error) {
+	h := p.handler
 	lent := records.Lend()
-	if s.World.Trace.Sometimes("a fetch copies records to release their file", !lent); lent {
+	if h.World.Trace.Sometimes("a fetch copies records to release their file", !lent); lent {
 		e.outcome.records = records
 		e.outcome.pin()
 		return records, records.File.Prefetch(t, records.Position, records.Length)
 	}
 	var err error
-	if records.Length > s.copiedPerLeg {
-		records, err = h.Log.ReadCold(t, e.offset, records.NextOffset, int(s.copiedPerLeg), true)
+	if records.Length > h.copiedPerLeg {
+		records, err = p.Log.ReadCold(t, e.offset, records.NextOffset, int(h.copiedPerLeg), true)
 		if err != nil || records.Length == 0 {
 			return records, err
 		}
@@ -74,10 +75,10 @@ func (h *partition) load(t *task.Task, e *fetchEntry, records log.Range) (log.Ra
 	}
 	records.File, e.outcome.copied = nil, copied
 	e.outcome.records = records
-	s.copiedBytes += int64(len(copied))
+	h.copiedBytes += int64(len(copied))
 	return records, err
 }
 
-// CopiedBytes returns the size of the records that were copied because their files could not be
-// lent.
-func (s *Handler) CopiedBytes() int64 { return s.copiedBytes }
+// CopiedBytes returns the total size of the records that were copied instead of sent from their
+// files.
+func (h *Handler) CopiedBytes() int64 { return h.copiedBytes }

@@ -1,6 +1,6 @@
 // Package fetch serves Fetch, ListOffsets and OffsetForLeaderEpoch. A Fetch is split into legs, one
-// for each shard that owns some of its partitions. The response refers to file ranges, which leave
-// by sendfile.
+// for each shard that owns some of its partitions. The response refers to file ranges, which are
+// sent with sendfile.
 //
 // The common path starts no task and allocates nothing; cold reads and checksum verification use a
 // task. Invariant: a consumer receives nothing at or above the high watermark. Read 01_fetch.go,

@@ -15,13 +15,13 @@ import (
 // checkFollower rejects a broker that is not a replica. The error is retriable, because the
 // leader's metadata may lag (KAFKA-13837). An offset below the log start is reported before any
 // divergence, because no epochs remain to compare (KAFKA-12996).
-func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorCode {
+func (p *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorCode {
 	switch {
-	case !h.HasFollower(id):
+	case !p.HasFollower(id):
 		return kafka.ErrUnknownLeaderEpoch
-	case e.offset < h.Log.LogStartOffset():
+	case e.offset < p.Log.LogStartOffset():
 		return kafka.ErrOffsetOutOfRange
-	case h.awaitsLogStart(e):
+	case p.awaitsLogStart(e):
 		return kafka.ErrOffsetNotAvailable
 	}
 	return kafka.None
@@ -29,23 +29,23 @@ func (h *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 
 // recordFollowerFetch records a follower's progress, and schedules a check if it is outside the
 // ISR.
-func (h *partition) recordFollowerFetch(e *fetchEntry, limits fetchLimits) {
-	h.FetchedBy(h.handler.World.Loop.Now(), limits.follower, limits.brokerEpoch, e.offset, e.logStart)
-	if !slices.Contains(h.ISR(), limits.follower) {
-		h.handler.replication.ScheduleISRCheck(h.Hosted)
+func (p *partition) recordFollowerFetch(e *fetchEntry, limits fetchLimits) {
+	p.FetchedBy(p.handler.World.Loop.Now(), limits.follower, limits.brokerEpoch, e.offset, e.logStart)
+	if !slices.Contains(p.ISR(), limits.follower) {
+		p.handler.replication.ScheduleISRCheck(p.Hosted)
 	}
 	// This fetch may have advanced the high watermark; return the new value.
-	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
-	e.outcome.complete = h.OwesLogStart(limits.follower)
+	e.outcome.highWatermark, e.outcome.lastStableOffset = p.HighWatermark(), p.LastStableOffset()
+	e.outcome.complete = p.OwesLogStart(limits.follower)
 }
 
 // watchFor watches the log end offset for a follower, or the high watermark for a consumer.
-func (h *partition) watchFor(w *replica.Watch, limits fetchLimits) {
+func (p *partition) watchFor(w *replica.Watch, limits fetchLimits) {
 	if limits.follower != kafka.NoBroker {
-		h.WatchEnd(w)
+		p.WatchEnd(w)
 		return
 	}
-	h.Watch(w)
+	p.Watch(w)
 }
 
 // shortenFollowerWait shortens the wait of a follower's fetch that names an unknown partition. The
@@ -56,17 +56,17 @@ func (f *fetch) shortenFollowerWait() {
 	}
 }
 
-// divergesInGap handles a follower whose last epoch is older than all that the leader knows, where
-// the leader's log starts in a compaction gap. The epoch may have ended anywhere in that gap, so
-// the follower must discard what it has there. An electable follower has the batch after the gap.
-func (h *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
-	start := h.Log.LogStartOffset()
+// divergesInGap handles a follower whose last epoch is older than any that the leader knows, when
+// the leader's log starts in a compaction gap. The epoch may have ended anywhere in the gap, so the
+// follower must discard its records there. An electable follower has the batch after the gap.
+func (p *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
+	start := p.Log.LogStartOffset()
 	if e.lastFetchedEpoch < 0 || limits.follower == kafka.NoBroker || e.offset <= start ||
-		h.HasFetched(limits.follower, limits.brokerEpoch) || h.WaitsFor(limits.follower) {
+		p.HasFetched(limits.follower, limits.brokerEpoch) || p.WaitsFor(limits.follower) {
 		return false
 	}
-	_, end := h.Log.EndOffsetForEpoch(e.lastFetchedEpoch)
-	if end <= start || h.Log.EpochAt(end-1) != kafka.NoLeaderEpoch {
+	_, end := p.Log.EndOffsetForEpoch(e.lastFetchedEpoch)
+	if end <= start || p.Log.EpochAt(end-1) != kafka.NoLeaderEpoch {
 		return false
 	}
 	e.outcome.diverging = true
@@ -74,11 +74,11 @@ func (h *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 	return true
 }
 
-// awaitsLogStart reports whether a follower has to retry once the log start offset is flushed. The
-// leader has no epochs below that offset, so it cannot check the follower's records there, and it
-// may tell the follower to delete them only after the flush.
-func (h *partition) awaitsLogStart(e *fetchEntry) bool {
-	start := h.Log.LogStartOffset()
-	return e.offset == start && h.Log.FlushedStartOffset() < start &&
-		e.lastFetchedEpoch != kafka.NoLeaderEpoch && e.lastFetchedEpoch < h.Epoch()
+// awaitsLogStart reports whether a follower must retry after the log start offset is flushed. The
+// leader has no epochs below that offset, so it cannot check the follower's records there. It may
+// send the new log start offset, which deletes them, only after the flush.
+func (p *partition) awaitsLogStart(e *fetchEntry) bool {
+	start := p.Log.LogStartOffset()
+	return e.offset == start && p.Log.FlushedStartOffset() < start &&
+		e.lastFetchedEpoch != kafka.NoLeaderEpoch && e.lastFetchedEpoch < p.Epoch()
 }

@@ -62,14 +62,15 @@ type Handler struct {
 	// aclVersion counts the ACL changes up to aclImage.
 	aclVersion int
 	aclImage   *image.Image
-	// idleFetches are finished requests, kept for reuse.
-	idleFetches []*fetch
-	// wokenFetches read again at the end of the turn; spareFetches is the list's second buffer.
+	// freeFetches pools finished requests for reuse.
+	freeFetches []*fetch
+	// wokenFetches lists the fetches to retry at the end of the turn. spareFetches is its second
+	// buffer.
 	wokenFetches, spareFetches []*fetch
 	// fetches is the number of the latest request.
 	fetches uint64
-	// remoteWaiters are this shard's requests that watch partitions on other shards, by number.
-	// remoteWatches are the watches of other shards here.
+	// remoteWaiters holds this shard's fetches that watch partitions on other shards, by number.
+	// remoteWatches holds the watches that other shards have on this one.
 	remoteWaiters map[uint64]*fetch
 	remoteWatches map[unwatchRequest]*remoteWatch
 }
@@ -87,44 +88,44 @@ type Dependencies struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions,
+	h := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions,
 		sessions: d.Sessions, quotas: d.Quotas,
 		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
 		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
 		remoteWatches: map[unwatchRequest]*remoteWatch{}}
 	shards := ctx.World.Shards.Count()
-	s.consumerSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
-	s.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
-	s.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
+	h.consumerSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
+	h.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
+	h.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
 		omissionsBeforeIdle)
-	s.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))
-	s.copyOrder = ctx.World.Random.Fork("order of copied partitions")
-	s.outbox = make([][]event, shards)
-	return s
+	h.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))
+	h.copyOrder = ctx.World.Random.Fork("order of copied partitions")
+	h.outbox = make([][]event, shards)
+	return h
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Handler) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.listOffsets)
-	session.Route(routes, s.offsetForLeaderEpoch)
+func (h *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, h.listOffsets)
+	session.Route(routes, h.offsetForLeaderEpoch)
 }
 
 // Receive handles a message from another shard and reports whether it was for this package.
-func (s *Handler) Receive(message any) bool {
+func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *fetchLeg:
-		s.quotas.Timed(m.fetch.raw.TimeQuota, func() { m.begin(s) })
+		h.quotas.Timed(m.fetch.raw.TimeQuota, func() { m.begin(h) })
 	case fetchLegDone:
 		m.arrive()
 	case watchRequest:
-		s.addRemoteWatch(m)
+		h.addRemoteWatch(m)
 	case unwatchRequest:
-		s.removeRemoteWatch(m)
+		h.removeRemoteWatch(m)
 	case watchFired:
-		s.onWatchFired(m)
+		h.onWatchFired(m)
 	case []event:
 		for _, e := range m {
-			e.apply(s)
+			e.apply(h)
 		}
 	default:
 		return false

@@ -20,7 +20,7 @@ import (
 const (
 	// omissionsBeforeIdle keeps a busy partition from subscribing after every record.
 	omissionsBeforeIdle = 4
-	// heartbeatsPerLag is the most heartbeats that a follower's session sends to a shard within
+	// heartbeatsPerLag limits the heartbeats that a follower's session sends to a shard per
 	// replica.lag.time.max.ms. It sets the resolution of an idle follower's caught-up time.
 	heartbeatsPerLag = 100
 )
@@ -33,7 +33,7 @@ type sessionState struct {
 	subscribers []*subscriber
 	// fetch is the latest request while it is in progress.
 	fetch *fetch
-	// connection is that of a follower's latest request.
+	// connection is the connection of a follower's latest request.
 	connection *session.Session
 	// activated is set if a partition has become active since the fetch listed its entries.
 	activated bool
@@ -76,14 +76,14 @@ func (f *fetch) checkContext() {
 }
 
 // currentACLVersion returns a number that changes whenever the ACLs do.
-func (s *Handler) currentACLVersion() int {
-	if s.Node.Authorization != nil && s.aclImage != s.Image {
-		if s.aclImage == nil || !s.aclImage.SharesAccess(s.Image) {
-			s.aclVersion++
+func (h *Handler) currentACLVersion() int {
+	if h.Node.Authorization != nil && h.aclImage != h.Image {
+		if h.aclImage == nil || !h.aclImage.SharesAccess(h.Image) {
+			h.aclVersion++
 		}
-		s.aclImage = s.Image
+		h.aclImage = h.Image
 	}
-	return s.aclVersion
+	return h.aclVersion
 }
 
 // listActive lists the session's active partitions as the entries of the fetch.
@@ -138,38 +138,38 @@ func (f *fetch) endBarrier() (missed bool) {
 
 // sendHeartbeats reports a follower's fetch to the shards of its idle partitions.
 func (f *fetch) sendHeartbeats() {
-	s, now := f.handler, f.handler.World.Loop.Now()
+	h, now := f.handler, f.handler.World.Loop.Now()
 	if f.state == nil || f.limits.follower == kafka.NoBroker || now < f.state.nextHeartbeat {
 		return
 	}
 	for i, b := range f.state.subscribers {
 		if b != nil && b.idle > 0 {
-			f.state.nextHeartbeat = now.Plus(kafka.Milliseconds(s.Node.Cluster.LagMs) / heartbeatsPerLag)
-			s.post(i, heartbeat{b})
+			f.state.nextHeartbeat = now.Plus(kafka.Milliseconds(h.Node.Cluster.LagMs) / heartbeatsPerLag)
+			h.post(i, heartbeat{b})
 		}
 	}
 }
 
 // subscribeIdle makes partitions idle, after the response is recorded in the session.
 func (f *fetch) subscribeIdle() {
-	s := f.handler
+	h := f.handler
 	if f.state == nil || f.session.Removed() {
 		return
 	}
 	for i := range f.entries {
 		e, member := &f.entries[i], f.names[i].member
-		if !e.outcome.caughtUp || member.Omissions() < s.omissionsBeforeIdle {
+		if !e.outcome.caughtUp || member.Omissions() < h.omissionsBeforeIdle {
 			continue
 		}
 		b := f.state.subscribers[e.shard]
 		if b == nil {
-			b = &subscriber{origin: s.Index(), owner: e.shard, limits: f.limits, state: f.state}
+			b = &subscriber{origin: h.Index(), owner: e.shard, limits: f.limits, state: f.state}
 			f.state.subscribers[e.shard] = b
 		}
 		b.idle++
-		u := &subscription{subscriber: b, member: member, id: e.id, wanted: member.Wanted,
+		sub := &subscription{subscriber: b, member: member, id: e.id, wanted: member.Wanted,
 			highWatermark: e.outcome.highWatermark, logStartOffset: e.outcome.logStartOffset}
-		member.SetIdle(u)
-		s.post(e.shard, subscribe{u})
+		member.SetIdle(sub)
+		h.post(e.shard, subscribe{sub})
 	}
 }

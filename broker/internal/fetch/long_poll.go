@@ -16,7 +16,7 @@ const emptyFetchDelay = 5 * time.Millisecond
 // wait parks the fetch until a partition advances or the deadline passes. A partition that has
 // advanced since the last read wakes it immediately.
 func (f *fetch) wait() {
-	s := f.handler
+	h := f.handler
 	f.waiting = true
 	if f.isEmpty() {
 		f.timer.Set(f.deadline.Plus(emptyFetchDelay))
@@ -28,7 +28,7 @@ func (f *fetch) wait() {
 		leg := &f.legs[i]
 		switch {
 		case len(leg.entries) == 0:
-		case i == s.Index():
+		case i == h.Index():
 			f.watchLocal(leg)
 		default:
 			f.watchRemote(leg, i)
@@ -81,19 +81,19 @@ func (f *fetch) Expire() {
 
 // RetryWoken reads the woken fetches again and sends the queued events. It runs at the end of every
 // turn, after everything that can wake them.
-func (s *Handler) RetryWoken() {
-	for len(s.wokenFetches) > 0 {
-		woken := s.wokenFetches
-		s.wokenFetches = s.spareFetches[:0]
+func (h *Handler) RetryWoken() {
+	for len(h.wokenFetches) > 0 {
+		woken := h.wokenFetches
+		h.wokenFetches = h.spareFetches[:0]
 		for i, f := range woken {
 			woken[i] = nil
 			f.stopWaiting()
 			f.readAgain()
 		}
-		s.spareFetches = woken[:0]
+		h.spareFetches = woken[:0]
 	}
-	for shard := range s.outbox {
-		s.sendEvents(shard)
+	for shard := range h.outbox {
+		h.sendEvents(shard)
 	}
 }
 
@@ -146,23 +146,23 @@ type remoteWatch struct {
 }
 
 func (f *fetch) watchRemote(leg *fetchLeg, shard int) {
-	s := f.handler
-	w := watchRequest{origin: s.Index(), fetch: f.number, limits: leg.limits}
+	h := f.handler
+	w := watchRequest{origin: h.Index(), fetch: f.number, limits: leg.limits}
 	for _, i := range leg.entries {
 		w.ids = append(w.ids, f.entries[i].id)
 		w.seen = append(w.seen, f.entries[i].outcome.mark)
 	}
-	s.remoteWaiters[f.number] = f
-	s.World.Shards.Send(shard, w)
+	h.remoteWaiters[f.number] = f
+	h.World.Shards.Send(shard, w)
 }
 
 // addRemoteWatch registers the watches for another shard's fetch.
-func (s *Handler) addRemoteWatch(m watchRequest) {
-	w := &remoteWatch{handler: s, origin: m.origin, fetch: m.fetch,
+func (h *Handler) addRemoteWatch(m watchRequest) {
+	w := &remoteWatch{handler: h, origin: m.origin, fetch: m.fetch,
 		watches: make([]replica.Watch, len(m.ids))}
-	s.remoteWatches[unwatchRequest{m.origin, m.fetch}] = w
+	h.remoteWatches[unwatchRequest{m.origin, m.fetch}] = w
 	for i, id := range m.ids {
-		hosted := s.get(id)
+		hosted := h.get(id)
 		if hosted == nil || hosted.Retired || !hosted.serves(&m.limits) ||
 			m.limits.mark(hosted) != m.seen[i] {
 			w.Moved(nil)
@@ -179,20 +179,20 @@ func (w *remoteWatch) Moved(*replica.Watch) {
 	w.handler.removeRemoteWatch(unwatchRequest{w.origin, w.fetch})
 }
 
-func (s *Handler) removeRemoteWatch(m unwatchRequest) {
-	w := s.remoteWatches[m]
+func (h *Handler) removeRemoteWatch(m unwatchRequest) {
+	w := h.remoteWatches[m]
 	if w == nil {
 		return
 	}
-	delete(s.remoteWatches, m)
+	delete(h.remoteWatches, m)
 	for i := range w.watches {
 		w.watches[i].Unwatch()
 	}
 }
 
-// onWatchFired wakes the fetch that a message is about, if it still waits.
-func (s *Handler) onWatchFired(m watchFired) {
-	if f := s.remoteWaiters[m.fetch]; f != nil && f.number == m.fetch {
+// onWatchFired wakes the fetch if it is still waiting.
+func (h *Handler) onWatchFired(m watchFired) {
+	if f := h.remoteWaiters[m.fetch]; f != nil && f.number == m.fetch {
 		f.wake()
 	}
 }

@@ -11,22 +11,22 @@ func (f *fetch) count() {
 	if f.ticket.Session.Closed {
 		return
 	}
-	s, follower := f.handler, f.request.ReplicaID >= 0
-	api := s.Counters.Requests.Of(wire.KeyFetch)
+	h, follower := f.handler, f.request.ReplicaID >= 0
+	api := h.Counters.Requests.Of(wire.KeyFetch)
 	if api.CountError(f.response.Error); follower {
 		f.ticket.CountAsFollower()
 	}
 	for i := range f.entries {
 		e := &f.entries[i]
-		s.partitions.CountTraffic(e.id.Topic, stats.Fetches, 1)
+		h.partitions.CountTraffic(e.id.Topic, stats.Fetches, 1)
 		switch {
 		case e.outcome.code != kafka.None:
-			s.partitions.CountTraffic(e.id.Topic, stats.FailedFetches, 1)
+			h.partitions.CountTraffic(e.id.Topic, stats.FailedFetches, 1)
 			api.CountError(e.outcome.code)
 		case follower:
-			s.Counters.Traffic[stats.ReplicationBytesOut] += e.outcome.bytes()
+			h.Counters.Traffic[stats.ReplicationBytesOut] += e.outcome.bytes()
 		default:
-			s.partitions.CountTraffic(e.id.Topic, stats.BytesOut, e.outcome.bytes())
+			h.partitions.CountTraffic(e.id.Topic, stats.BytesOut, e.outcome.bytes())
 		}
 	}
 }

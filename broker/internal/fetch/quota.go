@@ -9,20 +9,20 @@ import (
 
 // admit applies quotas to a parsed fetch. It returns false if it has already responded.
 //
-// A response is limited to one quota window, and the connection is then muted to pay for it. A new
-// connection has not served the throttle time of earlier ones, so it gets no records until the debt
-// is paid.
+// A response is limited to one quota window, and the connection is then muted for the throttle
+// time. A new connection has not waited out the throttle time of earlier ones, so it gets no
+// records until that time has passed.
 func (f *fetch) admit() bool {
-	s, c := f.handler, f.ticket.Session
+	h, c := f.handler, f.ticket.Session
 	c.ExemptNode(&f.raw, f.request.ReplicaID >= 0)
 	b := f.bucket()
 	if b == nil {
 		return true
 	}
-	f.bytesMax = min(f.bytesMax, max(1, b.Rate.In(s.quotas.Window.Sample())))
+	f.bytesMax = min(f.bytesMax, max(1, b.Rate.In(h.quotas.Window.Sample())))
 	waited := c.NoteFetch()
 	switch {
-	case waited || b.Debt(s.World.Loop.Now()) < session.ThrottleMin:
+	case waited || b.Debt(h.World.Loop.Now()) < session.ThrottleMin:
 		return true
 	case f.request.SessionEpoch > 0:
 		f.reject(kafka.ErrFetchSessionIDNotFound) // the client starts over with a full fetch
@@ -43,15 +43,15 @@ func (f *fetch) bucket() *quota.Bucket {
 
 // throttle charges the encoded response to the quota and writes the throttle time into it.
 func (f *fetch) throttle() {
-	s, c := f.handler, f.ticket.Session
+	h, c := f.handler, f.ticket.Session
 	if b := f.bucket(); b != nil && !c.Closed {
-		bytes := int64(len(s.sessions.Scratch))
+		bytes := int64(len(h.sessions.Scratch))
 		for _, splice := range f.splices {
 			bytes += f.entries[splice.Partition].outcome.records.Length
 		}
 		c.Charge(b, bytes)
 	}
 	if millis := c.ThrottleMillis(); millis > 0 {
-		wire.SetFetchThrottle(s.sessions.Scratch, f.raw.Header.Version, millis)
+		wire.SetFetchThrottle(h.sessions.Scratch, f.raw.Header.Version, millis)
 	}
 }

@@ -40,14 +40,14 @@ type fetchOutcome struct {
 	highWatermark    kafka.Offset
 	lastStableOffset kafka.Offset
 	logStartOffset   kafka.Offset
-	// records are whole batches of one segment; none when its Length is 0.
+	// records holds whole batches of one segment. It is empty if its Length is 0.
 	records log.Range
 	// copied holds the records instead of records.File; see copy.go.
 	copied []byte
 	// aborted lists the transactions whose records a read_committed consumer must skip, in marker
 	// order.
 	aborted []wire.AbortedTransaction
-	// pinned is set when records.File was pinned until it is sent.
+	// pinned is set while records.File is pinned for sending.
 	pinned bool
 	// diverging is set if the reader's log diverges. The next two fields give the end of the common
 	// prefix.
@@ -62,7 +62,7 @@ type fetchOutcome struct {
 	// cold is set if the read needs a task, for disk I/O or verification.
 	cold bool
 	// bytesAvailable counts towards min_bytes. It is the size of the records, or the partition's limit
-	// if that held some back.
+	// if that limit cut the read short.
 	bytesAvailable int64
 	// complete is set if waiting cannot add records: the log continues in another segment, or the
 	// response is full.
@@ -113,37 +113,37 @@ type fetchLimits struct {
 	// replica selection.
 	anyReplica bool
 	rack       string
-	// repairs is set for a peer that reads in order to repair its replica, and salvages if it also
-	// accepts records above the high watermark; see repair.go.
+	// repairs is set for a peer that reads to repair its replica. salvages is set if it also accepts
+	// records above the high watermark; see repair.go.
 	repairs, salvages bool
 }
 
 // end returns the exclusive upper bound of the read. For a follower it is the log end offset.
-func (l *fetchLimits) end(h *partition) kafka.Offset {
+func (l *fetchLimits) end(p *partition) kafka.Offset {
 	if l.follower != kafka.NoBroker || l.salvages {
-		return h.Log.LogEndOffset()
+		return p.Log.LogEndOffset()
 	}
-	return h.FetchLimit(l.committed)
+	return p.FetchLimit(l.committed)
 }
 
 // mark returns a value that changes whenever there may be more to read.
-func (l *fetchLimits) mark(h *partition) kafka.Offset {
+func (l *fetchLimits) mark(p *partition) kafka.Offset {
 	if l.follower != kafka.NoBroker {
-		return h.Log.LogEndOffset() + h.Log.FlushedStartOffset() // on a leader both only grow
+		return p.Log.LogEndOffset() + p.Log.FlushedStartOffset() // on a leader both only grow
 	}
-	return h.HighWatermark()
+	return p.HighWatermark()
 }
 
 // validate sets an entry's outcome, without records. It returns false for an error, a divergence or
 // a redirect. It does not change the partition.
-func (h *partition) validate(e *fetchEntry, limits fetchLimits) bool {
-	if h.Log.Failed() != nil {
+func (p *partition) validate(e *fetchEntry, limits fetchLimits) bool {
+	if p.Log.Failed() != nil {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return false
 	}
 	// Only Fetch treats every negative epoch as no epoch.
-	code := h.CheckEpoch(max(e.currentLeaderEpoch, kafka.NoLeaderEpoch))
-	if code == kafka.None && !h.serves(&limits) {
+	code := p.CheckEpoch(max(e.currentLeaderEpoch, kafka.NoLeaderEpoch))
+	if code == kafka.None && !p.serves(&limits) {
 		code = kafka.ErrNotLeaderOrFollower
 	}
 	if code != kafka.None {
@@ -151,18 +151,18 @@ func (h *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 		return false
 	}
 	if limits.follower != kafka.NoBroker {
-		if code := h.checkFollower(e, limits.follower); code != kafka.None {
+		if code := p.checkFollower(e, limits.follower); code != kafka.None {
 			e.outcome = failedFetch(code)
 			return false
 		}
 	}
-	e.outcome = fetchOutcome{mark: limits.mark(h), highWatermark: h.HighWatermark(),
-		lastStableOffset: h.LastStableOffset(), logStartOffset: h.Log.FlushedStartOffset()}
-	if limits.rack != "" && h.selectReadReplica(e, limits.rack) ||
-		h.divergesInGap(e, limits) || h.diverges(e) {
+	e.outcome = fetchOutcome{mark: limits.mark(p), highWatermark: p.HighWatermark(),
+		lastStableOffset: p.LastStableOffset(), logStartOffset: p.Log.FlushedStartOffset()}
+	if limits.rack != "" && p.selectReadReplica(e, limits.rack) ||
+		p.divergesInGap(e, limits) || p.diverges(e) {
 		return false
 	}
-	if e.offset < h.Log.LogStartOffset() || e.offset > h.Log.LogEndOffset() {
+	if e.offset < p.Log.LogStartOffset() || e.offset > p.Log.LogEndOffset() {
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
 		return false
 	}
@@ -171,24 +171,24 @@ func (h *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 
 // read fills an entry's outcome without blocking. With atLeastOne, the first batch may exceed the
 // limits.
-func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	if limits.salvages {
 		e.outcome = fetchOutcome{cold: true}
 		return
 	}
-	if !h.validate(e, limits) {
+	if !p.validate(e, limits) {
 		return
 	}
-	upTo := limits.end(h)
+	upTo := limits.end(p)
 	if limits.follower != kafka.NoBroker {
-		h.recordFollowerFetch(e, limits)
-		if h.handler.replication.IsThrottled(h.Hosted, limits.follower) {
+		p.recordFollowerFetch(e, limits)
+		if p.handler.replication.IsThrottled(p.Hosted, limits.follower) {
 			return
 		}
 	}
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	if e.offset >= upTo {
-		e.outcome.caughtUp = h.isCaughtUp(e.offset, &limits)
+		e.outcome.caughtUp = p.isCaughtUp(e.offset, &limits)
 		return
 	}
 	if e.bytesMax < 0 {
@@ -199,31 +199,31 @@ func (h *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		e.outcome.complete = limits.bytesLeft <= 0
 		return
 	}
-	records, err := h.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
+	records, err := p.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
 	switch {
 	case err == nil && !records.Lend(), errors.Is(err, env.ErrCold),
 		errors.Is(err, env.ErrNoDescriptors),
-		storage.IsUnlocated(err) && h.handler.scrubber.VerifiesReads():
+		storage.IsUnlocated(err) && p.handler.scrubber.VerifiesReads():
 		e.outcome.cold = true
 	case err != nil:
-		h.handler.replication.ReportVerified(h.Hosted, e.offset, e.offset+1, err)
+		p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
-		e.outcome.cold = !h.resident(records) || h.mustVerify(e, &limits, upTo)
+		e.outcome.cold = !p.resident(records) || p.mustVerify(e, &limits, upTo)
 		if !e.outcome.cold {
-			h.handler.replication.RecordSent(h.Hosted, limits.follower, records.Length)
+			p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
 		}
 	}
-	if limits.committed && e.outcome.records.Length > 0 && h.findAborted(nil, e) != nil {
+	if limits.committed && e.outcome.records.Length > 0 && p.findAborted(nil, e) != nil {
 		e.outcome.cold = true // readCold can wait for the index
 	}
 }
 
 // findAborted lists the aborted transactions that have records or a marker in the fetched range. It
 // does not wait if t is nil.
-func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
-	found, err := h.Log.AbortedTransactions(t, nil, e.offset, e.outcome.records.NextOffset)
+func (p *partition) findAborted(t *task.Task, e *fetchEntry) error {
+	found, err := p.Log.AbortedTransactions(t, nil, e.offset, e.outcome.records.NextOffset)
 	e.outcome.aborted = nil
 	for _, a := range found {
 		e.outcome.aborted = append(e.outcome.aborted,
@@ -233,56 +233,56 @@ func (h *partition) findAborted(t *task.Task, e *fetchEntry) error {
 }
 
 // readCold is like read, but waits for the disk.
-func (h *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
-	if h.Dir.IsUnresponsive() { // waiting would hold up the request's other partitions
+func (p *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+	if p.Dir.IsUnresponsive() { // waiting would hold up the request's other partitions
 		e.outcome.drop()
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return
 	}
 	if limits.salvages {
-		h.readForRepair(t, e, limits)
+		p.readForRepair(t, e, limits)
 	} else {
-		h.readVerified(t, e, limits, atLeastOne)
+		p.readVerified(t, e, limits, atLeastOne)
 	}
 }
 
-// readVerified reads and verifies the records of an entry that is valid.
-func (h *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+// readVerified reads and verifies the records of a validated entry.
+func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
-	upTo := limits.end(h)
+	upTo := limits.end(p)
 	// Refresh the offsets from the first attempt, so that they match the records.
-	e.outcome.highWatermark, e.outcome.lastStableOffset = h.HighWatermark(), h.LastStableOffset()
-	e.outcome.mark = limits.mark(h)
+	e.outcome.highWatermark, e.outcome.lastStableOffset = p.HighWatermark(), p.LastStableOffset()
+	e.outcome.mark = limits.mark(p)
 	e.outcome.drop()
-	records, err := h.handler.replication.ReadVerified(t, h.Hosted, e.offset, upTo, bytesMax,
+	records, err := p.handler.replication.ReadVerified(t, p.Hosted, e.offset, upTo, bytesMax,
 		atLeastOne)
 	if err == nil && records.Length > 0 {
-		if records, err = h.load(t, e, records); err != nil {
+		if records, err = p.load(t, e, records); err != nil {
 			e.outcome.unpin()
 		}
 	}
 	if err == nil && limits.committed && records.Length > 0 {
-		if err = h.findAborted(t, e); err != nil {
+		if err = p.findAborted(t, e); err != nil {
 			e.outcome.unpin()
 		}
-		if errors.Is(err, log.ErrInterrupted) && h.serves(&limits) {
+		if errors.Is(err, log.ErrInterrupted) && p.serves(&limits) {
 			t.Sleep(time.Millisecond) // the records may have been compacted or deleted
-			h.readCold(t, e, limits, atLeastOne)
+			p.readCold(t, e, limits, atLeastOne)
 			return
 		}
 	}
 	e.outcome.cold = false
 	switch {
-	case !h.serves(&limits):
+	case !p.serves(&limits):
 		e.outcome.unpin()
 		e.outcome = failedFetch(kafka.ErrNotLeaderOrFollower)
 	case errors.Is(err, log.ErrOutOfRange):
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
 	case err != nil:
-		h.handler.replication.ReportVerified(h.Hosted, e.offset, e.offset+1, err)
+		p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
-		h.handler.replication.RecordSent(h.Hosted, limits.follower, records.Length)
+		p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 	}
 }
@@ -291,7 +291,7 @@ func (h *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 // written recently.
 const tailBytes = 1 << 20
 
-func (h *partition) resident(r log.Range) bool {
+func (p *partition) resident(r log.Range) bool {
 	if r.Length == 0 || int64(r.Position) >= r.File.Size()-tailBytes {
 		return true
 	}
@@ -301,12 +301,12 @@ func (h *partition) resident(r log.Range) bool {
 // diverges reports whether the reader's log diverges from this one, and sets the outcome if so. An
 // offset below the log start is out of range regardless of epochs (KAFKA-12996). Source: KIP-595,
 // Fetch v12.
-func (h *partition) diverges(e *fetchEntry) bool {
+func (p *partition) diverges(e *fetchEntry) bool {
 	if e.lastFetchedEpoch <= kafka.NoLeaderEpoch {
 		return false
 	}
-	epoch, end := h.Log.EndOffsetForEpoch(e.lastFetchedEpoch)
-	if end == kafka.NoOffset || epoch == kafka.NoLeaderEpoch || e.offset < h.Log.LogStartOffset() {
+	epoch, end := p.Log.EndOffsetForEpoch(e.lastFetchedEpoch)
+	if end == kafka.NoOffset || epoch == kafka.NoLeaderEpoch || e.offset < p.Log.LogStartOffset() {
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
 		return true
 	}

@@ -32,23 +32,23 @@ func (f *fetch) allowFollowerReads(limits *fetchLimits) {
 
 // serves reports whether this replica may serve the fetch. A leader always may; a follower only
 // with anyReplica, and not during a truncation.
-func (h *partition) serves(limits *fetchLimits) bool {
-	return h.Leads() || limits.anyReplica && h.Role() == replica.Follower && !h.Truncating
+func (p *partition) serves(limits *fetchLimits) bool {
+	return p.Leads() || limits.anyReplica && p.Role() == replica.Follower && !p.Truncating
 }
 
 // selectReadReplica reports whether the leader redirects a consumer. It picks the most caught-up
 // ISR member in the consumer's rack that has the offset, unless the leader itself is in that rack.
-func (h *partition) selectReadReplica(e *fetchEntry, rack string) bool {
-	img, best := h.handler.Image, kafka.NoOffset
+func (p *partition) selectReadReplica(e *fetchEntry, rack string) bool {
+	img, best := p.handler.Image, kafka.NoOffset
 	in := func(id kafka.BrokerID) bool {
 		b := img.Broker(id)
 		return b != nil && b.Active() && b.Rack != nil && *b.Rack == rack
 	}
-	if !h.Leads() || in(h.handler.Node.NodeID) {
+	if !p.Leads() || in(p.handler.Node.NodeID) {
 		return false
 	}
-	for _, id := range h.ISR() {
-		start, end, known := h.FollowerLog(id)
+	for _, id := range p.ISR() {
+		start, end, known := p.FollowerLog(id)
 		if known && in(id) && e.offset >= start && e.offset <= end && end > best {
 			e.outcome.redirected, e.outcome.preferred, best = true, id, end
 		}

@@ -9,8 +9,8 @@ import (
 // sessionPartitionsMax bounds the partitions that incremental requests can add to a session.
 const sessionPartitionsMax = 2 * wire.RequestEntriesMax
 
-// openSession lists the fetch's partitions: those of the request, or, in an
-// incremental fetch, the active ones of the session. Source: KIP-227.
+// openSession builds the fetch's entries from the request or, for an incremental fetch, from the
+// session's active partitions. Source: KIP-227.
 func (f *fetch) openSession() kafka.ErrorCode {
 	r := &f.request
 	cache := f.handler.consumerSessions
@@ -53,12 +53,12 @@ func (f *fetch) openSession() kafka.ErrorCode {
 // createSession opens a session if the cache has a slot. It first frees the sessions of followers
 // that have disconnected, which are large and never resumed.
 func (f *fetch) createSession(topicIDs bool) {
-	s := f.handler
-	s.followerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
+	h := f.handler
+	h.followerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
 		return other.State.(*sessionState).connection.Closed
 	})
-	created := f.sessionCache.Create(s.World.Loop.Now(), topicIDs, f.request.Entries(),
-		s.sessionIDs.Uint64)
+	created := f.sessionCache.Create(h.World.Loop.Now(), topicIDs, f.request.Entries(),
+		h.sessionIDs.Uint64)
 	if created != nil {
 		f.joinSession(created)
 	}
@@ -86,8 +86,8 @@ func (f *fetch) updateSession() {
 	}
 }
 
-// listRequest lists the partitions of a full fetch, and gives them to its new
-// session.
+// listRequest builds the entries of a full fetch, and adds the partitions to its new session, if
+// any.
 func (f *fetch) listRequest() {
 	if f.session != nil {
 		cache := f.sessionCache

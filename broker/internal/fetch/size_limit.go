@@ -41,9 +41,9 @@ func (f *fetch) shrink() (pending bool) {
 	return false
 }
 
-// reread reads the leg's entries from rereadFrom on again, on the shard that owns them. It reports
-// whether readCold must follow.
-func (leg *fetchLeg) reread(s *Handler) (cold bool) {
+// reread reads the leg's entries again, starting at rereadFrom, on the shard that owns them. It
+// reports whether readCold must follow.
+func (leg *fetchLeg) reread(h *Handler) (cold bool) {
 	left := leg.limits
 	for _, i := range leg.entries {
 		if i < leg.rereadFrom {
@@ -54,7 +54,7 @@ func (leg *fetchLeg) reread(s *Handler) (cold bool) {
 		e.outcome.drop()
 		hosted := leg.partitionOf(e)
 		if hosted == nil {
-			e.outcome = failedFetch(s.partitions.AbsentCode(e.id))
+			e.outcome = failedFetch(h.partitions.AbsentCode(e.id))
 			continue
 		}
 		hosted.SentTo(left.follower, -dropped)

@@ -37,7 +37,7 @@ type subscription struct {
 
 // event is a message about subscriptions. Events between two shards stay in order, and a leg never
 // overtakes them.
-type event interface{ apply(s *Handler) }
+type event interface{ apply(h *Handler) }
 
 // The origin sends subscribe, unsubscribe and heartbeat. The owner sends changed.
 type (
@@ -48,38 +48,38 @@ type (
 )
 
 // post applies an event for this shard, or queues it until the end of the turn at the latest.
-func (s *Handler) post(shard int, e event) {
-	if shard == s.Index() {
-		e.apply(s)
+func (h *Handler) post(shard int, e event) {
+	if shard == h.Index() {
+		e.apply(h)
 		return
 	}
-	s.outbox[shard] = append(s.outbox[shard], e)
+	h.outbox[shard] = append(h.outbox[shard], e)
 }
 
 // sendEvents sends the queued events for a shard as one message.
-func (s *Handler) sendEvents(shard int) {
-	if events := s.outbox[shard]; len(events) > 0 {
-		s.outbox[shard] = nil
-		s.World.Shards.Send(shard, events)
+func (h *Handler) sendEvents(shard int) {
+	if events := h.outbox[shard]; len(events) > 0 {
+		h.outbox[shard] = nil
+		h.World.Shards.Send(shard, events)
 	}
 }
 
-func (e subscribe) apply(s *Handler) {
-	h := s.get(e.id)
-	stale := h == nil || h.isChanging() || !h.isIdleFor(e.subscription)
-	if s.World.Trace.Sometimes("a partition changes before its subscription", stale); stale {
-		s.post(e.subscriber.origin, changed(e))
+func (e subscribe) apply(h *Handler) {
+	p := h.get(e.id)
+	stale := p == nil || p.isChanging() || !p.isIdleFor(e.subscription)
+	if h.World.Trace.Sometimes("a partition changes before its subscription", stale); stale {
+		h.post(e.subscriber.origin, changed(e))
 		return
 	}
-	if len(h.subscriptions) == 0 {
-		h.watch.Owner = h
-		h.WatchChange(&h.watch)
-		if !h.Leads() { // only a leader reports the events of its log
-			h.unwatchLog = h.Log.OnFlushed(func() { h.Moved(nil) })
+	if len(p.subscriptions) == 0 {
+		p.watch.Owner = p
+		p.WatchChange(&p.watch)
+		if !p.Leads() { // only a leader reports the events of its log
+			p.unwatchLog = p.Log.OnFlushed(func() { p.Moved(nil) })
 		}
 	}
-	e.hosted, e.index = h, len(h.subscriptions)
-	h.subscriptions = append(h.subscriptions, e.subscription)
+	e.hosted, e.index = p, len(p.subscriptions)
+	p.subscriptions = append(p.subscriptions, e.subscription)
 }
 
 func (e unsubscribe) apply(*Handler) {
@@ -88,7 +88,7 @@ func (e unsubscribe) apply(*Handler) {
 	}
 }
 
-func (e heartbeat) apply(s *Handler) { e.lastFetch = s.World.Loop.Now() }
+func (e heartbeat) apply(h *Handler) { e.lastFetch = h.World.Loop.Now() }
 
 func (e changed) apply(*Handler) {
 	if member := e.member; member != nil {
@@ -98,11 +98,11 @@ func (e changed) apply(*Handler) {
 }
 
 // Cancel implements fetchsession.Subscription.
-func (u *subscription) Cancel() {
-	b := u.subscriber
-	if u.member != nil {
-		u.member = nil
-		b.state.handler.post(b.owner, unsubscribe{u})
+func (sub *subscription) Cancel() {
+	b := sub.subscriber
+	if sub.member != nil {
+		sub.member = nil
+		b.state.handler.post(b.owner, unsubscribe{sub})
 	}
 	b.idle--
 	b.state.activated = true
@@ -112,66 +112,67 @@ func (u *subscription) Cancel() {
 }
 
 // Moved implements replica.Watcher. It activates the partition in every session where it is idle.
-func (h *partition) Moved(*replica.Watch) {
-	for len(h.subscriptions) > 0 {
-		u := h.subscriptions[len(h.subscriptions)-1]
-		h.handler.World.Trace.Sometimes("an idle partition changes for a consumer", !u.wanted.Follower)
-		h.removeSubscription(u)
-		h.handler.post(u.subscriber.origin, changed{u})
+func (p *partition) Moved(*replica.Watch) {
+	for len(p.subscriptions) > 0 {
+		sub := p.subscriptions[len(p.subscriptions)-1]
+		p.handler.World.Trace.Sometimes("an idle partition changes for a consumer", !sub.wanted.Follower)
+		p.removeSubscription(sub)
+		p.handler.post(sub.subscriber.origin, changed{sub})
 	}
 }
 
 // removeSubscription ends a subscription. Until now, each fetch in a follower's session has
 // confirmed that the follower is caught up.
-func (h *partition) removeSubscription(u *subscription) {
-	h.CaughtUpAt(u.subscriber.limits.follower, u.subscriber.lastFetch)
-	last := len(h.subscriptions) - 1
-	h.subscriptions[last].index = u.index
-	h.subscriptions[u.index] = h.subscriptions[last]
-	h.subscriptions, u.hosted = slices.Delete(h.subscriptions, last, last+1), nil
+func (p *partition) removeSubscription(sub *subscription) {
+	p.CaughtUpAt(sub.subscriber.limits.follower, sub.subscriber.lastFetch)
+	last := len(p.subscriptions) - 1
+	p.subscriptions[last].index = sub.index
+	p.subscriptions[sub.index] = p.subscriptions[last]
+	p.subscriptions, sub.hosted = slices.Delete(p.subscriptions, last, last+1), nil
 	if last > 0 {
 		return
 	}
-	h.watch.Unwatch()
-	if h.unwatchLog != nil {
-		h.unwatchLog()
-		h.unwatchLog = nil
+	p.watch.Unwatch()
+	if p.unwatchLog != nil {
+		p.unwatchLog()
+		p.unwatchLog = nil
 	}
 }
 
-// isChanging reports whether the log is in a change that is notified only when it completes.
-func (h *partition) isChanging() bool {
-	return h.Truncating || h.Log.FlushedStartOffset() != h.Log.LogStartOffset()
+// isChanging reports whether a truncation or a log start offset change is in progress. Watchers are
+// notified only when it completes.
+func (p *partition) isChanging() bool {
+	return p.Truncating || p.Log.FlushedStartOffset() != p.Log.LogStartOffset()
 }
 
 // isCaughtUp reports whether a reader has no records to read and, if it is a follower, is in the
 // ISR.
-func (h *partition) isCaughtUp(offset kafka.Offset, limits *fetchLimits) bool {
-	return offset >= limits.end(h) &&
-		(limits.follower == kafka.NoBroker || slices.Contains(h.ISR(), limits.follower))
+func (p *partition) isCaughtUp(offset kafka.Offset, limits *fetchLimits) bool {
+	return offset >= limits.end(p) &&
+		(limits.follower == kafka.NoBroker || slices.Contains(p.ISR(), limits.follower))
 }
 
 // isIdleFor reports whether a read would give neither the reader nor the leader new information.
-func (h *partition) isIdleFor(u *subscription) bool {
-	e, limits := newEntry(u.wanted), u.subscriber.limits
-	if h.Retired || !h.validate(&e, limits) || !h.isCaughtUp(e.offset, &limits) ||
-		e.outcome.highWatermark != u.highWatermark || e.outcome.logStartOffset != u.logStartOffset {
+func (p *partition) isIdleFor(sub *subscription) bool {
+	e, limits := newEntry(sub.wanted), sub.subscriber.limits
+	if p.Retired || !p.validate(&e, limits) || !p.isCaughtUp(e.offset, &limits) ||
+		e.outcome.highWatermark != sub.highWatermark || e.outcome.logStartOffset != sub.logStartOffset {
 		return false
 	}
-	start, end, _ := h.FollowerLog(limits.follower)
+	start, end, _ := p.FollowerLog(limits.follower)
 	return limits.follower == kafka.NoBroker ||
-		h.HasFetched(limits.follower, limits.brokerEpoch) && start == e.logStart && end == e.offset
+		p.HasFetched(limits.follower, limits.brokerEpoch) && start == e.logStart && end == e.offset
 }
 
-// CheckIdle returns an error if a partition is idle in a session although it has something to
-// report. The simulator calls it between turns.
-func (s *Handler) CheckIdle(id kafka.TopicPartition) error {
-	h := s.get(id)
-	for _, u := range h.subscriptions {
-		if !h.isChanging() && !h.isIdleFor(u) {
+// CheckIdle returns an error if a partition is idle in a session although it has changes to report.
+// The simulator calls it between turns.
+func (h *Handler) CheckIdle(id kafka.TopicPartition) error {
+	p := h.get(id)
+	for _, sub := range p.subscriptions {
+		if !p.isChanging() && !p.isIdleFor(sub) {
 			return fmt.Errorf("it is idle for replica ID %d, which requested %+v and received log start "+
-				"offset %d and high watermark %d", u.subscriber.limits.follower, u.wanted,
-				u.logStartOffset, u.highWatermark)
+				"offset %d and high watermark %d", sub.subscriber.limits.follower, sub.wanted,
+				sub.logStartOffset, sub.highWatermark)
 		}
 	}
 	return nil

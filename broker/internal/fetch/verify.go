@@ -7,9 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Records leave by sendfile, so the broker does not see them. It verifies them first only where
-// corruption is likely or would spread, which leaves out readers that keep up:
-//
+// Records are sent with sendfile, so the broker does not see them. It verifies them only where
+// corruption is likely or would spread, which excludes caught-up readers:
 //   - the range has to be read from disk;
 //   - a consumer reads a range of a closed segment that was not verified recently;
 //   - the reader is a follower outside the ISR, or a peer that repairs its replica;
@@ -18,15 +17,15 @@ import (
 const (
 	// rereadAfter is how long a reader has to stay at an offset before its records are verified.
 	rereadAfter = 50 * time.Millisecond
-	// reverifyAfter is the interval at which they are verified again for consumers. Many consumers
-	// may start at the same offset, and that is no sign of corruption.
+	// reverifyAfter is the interval between repeated verifications for consumers. Many consumers may
+	// start at the same offset, which is not a sign of corruption.
 	reverifyAfter = 5 * time.Second
 )
 
-// lastRead is the offset at which a reader was last sent records, and when a repeat is verified.
+// lastRead is the offset of a reader's last read, and the time after which a repeat is verified.
 type lastRead struct {
-	// reader is a follower, or NoBroker for all consumers. Those have two entries, so that consumers
-	// at the end of the log do not hide one that lags.
+	// reader is a follower, or NoBroker for all consumers. Consumers have two entries, distinguished
+	// by lags, so that those at the log end do not hide a lagging one.
 	reader   kafka.BrokerID
 	lags     bool
 	offset   kafka.Offset
@@ -34,39 +33,39 @@ type lastRead struct {
 }
 
 // mustVerify reports whether the records that a fetch has found in memory need verification.
-func (h *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Offset) bool {
-	if e.outcome.records.Length == 0 || !h.handler.scrubber.VerifiesReads() {
+func (p *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Offset) bool {
+	if e.outcome.records.Length == 0 || !p.handler.scrubber.VerifiesReads() {
 		return false
 	}
 	follows := limits.follower != kafka.NoBroker
-	if limits.repairs || follows && !slices.Contains(h.ISR(), limits.follower) {
+	if limits.repairs || follows && !slices.Contains(p.ISR(), limits.follower) {
 		return true
 	}
-	next, now := e.outcome.records.NextOffset, h.handler.World.Loop.Now()
-	if !follows && h.Log.NoteRead(e.offset, next, now) {
+	next, now := e.outcome.records.NextOffset, p.handler.World.Loop.Now()
+	if !follows && p.Log.NoteRead(e.offset, next, now) {
 		return true
 	}
-	this := lastRead{limits.follower, !follows && next < upTo, e.offset, now.Plus(rereadAfter)}
-	return h.isRepeated(this, now)
+	read := lastRead{limits.follower, !follows && next < upTo, e.offset, now.Plus(rereadAfter)}
+	return p.isRepeated(read, now)
 }
 
 // isRepeated records a read and reports whether it is a repeat that is due for verification.
-func (h *partition) isRepeated(this lastRead, now kafka.Instant) bool {
-	for i := range h.reads {
-		last := &h.reads[i]
-		if last.reader != this.reader || last.lags != this.lags {
+func (p *partition) isRepeated(read lastRead, now kafka.Instant) bool {
+	for i := range p.reads {
+		last := &p.reads[i]
+		if last.reader != read.reader || last.lags != read.lags {
 			continue
 		}
-		again := last.offset == this.offset
+		again := last.offset == read.offset
 		if again && now < last.verifyAt {
 			return false
 		}
-		if again && this.reader == kafka.NoBroker {
-			this.verifyAt = now.Plus(reverifyAfter)
+		if again && read.reader == kafka.NoBroker {
+			read.verifyAt = now.Plus(reverifyAfter)
 		}
-		*last = this
+		*last = read
 		return again
 	}
-	h.reads = append(h.reads, this)
+	p.reads = append(p.reads, read)
 	return false
 }

@@ -10,9 +10,9 @@ import (
 func TestRepeatedReadsAreVerifiedAtALimitedRate(t *testing.T) {
 	const span = 2 * reverifyAfter
 	for reader, want := range map[kafka.BrokerID]int{kafka.NoBroker: 2, 1: int(span / rereadAfter)} {
-		h, verified := &partition{}, 0
+		p, verified := &partition{}, 0
 		for now := kafka.Instant(0); now.Since(0) <= span; now = now.Plus(time.Millisecond) {
-			if h.isRepeated(lastRead{reader: reader, verifyAt: now.Plus(rereadAfter)}, now) {
+			if p.isRepeated(lastRead{reader: reader, verifyAt: now.Plus(rereadAfter)}, now) {
 				verified++
 			}
 		}

@@ -47,27 +47,27 @@ type commit struct {
 }
 
 // BeginCommit starts an OffsetCommit request. It never blocks.
-func (s *Handler) BeginCommit(k session.Ticket, held *session.RawRequest) {
+func (h *Handler) BeginCommit(k session.Ticket, raw *session.RawRequest) {
 	c := shard.Attached[commit](&k.Session.Commit)
 	if c.handler == nil {
-		*c = commit{handler: s, from: coordinator.Client{Host: "/" + held.Caller.Host}}
+		*c = commit{handler: h, from: coordinator.Client{Host: "/" + raw.Caller.Host}}
 	}
-	err := wire.ParseOffsetCommit(&c.request, held.Header.Version, held.Body)
-	c.ticket, c.correlationID, c.first = k, held.Header.CorrelationID, nil
-	c.from.ID = held.Caller.ClientID
-	held.Frame.Release()
+	err := wire.ParseOffsetCommit(&c.request, raw.Header.Version, raw.Body)
+	c.ticket, c.correlationID, c.first = k, raw.Header.CorrelationID, nil
+	c.from.ID = raw.Caller.ClientID
+	raw.Frame.Release()
 	if err != nil {
 		k.Disconnect()
 		return
 	}
-	if s.Node.Authorization != nil {
+	if h.Node.Authorization != nil {
 		c.authorize()
 		return
 	}
 	c.send()
 }
 
-// send gives the commit to the coordinator of its group.
+// send routes the commit to its group coordinator.
 func (c *commit) send() {
 	location, ok := c.handler.router.Locate(&c.handler.router.Kinds.Group, c.request.Group)
 	c.location = location
@@ -82,7 +82,8 @@ func (c *commit) send() {
 	}
 }
 
-// begin hands the commit over on the shard that owns the offsets partition.
+// begin submits the commit to the coordinator. It runs on the shard that owns the offsets
+// partition.
 func (c *commit) begin(owner *Handler) {
 	c.owner = owner
 	if k := owner.router.CoordinatorAt(c.location.Partition); k != nil {

@@ -13,10 +13,10 @@ import (
 //
 // Versions: 2 null means all topics; 3 throttling; 5 leader epochs (KIP-320); 7 require stable
 // offsets (KIP-447); 8 several groups (KIP-709); 9 member ID and epoch (KIP-848); 10 topic IDs.
-func (s *Handler) offsetFetch(t *task.Task, q *session.Request,
+func (h *Handler) offsetFetch(t *task.Task, q *session.Request,
 	body *kmsg.OffsetFetchRequest) kmsg.Response {
 	if body.Version < 8 {
-		return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+		return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 	}
 	names := make([]string, len(body.Groups))
 	for i := range body.Groups {
@@ -26,7 +26,7 @@ func (s *Handler) offsetFetch(t *task.Task, q *session.Request,
 	groups := coordination.Pick(body.Groups, indexes)
 	response := kmsg.NewPtrOffsetFetchResponse()
 	response.Groups = make([]kmsg.OffsetFetchResponseGroup, len(groups))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
 		part.Groups = coordination.Pick(groups, indexes)
 		return &part

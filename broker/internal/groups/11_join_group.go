@@ -13,7 +13,7 @@ import (
 //
 // Versions: 1 rebalance timeout; 4 member ID required (KIP-394); 5 static members (KIP-345); 7
 // protocol type (KIP-559); 8 reason (KIP-800); 9 the leader may skip the assignment (KIP-814).
-func (s *Handler) joinGroup(t *task.Task, q *session.Request,
+func (h *Handler) joinGroup(t *task.Task, q *session.Request,
 	body *kmsg.JoinGroupRequest) kmsg.Response {
-	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

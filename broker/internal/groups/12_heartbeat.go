@@ -11,7 +11,7 @@ import (
 // in Kafka, it succeeds while the coordinator loads, so that members need not rejoin.
 //
 // Versions: 3 static members (KIP-345).
-func (s *Handler) heartbeat(t *task.Task, q *session.Request,
+func (h *Handler) heartbeat(t *task.Task, q *session.Request,
 	body *kmsg.HeartbeatRequest) kmsg.Response {
-	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

@@ -11,7 +11,7 @@ import (
 // timeout.
 //
 // Versions: 3 several members, also by instance ID (KIP-345); 5 reason (KIP-800).
-func (s *Handler) leaveGroup(t *task.Task, q *session.Request,
+func (h *Handler) leaveGroup(t *task.Task, q *session.Request,
 	body *kmsg.LeaveGroupRequest) kmsg.Response {
-	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

@@ -11,7 +11,7 @@ import (
 // response waits for the leader's request.
 //
 // Versions: 3 static members (KIP-345); 5 protocol type and name (KIP-559).
-func (s *Handler) syncGroup(t *task.Task, q *session.Request,
+func (h *Handler) syncGroup(t *task.Task, q *session.Request,
 	body *kmsg.SyncGroupRequest) kmsg.Response {
-	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

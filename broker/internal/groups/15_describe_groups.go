@@ -12,12 +12,12 @@ import (
 // unknown group is Dead before version 6 and GROUP_ID_NOT_FOUND from then on (KIP-1043).
 //
 // Versions: 3 authorized operations (KIP-430); 4 instance IDs (KIP-345); 6 error message.
-func (s *Handler) describeGroups(t *task.Task, q *session.Request, body *kmsg.DescribeGroupsRequest,
+func (h *Handler) describeGroups(t *task.Task, q *session.Request, body *kmsg.DescribeGroupsRequest,
 ) kmsg.Response {
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrDescribeGroupsResponse()
 	response.Groups = make([]kmsg.DescribeGroupsResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
 		part.Groups = coordination.Pick(names, indexes)
 		return &part

@@ -8,15 +8,15 @@ import (
 	"odradek/core/task"
 )
 
-// ListGroups (key 16) lists the groups of this broker. If some are still being loaded, the
-// list has the others and COORDINATOR_LOAD_IN_PROGRESS.
+// ListGroups (key 16) lists the groups that this broker coordinates. If a coordinator is still
+// loading, it returns the other groups with COORDINATOR_LOAD_IN_PROGRESS.
 //
-// Versions: 4 by state (KIP-518); 5 by type (KIP-848).
-func (s *Handler) listGroups(t *task.Task, q *session.Request,
+// Versions: 4 state filter (KIP-518); 5 type filter (KIP-848).
+func (h *Handler) listGroups(t *task.Task, q *session.Request,
 	body *kmsg.ListGroupsRequest) kmsg.Response {
 	from := q.Client()
-	results := make([]*kmsg.ListGroupsResponse, s.World.Shards.Count())
-	s.shards.OnAll(t, "ListGroups at the coordinators", func(t *task.Task, owner *Handler) {
+	results := make([]*kmsg.ListGroupsResponse, h.World.Shards.Count())
+	h.shards.OnAll(t, "ListGroups at the coordinators", func(t *task.Task, owner *Handler) {
 		all := kmsg.NewPtrListGroupsResponse()
 		for _, c := range owner.router.CoordinatorsOf(&owner.router.Kinds.Group) {
 			response, rejected := c.Call(t, from, body)

@@ -15,12 +15,12 @@ import (
 // coordinator rejects a share group that has state, so such a group takes a second pass.
 //
 // Versions: 3 error message (KIP-1331).
-func (s *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.DeleteGroupsRequest,
+func (h *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.DeleteGroupsRequest,
 ) kmsg.Response {
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrDeleteGroupsResponse()
 	response.Groups = make([]kmsg.DeleteGroupsResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
 		part.Groups = coordination.Pick(names, indexes)
 		return &part
@@ -36,16 +36,16 @@ func (s *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.Dele
 		}
 	}
 	task.Each(t, "delete share groups", len(retried), shareGroupsAtOnceMax, func(t *task.Task, i int) {
-		retried[i].ErrorCode = int16(s.deleteShareGroup(t, retried[i].Group))
+		retried[i].ErrorCode = int16(h.deleteShareGroup(t, retried[i].Group))
 	})
 	return response
 }
 
 // deleteShareGroup deletes a share group's state, and then the group.
-func (s *Handler) deleteShareGroup(t *task.Task, id string) kafka.ErrorCode {
-	rejected := s.administerShareGroup(t, id, func(t *task.Task, o *shareOperation) *share.Rejection {
+func (h *Handler) deleteShareGroup(t *task.Task, id string) kafka.ErrorCode {
+	rejected := h.administerShareGroup(t, id, func(t *task.Task, o *shareOperation) *share.Rejection {
 		if shareGroupAt(o.coordinator, id) == nil {
-			return rejection(kafka.ErrCoordinatorNotAvailable) // the first pass had another cause
+			return rejection(kafka.ErrCoordinatorNotAvailable) // the first pass failed for another reason
 		}
 		if _, rejected := o.deleteTopics(t, func(kafka.TopicID) bool { return true }); rejected != nil {
 			return rejected

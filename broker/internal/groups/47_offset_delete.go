@@ -9,7 +9,7 @@ import (
 
 // OffsetDelete (key 47) deletes a group's offsets for topics that no member subscribes to
 // (KIP-496). Unknown topics fail individually.
-func (s *Handler) offsetDelete(t *task.Task, q *session.Request,
+func (h *Handler) offsetDelete(t *task.Task, q *session.Request,
 	body *kmsg.OffsetDeleteRequest) kmsg.Response {
-	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

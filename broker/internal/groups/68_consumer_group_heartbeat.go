@@ -16,10 +16,10 @@ import (
 // consumer.
 //
 // Versions: 1 client-generated member IDs (KIP-1082), regex subscriptions.
-func (s *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
+func (h *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
-	if !s.Node.Groups.ConsumerProtocol || !controller.ConsumerGroupsEnabled(s.Image) {
+	if !h.Node.Groups.ConsumerProtocol || !controller.ConsumerGroupsEnabled(h.Image) {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
-	return s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

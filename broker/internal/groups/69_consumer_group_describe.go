@@ -14,15 +14,15 @@ import (
 // with current and target assignments (KIP-848). It ignores duplicates.
 //
 // Versions: 1 member type (KIP-1099).
-func (s *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
+func (h *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
-	if !s.Node.Groups.ConsumerProtocol {
+	if !h.Node.Groups.ConsumerProtocol {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrConsumerGroupDescribeResponse()
 	response.Groups = make([]kmsg.ConsumerGroupDescribeResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
 		part.Groups = coordination.Pick(names, indexes)
 		return &part

@@ -14,9 +14,9 @@ import (
 // ShareGroupHeartbeat (key 76) lets a member join a share group, stay alive and leave (KIP-932).
 // The response carries any new assignment. Partitions are assigned once their share state is
 // initialized, which happens in the background.
-func (s *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
+func (h *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupHeartbeatRequest) (response kmsg.Response) {
-	if !s.View(s.Image).ShareGroupsEnabled() {
+	if !h.View(h.Image).ShareGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	from := q.Client()
@@ -34,7 +34,7 @@ func (s *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
 	}
 	rejected := share.ValidateHeartbeat(body)
 	if rejected == nil {
-		rejected = s.atCoordinator(t, body.GroupID, send)
+		rejected = h.atCoordinator(t, body.GroupID, send)
 	}
 	if rejected != nil {
 		return &kmsg.ShareGroupHeartbeatResponse{ErrorCode: int16(rejected.Code),

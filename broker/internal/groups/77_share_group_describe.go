@@ -12,15 +12,15 @@ import (
 
 // ShareGroupDescribe (key 77) returns the state, epochs, members and assignments of share groups
 // (KIP-932). It ignores duplicates.
-func (s *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
+func (h *Handler) shareGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ShareGroupDescribeRequest) kmsg.Response {
-	if !s.View(s.Image).ShareGroupsEnabled() {
+	if !h.View(h.Image).ShareGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.GroupIDs)
 	response := kmsg.NewPtrShareGroupDescribeResponse()
 	response.Groups = make([]kmsg.ShareGroupDescribeResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
 		part.GroupIDs = coordination.Pick(names, indexes)
 		return &part

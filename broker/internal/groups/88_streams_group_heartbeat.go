@@ -19,23 +19,24 @@ import (
 // creates the topology's missing internal topics in the background.
 //
 // As in Kafka 4.3, it rejects static members, warm-up tasks, source patterns and topology updates.
-func (s *Handler) streamsGroupHeartbeat(t *task.Task, q *session.Request,
+func (h *Handler) streamsGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupHeartbeatRequest) kmsg.Response {
-	if !s.View(s.Image).StreamsGroupsEnabled() {
+	if !h.View(h.Image).StreamsGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	if problem := checkTopologyNames(body.Topology); problem != "" {
 		return (&streams.Rejection{Code: kafka.ErrStreamsInvalidTopology, Message: problem}).Response()
 	}
-	response := s.router.Send(t, q, &s.router.Kinds.Group, body.Group)
+	response := h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 	if missing, ok := response.(*streams.MissingTopics); ok {
-		s.createStreamsTopics(q, missing)
+		h.createStreamsTopics(q, missing)
 		return missing.StreamsGroupHeartbeatResponse
 	}
 	return response
 }
 
-// checkTopologyNames returns the reason why a topology must not use some of its topics, or "".
+// checkTopologyNames returns an error message if a topology uses reserved or invalid topic names,
+// or "".
 func checkTopologyNames(topology *kmsg.StreamsGroupHeartbeatRequestTopology) (problem string) {
 	if topology == nil {
 		return ""
@@ -72,16 +73,16 @@ func checkTopologyNames(topology *kmsg.StreamsGroupHeartbeatRequestTopology) (pr
 }
 
 // streamsSettings returns the effective settings of a streams group.
-func (s *Handler) streamsSettings(name string) streams.Settings {
-	return cachedConfig(&s.streamsConfigs, s.Image, name, func(name string) *streams.Settings {
-		own := s.View(s.Image).StreamsGroupConfig(name)
+func (h *Handler) streamsSettings(name string) streams.Settings {
+	return cachedConfig(&h.streamsConfigs, h.Image, name, func(name string) *streams.Settings {
+		effective := h.View(h.Image).StreamsGroupConfig(name)
 		return &streams.Settings{
-			SessionTimeout:        kafka.Milliseconds(own.SessionTimeoutMs),
-			HeartbeatInterval:     kafka.Milliseconds(own.HeartbeatIntervalMs),
-			InitialRebalanceDelay: kafka.Milliseconds(own.InitialRebalanceDelayMs),
-			AssignmentInterval:    kafka.Milliseconds(own.AssignmentIntervalMs),
-			StandbyReplicas:       own.StandbyReplicas,
-			MaxSize:               s.Node.Streams.MaxSize,
+			SessionTimeout:        kafka.Milliseconds(effective.SessionTimeoutMs),
+			HeartbeatInterval:     kafka.Milliseconds(effective.HeartbeatIntervalMs),
+			InitialRebalanceDelay: kafka.Milliseconds(effective.InitialRebalanceDelayMs),
+			AssignmentInterval:    kafka.Milliseconds(effective.AssignmentIntervalMs),
+			StandbyReplicas:       effective.StandbyReplicas,
+			MaxSize:               h.Node.Streams.MaxSize,
 		}
 	})
 }

@@ -12,15 +12,15 @@ import (
 
 // StreamsGroupDescribe (key 89) returns the state, topology and members of streams groups, with
 // current and target assignments (KIP-1071). It ignores duplicates.
-func (s *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
+func (h *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
-	if !s.View(s.Image).StreamsGroupsEnabled() {
+	if !h.View(h.Image).StreamsGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
 	names, _ := coordination.Distinct(body.Groups)
 	response := kmsg.NewPtrStreamsGroupDescribeResponse()
 	response.Groups = make([]kmsg.StreamsGroupDescribeResponseGroup, len(names))
-	s.router.SendEach(t, q, &s.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Group, names, func(indexes []int) kmsg.Request {
 		part := *body
 		part.Groups = coordination.Pick(names, indexes)
 		return &part

@@ -24,7 +24,7 @@ const shareGroupsAtOnceMax = 32
 // groups. Null topics select all initialized partitions. Without state, the start offset is -1.
 //
 // Versions: 1 lag (KIP-1226).
-func (s *Handler) describeShareGroupOffsets(t *task.Task, _ *session.Request,
+func (h *Handler) describeShareGroupOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 	names := make([]string, len(body.Groups))
 	for i := range body.Groups {
@@ -33,18 +33,18 @@ func (s *Handler) describeShareGroupOffsets(t *task.Task, _ *session.Request,
 	names, indexes := coordination.Distinct(names)
 	results := make([]shareOffsetsGroup, len(names))
 	task.Each(t, "describe share offsets", len(names), shareGroupsAtOnceMax,
-		func(t *task.Task, i int) { results[i] = s.shareOffsets(t, body.Groups[indexes[i]]) })
+		func(t *task.Task, i int) { results[i] = h.shareOffsets(t, body.Groups[indexes[i]]) })
 	return &kmsg.DescribeShareGroupOffsetsResponse{Groups: results}
 }
 
-func (s *Handler) shareOffsets(t *task.Task,
+func (h *Handler) shareOffsets(t *task.Task,
 	q kmsg.DescribeShareGroupOffsetsRequestGroup) shareOffsetsGroup {
 	var rejected *share.Rejection
 	switch {
-	case !s.View(s.Image).ShareGroupsEnabled():
+	case !h.View(h.Image).ShareGroupsEnabled():
 		rejected = rejection(kafka.ErrUnsupportedVersion)
 	case q.Topics == nil:
-		rejected = s.atCoordinator(t, q.GroupID,
+		rejected = h.atCoordinator(t, q.GroupID,
 			func(t *task.Task, owner *Handler, c *coordinators.Coordinator) *share.Rejection {
 				if g := shareGroupAt(c, q.GroupID); g != nil {
 					q.Topics = g.InitializedTopics(owner.topics())
@@ -59,13 +59,13 @@ func (s *Handler) shareOffsets(t *task.Task,
 	var ids []kafka.TopicPartition
 	var entries []*shareOffsetsPartition
 	for _, topic := range q.Topics {
-		topicID, exists := s.topics().TopicID(topic.Topic)
+		topicID, exists := h.topics().TopicID(topic.Topic)
 		result := kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: topic.Topic, TopicID: topicID,
 			Partitions: make([]shareOffsetsPartition, len(topic.Partitions))}
 		for i, p := range topic.Partitions {
 			result.Partitions[i] = shareOffsetsPartition{Partition: p, StartOffset: -1, Lag: -1}
 			id := kafka.TopicPartition{Topic: topicID, Partition: kafka.Partition(p)}
-			if s.Image.Partition(id) != nil && q.GroupID != "" {
+			if h.Image.Partition(id) != nil && q.GroupID != "" {
 				ids, entries = append(ids, id), append(entries, &result.Partitions[i])
 			}
 		}
@@ -75,15 +75,15 @@ func (s *Handler) shareOffsets(t *task.Task,
 			unknown = append(unknown, result)
 		}
 	}
-	s.readShareOffsets(t, q.GroupID, ids, entries)
+	h.readShareOffsets(t, q.GroupID, ids, entries)
 	return shareOffsetsGroup{GroupID: q.GroupID, Topics: append(known, unknown...)}
 }
 
 // readShareOffsets fills in the start offset and lag of each partition. The end offsets are read
 // last, so that the start offsets cannot overtake them.
-func (s *Handler) readShareOffsets(t *task.Task, groupID string, ids []kafka.TopicPartition,
+func (h *Handler) readShareOffsets(t *task.Task, groupID string, ids []kafka.TopicPartition,
 	entries []*shareOffsetsPartition) {
-	summaries := s.persister.Summary(t, shareKeys(groupID, ids))
+	summaries := h.persister.Summary(t, shareKeys(groupID, ids))
 	var started []int
 	for i, summary := range summaries {
 		if summary.Code != kafka.None {
@@ -96,7 +96,7 @@ func (s *Handler) readShareOffsets(t *task.Task, groupID string, ids []kafka.Top
 			started = append(started, i)
 		}
 	}
-	for i, end := range s.endOffsets(t, coordination.Pick(ids, started)) {
+	for i, end := range h.endOffsets(t, coordination.Pick(ids, started)) {
 		entry, summary := entries[started[i]], summaries[started[i]]
 		if entry.ErrorCode = int16(end.code); end.code == kafka.None {
 			entry.Lag = max(int64(end.offset-summary.StartOffset)-int64(summary.DeliveryCompleteCount), 0)

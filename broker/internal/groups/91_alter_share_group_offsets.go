@@ -12,10 +12,10 @@ import (
 // AlterShareGroupOffsets (key 91) sets the start offsets of an empty share group and discards the
 // delivery state of those partitions. It creates the group if necessary. Unknown partitions fail
 // individually, and the last of duplicate partitions applies.
-func (s *Handler) alterShareGroupOffsets(t *task.Task, _ *session.Request,
+func (h *Handler) alterShareGroupOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.AlterShareGroupOffsetsRequest) kmsg.Response {
 	response := kmsg.NewPtrAlterShareGroupOffsetsResponse()
-	rejected := s.changeShareOffsets(t, body.GroupID,
+	rejected := h.changeShareOffsets(t, body.GroupID,
 		func(t *task.Task, o *shareOperation) *share.Rejection {
 			var starts []share.Start
 			starts, response.Topics = o.resolveStarts(body.Topics)
@@ -29,35 +29,35 @@ func (s *Handler) alterShareGroupOffsets(t *task.Task, _ *session.Request,
 }
 
 // changeShareOffsets validates a request that alters or deletes offsets, and runs its operation.
-func (s *Handler) changeShareOffsets(t *task.Task, id string,
+func (h *Handler) changeShareOffsets(t *task.Task, id string,
 	fn func(*task.Task, *shareOperation) *share.Rejection) *share.Rejection {
 	switch {
-	case !s.View(s.Image).ShareGroupsEnabled():
+	case !h.View(h.Image).ShareGroupsEnabled():
 		return &share.Rejection{Code: kafka.ErrUnsupportedVersion,
 			Message: kmsg.StringPtr("The version of API is not supported.")}
 	case id == "":
 		return &share.Rejection{Code: kafka.ErrInvalidGroupID,
 			Message: kmsg.StringPtr("The group id is invalid.")}
 	}
-	s.cluster.AwaitMetadataApplied(t) // the client may have just created the topic
-	return s.administerShareGroup(t, id, fn)
+	h.cluster.AwaitMetadataApplied(t) // the client may have just created the topic
+	return h.administerShareGroup(t, id, fn)
 }
 
-// resolveStarts returns the offsets of the existing partitions, and the response for the case that
-// their reset succeeds. As in Kafka, unknown topics come first.
-func (s *Handler) resolveStarts(topics []kmsg.AlterShareGroupOffsetsRequestTopic) (
+// resolveStarts returns the start offsets of the existing partitions, and the response to send if
+// the reset succeeds. As in Kafka, unknown topics come first.
+func (h *Handler) resolveStarts(topics []kmsg.AlterShareGroupOffsetsRequestTopic) (
 	starts []share.Start, _ []kmsg.AlterShareGroupOffsetsResponseTopic) {
 	var known, unknown []kmsg.AlterShareGroupOffsetsResponseTopic
 	indexes := map[kafka.TopicPartition]int{}
 	for _, topic := range topics {
-		topicID, exists := s.topics().TopicID(topic.Topic)
+		topicID, exists := h.topics().TopicID(topic.Topic)
 		result := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: topic.Topic, TopicID: topicID}
 		for _, p := range topic.Partitions {
 			entry := kmsg.AlterShareGroupOffsetsResponseTopicPartition{Partition: p.Partition}
 			id := kafka.TopicPartition{Topic: topicID, Partition: kafka.Partition(p.Partition)}
 			start := share.Start{Partition: id, Offset: max(kafka.Offset(p.StartOffset), kafka.NoOffset)}
 			switch i, duplicate := indexes[id]; {
-			case s.Image.Partition(id) == nil:
+			case h.Image.Partition(id) == nil:
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 				entry.ErrorMessage = kmsg.StringPtr(session.NotHosted)
 			case duplicate:
@@ -78,7 +78,7 @@ func (s *Handler) resolveStarts(topics []kmsg.AlterShareGroupOffsetsRequestTopic
 
 // reset replaces the state of partitions. After a retriable error, any of them may have changed.
 func (o *shareOperation) reset(t *task.Task, starts []share.Start) *share.Rejection {
-	o.work(t) // completes an interrupted deletion; BeginReset fails if that is still in the way
+	o.work(t) // completes an interrupted deletion; BeginReset fails if one is still pending
 	ids := partitionsOf(starts)
 	var epoch kafka.MemberEpoch
 	for _, summary := range o.persister.Summary(t, shareKeys(o.groupID, ids)) {

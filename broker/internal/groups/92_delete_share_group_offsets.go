@@ -13,11 +13,11 @@ import (
 // DeleteShareGroupOffsets (key 92) deletes an empty share group's state for whole topics. If the
 // group subscribes to them again, share.auto.offset.reset applies. Topics without state fail
 // individually, and come last in the response.
-func (s *Handler) deleteShareGroupOffsets(t *task.Task, _ *session.Request,
+func (h *Handler) deleteShareGroupOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.DeleteShareGroupOffsetsRequest) kmsg.Response {
 	var topics groupTopics
 	var marked assign.Set
-	rejected := s.changeShareOffsets(t, body.GroupID,
+	rejected := h.changeShareOffsets(t, body.GroupID,
 		func(t *task.Task, o *shareOperation) (rejected *share.Rejection) {
 			topics = o.topics()
 			selected := map[kafka.TopicID]bool{}
@@ -51,7 +51,8 @@ func (s *Handler) deleteShareGroupOffsets(t *task.Task, _ *session.Request,
 	return &kmsg.DeleteShareGroupOffsetsResponse{Topics: append(deleted, failed...)}
 }
 
-// deleteTopics deletes the group's state for the selected topics, and returns those that had any.
+// deleteTopics deletes the group's state for the selected topics, and returns the topics that had
+// state.
 func (o *shareOperation) deleteTopics(t *task.Task, selected func(kafka.TopicID) bool) (
 	marked assign.Set, rejected *share.Rejection) {
 	rejected = o.update(t, func(g *share.Group, c *share.Call) (rejected *share.Rejection) {

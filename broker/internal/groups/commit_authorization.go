@@ -41,7 +41,7 @@ func (c *commit) authorizeTopics() {
 			c.denied = append(c.denied, result.(*kmsg.OffsetCommitResponse).Topics...)
 			continue
 		}
-		// Swapped, not copied: the next request is parsed into the memory of all of them.
+		// Swap rather than copy: the next request reuses every element's memory, so none may be aliased.
 		topics[kept], topics[i] = topics[i], topics[kept]
 		kept++
 	}

@@ -62,8 +62,8 @@ func unknownPartitions(q *kmsg.OffsetCommitRequest,
 }
 
 // mergeRetry copies the results of a retry into the original response.
-func mergeRetry(version int16, result, later *kmsg.OffsetCommitResponse) {
-	codes := codesOf(version, later)
+func mergeRetry(version int16, result, retry *kmsg.OffsetCommitResponse) {
+	codes := codesOf(version, retry)
 	for i := range result.Topics {
 		t := &result.Topics[i]
 		for j := range t.Partitions {

@@ -21,12 +21,12 @@ type configCache[T any] struct {
 }
 
 // cachedConfig returns a group's config, and calls compute on a cache miss.
-func cachedConfig[T any](c *configCache[T], now *image.Image, name string,
+func cachedConfig[T any](c *configCache[T], img *image.Image, name string,
 	compute func(string) *T) T {
-	if c.image != now {
-		*c = configCache[T]{image: now, overridden: map[string]*T{}}
+	if c.image != img {
+		*c = configCache[T]{image: img, overridden: map[string]*T{}}
 	}
-	if len(now.Config(image.GroupResource(name)).Entries()) == 0 {
+	if len(img.Config(image.GroupResource(name)).Entries()) == 0 {
 		if c.defaults == nil {
 			c.defaults = compute(name)
 		}
@@ -39,29 +39,29 @@ func cachedConfig[T any](c *configCache[T], now *image.Image, name string,
 }
 
 // shareSettings returns the effective settings of a share group.
-func (s *Handler) shareSettings(name string) share.Settings {
-	return cachedConfig(&s.shareConfigs, s.Image, name, func(name string) *share.Settings {
-		own := s.View(s.Image).ShareGroupConfig(name)
+func (h *Handler) shareSettings(name string) share.Settings {
+	return cachedConfig(&h.shareConfigs, h.Image, name, func(name string) *share.Settings {
+		effective := h.View(h.Image).ShareGroupConfig(name)
 		return &share.Settings{
-			SessionTimeout:     kafka.Milliseconds(own.SessionTimeoutMs),
-			HeartbeatInterval:  kafka.Milliseconds(own.HeartbeatIntervalMs),
-			AssignmentInterval: kafka.Milliseconds(own.AssignmentIntervalMs),
-			MaxSize:            s.Node.Share.MaxSize,
+			SessionTimeout:     kafka.Milliseconds(effective.SessionTimeoutMs),
+			HeartbeatInterval:  kafka.Milliseconds(effective.HeartbeatIntervalMs),
+			AssignmentInterval: kafka.Milliseconds(effective.AssignmentIntervalMs),
+			MaxSize:            h.Node.Share.MaxSize,
 		}
 	})
 }
 
 // groupConfig returns the effective config of a consumer protocol group.
-func (s *Handler) groupConfig(name string) consumer.GroupConfig {
-	return cachedConfig(&s.groupConfigs, s.Image, name, s.effectiveGroupConfig)
+func (h *Handler) groupConfig(name string) consumer.GroupConfig {
+	return cachedConfig(&h.groupConfigs, h.Image, name, h.effectiveGroupConfig)
 }
 
 // effectiveGroupConfig merges the group's overrides, the node's settings and the defaults.
-func (s *Handler) effectiveGroupConfig(name string) *consumer.GroupConfig {
-	own := s.View(s.Image).GroupConfig(name)
-	session := kafka.Milliseconds(own.SessionTimeoutMs)
-	heartbeat := kafka.Milliseconds(own.HeartbeatIntervalMs)
-	assignment := kafka.Milliseconds(own.AssignmentIntervalMs)
+func (h *Handler) effectiveGroupConfig(name string) *consumer.GroupConfig {
+	effective := h.View(h.Image).GroupConfig(name)
+	session := kafka.Milliseconds(effective.SessionTimeoutMs)
+	heartbeat := kafka.Milliseconds(effective.HeartbeatIntervalMs)
+	assignment := kafka.Milliseconds(effective.AssignmentIntervalMs)
 	return &consumer.GroupConfig{SessionTimeout: &session, HeartbeatInterval: &heartbeat,
 		AssignmentInterval: &assignment}
 }

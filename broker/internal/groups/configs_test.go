@@ -12,7 +12,7 @@ import (
 // A group's override applies immediately and only to that group. Cached lookups do not allocate.
 func TestGroupConfigsFollowTheMetadata(t *testing.T) {
 	node := shardtest.New(t)
-	s := &Handler{Context: node.Context}
+	h := &Handler{Context: node.Context}
 	set := func(value string) {
 		node.Apply(&record.ConfigRecord{ResourceType: record.GroupResource, ResourceName: "own",
 			Name: config.GroupHeartbeatIntervalMs, Value: &value})
@@ -20,7 +20,7 @@ func TestGroupConfigsFollowTheMetadata(t *testing.T) {
 	check := func(own time.Duration) {
 		t.Helper()
 		for name, want := range map[string]time.Duration{"own": own, "other": 5 * time.Second} {
-			if got := *s.groupConfig(name).HeartbeatInterval; got != want {
+			if got := *h.groupConfig(name).HeartbeatInterval; got != want {
 				t.Errorf("group %s has an interval of %v, want %v", name, got, want)
 			}
 		}
@@ -30,7 +30,7 @@ func TestGroupConfigsFollowTheMetadata(t *testing.T) {
 		set(value)
 		want, _ := time.ParseDuration(value + "ms")
 		check(want)
-		if got := testing.AllocsPerRun(10, func() { s.groupConfig("own") }); got > 0 {
+		if got := testing.AllocsPerRun(10, func() { h.groupConfig("own") }); got > 0 {
 			t.Errorf("%v allocations for a cached config", got)
 		}
 	}

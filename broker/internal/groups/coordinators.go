@@ -11,32 +11,32 @@ import (
 )
 
 // groupCoordinatorOptions returns the runtime options of group coordinators.
-func (s *Handler) groupCoordinatorOptions() coordinators.Options {
-	settings := &s.Node.Groups.Offsets
+func (h *Handler) groupCoordinatorOptions() coordinators.Options {
+	settings := &h.Node.Groups.Offsets
 	return coordinators.Options{
-		NewMachine:   s.newGroupMachine,
+		NewMachine:   h.newGroupMachine,
 		Compression:  settings.TopicCompression,
 		WriteTimeout: time.Duration(settings.CommitTimeoutMs) * time.Millisecond,
 	}
 }
 
 // newGroupMachine creates the state machine of a group coordinator.
-func (s *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machine {
+func (h *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machine {
 	return group.New(group.Options{
-		Settings:      func() group.Settings { return groupSettings(&s.Node.Groups) },
-		Random:        s.memberIDs,
-		Topics:        func() group.Topics { return s.topics() },
-		ShareSettings: s.shareSettings, StreamsSettings: s.streamsSettings,
-		GroupConfig: s.groupConfig, Fits: c.Fits, Trace: s.World.Trace, Log: s.World.Log,
+		Settings:      func() group.Settings { return groupSettings(&h.Node.Groups) },
+		Random:        h.memberIDs,
+		Topics:        func() group.Topics { return h.topics() },
+		ShareSettings: h.shareSettings, StreamsSettings: h.streamsSettings,
+		GroupConfig: h.groupConfig, Fits: c.Fits, Trace: h.World.Trace, Log: h.World.Log,
 		BatchBytesMax: c.Log.BatchBytesMax})
 }
 
 // CleanupLoop expires offsets and groups every offsets.retention.check.interval.ms. Failures are
 // retried in the next pass.
-func (s *Handler) CleanupLoop(t *task.Task) {
+func (h *Handler) CleanupLoop(t *task.Task) {
 	for {
-		t.Sleep(kafka.Milliseconds(s.Node.Groups.Offsets.RetentionCheckIntervalMs))
-		for _, c := range s.router.CoordinatorsOf(&s.router.Kinds.Group) {
+		t.Sleep(kafka.Milliseconds(h.Node.Groups.Offsets.RetentionCheckIntervalMs))
+		for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Group) {
 			_ = c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 				return machine.(*group.Coordinator).CleanUp(m)
 			})
@@ -46,12 +46,12 @@ func (s *Handler) CleanupLoop(t *task.Task) {
 
 // TopicsDeleted removes the offsets of deleted topics from the shard's coordinators. If a crash
 // interrupts it, offset retention removes the rest.
-func (s *Handler) TopicsDeleted(names []string) {
+func (h *Handler) TopicsDeleted(names []string) {
 	if len(names) == 0 {
 		return
 	}
-	for _, c := range s.router.CoordinatorsOf(&s.router.Kinds.Group) {
-		s.World.Loop.Spawn("forget offsets of deleted topics", func(t *task.Task) {
+	for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Group) {
+		h.World.Loop.Spawn("forget offsets of deleted topics", func(t *task.Task) {
 			for c.AwaitLoaded(t) {
 				deleted := group.Deletion{Topics: names}
 				_ = c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {

@@ -32,25 +32,25 @@ type endOffset struct {
 type endOffsetChannel = dial.Channel[partitionKey, endOffset]
 
 // endOffsets reads the high watermarks of partitions from their leaders.
-func (s *Handler) endOffsets(t *task.Task, ids []kafka.TopicPartition) []endOffset {
+func (h *Handler) endOffsets(t *task.Task, ids []kafka.TopicPartition) []endOffset {
 	ends := make([]endOffset, len(ids))
 	deadline := t.Now().Plus(endOffsetsTimeout)
 	var local []int
 	task.Each(t, "read end offsets", len(ids), endOffsetsBatchMax, func(t *task.Task, i int) {
 		ends[i].code = kafka.ErrLeaderNotAvailable
-		switch p := s.Image.Partition(ids[i]); {
+		switch p := h.Image.Partition(ids[i]); {
 		case p == nil || p.Leader == kafka.NoBroker:
-		case p.Leader == s.Node.NodeID:
+		case p.Leader == h.Node.NodeID:
 			local = append(local, i)
 		case t.Now() < deadline:
-			name, _ := s.topics().TopicName(ids[i].Topic)
+			name, _ := h.topics().TopicName(ids[i].Topic)
 			key := partitionKey{name: name, partition: int32(ids[i].Partition)}
-			if end := s.leaders.Call(t, p.Leader, key, deadline); end != nil {
+			if end := h.leaders.Call(t, p.Leader, key, deadline); end != nil {
 				ends[i] = *end
 			}
 		}
 	})
-	s.partitions.AtPartitions(t, "read end offsets", coordination.Pick(ids, local),
+	h.partitions.AtPartitions(t, "read end offsets", coordination.Pick(ids, local),
 		func(_ *task.Task, hosted *partitions.Hosted, code kafka.ErrorCode, i int) {
 			switch end := &ends[local[i]]; {
 			case hosted == nil:

@@ -48,8 +48,8 @@ type Handler struct {
 	shareConfigs   configCache[share.Settings]
 	streamsConfigs configCache[streams.Settings]
 	topicVersions  topicVersions
-	// creations has the internal topics of streams groups that are being created (""), or the error of
-	// a recent attempt.
+	// creations maps the internal topics of streams groups to the error of a recent creation attempt,
+	// or to "" while the creation is in flight.
 	creations map[string]string
 	// shareOperations has the running operation of each share group that this shard coordinates.
 	shareOperations map[string]*shareOperation
@@ -59,50 +59,50 @@ type Handler struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, router: d.Router, cluster: d.Cluster, partitions: d.Partitions,
+	h := &Handler{Context: ctx, router: d.Router, cluster: d.Cluster, partitions: d.Partitions,
 		persister: d.Persister, shareOperations: map[string]*shareOperation{},
 		leaders:   newEndOffsetChannel(ctx, d.Dialer),
 		creations: map[string]string{},
 		memberIDs: ctx.World.Random.Fork("member ids")}
-	s.shards = shard.Register(ctx, s)
-	s.router.Kinds.Group = coordination.Kind{
+	h.shards = shard.Register(ctx, h)
+	h.router.Kinds.Group = coordination.Kind{
 		Topic:    kafka.ConsumerOffsetsTopic,
 		Creation: controller.OffsetsTopicRequest,
-		Options:  s.groupCoordinatorOptions,
+		Options:  h.groupCoordinatorOptions,
 		Reject: func(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 			return group.Refuse(q, group.WriteError(q, code))
 		},
 	}
-	return s
+	return h
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Handler) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.offsetFetch)
-	session.Route(routes, s.joinGroup)
-	session.Route(routes, s.heartbeat)
-	session.Route(routes, s.leaveGroup)
-	session.Route(routes, s.syncGroup)
-	session.Route(routes, s.describeGroups)
-	session.Route(routes, s.listGroups)
-	session.Route(routes, s.deleteGroups)
-	session.Route(routes, s.offsetDelete)
-	session.Route(routes, s.consumerGroupHeartbeat)
-	session.Route(routes, s.consumerGroupDescribe)
-	session.Route(routes, s.shareGroupHeartbeat)
-	session.Route(routes, s.shareGroupDescribe)
-	session.Route(routes, s.describeShareGroupOffsets)
-	session.Route(routes, s.alterShareGroupOffsets)
-	session.Route(routes, s.deleteShareGroupOffsets)
-	session.Route(routes, s.streamsGroupHeartbeat)
-	session.Route(routes, s.streamsGroupDescribe)
+func (h *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, h.offsetFetch)
+	session.Route(routes, h.joinGroup)
+	session.Route(routes, h.heartbeat)
+	session.Route(routes, h.leaveGroup)
+	session.Route(routes, h.syncGroup)
+	session.Route(routes, h.describeGroups)
+	session.Route(routes, h.listGroups)
+	session.Route(routes, h.deleteGroups)
+	session.Route(routes, h.offsetDelete)
+	session.Route(routes, h.consumerGroupHeartbeat)
+	session.Route(routes, h.consumerGroupDescribe)
+	session.Route(routes, h.shareGroupHeartbeat)
+	session.Route(routes, h.shareGroupDescribe)
+	session.Route(routes, h.describeShareGroupOffsets)
+	session.Route(routes, h.alterShareGroupOffsets)
+	session.Route(routes, h.deleteShareGroupOffsets)
+	session.Route(routes, h.streamsGroupHeartbeat)
+	session.Route(routes, h.streamsGroupDescribe)
 }
 
 // Receive handles a message from another shard and reports whether it was for this package.
-func (s *Handler) Receive(message any) bool {
+func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *commit:
-		m.begin(s)
+		m.begin(h)
 	case commitDone:
 		m.commit.finish()
 	default:

@@ -35,14 +35,14 @@ type shareOperation struct {
 }
 
 // atCoordinator runs fn on the shard of a group's loaded coordinator.
-func (s *Handler) atCoordinator(t *task.Task, id string,
+func (h *Handler) atCoordinator(t *task.Task, id string,
 	fn func(*task.Task, *Handler, *coordinators.Coordinator) *share.Rejection) *share.Rejection {
 	rejected := rejection(kafka.ErrNotCoordinator)
-	location, ok := s.router.Locate(&s.router.Kinds.Group, id)
+	location, ok := h.router.Locate(&h.router.Kinds.Group, id)
 	if !ok {
 		return rejected
 	}
-	s.shards.On(t, location.Shard, "share group request", func(t *task.Task, owner *Handler) {
+	h.shards.On(t, location.Shard, "share group request", func(t *task.Task, owner *Handler) {
 		if c := owner.router.CoordinatorAt(location.Partition); c != nil {
 			if rejected = rejection(c.Refusal()); rejected == nil {
 				rejected = fn(t, owner, c)
@@ -53,9 +53,9 @@ func (s *Handler) atCoordinator(t *task.Task, id string,
 }
 
 // administerShareGroup runs fn as an exclusive operation.
-func (s *Handler) administerShareGroup(t *task.Task, id string,
+func (h *Handler) administerShareGroup(t *task.Task, id string,
 	fn func(*task.Task, *shareOperation) *share.Rejection) *share.Rejection {
-	return s.atCoordinator(t, id,
+	return h.atCoordinator(t, id,
 		func(t *task.Task, owner *Handler, c *coordinators.Coordinator) *share.Rejection {
 			if rejected := owner.awaitShareOperations(t, c, id, false); rejected != nil {
 				return rejected
@@ -68,11 +68,11 @@ func (s *Handler) administerShareGroup(t *task.Task, id string,
 }
 
 // awaitShareOperations waits until a group has no operation, or no exclusive one.
-func (s *Handler) awaitShareOperations(t *task.Task, c *coordinators.Coordinator, id string,
+func (h *Handler) awaitShareOperations(t *task.Task, c *coordinators.Coordinator, id string,
 	onlyExclusive bool) *share.Rejection {
 	deadline := t.Now().Plus(c.WriteTimeout)
 	for {
-		o := s.shareOperations[id]
+		o := h.shareOperations[id]
 		if o == nil || onlyExclusive && !o.exclusive {
 			return nil
 		}
@@ -84,14 +84,14 @@ func (s *Handler) awaitShareOperations(t *task.Task, c *coordinators.Coordinator
 
 // startShareWork starts a group's pending work in the background. Every heartbeat calls it, so work
 // that failed or was interrupted by a failover is retried.
-func (s *Handler) startShareWork(c *coordinators.Coordinator, id string) {
+func (h *Handler) startShareWork(c *coordinators.Coordinator, id string) {
 	g := shareGroupAt(c, id)
-	if g == nil || s.shareOperations[id] != nil || g.Work(s.topics()).Empty() {
+	if g == nil || h.shareOperations[id] != nil || g.Work(h.topics()).Empty() {
 		return
 	}
-	o := &shareOperation{Handler: s, coordinator: c, groupID: id}
-	s.shareOperations[id] = o
-	s.World.Loop.Spawn("initialize share state", func(t *task.Task) {
+	o := &shareOperation{Handler: h, coordinator: c, groupID: id}
+	h.shareOperations[id] = o
+	h.World.Loop.Spawn("initialize share state", func(t *task.Task) {
 		defer o.end()
 		o.work(t)
 	})

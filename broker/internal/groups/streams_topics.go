@@ -29,23 +29,23 @@ const (
 
 // createStreamsTopics starts to create a group's internal topics with the member's permissions, and
 // adds recent failures to the response. It creates none unless the member may create all.
-func (s *Handler) createStreamsTopics(q *session.Request, response *streams.MissingTopics) {
+func (h *Handler) createStreamsTopics(q *session.Request, response *streams.MissingTopics) {
 	if denied := q.UncreatableTopics(response.Topics); len(denied) > 0 {
 		response.Explain("Unauthorized to CREATE on topics " + strings.Join(denied, ", ") + ".")
 		return
 	}
 	request := &kmsg.CreateTopicsRequest{Version: creationVersion, TimeoutMillis: creationTimeoutMs}
-	topicsMax := min(s.World.Limit("streams topics per request", 1, creationTopicsMax),
-		creationsMax-len(s.creations))
+	topicsMax := min(h.World.Limit("streams topics per request", 1, creationTopicsMax),
+		creationsMax-len(h.creations))
 	var failures []string
 	partitions := 0
 	for _, topic := range response.Topics {
-		failure, attempted := s.creations[topic.Topic]
+		failure, attempted := h.creations[topic.Topic]
 		fits := partitions == 0 || partitions+int(topic.NumPartitions) <= creationPartitionsMax
 		if failure != "" {
 			failures = append(failures, topic.Topic+" ("+failure+")")
 		} else if !attempted && fits && len(request.Topics) < topicsMax {
-			s.creations[topic.Topic] = ""
+			h.creations[topic.Topic] = ""
 			request.Topics = append(request.Topics, topic)
 			partitions += int(topic.NumPartitions)
 		}
@@ -58,35 +58,35 @@ func (s *Handler) createStreamsTopics(q *session.Request, response *streams.Miss
 	}
 	if len(request.Topics) > 0 {
 		caller, backoff := *q.Caller, 2*kafka.Milliseconds(int64(response.HeartbeatIntervalMillis))
-		s.World.Loop.Spawn("create streams topics", func(t *task.Task) {
-			s.runCreation(t, &caller, request, backoff)
+		h.World.Loop.Spawn("create streams topics", func(t *task.Task) {
+			h.runCreation(t, &caller, request, backoff)
 		})
 	}
 }
 
 // runCreation sends a request to the controller. After a failure, heartbeats report the error
 // instead of retrying until the backoff has passed.
-func (s *Handler) runCreation(t *task.Task, caller *kafka.Caller,
+func (h *Handler) runCreation(t *task.Task, caller *kafka.Caller,
 	request *kmsg.CreateTopicsRequest, backoff time.Duration) {
 	var failure string
-	result := s.cluster.SendToController(t, caller, request)
+	result := h.cluster.SendToController(t, caller, request)
 	if response, ok := result.(*kmsg.CreateTopicsResponse); ok {
 		for _, topic := range response.Topics {
 			code := kafka.ErrorCode(topic.ErrorCode)
 			if code == kafka.None || code == kafka.ErrTopicAlreadyExists {
 				continue
 			}
-			s.creations[topic.Topic] = cmp.Or(*cmp.Or(topic.ErrorMessage, new(string)), code.Error())
+			h.creations[topic.Topic] = cmp.Or(*cmp.Or(topic.ErrorMessage, new(string)), code.Error())
 			failure = cmp.Or(failure, topic.Topic)
 		}
 	}
 	if failure != "" {
-		s.World.Log.Warn("cannot create an internal topic of a streams group", "topic", failure,
-			"error", s.creations[failure],
+		h.World.Log.Warn("cannot create an internal topic of a streams group", "topic", failure,
+			"error", h.creations[failure],
 			"remedy", "if this persists, check the application's replication.factor and topic configs")
 		t.Sleep(backoff)
 	}
 	for _, topic := range request.Topics {
-		delete(s.creations, topic.Topic)
+		delete(h.creations, topic.Topic)
 	}
 }

@@ -14,17 +14,17 @@ type groupTopics struct {
 }
 
 // topics returns the topics of the shard's current image.
-func (s *Handler) topics() groupTopics { return groupTopics{s.Image, s.topicVersions} }
+func (h *Handler) topics() groupTopics { return groupTopics{h.Image, h.topicVersions} }
 
 // topicVersions are offsets of the metadata log.
 type topicVersions struct {
-	// changed is the offset of the last image that created, deleted or altered a topic, and created of
-	// the last that created one. Invariant: created <= changed.
+	// changed is the offset of the last image that created, deleted or altered a topic. created is the
+	// offset of the last image that created one. Invariant: created <= changed.
 	changed, created kafka.Offset
 }
 
-// note records the topic changes of a new image.
-func (v *topicVersions) note(at kafka.Offset, changes []image.TopicChange) {
+// record records the topic changes of a new image.
+func (v *topicVersions) record(at kafka.Offset, changes []image.TopicChange) {
 	for _, change := range changes {
 		v.changed = at
 		if change.Old == nil || change.New != nil && change.New.ID != change.Old.ID {
@@ -92,6 +92,6 @@ func (g groupTopics) PartitionCount(id kafka.TopicID) int32 {
 }
 
 // TopicsChanged records the topic changes of the image that the shard has just applied.
-func (s *Handler) TopicsChanged(changes []image.TopicChange) {
-	s.topicVersions.note(s.Image.Provenance().LastOffset, changes)
+func (h *Handler) TopicsChanged(changes []image.TopicChange) {
+	h.topicVersions.record(h.Image.Provenance().LastOffset, changes)
 }

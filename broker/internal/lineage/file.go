@@ -14,7 +14,7 @@ import (
 	"odradek/core/task"
 )
 
-// FileName is the file in the metadata directory that has the latest durable Lineage.
+// FileName is the file in the metadata directory that stores the latest durable Lineage.
 const FileName = "odradek.quorum-history"
 
 const fileBytesMax = 8 << 10

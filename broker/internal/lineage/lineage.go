@@ -9,7 +9,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// ErrMetadataHistory is wrapped when a node stops because the quorum leader has another history.
+// ErrMetadataHistory is wrapped when a node stops because the quorum leader has a different
+// history.
 var ErrMetadataHistory = errors.New("the quorum has another metadata history")
 
 // These bound the size of a Lineage.
@@ -21,13 +22,13 @@ const (
 
 // Lineage describes a committed prefix of a metadata log.
 type Lineage struct {
-	// Last is its last batch, which every later leader of the same history has. The timestamp tells
-	// apart two logs whose offsets and epochs coincide.
+	// Last is the last batch of the prefix. Every later leader of the same history has it. The
+	// timestamp distinguishes two logs whose offsets and epochs coincide.
 	Last image.Provenance
-	// IDs are random IDs that outlive snapshots: those of directories and topics. A zero ID means
-	// that the sample is too small to prove anything.
+	// IDs is a sample of directory and topic IDs, which are random and survive snapshots. A zero ID
+	// marks a sample that is too small to be conclusive.
 	IDs []record.UUID
-	// Nodes have registered, so each of them has had a part of this log.
+	// Nodes are registered nodes, each of which has held a part of this log.
 	Nodes []kafka.BrokerID
 }
 
@@ -64,7 +65,7 @@ func Of(img *image.Image) Lineage {
 	return l
 }
 
-// IsEmpty reports whether no record is known to be committed. Such a log may enter any history.
+// IsEmpty reports whether no record is known to be committed. Such a log may join any history.
 func (l Lineage) IsEmpty() bool { return l.Last.LastOffset < 0 }
 
 // Follows reports whether a ends later than b. A recovered quorum reuses offsets, but not epochs.
@@ -73,7 +74,7 @@ func Follows(a, b image.Provenance) bool {
 		a.LeaderEpoch == b.LeaderEpoch && a.LastOffset > b.LastOffset)
 }
 
-// Unrelated reports whether both have IDs, and none in common.
+// Unrelated reports whether both lineages have IDs but share none.
 func (l Lineage) Unrelated(other Lineage) bool {
 	return len(l.IDs) > 0 && len(other.IDs) > 0 && !slices.Contains(other.IDs, record.UUID{}) &&
 		!slices.ContainsFunc(l.IDs, func(id record.UUID) bool {

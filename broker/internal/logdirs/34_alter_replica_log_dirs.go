@@ -26,19 +26,19 @@ type alteration struct {
 	code kafka.ErrorCode
 }
 
-// AlterReplicaLogDirs (key 34) starts moves between the broker's log directories. A replica's own
-// directory cancels its move. For a partition without a local replica, the request fails with
-// REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION, but a later replica is created in that
-// directory. Other errors are LOG_DIR_NOT_FOUND, and KAFKA_STORAGE_ERROR for an offline replica or
-// directory.
+// AlterReplicaLogDirs (key 34) starts moves between the broker's log directories. Naming a
+// replica's current directory cancels its move. For a partition without a local replica, the
+// request fails with REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION, but a later replica is
+// created in that directory. Other errors are LOG_DIR_NOT_FOUND, and KAFKA_STORAGE_ERROR for an
+// offline replica or directory.
 //
 // The last entry for a partition wins, and topics without partitions are omitted. Source: KIP-113.
-func (s *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
+func (m *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
-	all := s.alterationsOf(body)
+	all := m.alterationsOf(body)
 	codes := make([]kafka.ErrorCode, len(all))
-	if len(s.store.Dirs) > 1 {
-		s.shards.OnAll(t, "AlterReplicaLogDirs", func(t *task.Task, other *Manager) {
+	if len(m.store.Dirs) > 1 {
+		m.shards.OnAll(t, "AlterReplicaLogDirs", func(t *task.Task, other *Manager) {
 			other.alter(t, all, codes)
 		})
 	}
@@ -56,77 +56,78 @@ func (s *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
 	return response
 }
 
-func (s *Manager) alterationsOf(body *kmsg.AlterReplicaLogDirsRequest) (all []alteration) {
+func (m *Manager) alterationsOf(body *kmsg.AlterReplicaLogDirsRequest) (all []alteration) {
 	indexes := map[namedPartition]int{}
 	for _, dir := range body.Dirs {
-		at := slices.IndexFunc(s.store.Dirs, func(d *storage.Dir) bool { return d.Path == dir.Dir })
+		at := slices.IndexFunc(m.store.Dirs, func(d *storage.Dir) bool { return d.Path == dir.Dir })
 		for _, topic := range dir.Topics {
 			for _, p := range topic.Partitions {
 				name := namedPartition{topic.Topic, kafka.Partition(p)}
 				if _, found := indexes[name]; !found {
 					indexes[name], all = len(all), append(all, alteration{})
 				}
-				all[indexes[name]] = s.validate(name, at)
+				all[indexes[name]] = m.validate(name, at)
 			}
 		}
 	}
 	return all
 }
 
-func (s *Manager) validate(name namedPartition, dir int) alteration {
-	id, known := s.partitions.PartitionNamed(name.topic, name.partition)
+func (m *Manager) validate(name namedPartition, dir int) alteration {
+	id, known := m.partitions.PartitionNamed(name.topic, name.partition)
 	a := alteration{namedPartition: name, dir: dir, id: id}
 	switch {
 	case dir < 0:
 		a.code = kafka.ErrLogDirNotFound
-	case s.store.Dirs[dir].Failed() != nil:
+	case m.store.Dirs[dir].Failed() != nil:
 		a.code = kafka.ErrKafkaStorageError
 	case !known:
 		a.code = kafka.ErrUnknownTopicOrPartition
-	case s.lacksReplica(s.Image.Partition(id)):
+	case m.lacksReplica(m.Image.Partition(id)):
 		a.code = kafka.ErrReplicaNotAvailable
 	}
 	return a
 }
 
 // alter handles a shard's part of a request, and sets the codes of the replicas that it owns.
-func (s *Manager) alter(t *task.Task, all []alteration, codes []kafka.ErrorCode) {
-	s.partitions.BeginChange(t)
-	defer s.partitions.EndChange()
+func (m *Manager) alter(t *task.Task, all []alteration, codes []kafka.ErrorCode) {
+	m.partitions.BeginChange(t)
+	defer m.partitions.EndChange()
 	for i, a := range all {
-		switch h := s.partitions.Get(a.id); {
+		switch h := m.partitions.Get(a.id); {
 		case a.code == kafka.ErrReplicaNotAvailable, a.code == kafka.ErrUnknownTopicOrPartition:
-			s.prefer(a)
-		case a.code != kafka.None || !s.partitions.Owns(a.id):
+			m.prefer(a)
+		case a.code != kafka.None || !m.partitions.Owns(a.id):
 		case h != nil:
-			codes[i] = s.moveCode(h, s.store.Dirs[a.dir])
-			t.Yield() // it has created a directory
-		case s.partitions.AbsentCode(a.id) == kafka.ErrKafkaStorageError:
+			codes[i] = m.moveCode(h, m.store.Dirs[a.dir])
+			t.Yield() // moveCode may have created a directory
+		case m.partitions.AbsentCode(a.id) == kafka.ErrKafkaStorageError:
 			codes[i] = kafka.ErrKafkaStorageError
-		default: // this shard has another image
+		default: // this shard's metadata image differs
 			codes[i] = kafka.ErrReplicaNotAvailable
-			s.prefer(a)
+			m.prefer(a)
 		}
 	}
 }
 
-// prefer remembers a directory. That only saves a move: tools repeat the request until it succeeds.
-func (s *Manager) prefer(a alteration) {
-	if len(s.preferred) == preferredMax {
-		clear(s.preferred)
+// prefer records the directory for a replica that does not exist yet. Losing the entry only costs a
+// move, because tools repeat the request until it succeeds.
+func (m *Manager) prefer(a alteration) {
+	if len(m.preferred) == preferredMax {
+		clear(m.preferred)
 	}
 	if len(a.topic) < env.NameBytesMax {
-		s.preferred[namedPartition{strings.Clone(a.topic), a.partition}] = s.store.Dirs[a.dir]
+		m.preferred[namedPartition{strings.Clone(a.topic), a.partition}] = m.store.Dirs[a.dir]
 	}
 }
 
 // moveCode requests a move, and returns the error code for a client.
-func (s *Manager) moveCode(h *partitions.Hosted, target *storage.Dir) kafka.ErrorCode {
-	err := s.requestMove(h, target)
+func (m *Manager) moveCode(h *partitions.Hosted, target *storage.Dir) kafka.ErrorCode {
+	err := m.requestMove(h, target)
 	if err == nil {
 		return kafka.None
 	}
-	s.World.Log.Warn("cannot start the move of a replica", h.LogAttrs("to", target.Path, "error", err,
+	m.World.Log.Warn("cannot start the move of a replica", h.LogAttrs("to", target.Path, "error", err,
 		"remedy", "check both disks and the free space, and request the move again")...)
 	return kafka.ErrKafkaStorageError
 }

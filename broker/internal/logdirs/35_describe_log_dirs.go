@@ -21,17 +21,18 @@ type describedLog struct {
 }
 
 // DescribeLogDirs (key 35) returns the capacity of each log directory and the size of its replicas.
-// The copy of a move is a future replica, and a failed directory has KAFKA_STORAGE_ERROR. A tagged
-// field lists the full and stalled directories, including that of the metadata log.
+// The target copy of a move is reported as a future replica, and a failed directory as
+// KAFKA_STORAGE_ERROR. A tagged field lists the full and stalled directories, including that of the
+// metadata log.
 //
 // Versions: 3 top-level error (KIP-784); 4 total and usable bytes (KIP-827); 5 cordoned directories
 // (KIP-1066), which are never reported.
-func (s *Manager) describeLogDirs(t *task.Task, _ *session.Request,
+func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
-	ids := s.requestedReplicas(body)
+	ids := m.requestedReplicas(body)
 	logs := make([][]describedLog, len(ids))
-	owners := slices.DeleteFunc(s.ownersOf(ids), s.store.IsShardBlocked)
-	s.shards.OnEach(t, owners, "DescribeLogDirs", func(_ *task.Task, owner *Manager) {
+	owners := slices.DeleteFunc(m.ownersOf(ids), m.store.IsShardBlocked)
+	m.shards.OnEach(t, owners, "DescribeLogDirs", func(_ *task.Task, owner *Manager) {
 		for i, id := range ids {
 			if h := owner.partitions.Get(id); h != nil && !h.Retired {
 				logs[i] = owner.describeReplica(h)
@@ -39,25 +40,25 @@ func (s *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 		}
 	})
 	response, all := kmsg.NewPtrDescribeLogDirsResponse(), slices.Concat(logs...)
-	for _, d := range s.store.Dirs {
+	for _, d := range m.store.Dirs {
 		response.Dirs = append(response.Dirs, describeDir(d, all))
 	}
 	var impaired dirstate.Report
-	for _, d := range s.store.All {
+	for _, d := range m.store.All {
 		impaired.Add(d.Path, d.State())
 	}
-	if s.MetadataStalled {
+	if m.MetadataStalled {
 		impaired.Add(dirstate.Node, dirstate.Stalled)
 	}
 	impaired.Write(&response.UnknownTags)
-	s.conditions(t).Write(&response.UnknownTags)
+	m.conditions(t).Write(&response.UnknownTags)
 	return response
 }
 
 // requestedReplicas lists each requested local replica once. A null topic list means all.
-func (s *Manager) requestedReplicas(q *kmsg.DescribeLogDirsRequest) (ids []kafka.TopicPartition) {
+func (m *Manager) requestedReplicas(q *kmsg.DescribeLogDirsRequest) (ids []kafka.TopicPartition) {
 	if q.Topics == nil {
-		for topic := range s.Image.Topics() {
+		for topic := range m.Image.Topics() {
 			for p := range topic.Partitions() {
 				ids = append(ids, kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(p)})
 			}
@@ -66,26 +67,26 @@ func (s *Manager) requestedReplicas(q *kmsg.DescribeLogDirsRequest) (ids []kafka
 	seen := map[kafka.TopicPartition]bool{}
 	for _, topic := range q.Topics {
 		for _, p := range topic.Partitions {
-			id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p))
+			id, known := m.partitions.PartitionNamed(topic.Topic, kafka.Partition(p))
 			if known && !seen[id] {
 				seen[id], ids = true, append(ids, id)
 			}
 		}
 	}
 	return slices.DeleteFunc(ids,
-		func(id kafka.TopicPartition) bool { return s.lacksReplica(s.Image.Partition(id)) })
+		func(id kafka.TopicPartition) bool { return m.lacksReplica(m.Image.Partition(id)) })
 }
 
-func (s *Manager) describeReplica(h *partitions.Hosted) []describedLog {
+func (m *Manager) describeReplica(h *partitions.Hosted) []describedLog {
 	current := describedLog{topic: h.Topic, dir: h.Dir.Index}
 	current.entry.Partition, current.entry.Size = int32(h.Partition.Partition), h.Log.SizeBytes()
-	m, found := s.moves.Get(h.Partition)
-	if !found || m.hosted != h {
+	mv, found := m.moves.Get(h.Partition)
+	if !found || mv.hosted != h {
 		return []describedLog{current}
 	}
 	future := current
-	future.dir, future.entry.IsFuture = m.target.Index, true
-	future.entry.Size, future.entry.OffsetLag = m.Progress()
+	future.dir, future.entry.IsFuture = mv.target.Index, true
+	future.entry.Size, future.entry.OffsetLag = mv.Progress()
 	return []describedLog{current, future}
 }
 
@@ -95,7 +96,7 @@ func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsRespon
 		dir.ErrorCode = int16(kafka.ErrKafkaStorageError)
 		return dir
 	}
-	if d.State() != dirstate.Stalled { // the file system may not answer
+	if d.State() != dirstate.Stalled { // the call could hang
 		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
 	}
 	if d.Disk.Full() {

@@ -18,55 +18,55 @@ import (
 const (
 	// assignmentsMax limits the partitions in one AssignReplicasToDirs request.
 	assignmentsMax = 2000
-	// The pause before a request collects assignments. It doubles after each failure.
+	// The delay before a request batches assignments. It doubles after each failure.
 	reportBackoffMin, reportBackoffMax = 20 * time.Millisecond, time.Second
 )
 
-// report sends a replica's directory to the controller until the metadata has it.
-func (s *Manager) report(id kafka.TopicPartition) {
-	if _, due := s.assignment(id); !due {
+// report sends a replica's directory to the controller until the metadata reflects it.
+func (m *Manager) report(id kafka.TopicPartition) {
+	if _, due := m.assignment(id); !due {
 		return
 	}
-	if s.unreported.Put(id, struct{}{}); !s.reporting {
-		s.reporting = true
-		s.World.Loop.Spawn("assign replicas to directories", s.reportLoop)
+	if m.unreported.Put(id, struct{}{}); !m.reporting {
+		m.reporting = true
+		m.World.Loop.Spawn("assign replicas to directories", m.reportLoop)
 	}
 }
 
 // assignment returns a replica's directory, and whether to report it.
-func (s *Manager) assignment(id kafka.TopicPartition) (dir record.UUID, due bool) {
-	self := s.Node.NodeID
-	p, b := s.Image.Partition(id), s.Image.Broker(self)
-	if p == nil || b == nil || !s.partitions.HasReplica(id, p) {
+func (m *Manager) assignment(id kafka.TopicPartition) (dir record.UUID, due bool) {
+	self := m.Node.NodeID
+	p, b := m.Image.Partition(id), m.Image.Broker(self)
+	if p == nil || b == nil || !m.partitions.HasReplica(id, p) {
 		return dir, false
 	}
-	known, actual := p.Directory(self), s.store.DirOf(id)
+	known, actual := p.Directory(self), m.store.DirOf(id)
 	online := b.HasOnlineDir(known)
 	switch {
-	case online && len(s.store.Dirs) == 1, !controller.TracksDirectories(s.Image):
+	case online && len(m.store.Dirs) == 1, !controller.TracksDirectories(m.Image):
 		return dir, false
 	case actual == nil:
-		return record.LostDirectory(), online && s.Node.Cluster != nil && s.store.IsLost(id)
+		return record.LostDirectory(), online && m.Node.Cluster != nil && m.store.IsLost(id)
 	}
 	return actual.ID, actual.ID != known
 }
 
-func (s *Manager) reportLoop(t *task.Task) {
-	defer func() { s.reporting = false }()
+func (m *Manager) reportLoop(t *task.Task) {
+	defer func() { m.reporting = false }()
 	backoff := reportBackoffMin
-	for t.Sleep(backoff); !s.Stopping; t.Sleep(backoff) {
-		q := s.nextRequest()
+	for t.Sleep(backoff); !m.Stopping; t.Sleep(backoff) {
+		q := m.nextRequest()
 		if len(q.Directories) == 0 {
 			return
 		}
-		code := s.cluster.AssignReplicasToDirs(t, q)
-		s.World.Trace.Sometimes("a directory assignment is retried", code != kafka.None)
+		code := m.cluster.AssignReplicasToDirs(t, q)
+		m.World.Trace.Sometimes("a directory assignment is retried", code != kafka.None)
 		if code == kafka.None {
 			backoff = reportBackoffMin
 			continue
 		}
 		if backoff < reportBackoffMax && 2*backoff >= reportBackoffMax {
-			s.World.Log.Warn("cannot report the log directories of replicas; retrying", "error", code,
+			m.World.Log.Warn("cannot report the log directories of replicas; retrying", "error", code,
 				"remedy", "check that the controllers are running and upgraded")
 		}
 		backoff = min(2*backoff, reportBackoffMax)
@@ -74,13 +74,13 @@ func (s *Manager) reportLoop(t *task.Task) {
 }
 
 // nextRequest drops completed assignments, and returns a batch of the others.
-func (s *Manager) nextRequest() *kmsg.AssignReplicasToDirsRequest {
+func (m *Manager) nextRequest() *kmsg.AssignReplicasToDirsRequest {
 	q := kmsg.NewPtrAssignReplicasToDirsRequest()
-	q.BrokerID, q.BrokerEpoch = int32(s.Node.NodeID), int64(s.BrokerEpoch())
-	left := s.World.Limit("directory assignments per request", 2, assignmentsMax)
+	q.BrokerID, q.BrokerEpoch = int32(m.Node.NodeID), int64(m.BrokerEpoch())
+	left := m.World.Limit("directory assignments per request", 2, assignmentsMax)
 	var done []kafka.TopicPartition
-	for id := range s.unreported.Entries() {
-		dir, due := s.assignment(id)
+	for id := range m.unreported.Entries() {
+		dir, due := m.assignment(id)
 		if !due {
 			done = append(done, id)
 			continue
@@ -91,7 +91,7 @@ func (s *Manager) nextRequest() *kmsg.AssignReplicasToDirsRequest {
 		}
 	}
 	for _, id := range done {
-		s.unreported.Delete(id)
+		m.unreported.Delete(id)
 	}
 	return q
 }
@@ -115,28 +115,28 @@ func addAssignment(q *kmsg.AssignReplicasToDirsRequest, dir record.UUID, id kafk
 
 // watchFailure halts the node if the metadata does not reflect a failed directory within
 // log.dir.failure.timeout.ms. The controller then fences the broker, which moves the leaders.
-func (s *Manager) watchFailure(d *storage.Dir) {
-	if s.Node.Cluster == nil || !d.ID.IsAssigned() {
+func (m *Manager) watchFailure(d *storage.Dir) {
+	if m.Node.Cluster == nil || !d.ID.IsAssigned() {
 		return
 	}
-	s.World.Loop.Spawn("report a failed log directory", func(t *task.Task) {
-		for !s.Serving && !s.Stopping {
+	m.World.Loop.Spawn("report a failed log directory", func(t *task.Task) {
+		for !m.Serving && !m.Stopping {
 			t.Sleep(reportBackoffMax)
 		}
-		t.Sleep(kafka.Milliseconds(s.Node.LogDirFailureTimeoutMs))
-		if !s.Stopping && !s.isReported(d) {
-			s.World.Halt(fmt.Errorf("%w: the controller did not take %s offline within "+
+		t.Sleep(kafka.Milliseconds(m.Node.LogDirFailureTimeoutMs))
+		if !m.Stopping && !m.isReported(d) {
+			m.World.Halt(fmt.Errorf("%w: the controller did not take %s offline within "+
 				"log.dir.failure.timeout.ms: %w", shard.ErrLogDirectory, d.Path, d.Failed()))
 		}
 	})
 }
 
-func (s *Manager) isReported(failed *storage.Dir) bool {
-	for id := range s.unreported.Entries() {
-		if dir, due := s.assignment(id); due && dir == failed.ID {
+func (m *Manager) isReported(failed *storage.Dir) bool {
+	for id := range m.unreported.Entries() {
+		if dir, due := m.assignment(id); due && dir == failed.ID {
 			return false
 		}
 	}
-	b := s.Image.Broker(s.Node.NodeID)
+	b := m.Image.Broker(m.Node.NodeID)
 	return b == nil || !b.HasOnlineDir(failed.ID)
 }

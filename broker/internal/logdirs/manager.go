@@ -18,12 +18,12 @@ import (
 	"odradek/internal/base/opaque"
 )
 
-// Cluster reaches the active controller.
+// Cluster sends requests to the active controller.
 type Cluster interface {
 	AssignReplicasToDirs(t *task.Task, q *kmsg.AssignReplicasToDirsRequest) kafka.ErrorCode
 }
 
-// Manager has the moves and directory assignments of the partitions that a shard owns.
+// Manager tracks the moves and directory assignments of the partitions that a shard owns.
 type Manager struct {
 	*shard.Context
 	shards     shard.Siblings[*Manager]
@@ -54,52 +54,52 @@ type namedPartition struct {
 // New returns the Manager of a shard.
 func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, c Cluster,
 	conditions func(*task.Task) dirstate.Conditions) *Manager {
-	s := &Manager{Context: ctx, store: store, partitions: table, cluster: c, conditions: conditions,
+	m := &Manager{Context: ctx, store: store, partitions: table, cluster: c, conditions: conditions,
 		moves:      order.NewMap[kafka.TopicPartition, *move](kafka.TopicPartition.Compare),
 		unreported: order.NewMap[kafka.TopicPartition, struct{}](kafka.TopicPartition.Compare),
 		preferred:  map[namedPartition]*storage.Dir{}}
-	s.shards = shard.Register(ctx, s)
+	m.shards = shard.Register(ctx, m)
 	store.Prefer = func(topic string, p kafka.Partition) *storage.Dir {
-		return s.preferred[namedPartition{topic, p}]
+		return m.preferred[namedPartition{topic, p}]
 	}
-	store.OnPlaced(func(id kafka.TopicPartition, _ *storage.Dir) { s.report(id) })
-	store.OnDirFailed(s.watchFailure)
-	return s
+	store.OnPlaced(func(id kafka.TopicPartition, _ *storage.Dir) { m.report(id) })
+	store.OnDirFailed(m.watchFailure)
+	return m
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Manager) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.alterReplicaLogDirs)
-	session.Route(routes, s.describeLogDirs)
+func (m *Manager) AddRoutes(routes session.Routes) {
+	session.Route(routes, m.alterReplicaLogDirs)
+	session.Route(routes, m.describeLogDirs)
 }
 
 // ImageApplied is called once the shard has opened the partitions of a new image.
-func (s *Manager) ImageApplied(before *image.Image, changes []image.TopicChange) {
-	if !controller.TracksDirectories(before) && controller.TracksDirectories(s.Image) {
-		changes = image.Difference(image.Empty(), s.Image).Topics
+func (m *Manager) ImageApplied(before *image.Image, changes []image.TopicChange) {
+	if !controller.TracksDirectories(before) && controller.TracksDirectories(m.Image) {
+		changes = image.Difference(image.Empty(), m.Image).Topics
 	}
 	for _, change := range changes {
 		if change.New == nil {
 			continue
 		}
 		for i, p := range partitions.Changed(change) {
-			if slices.Contains(p.Replicas, s.Node.NodeID) {
-				delete(s.preferred, namedPartition{change.New.Name, kafka.Partition(i)})
-				s.report(kafka.TopicPartition{Topic: change.New.ID, Partition: kafka.Partition(i)})
+			if slices.Contains(p.Replicas, m.Node.NodeID) {
+				delete(m.preferred, namedPartition{change.New.Name, kafka.Partition(i)})
+				m.report(kafka.TopicPartition{Topic: change.New.ID, Partition: kafka.Partition(i)})
 			}
 		}
 	}
 }
 
 // lacksReplica reports whether only other brokers of the cluster have replicas of a partition.
-func (s *Manager) lacksReplica(p *image.Partition) bool {
-	return s.Node.Cluster != nil && p != nil && !slices.Contains(p.Replicas, s.Node.NodeID)
+func (m *Manager) lacksReplica(p *image.Partition) bool {
+	return m.Node.Cluster != nil && p != nil && !slices.Contains(p.Replicas, m.Node.NodeID)
 }
 
 // ownersOf returns the shards that own any of the partitions.
-func (s *Manager) ownersOf(ids []kafka.TopicPartition) (owners []int) {
+func (m *Manager) ownersOf(ids []kafka.TopicPartition) (owners []int) {
 	for _, id := range ids {
-		if owner := partitions.OwnerOf(id, s.World.Shards.Count()); !slices.Contains(owners, owner) {
+		if owner := partitions.OwnerOf(id, m.World.Shards.Count()); !slices.Contains(owners, owner) {
 			owners = append(owners, owner)
 		}
 	}

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// stepBytes is how much a move copies before it yields.
+	// stepBytes is the number of bytes that a move copies before it yields.
 	stepBytes = 256 << 10
-	// Appends are paused while the rest of a log is copied. That rest is at most switchBytesMax, or
-	// what was appended in switchRoundMax.
+	// Appends are paused while the tail of a log is copied. The tail is at most switchBytesMax, or the
+	// data appended during a round of at most switchRoundMax.
 	switchBytesMax = 4 << 20
 	switchRoundMax = 100 * time.Millisecond
 	// failuresMax is the number of errors, such as a full target, after which a move is abandoned.
@@ -36,18 +36,19 @@ type move struct {
 	running bool
 }
 
-// requestMove replaces any move of a replica by one to target, which may be its own directory. The
-// caller has called BeginChange, so only a detached switch can be running.
-func (s *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
-	if old, found := s.moves.Get(h.Partition); found {
+// requestMove starts moving a replica to target and cancels any other move of it. If the replica is
+// already in target, it only cancels. The caller has called BeginChange, so only a detached switch
+// can be running.
+func (m *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
+	if old, found := m.moves.Get(h.Partition); found {
 		if old.hosted == h && old.target == target {
 			return nil
 		}
 		if old.hosted.IsSwitching() {
 			return env.ErrHung
 		}
-		if s.moves.Delete(h.Partition); !old.running {
-			s.World.Loop.Spawn("cancel a move", old.End)
+		if m.moves.Delete(h.Partition); !old.running {
+			m.World.Loop.Spawn("cancel a move", old.End)
 		}
 	}
 	if h.Dir == target {
@@ -60,104 +61,105 @@ func (s *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
 	if err != nil {
 		return err
 	}
-	if s.moves.Put(h.Partition, &move{Move: files, hosted: h, target: target}); !s.moving {
-		s.moving = true
-		s.World.Loop.Spawn("move replicas", s.moveLoop)
+	if m.moves.Put(h.Partition, &move{Move: files, hosted: h, target: target}); !m.moving {
+		m.moving = true
+		m.World.Loop.Spawn("move replicas", m.moveLoop)
 	}
 	return nil
 }
 
 // moveLoop runs the shard's moves, one at a time.
-func (s *Manager) moveLoop(t *task.Task) {
-	for s.moves.Len() > 0 && !s.Stopping {
+func (m *Manager) moveLoop(t *task.Task) {
+	for m.moves.Len() > 0 && !m.Stopping {
 		var next *move
-		for _, next = range s.moves.Entries() {
+		for _, next = range m.moves.Entries() {
 			break
 		}
-		s.run(t, next)
+		m.run(t, next)
 	}
-	s.moving = false
+	m.moving = false
 }
 
-func (s *Manager) run(t *task.Task, m *move) {
-	h, source := m.hosted, m.hosted.Dir
-	m.running = true
-	attrs := h.LogAttrs("from", source.Path, "to", m.target.Path)
-	err := s.copyAndSwitch(t, m)
-	// A failed source may return with the old log, which must not be elected after further appends.
-	for err == nil && source.Failed() != nil && s.unreported.Has(h.Partition) && !s.Stopping {
+func (m *Manager) run(t *task.Task, mv *move) {
+	h, source := mv.hosted, mv.hosted.Dir
+	mv.running = true
+	attrs := h.LogAttrs("from", source.Path, "to", mv.target.Path)
+	err := m.copyAndSwitch(t, mv)
+	// A failed source directory may come back with the old log, which must not be elected after
+	// further appends. Wait until the metadata has the new directory.
+	for err == nil && source.Failed() != nil && m.unreported.Has(h.Partition) && !m.Stopping {
 		t.Sleep(reportBackoffMin)
 	}
-	if s.Stopping {
-		return // the directory of the copy makes the next startup resume the move
+	if m.Stopping {
+		return // the next startup finds the partial copy and resumes the move
 	}
-	if s.isRequested(m) {
-		s.moves.Delete(h.Partition)
+	if m.isRequested(mv) {
+		m.moves.Delete(h.Partition)
 	}
-	s.World.Trace.Sometimes("a replica moves to another directory", err == nil)
-	s.World.Trace.Sometimes("a running move is cancelled", errors.Is(err, errCancelled))
+	m.World.Trace.Sometimes("a replica moves to another directory", err == nil)
+	m.World.Trace.Sometimes("a running move is cancelled", errors.Is(err, errCancelled))
 	switch {
 	case err == nil:
-		s.World.Log.Info("moved a replica", attrs...)
+		m.World.Log.Info("moved a replica", attrs...)
 	case errors.Is(err, errCancelled):
-		s.World.Log.Info("cancelled the move of a replica", attrs...)
+		m.World.Log.Info("cancelled the move of a replica", attrs...)
 	default:
-		s.World.Log.Error("cannot move a replica", append(attrs, "error", err,
+		m.World.Log.Error("cannot move a replica", append(attrs, "error", err,
 			"remedy", "check both disks and the free space, and request the move again")...)
 	}
-	if err != nil && source.Failed() != nil && s.store.IsOnlyISRMember(h.Metadata()) {
-		s.keepCopy(t, m)
+	if err != nil && source.Failed() != nil && m.store.IsOnlyISRMember(h.Metadata()) {
+		m.keepCopy(t, mv)
 	}
-	m.End(t)
+	mv.End(t)
 }
 
-// keepCopy sets the copy of a move aside, which may be all that is left of the replica.
-func (s *Manager) keepCopy(t *task.Task, m *move) {
-	if m.target.Failed() != nil {
+// keepCopy preserves a move's partial copy, which may be the replica's only remaining data.
+func (m *Manager) keepCopy(t *task.Task, mv *move) {
+	if mv.target.Failed() != nil {
 		return
 	}
-	h := m.hosted
-	entries, err := m.target.Disk.List("")
+	h := mv.hosted
+	entries, err := mv.target.Disk.List("")
 	for _, e := range entries {
 		topic, partition, future, ok := log.ParseMoveDir(e.Name)
 		if ok && !future && topic == h.Topic && partition == h.Partition.Partition && err == nil {
-			_, err = m.target.KeepIncompleteCopy(t, e.Name, h.Partition)
+			_, err = mv.target.KeepIncompleteCopy(t, e.Name, h.Partition)
 		}
 	}
 	if errors.Is(err, env.ErrIO) {
-		m.target.Fail(err)
+		mv.target.Fail(err)
 	}
 }
 
-func (s *Manager) isRequested(m *move) bool {
-	current, _ := s.moves.Get(m.hosted.Partition)
-	return current == m
+func (m *Manager) isRequested(mv *move) bool {
+	current, _ := m.moves.Get(mv.hosted.Partition)
+	return current == mv
 }
 
-// obstacle returns why a move can never complete, or nil.
-func (s *Manager) obstacle(m *move) error {
-	if err := cmp.Or(m.hosted.Dir.Failed(), m.target.Failed()); err != nil {
+// abortReason returns the error that prevents a move from ever completing, or nil.
+func (m *Manager) abortReason(mv *move) error {
+	if err := cmp.Or(mv.hosted.Dir.Failed(), mv.target.Failed()); err != nil {
 		return err
 	}
-	if s.Stopping || m.hosted.Retired || !s.isRequested(m) {
+	if m.Stopping || mv.hosted.Retired || !m.isRequested(mv) {
 		return errCancelled
 	}
-	return m.hosted.Log.Failed()
+	return mv.hosted.Log.Failed()
 }
 
 // copyAndSwitch copies in rounds until the replica is in the target.
-func (s *Manager) copyAndSwitch(t *task.Task, m *move) error {
-	step := s.World.Limit("bytes per step of a move", 512, stepBytes)
-	for failures := 0; m.hosted.Dir != m.target; {
-		if err := s.obstacle(m); err != nil {
+func (m *Manager) copyAndSwitch(t *task.Task, mv *move) error {
+	step := m.World.Limit("bytes per step of a move", 512, stepBytes)
+	for failures := 0; mv.hosted.Dir != mv.target; {
+		if err := m.abortReason(mv); err != nil {
 			return err
 		}
 		began := t.Now()
-		err := m.Copy(t, step, func(bytes int64) error { return s.pace(t, m, bytes) })
+		err := mv.Copy(t, step, func(bytes int64) error { return m.pace(t, mv, bytes) })
 		if err == nil {
-			err = s.trySwitch(t, m, began)
+			err = m.trySwitch(t, mv, began)
 		}
-		if err == nil || s.obstacle(m) != nil {
+		if err == nil || m.abortReason(mv) != nil {
 			continue
 		}
 		if !errors.Is(err, log.ErrInterrupted) && !errors.Is(err, env.ErrHung) {
@@ -170,49 +172,50 @@ func (s *Manager) copyAndSwitch(t *task.Task, m *move) error {
 	return nil
 }
 
-// trySwitch switches the replica to its copy if the round has left little to copy.
-// A switch that is detached from an unresponsive directory is awaited without the lock.
-func (s *Manager) trySwitch(t *task.Task, m *move, roundBegan kafka.Instant) error {
+// trySwitch switches the replica to its copy if little remains to be copied. If the switch is
+// detached because a directory is unresponsive, trySwitch releases the lock before waiting for it.
+func (m *Manager) trySwitch(t *task.Task, mv *move, roundBegan kafka.Instant) error {
 	var result task.Future[struct{}]
-	s.partitions.BeginChange(t)
-	if due, err := s.isSwitchDue(m, roundBegan); !due {
+	m.partitions.BeginChange(t)
+	if due, err := m.isSwitchDue(mv, roundBegan); !due {
 		result.Resolve(struct{}{}, err)
 	} else {
-		m.hosted.Switch(t, m.target, func(t *task.Task) { result.Resolve(struct{}{}, s.doSwitch(t, m)) })
+		mv.hosted.Switch(t, mv.target,
+			func(t *task.Task) { result.Resolve(struct{}{}, m.doSwitch(t, mv)) })
 	}
-	s.partitions.EndChange()
+	m.partitions.EndChange()
 	_, err := result.Await(t, kafka.Never, "a switch of directories")
 	return err
 }
 
-func (s *Manager) isSwitchDue(m *move, roundBegan kafka.Instant) (bool, error) {
-	h := m.hosted
-	if err := s.obstacle(m); err != nil {
+func (m *Manager) isSwitchDue(mv *move, roundBegan kafka.Instant) (bool, error) {
+	h := mv.hosted
+	if err := m.abortReason(mv); err != nil {
 		return false, err
 	}
-	if m.target.HasDetachedChanges() || m.target.IsUnresponsive() || h.Dir.IsUnresponsive() {
+	if mv.target.HasDetachedChanges() || mv.target.IsUnresponsive() || h.Dir.IsUnresponsive() {
 		return false, log.ErrInterrupted
 	}
-	copied, _ := m.Progress()
+	copied, _ := mv.Progress()
 	left := h.Log.SizeBytes() - copied
-	if left > int64(s.World.Limit("bytes copied with appends paused", 64<<10, switchBytesMax)) &&
-		s.World.Loop.Now().Since(roundBegan) > switchRoundMax {
+	if left > int64(m.World.Limit("bytes copied with appends paused", 64<<10, switchBytesMax)) &&
+		m.World.Loop.Now().Since(roundBegan) > switchRoundMax {
 		return false, nil
 	}
-	s.World.Trace.Sometimes("a replica switches directories under load", left > 0)
+	m.World.Trace.Sometimes("a replica switches directories under load", left > 0)
 	return true, nil
 }
 
-func (s *Manager) doSwitch(t *task.Task, m *move) error {
-	h := m.hosted
-	if err := m.Switch(t); err != nil {
+func (m *Manager) doSwitch(t *task.Task, mv *move) error {
+	h := mv.hosted
+	if err := mv.Switch(t); err != nil {
 		return err
 	}
-	h.Dir = m.target
+	h.Dir = mv.target
 	if !h.Retired {
-		s.store.Place(h.Partition, m.target)
+		m.store.Place(h.Partition, mv.target)
 	}
-	s.moves.Delete(h.Partition)
-	s.World.Trace.Event("replica moved", h.Topic, int64(h.Partition.Partition), int64(h.Dir.Index))
+	m.moves.Delete(h.Partition)
+	m.World.Trace.Event("replica moved", h.Topic, int64(h.Partition.Partition), int64(h.Dir.Index))
 	return nil
 }

@@ -8,10 +8,11 @@ import (
 	"odradek/core/task"
 )
 
-// unthrottled is the rate that turns the throttle off. A lower one times time.Second fits an int64.
+// unthrottled is the rate at which the throttle is off. Any lower rate times time.Second fits an
+// int64.
 const unthrottled = 1 << 33
 
-// throttle limits the rate of all moves of a node. Only that of shard 0 is used.
+// throttle limits the rate of all moves of a node. Only shard 0's instance is used.
 type throttle struct {
 	// debt is the number of bytes by which the moves were ahead of the rate at paidAt.
 	debt   int64
@@ -19,30 +20,31 @@ type throttle struct {
 }
 
 // charge adds copied bytes, and returns how long to wait before the next call; 0 allows copying.
-func (b *throttle) charge(bytes int64, now kafka.Instant, perSecond int64) time.Duration {
-	paid := perSecond * int64(min(now.Since(b.paidAt), time.Second)) / int64(time.Second)
-	if b.debt += bytes; paid > 0 {
-		b.debt, b.paidAt = max(b.debt-paid, 0), now
+func (th *throttle) charge(bytes int64, now kafka.Instant, perSecond int64) time.Duration {
+	paid := perSecond * int64(min(now.Since(th.paidAt), time.Second)) / int64(time.Second)
+	if th.debt += bytes; paid > 0 {
+		th.debt, th.paidAt = max(th.debt-paid, 0), now
 	}
-	if b.debt == 0 {
+	if th.debt == 0 {
 		return 0
 	}
-	return min(kafka.Milliseconds(1+b.debt*1000/max(perSecond, 1)), pollInterval)
+	return min(kafka.Milliseconds(1+th.debt*1000/max(perSecond, 1)), pollInterval)
 }
 
-// pace follows each step of a copy. It waits for the throttle, and returns any obstacle.
-func (s *Manager) pace(t *task.Task, m *move, bytes int64) error {
-	for t.Yield(); s.obstacle(m) == nil; bytes = 0 {
+// pace runs after each step of a copy. It waits for the throttle, and returns an error if the move
+// must be aborted.
+func (m *Manager) pace(t *task.Task, mv *move, bytes int64) error {
+	for t.Yield(); m.abortReason(mv) == nil; bytes = 0 {
 		var wait time.Duration
-		if rate := s.View(s.Image).Layers().DynamicNumber(config.AlterLogDirsRate); rate < unthrottled {
-			s.shards.On(t, 0, "throttle a move", func(t *task.Task, first *Manager) {
+		if rate := m.View(m.Image).Layers().DynamicNumber(config.AlterLogDirsRate); rate < unthrottled {
+			m.shards.On(t, 0, "throttle a move", func(t *task.Task, first *Manager) {
 				wait = first.throttle.charge(bytes, t.Now(), rate)
 			})
 		}
-		if s.World.Trace.Sometimes("a move is throttled", wait > 0); wait == 0 {
+		if m.World.Trace.Sometimes("a move is throttled", wait > 0); wait == 0 {
 			break
 		}
 		t.Sleep(wait)
 	}
-	return s.obstacle(m)
+	return m.abortReason(mv)
 }

@@ -20,39 +20,40 @@ import (
 // The first node of a cluster has no setting that names the others. On a new disk it can only learn
 // of them from the requests that they keep sending to its controller listener.
 
-// chooseCluster returns the cluster ID and membership of a new log directory. An empty ID stands
-// for a random one.
-func (s *Member) chooseCluster(t *task.Task, given string) (id string, m membership, err error) {
-	c := s.Node.Cluster
+// chooseCluster returns the cluster ID and membership of a new log directory. An empty ID means
+// that the caller generates a random one.
+func (m *Member) chooseCluster(t *task.Task, given string) (id string, state membership,
+	err error) {
+	c := m.Node.Cluster
 	if c == nil {
-		return given, m, nil
+		return given, state, nil
 	}
 	if len(c.Voters) > 0 {
-		m = membership{origin: originConfigured, peers: s.otherIDs(voterIDs(s.listedVoters()))}
+		state = membership{origin: originConfigured, peers: m.otherIDs(voterIDs(m.listedVoters()))}
 		if given == "" {
-			given, err = s.staticClusterID(t)
+			given, err = m.staticClusterID(t)
 		}
-		return given, m, err
+		return given, state, err
 	}
-	if s.joins, err = s.findCluster(t, c.Bootstrap); err == nil && s.joins == nil {
-		s.joins, m.rejoin, err = s.awaitFormerCluster(t)
+	if m.joins, err = m.findCluster(t, c.Bootstrap); err == nil && m.joins == nil {
+		m.joins, state.rejoin, err = m.awaitFormerCluster(t)
 	}
-	if err != nil || s.joins == nil {
+	if err != nil || m.joins == nil {
 		return given, membership{origin: originFounded}, err
 	}
-	m.origin, m.peers = originJoined, s.otherIDs(voterIDs(s.joins.voters))
-	return s.joins.id, m, nil
+	state.origin, state.peers = originJoined, m.otherIDs(voterIDs(m.joins.voters))
+	return m.joins.id, state, nil
 }
 
 // staticClusterID returns the ID of the voters' cluster. A new cluster derives it from the voter
 // list, except that a single voter that is also a broker has a random ID.
-func (s *Member) staticClusterID(t *task.Task) (string, error) {
-	c := s.Node.Cluster
+func (m *Member) staticClusterID(t *task.Task) (string, error) {
+	c := m.Node.Cluster
 	if len(c.Voters) == 1 && c.Roles.Broker {
 		if c.Roles.Controller {
 			return "", nil
 		}
-		found, err := s.findCluster(t, []string{c.Voters[0].Address()})
+		found, err := m.findCluster(t, []string{c.Voters[0].Address()})
 		if err != nil {
 			return "", err
 		}
@@ -67,48 +68,49 @@ func (s *Member) staticClusterID(t *task.Task) (string, error) {
 	if len(c.Voters) == 1 && c.Roles.Controller {
 		return id.String(), nil
 	}
-	return s.surveyVoters(t, id.String())
+	return m.surveyVoters(t, id.String())
 }
 
-// awaitFormerCluster listens for two of a leader's BeginQuorumEpoch requests, because one may be
-// lost. It returns that leader's cluster and address, or nil if no quorum expects this node.
-// Where peers have to authenticate, these requests cannot be trusted, and isDisplaced remains.
-func (s *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, error) {
-	c := s.Node.Cluster
-	if c.ControllerLogin != nil || s.Node.Authorization != nil {
+// awaitFormerCluster listens long enough for two BeginQuorumEpoch requests from a leader, because
+// one may be lost. It returns that leader's cluster and address, or nil if no quorum expects this
+// node. If peers must authenticate, these requests cannot be trusted, and only the isDisplaced
+// check applies.
+func (m *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, error) {
+	c := m.Node.Cluster
+	if c.ControllerLogin != nil || m.Node.Authorization != nil {
 		return nil, "", nil
 	}
-	door := &quorumDetector{self: s.Node.NodeID}
-	own, err := s.listenBeforeQuorum(door)
+	detector := &quorumDetector{self: m.Node.NodeID}
+	listener, err := m.listenBeforeQuorum(detector)
 	if err != nil {
 		return nil, "", err
 	}
-	defer own.Close()
+	defer listener.Close()
 	for wait := kafka.Milliseconds(c.FetchMs) * 5 / 4; ; wait = 3 * kafka.Milliseconds(c.FetchMs) {
-		door.expected = false
-		if t.Sleep(wait); door.negotiated && !door.expected {
+		detector.expected = false
+		if t.Sleep(wait); detector.negotiated && !detector.expected {
 			t.Sleep(kafka.Milliseconds(c.FetchMs))
 		}
-		if s.Stopping {
+		if m.Stopping {
 			return nil, "", errors.New("the node was stopped before it found its cluster")
 		}
-		if !door.expected {
+		if !detector.expected {
 			return nil, "", nil
 		}
-		if at := door.leader; at != "" {
-			if found, err := s.discoverAt(t, env.Address(at), "rejoin"); err == nil {
-				s.World.Log.Warn("the log directory is empty; rejoining the cluster that has this voter",
+		if at := detector.leader; at != "" {
+			if found, err := m.discoverAt(t, env.Address(at), "rejoin"); err == nil {
+				m.World.Log.Warn("the log directory is empty; rejoining the cluster that has this voter",
 					"cluster_id", found.id, "address", at)
 				return found, at, nil
 			}
 		}
-		s.World.Log.Warn("the log directory is empty, but a cluster expects its controller here; "+
+		m.World.Log.Warn("the log directory is empty, but a cluster expects its controller here; "+
 			"waiting for its leader", "remedy", "restore the directory, recover that cluster with "+
 			"--lost-voters and --join it, or stop its nodes to found a new cluster")
 	}
 }
 
-// quorumDetector notes quorum requests and responds only to ApiVersions. It implements env.Door.
+// quorumDetector records quorum requests and responds only to ApiVersions. It implements env.Door.
 type quorumDetector struct {
 	dial.SilentDoor
 	self     kafka.BrokerID
@@ -119,11 +121,11 @@ type quorumDetector struct {
 }
 
 // Received implements env.Door.
-func (l *quorumDetector) Received(c env.Conn, frame *env.Frame) {
+func (d *quorumDetector) Received(c env.Conn, frame *env.Frame) {
 	defer frame.Release()
 	header, body, err := wire.ParseRequestHeader(frame.Payload)
 	if err == nil && header.Key == wire.KeyAPIVersions && isQuorumClient(string(header.ClientID)) {
-		l.negotiated = true
+		d.negotiated = true
 		c.Send([]env.Chunk{{Bytes: wire.AppendKmsgResponse(nil, allAPIVersions(), header.Version,
 			header.CorrelationID)}})
 		return
@@ -138,16 +140,16 @@ func (l *quorumDetector) Received(c env.Conn, frame *env.Frame) {
 		var q wire.FetchRequest
 		if q.Parse(header.Version, body) == nil && len(q.Topics) == 1 &&
 			len(q.Topics[0].Partitions) == 1 && q.Topics[0].Partitions[0].FetchOffset > 0 {
-			l.expected = true
+			d.expected = true
 		}
 	case wire.KeyVote, wire.KeyBeginQuorumEpoch:
 		request, _ := wire.ParseKmsg(header.Key, header.Version, body) // nil if malformed
 		switch q := request.(type) {
 		case *kmsg.VoteRequest:
-			l.expected = l.expected || q.VoterID == int32(l.self)
+			d.expected = d.expected || q.VoterID == int32(d.self)
 		case *kmsg.BeginQuorumEpochRequest:
-			if at := q.LeaderEndpoints; q.VoterID == int32(l.self) && len(at) > 0 {
-				l.expected, l.leader = true, strings.Clone(config.JoinHostPort(at[0].Host, at[0].Port))
+			if at := q.LeaderEndpoints; q.VoterID == int32(d.self) && len(at) > 0 {
+				d.expected, d.leader = true, strings.Clone(config.JoinHostPort(at[0].Host, at[0].Port))
 			}
 		}
 	}

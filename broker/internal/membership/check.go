@@ -12,7 +12,7 @@ import (
 	"odradek/core/task"
 )
 
-// ErrMembership is wrapped when a node refuses to run because its settings would separate its log
+// ErrMembership is wrapped when a node fails to start because its settings would separate its log
 // directory from the cluster that it belongs to.
 var ErrMembership = errors.New("the settings do not match the log directory")
 
@@ -22,65 +22,67 @@ func errStartedStandalone(peers []kafka.BrokerID) error {
 		"lost, add --lost-voters %[2]s", ErrMembership, joinIDs(peers), config.QuorumVoters)
 }
 
-// checkRecordedPeers refuses a member without cluster settings before any file is changed.
-func (s *Member) checkRecordedPeers(m membership) error {
-	if s.Node.Cluster == nil && len(s.lost) == 0 && len(m.peers) > 0 {
-		return errStartedStandalone(m.peers)
+// checkRecordedPeers rejects a cluster member that was started without cluster settings. It runs
+// before any file is changed.
+func (m *Member) checkRecordedPeers(state membership) error {
+	if m.Node.Cluster == nil && len(m.lost) == 0 && len(state.peers) > 0 {
+		return errStartedStandalone(state.peers)
 	}
 	return nil
 }
 
 // MayBeMember reports whether a standalone node's metadata shows any sign of a cluster.
-func (s *Member) MayBeMember(now *image.Image) bool {
-	if s.identity.member.origin != "" || len(s.otherIDs(voterIDs(now.Quorum().Voters))) > 0 {
+func (m *Member) MayBeMember(img *image.Image) bool {
+	if m.identity.member.origin != "" || len(m.otherIDs(voterIDs(img.Quorum().Voters))) > 0 {
 		return true
 	}
-	if b := now.Broker(s.Node.NodeID); b != nil {
-		return now.BrokerCount() > 1 || SupportsKRaftVersion(b.Features)
+	if b := img.Broker(m.Node.NodeID); b != nil {
+		return img.BrokerCount() > 1 || SupportsKRaftVersion(b.Features)
 	}
-	return now.Provenance().LastOffset >= 0
+	return img.Provenance().LastOffset >= 0
 }
 
 // Check validates the settings against the directory's quorum before any write to the metadata log.
 // It records a fork if the operator has requested one.
-func (s *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
-	past, err := s.readHistory(t, l, snapshot)
+func (m *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
+	past, err := m.readHistory(t, l, snapshot)
 	if err != nil {
 		return err
 	}
-	m := s.applyLostVoters(t, past)
-	others := s.otherIDs(voterIDs(m.remaining(past.voters)))
-	switch alone := s.isSoleVoter(past, m); {
+	state := m.applyLostVoters(t, past)
+	others := m.otherIDs(voterIDs(state.remaining(past.voters)))
+	switch alone := m.isSoleVoter(past, state); {
 	case alone && len(others) > 0 && (past.fromKafka || past.ranStandalone):
-		m = m.fork(past, others, forkTakeover)
+		state = state.fork(past, others, forkTakeover)
 	case alone && len(others) > 0:
 		return errStartedStandalone(others)
-	case s.Node.Cluster == nil:
-		brokers := slices.DeleteFunc(s.otherIDs(past.brokers),
-			func(id kafka.BrokerID) bool { return m.hasLost(id) || slices.Contains(s.lost, id) })
+	case m.Node.Cluster == nil:
+		brokers := slices.DeleteFunc(m.otherIDs(past.brokers),
+			func(id kafka.BrokerID) bool { return state.hasLost(id) || slices.Contains(m.lost, id) })
 		if len(brokers) > 0 && !past.fromKafka && !past.registeredStandalone() {
-			return errStartedStandalone(s.otherIDs(append(brokers, s.lost...)))
+			return errStartedStandalone(m.otherIDs(append(brokers, m.lost...)))
 		}
-		m.peers = nil
+		state.peers = nil
 	default:
-		err = s.checkVoterSet(past, m, others)
+		err = m.checkVoterSet(past, state, others)
 		if err == nil && len(others)+len(past.brokers) == 0 && !past.empty {
-			_, err = s.checkBootstrapCluster(t)
+			_, err = m.checkBootstrapCluster(t)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	if m.forkEpoch != s.identity.member.forkEpoch {
-		s.World.Log.Warn("forking the metadata: the lost voters can only return with empty directories",
-			"former_voters", joinIDs(voterIDs(past.voters)), "epoch", m.forkEpoch, "cause", m.forkCause)
+	if state.forkEpoch != m.identity.member.forkEpoch {
+		m.World.Log.Warn("forking the metadata: the lost voters can only return with empty directories",
+			"former_voters", joinIDs(voterIDs(past.voters)), "epoch", state.forkEpoch,
+			"cause", state.forkCause)
 	}
-	return s.saveMembership(t, m)
+	return m.saveMembership(t, state)
 }
 
 // isSoleVoter reports whether the settings, rather than the log, make this node the only voter.
-func (s *Member) isSoleVoter(past *quorumHistory, m membership) bool {
-	switch c := s.Node.Cluster; {
+func (m *Member) isSoleVoter(past *quorumHistory, state membership) bool {
+	switch c := m.Node.Cluster; {
 	case c == nil:
 		return true
 	case past.dynamic || !c.Roles.Controller:
@@ -88,26 +90,29 @@ func (s *Member) isSoleVoter(past *quorumHistory, m membership) bool {
 	case len(c.Voters) > 0:
 		return len(c.Voters) == 1
 	}
-	return len(s.bootstrapServers()) == 0 || past.registeredStandalone() && m.origin != originJoined
+	return len(m.bootstrapServers()) == 0 ||
+		past.registeredStandalone() && state.origin != originJoined
 }
 
-// checkVoterSet refuses to bring a log into a quorum that has not written it. Others are the
-// directory's voters besides this node.
-func (s *Member) checkVoterSet(past *quorumHistory, m membership, others []kafka.BrokerID) error {
-	listed := s.listedVoters()
+// checkVoterSet rejects settings that would bring a log into a quorum that did not write it. others
+// are the directory's voters, excluding this node.
+func (m *Member) checkVoterSet(past *quorumHistory, state membership,
+	others []kafka.BrokerID) error {
+	listed := m.listedVoters()
 	if past.ranStandalone && len(others) > 0 ||
-		m.forkCause == forkTakeover && slices.ContainsFunc(voterIDs(listed), m.hasLost) {
+		state.forkCause == forkTakeover && slices.ContainsFunc(voterIDs(listed), state.hasLost) {
 		return fmt.Errorf("%w: it has run without its quorum, so its metadata has diverged. To rejoin, "+
 			"start with an empty log directory. To keep this data, start without cluster settings",
 			ErrMembership)
 	}
 	if past.dynamic || past.empty || len(listed) == 0 ||
-		!s.Node.Cluster.Roles.Controller && len(others) > 0 {
+		!m.Node.Cluster.Roles.Controller && len(others) > 0 {
 		return nil
 	}
-	now := s.otherIDs(voterIDs(m.remaining(listed)))
-	voted := len(others) == 0 || m.forkEpoch > 0 || slices.Contains(voterIDs(past.voters), past.self)
-	if voted && slices.Equal(now, others) ||
+	configured := m.otherIDs(voterIDs(state.remaining(listed)))
+	voted := len(others) == 0 || state.forkEpoch > 0 ||
+		slices.Contains(voterIDs(past.voters), past.self)
+	if voted && slices.Equal(configured, others) ||
 		slices.Equal(voterIDs(listed), slices.Sorted(slices.Values(past.elected))) {
 		return nil
 	}

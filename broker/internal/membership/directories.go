@@ -16,34 +16,34 @@ import (
 
 // Identify reads the meta.properties of all directories and checks that they belong to one node. It
 // formats a new metadata directory, and returns that directory's identity.
-func (s *Member) Identify(t *task.Task, clusterID string, store *storage.Store) (MetaProperties,
+func (m *Member) Identify(t *task.Task, clusterID string, store *storage.Store) (MetaProperties,
 	error) {
-	others, err := s.readDataDirs(t, store)
+	others, err := m.readDataDirs(t, store)
 	if err != nil {
 		return MetaProperties{}, err
 	}
-	m, err := s.readMetaProperties(t, store.Metadata)
+	props, err := m.readMetaProperties(t, store.Metadata)
 	if errors.Is(err, env.ErrNotExist) {
-		m, err = s.formatMetadataDir(t, clusterID, store, others)
-	} else if err == nil && m.dataOnly {
-		err = requireMetadataLog(s.World.Disk)
+		props, err = m.formatMetadataDir(t, clusterID, store, others)
+	} else if err == nil && props.dataOnly {
+		err = requireMetadataLog(m.World.Disk)
 	}
 	if err != nil {
-		return m, store.Metadata.Describe(err)
+		return props, store.Metadata.Describe(err)
 	}
-	s.identity, store.Metadata.ID = m, record.UUID(m.DirectoryID)
-	err = checkSameNode(formattedDir{store.Metadata.Path, m}, others)
+	m.identity, store.Metadata.ID = props, record.UUID(props.DirectoryID)
+	err = checkSameNode(formattedDir{store.Metadata.Path, props}, others)
 	if err == nil {
-		err = s.checkRecordedPeers(m.member)
+		err = m.checkRecordedPeers(props.member)
 	}
-	if err == nil && m.formattedByKafka() {
-		err = log.AdoptFormatted(t, s.World.Disk)
+	if err == nil && props.formattedByKafka() {
+		err = log.AdoptFormatted(t, m.World.Disk)
 	}
-	return m, err
+	return props, err
 }
 
 // requireMetadataLog rejects a data directory that has become the first entry of log.dirs. It would
-// otherwise pass for a newly formatted node and start a second metadata log.
+// otherwise be mistaken for a newly formatted node and start a second metadata log.
 func requireMetadataLog(disk env.Disk) error {
 	_, err := disk.List(log.DirName(kafka.MetadataTopic, 0))
 	if errors.Is(err, env.ErrNotExist) {
@@ -60,22 +60,22 @@ type formattedDir struct {
 }
 
 // readDataDirs identifies the formatted directories other than the metadata directory.
-func (s *Member) readDataDirs(t *task.Task, store *storage.Store) (all []formattedDir, _ error) {
+func (m *Member) readDataDirs(t *task.Task, store *storage.Store) (all []formattedDir, _ error) {
 	for _, d := range store.Dirs {
 		if d == store.Metadata || d.Failed() != nil {
 			continue
 		}
-		m, err := s.readMetaProperties(t, d)
+		props, err := m.readMetaProperties(t, d)
 		formatted := err == nil
 		if formatted || errors.Is(err, env.ErrNotExist) {
 			err = checkDataDir(d, formatted)
 		}
 		if err == nil && formatted {
-			one := formattedDir{d.Path, m}
+			one := formattedDir{d.Path, props}
 			if err := checkSameNode(one, all); err != nil {
 				return nil, err
 			}
-			d.ID, all = record.UUID(m.DirectoryID), append(all, one)
+			d.ID, all = record.UUID(props.DirectoryID), append(all, one)
 		}
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
@@ -120,15 +120,15 @@ func checkSameNode(d formattedDir, others []formattedDir) error {
 
 // formatMetadataDir creates the identity of a new node, or of one that has lost its metadata
 // directory and can fetch the metadata from other voters.
-func (s *Member) formatMetadataDir(t *task.Task, clusterID string, store *storage.Store,
-	others []formattedDir) (m MetaProperties, err error) {
-	if err := checkUnused(s.World.Disk); err != nil {
-		return m, err
+func (m *Member) formatMetadataDir(t *task.Task, clusterID string, store *storage.Store,
+	others []formattedDir) (props MetaProperties, err error) {
+	if err := checkUnused(m.World.Disk); err != nil {
+		return props, err
 	}
 	if len(others) > 0 {
 		clusterID = others[0].ClusterID
 	}
-	id, member, err := s.chooseCluster(t, clusterID)
+	id, member, err := m.chooseCluster(t, clusterID)
 	switch {
 	case err != nil || len(others) == 0:
 	case len(member.peers) == 0:
@@ -142,30 +142,30 @@ func (s *Member) formatMetadataDir(t *task.Task, clusterID string, store *storag
 		err = store.MarkInventoryLost(t)
 	}
 	if err != nil {
-		return m, err
+		return props, err
 	}
-	ids := s.World.Random.Fork("cluster and directory ids")
+	ids := m.World.Random.Fork("cluster and directory ids")
 	id = cmp.Or(id, randomID(ids).String())
-	m = newMetaProperties(id, unusedID(ids, store), s.Node.NodeID)
-	m.member = member
-	return m, writeMetaProperties(t, s.metaFile(store.Metadata), m.text+member.String())
+	props = newMetaProperties(id, unusedID(ids, store), m.Node.NodeID)
+	props.member = member
+	return props, writeMetaProperties(t, m.metaFile(store.Metadata), props.text+member.String())
 }
 
 // FormatNewDirs writes meta.properties to the directories that Identify has found empty.
-func (s *Member) FormatNewDirs(t *task.Task, store *storage.Store) error {
+func (m *Member) FormatNewDirs(t *task.Task, store *storage.Store) error {
 	for _, d := range store.Dirs {
 		if d == store.Metadata || d.ID.IsAssigned() || d.Failed() != nil {
 			continue
 		}
-		id := unusedID(s.World.Random.Fork("directory id of "+d.Path), store)
-		m := newMetaProperties(s.identity.ClusterID, id, s.Node.NodeID)
-		m.text += dataOnlyProperty + "=true\n"
-		if err := d.Tolerate(writeMetaProperties(t, s.metaFile(d), m.text)); err != nil {
+		id := unusedID(m.World.Random.Fork("directory id of "+d.Path), store)
+		props := newMetaProperties(m.identity.ClusterID, id, m.Node.NodeID)
+		props.text += dataOnlyProperty + "=true\n"
+		if err := d.Tolerate(writeMetaProperties(t, m.metaFile(d), props.text)); err != nil {
 			return err
 		}
 		if d.Failed() == nil {
 			d.ID = record.UUID(id)
-			s.World.Log.Info("formatted an empty log directory", "directory", d.Path, "directory_id", id)
+			m.World.Log.Info("formatted an empty log directory", "directory", d.Path, "directory_id", id)
 		}
 	}
 	return nil

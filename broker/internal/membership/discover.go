@@ -46,41 +46,41 @@ var errNodeIDInUse = errors.New("a running node has this ID; set a unique node.i
 
 // findCluster polls the addresses until one returns its cluster. It returns nil if they all lead to
 // this node, which then bootstraps a cluster.
-func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster, error) {
-	if len(others) == 0 {
+func (m *Member) findCluster(t *task.Task, addresses []string) (*discoveredCluster, error) {
+	if len(addresses) == 0 {
 		return nil, nil
 	}
-	random := s.World.Random.Fork("who looks for a cluster")
-	name := fmt.Sprintf("%d-%016x", s.Node.NodeID, random.Uint64())
+	random := m.World.Random.Fork("who looks for a cluster")
+	name := fmt.Sprintf("%d-%016x", m.Node.NodeID, random.Uint64())
 	detector := &selfDetector{name: []byte(name)}
-	if s.Node.Cluster.Roles.Controller {
-		own, err := s.listenBeforeQuorum(detector)
+	if m.Node.Cluster.Roles.Controller {
+		listener, err := m.listenBeforeQuorum(detector)
 		if err != nil {
 			return nil, err
 		}
-		defer own.Close()
+		defer listener.Close()
 	}
-	defer func() { s.discoveryErr = nil }()
-	others = slices.Clone(others)
-	for began, warned := t.Now(), false; !s.Stopping; t.Sleep(discoveryBackoff) {
-		for i := 0; i < len(others); i++ {
+	defer func() { m.discoveryErr = nil }()
+	addresses = slices.Clone(addresses)
+	for began, warned := t.Now(), false; !m.Stopping; t.Sleep(discoveryBackoff) {
+		for i := 0; i < len(addresses); i++ {
 			detector.seen = false
-			found, err := s.discoverAt(t, env.Address(others[i]), name)
+			found, err := m.discoverAt(t, env.Address(addresses[i]), name)
 			if err == nil {
 				return found, nil
 			}
-			if detector.seen && !s.dialer.ResolvesToSeveralHosts(env.Address(others[i])) {
-				others = slices.Delete(others, i, i+1) // that is this node
+			if detector.seen && !m.dialer.ResolvesToSeveralHosts(env.Address(addresses[i])) {
+				addresses = slices.Delete(addresses, i, i+1) // the address is this node's
 				i--
 				continue
 			}
-			s.discoveryErr = fmt.Errorf("waiting for a cluster to join: %s: %w", others[i], err)
+			m.discoveryErr = fmt.Errorf("waiting for a cluster to join: %s: %w", addresses[i], err)
 			if !warned && t.Now().Since(began) > discoveryWarnAfter {
 				warned = true
-				s.Notify(s.discoveryErr)
+				m.Notify(m.discoveryErr)
 			}
 		}
-		if len(others) == 0 {
+		if len(addresses) == 0 {
 			return nil, nil
 		}
 	}
@@ -88,45 +88,45 @@ func (s *Member) findCluster(t *task.Task, others []string) (*discoveredCluster,
 }
 
 // DiscoveryError returns the latest failure while the node is looking for its cluster, or nil.
-func (s *Member) DiscoveryError() error { return s.discoveryErr }
+func (m *Member) DiscoveryError() error { return m.discoveryErr }
 
 // listenBeforeQuorum opens the controller listener of a node that has no cluster yet.
-func (s *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {
-	l := s.Node.Cluster.Controllers
-	own, err := s.World.Network.Listen(env.Address(l.Address()), env.Options{TLS: s.TLSOf(l.Name),
+func (m *Member) listenBeforeQuorum(door env.Door) (env.Listener, error) {
+	l := m.Node.Cluster.Controllers
+	listener, err := m.World.Network.Listen(env.Address(l.Address()), env.Options{TLS: m.TLSOf(l.Name),
 		FrameBytesMax: discoveryBytesMax, UnsentBytesMax: 1, BufferedBytesMax: 1 << 20}, door)
 	if err != nil {
 		return nil, fmt.Errorf("listener %s: %w", l.Name, err)
 	}
-	return own, nil
+	return listener, nil
 }
 
 // bootstrapServers returns the addresses for discovery while the log has no voter set.
-func (s *Member) bootstrapServers() []string {
-	if at := s.identity.member.rejoin; at != "" {
-		return append(slices.Clip(s.Node.Cluster.Bootstrap), at)
+func (m *Member) bootstrapServers() []string {
+	if at := m.identity.member.rejoin; at != "" {
+		return append(slices.Clip(m.Node.Cluster.Bootstrap), at)
 	}
-	return s.Node.Cluster.Bootstrap
+	return m.Node.Cluster.Bootstrap
 }
 
-// checkClusterID refuses to join a cluster with a directory of another one.
-func (s *Member) checkClusterID(id string) error {
-	if id == s.identity.ClusterID {
+// checkClusterID returns an error if the directory belongs to a cluster other than id.
+func (m *Member) checkClusterID(id string) error {
+	if id == m.identity.ClusterID {
 		return nil
 	}
 	return fmt.Errorf("%w: it belongs to cluster %s, but --join (%s) leads to cluster %s. To join, "+
 		"start with an empty log directory; to keep this data, remove or correct the setting",
-		ErrMembership, s.identity.ClusterID, config.QuorumBootstrap, id)
+		ErrMembership, m.identity.ClusterID, config.QuorumBootstrap, id)
 }
 
-// checkBootstrapCluster fails if all bootstrap servers that respond are of other clusters.
-func (s *Member) checkBootstrapCluster(t *task.Task) (responded bool, mismatch error) {
-	for _, at := range s.Node.Cluster.Bootstrap {
-		p := s.dialer.NewControllerPeer(env.Address(at), "cluster-id-check")
+// checkBootstrapCluster fails if all bootstrap servers that respond belong to other clusters.
+func (m *Member) checkBootstrapCluster(t *task.Task) (responded bool, mismatch error) {
+	for _, at := range m.Node.Cluster.Bootstrap {
+		p := m.dialer.NewControllerPeer(env.Address(at), "cluster-id-check")
 		cluster, err := requestCluster(t, p)
 		p.Close()
 		if err == nil && cluster.ClusterID != "" {
-			if responded, mismatch = true, s.checkClusterID(cluster.ClusterID); mismatch == nil {
+			if responded, mismatch = true, m.checkClusterID(cluster.ClusterID); mismatch == nil {
 				break
 			}
 		}
@@ -134,13 +134,13 @@ func (s *Member) checkBootstrapCluster(t *task.Task) (responded bool, mismatch e
 	return responded, mismatch
 }
 
-// watchBootstrapCluster retries that check until a server responds. A mismatch does not stop a
-// running member: the other node may be the wrong one.
-func (s *Member) watchBootstrapCluster(t *task.Task) {
-	for t.Sleep(discoveryTimeout); !s.Stopping; t.Sleep(discoveryWarnAfter) {
-		responded, err := s.checkBootstrapCluster(t)
+// watchBootstrapCluster retries checkBootstrapCluster until a server responds. A mismatch does not
+// stop a running member, because the other node may be the misconfigured one.
+func (m *Member) watchBootstrapCluster(t *task.Task) {
+	for t.Sleep(discoveryTimeout); !m.Stopping; t.Sleep(discoveryWarnAfter) {
+		responded, err := m.checkBootstrapCluster(t)
 		if err != nil {
-			s.World.Log.Error("the bootstrap servers belong to another cluster", "error", err)
+			m.World.Log.Error("the bootstrap servers belong to another cluster", "error", err)
 		}
 		if responded {
 			return
@@ -165,8 +165,8 @@ func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterRe
 }
 
 // discoverAt requests the cluster ID and voter set from one node.
-func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discoveredCluster, error) {
-	p := s.dialer.NewControllerPeer(at, name)
+func (m *Member) discoverAt(t *task.Task, at env.Address, name string) (*discoveredCluster, error) {
+	p := m.dialer.NewControllerPeer(at, name)
 	defer p.Close()
 	cluster, err := requestCluster(t, p)
 	if err != nil {
@@ -174,8 +174,8 @@ func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discove
 	}
 	found := &discoveredCluster{id: cluster.ClusterID}
 	for i := range cluster.Brokers {
-		if cluster.Brokers[i].NodeID == int32(s.Node.NodeID) && cluster.EndpointType == 1 {
-			return nil, fmt.Errorf("node.id %d: %w", s.Node.NodeID, errNodeIDInUse)
+		if cluster.Brokers[i].NodeID == int32(m.Node.NodeID) && cluster.EndpointType == 1 {
+			return nil, fmt.Errorf("node.id %d: %w", m.Node.NodeID, errNodeIDInUse)
 		}
 	}
 	response, err := p.Ask(t, DescribeQuorumRequest(), t.Now().Plus(discoveryTimeout))
@@ -195,14 +195,14 @@ func (s *Member) discoverAt(t *task.Task, at env.Address, name string) (*discove
 	if len(found.voters) == 0 || found.id == "" {
 		return nil, errors.New("the node has not joined a cluster yet")
 	}
-	if len(s.otherIDs(voterIDs(found.voters))) == 0 {
+	if len(m.otherIDs(voterIDs(found.voters))) == 0 {
 		return nil, fmt.Errorf("node.id %d is its only voter: set a unique node.id or, if that voter's "+
-			"disk is lost, restart a surviving node with --lost-voters %[1]d", s.Node.NodeID)
+			"disk is lost, restart a surviving node with --lost-voters %[1]d", m.Node.NodeID)
 	}
 	return found, nil
 }
 
-// discoveryBytesMax is longer than any request of discoverAt.
+// discoveryBytesMax exceeds the size of any request that discoverAt sends.
 const discoveryBytesMax = 1 << 10
 
 // selfDetector is the listener during discovery. It never responds, but recognizes this node's own
@@ -213,14 +213,14 @@ type selfDetector struct {
 }
 
 // Opened implements env.Door.
-func (m *selfDetector) Opened(env.Conn) {}
+func (d *selfDetector) Opened(env.Conn) {}
 
 // Received implements env.Door.
-func (m *selfDetector) Received(c env.Conn, frame *env.Frame) {
-	m.seen = m.seen || bytes.Contains(frame.Payload, m.name)
+func (d *selfDetector) Received(c env.Conn, frame *env.Frame) {
+	d.seen = d.seen || bytes.Contains(frame.Payload, d.name)
 	frame.Release()
 	c.Close()
 }
 
 // Closed implements env.Door.
-func (m *selfDetector) Closed(env.Conn, error) {}
+func (d *selfDetector) Closed(env.Conn, error) {}

@@ -16,8 +16,8 @@ import (
 	"odradek/core/task"
 )
 
-// quorumHistory is what the metadata log and quorum-state show of a directory's quorum. Directories
-// of Apache Kafka and of earlier releases have no other record of it.
+// quorumHistory describes a directory's quorum, as derived from the metadata log and quorum-state.
+// Directories written by Apache Kafka or earlier releases have no other record of it.
 type quorumHistory struct {
 	self kafka.BrokerID
 	// voters is the latest voter set, and dynamic whether the log contains it.
@@ -26,72 +26,73 @@ type quorumHistory struct {
 	// elected are the voters of the latest election that involved other nodes.
 	elected []kafka.BrokerID
 	brokers []kafka.BrokerID
-	// features are those of this node's latest registration; nil without one.
+	// features come from this node's latest registration, and are nil if it has none.
 	features []record.Feature
 	epoch    kafka.LeaderEpoch
-	// ranStandalone: the latest epoch was written by a standalone node, outside of any quorum.
+	// ranStandalone is set if a standalone node wrote the latest epoch, outside any quorum.
 	ranStandalone bool
-	// empty: the log has no records. fromKafka: only Apache Kafka has run it in a quorum.
+	// empty is set if the log has no records, and fromKafka if only Apache Kafka has run it in a
+	// quorum.
 	empty, fromKafka bool
 }
 
 // readHistory reads the log after a snapshot, committed or not.
-func (s *Member) readHistory(t *task.Task, l *log.Log, newest *image.Image) (*quorumHistory,
+func (m *Member) readHistory(t *task.Task, l *log.Log, newest *image.Image) (*quorumHistory,
 	error) {
-	p := &quorumHistory{self: s.Node.NodeID, voters: newest.Quorum().Voters,
+	h := &quorumHistory{self: m.Node.NodeID, voters: newest.Quorum().Voters,
 		empty: l.LogEndOffset() == 0,
 		epoch: max(l.LastLeaderEpoch(), newest.Provenance().LeaderEpoch, 0)}
 	for b := range newest.Brokers() {
-		p.register(b.ID, b.Features)
+		h.register(b.ID, b.Features)
 	}
-	if err := storage.EachBatch(t, l, newest.Provenance().LastOffset+1, p.scan); err != nil {
+	if err := storage.EachBatch(t, l, newest.Provenance().LastOffset+1, h.scan); err != nil {
 		return nil, fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err)
 	}
-	saved, err := quorum.ReadSaved(t, s.World.Disk, l.Dir())
+	saved, err := quorum.ReadSaved(t, m.World.Disk, l.Dir())
 	if err != nil {
 		return nil, err
 	}
 	// A quorum saves each epoch before the log has records of it.
-	p.ranStandalone = p.registeredStandalone() && (p.ranStandalone || p.epoch > saved.State.Epoch)
-	m := s.identity.member
-	p.epoch = max(p.epoch, saved.State.Epoch, m.forkEpoch)
-	p.fromKafka = !p.empty && m.origin == "" && s.identity.formattedByKafka() && !saved.Ours &&
-		!slices.ContainsFunc(p.features,
+	h.ranStandalone = h.registeredStandalone() && (h.ranStandalone || h.epoch > saved.State.Epoch)
+	state := m.identity.member
+	h.epoch = max(h.epoch, saved.State.Epoch, state.forkEpoch)
+	h.fromKafka = !h.empty && state.origin == "" && m.identity.formattedByKafka() && !saved.Ours &&
+		!slices.ContainsFunc(h.features,
 			func(f record.Feature) bool { return f.Name == controller.DurableFeature })
-	if p.dynamic = len(p.voters) > 0; p.dynamic {
-		return p, nil
+	if h.dynamic = len(h.voters) > 0; h.dynamic {
+		return h, nil
 	}
 	ids := saved.Voters
 	switch {
 	case len(ids) > 0:
-	case len(p.elected) > 0:
-		ids = p.elected
+	case len(h.elected) > 0:
+		ids = h.elected
 	case saved.State.Leader != kafka.NoBroker:
 		ids = []kafka.BrokerID{saved.State.Leader}
-	case len(s.listedVoters()) > 0 && len(m.peers)+len(p.brokers) > 0 && !p.registeredStandalone():
-		ids = voterIDs(s.listedVoters()) // quorum-state is lost, and nothing contradicts the settings
+	case len(m.listedVoters()) > 0 && len(state.peers)+len(h.brokers) > 0 && !h.registeredStandalone():
+		ids = voterIDs(m.listedVoters()) // quorum-state is lost, and nothing contradicts the settings
 	default:
-		ids = m.peers
+		ids = state.peers
 	}
 	for _, id := range ids {
-		p.voters = append(p.voters, s.staticVoter(id))
+		h.voters = append(h.voters, m.staticVoter(id))
 	}
-	return p, nil
+	return h, nil
 }
 
-func (p *quorumHistory) registeredStandalone() bool {
-	return p.features != nil && !SupportsKRaftVersion(p.features)
+func (h *quorumHistory) registeredStandalone() bool {
+	return h.features != nil && !SupportsKRaftVersion(h.features)
 }
 
-func (p *quorumHistory) register(id kafka.BrokerID, features []record.Feature) {
-	if id == p.self {
-		p.features = features
-	} else if !slices.Contains(p.brokers, id) {
-		p.brokers = append(p.brokers, id)
+func (h *quorumHistory) register(id kafka.BrokerID, features []record.Feature) {
+	if id == h.self {
+		h.features = features
+	} else if !slices.Contains(h.brokers, id) {
+		h.brokers = append(h.brokers, id)
 	}
 }
 
-func (p *quorumHistory) scan(b batch.Batch) (err error) {
+func (h *quorumHistory) scan(b batch.Batch) (err error) {
 	records := b.Records(batch.Limits{})
 	for records.Next() {
 		var entry any
@@ -105,18 +106,18 @@ func (p *quorumHistory) scan(b batch.Batch) (err error) {
 		}
 		switch r := entry.(type) {
 		case *record.Voters:
-			p.voters, p.ranStandalone = r.Voters, false
+			h.voters, h.ranStandalone = r.Voters, false
 		case *record.LeaderChange:
-			if p.ranStandalone = slices.Equal(r.Voters, []record.Voter{{ID: p.self}}); !p.ranStandalone {
-				p.elected = nil
+			if h.ranStandalone = slices.Equal(r.Voters, []record.Voter{{ID: h.self}}); !h.ranStandalone {
+				h.elected = nil
 				for _, v := range r.Voters {
-					p.elected = append(p.elected, v.ID)
+					h.elected = append(h.elected, v.ID)
 				}
 			}
 		case *record.RegisterBrokerRecord:
-			p.register(r.BrokerID, r.Features)
+			h.register(r.BrokerID, r.Features)
 		case *record.UnregisterBrokerRecord:
-			p.brokers = slices.DeleteFunc(p.brokers,
+			h.brokers = slices.DeleteFunc(h.brokers,
 				func(id kafka.BrokerID) bool { return id == r.BrokerID })
 		}
 	}
@@ -124,8 +125,8 @@ func (p *quorumHistory) scan(b batch.Batch) (err error) {
 }
 
 // staticVoter returns a voter, with its address if controller.quorum.voters lists it.
-func (s *Member) staticVoter(id kafka.BrokerID) record.VoterNode {
-	for _, v := range s.listedVoters() {
+func (m *Member) staticVoter(id kafka.BrokerID) record.VoterNode {
+	for _, v := range m.listedVoters() {
 		if v.ID == id {
 			return v
 		}
@@ -134,8 +135,8 @@ func (s *Member) staticVoter(id kafka.BrokerID) record.VoterNode {
 }
 
 // listedVoters returns the voters in controller.quorum.voters.
-func (s *Member) listedVoters() (voters []record.VoterNode) {
-	cluster := s.Node.Cluster
+func (m *Member) listedVoters() (voters []record.VoterNode) {
+	cluster := m.Node.Cluster
 	if cluster == nil {
 		return nil
 	}

@@ -13,43 +13,43 @@ import (
 
 // applyLostVoters returns the membership without the voters in --lost-voters, if removing them is
 // necessary and safe.
-func (s *Member) applyLostVoters(t *task.Task, past *quorumHistory) membership {
-	m := s.identity.member
-	if len(s.lost) == 0 {
-		if m.forkCause == forkRequested {
-			m.forkCause = ""
+func (m *Member) applyLostVoters(t *task.Task, past *quorumHistory) membership {
+	state := m.identity.member
+	if len(m.lost) == 0 {
+		if state.forkCause == forkRequested {
+			state.forkCause = ""
 		}
-		return m
+		return state
 	}
-	if reason := s.whyNoFork(t, m.remaining(past.voters)); reason != "" {
-		s.World.Log.Warn("--lost-voters is ignored", "reason", reason)
-		return m
+	if reason := m.reasonNotToFork(t, state.remaining(past.voters)); reason != "" {
+		m.World.Log.Warn("--lost-voters is ignored", "reason", reason)
+		return state
 	}
-	return m.fork(past, s.lost, forkRequested)
+	return state.fork(past, m.lost, forkRequested)
 }
 
-// whyNoFork returns why --lost-voters must be ignored, or "".
-func (s *Member) whyNoFork(t *task.Task, voters []record.VoterNode) string {
-	m, self := s.identity.member, s.Node.NodeID
+// reasonNotToFork returns why --lost-voters must be ignored, or "".
+func (m *Member) reasonNotToFork(t *task.Task, voters []record.VoterNode) string {
+	state, self := m.identity.member, m.Node.NodeID
 	left := slices.DeleteFunc(voterIDs(voters),
-		func(id kafka.BrokerID) bool { return slices.Contains(s.lost, id) })
+		func(id kafka.BrokerID) bool { return slices.Contains(m.lost, id) })
 	switch {
-	case m.forkCause == forkRequested &&
-		!slices.ContainsFunc(s.lost, func(id kafka.BrokerID) bool { return !m.hasLost(id) }):
+	case state.forkCause == forkRequested &&
+		!slices.ContainsFunc(m.lost, func(id kafka.BrokerID) bool { return !state.hasLost(id) }):
 		// Replacements may have these IDs by now, and merely be down.
 		return "it has already been applied; start once without it"
 	case len(left) == len(voters):
 		return "it names no voter"
 	case len(left) > len(voters)/2:
 		return "a majority remains; use `odradek cluster remove`"
-	case slices.Contains(s.lost, self), len(left) > 0 && !slices.Contains(left, self),
-		s.Node.Cluster != nil && !s.Node.Cluster.Roles.Controller:
+	case slices.Contains(m.lost, self), len(left) > 0 && !slices.Contains(left, self),
+		m.Node.Cluster != nil && !m.Node.Cluster.Roles.Controller:
 		return "this node is not a surviving voter"
 	}
 	for _, v := range voters {
 		for _, e := range v.Endpoints {
 			at := config.JoinHostPort(e.Host, e.Port)
-			if !slices.Contains(left, v.ID) && s.dialer.Reachable(t, env.Address(at)) {
+			if !slices.Contains(left, v.ID) && m.dialer.Reachable(t, env.Address(at)) {
 				return "the voter at " + at + " accepts connections, so it is not lost"
 			}
 		}
@@ -84,23 +84,23 @@ func (m membership) remaining(voters []record.VoterNode) []record.VoterNode {
 
 // withoutLost returns a voter set as it is after a fork. This node gets its directory ID, which
 // makes a static quorum dynamic, so that it can grow again.
-func (s *Member) withoutLost(voters []record.VoterNode) []record.VoterNode {
-	m := s.identity.member
-	if m.forkEpoch == 0 {
+func (m *Member) withoutLost(voters []record.VoterNode) []record.VoterNode {
+	state := m.identity.member
+	if state.forkEpoch == 0 {
 		return voters
 	}
-	if voters = m.remaining(voters); len(voters) == 0 {
-		return []record.VoterNode{s.SelfAsVoter()}
+	if voters = state.remaining(voters); len(voters) == 0 {
+		return []record.VoterNode{m.SelfAsVoter()}
 	}
 	for i, v := range voters {
-		if v.Voter == (record.Voter{ID: s.Node.NodeID}) {
-			voters[i] = s.SelfAsVoter()
+		if v.Voter == (record.Voter{ID: m.Node.NodeID}) {
+			voters[i] = m.SelfAsVoter()
 		}
 	}
 	return voters
 }
 
 // ExcludesVoters reports whether the voter set in the metadata still has lost voters.
-func (s *Member) ExcludesVoters(written []record.VoterNode) bool {
-	return len(s.identity.member.remaining(written)) < len(written)
+func (m *Member) ExcludesVoters(written []record.VoterNode) bool {
+	return len(m.identity.member.remaining(written)) < len(written)
 }

@@ -25,7 +25,7 @@ type Member struct {
 
 	// identity is the content of meta.properties.
 	identity MetaProperties
-	// metaFiles has that file for each directory.
+	// metaFiles has the meta.properties of each directory.
 	metaFiles map[env.Disk]*nodefile.File
 	// joins is the cluster that a new node joins.
 	joins *discoveredCluster

@@ -36,14 +36,14 @@ type MetaProperties struct {
 	DirectoryID kafka.TopicID
 	nodeID      kafka.BrokerID
 	dataOnly    bool
-	// member is current on shard 0 only. Text is the file as it was at startup.
+	// member is up to date only on shard 0. text is the file's content at startup.
 	member membership
 	text   string
 }
 
 // formattedByKafka reports whether kafka-storage has written the file: it adds a date comment.
-func (m *MetaProperties) formattedByKafka() bool {
-	return !strings.HasPrefix(m.text, "#\ncluster.id=")
+func (p *MetaProperties) formattedByKafka() bool {
+	return !strings.HasPrefix(p.text, "#\ncluster.id=")
 }
 
 // ErrMetaProperties is wrapped by errors about a missing, invalid or mismatched meta.properties.
@@ -51,35 +51,35 @@ var ErrMetaProperties = errors.New("cannot use the log directory's meta.properti
 
 // readMetaProperties reads the file of one of this node's directories. The error wraps
 // env.ErrNotExist if there is none.
-func (s *Member) readMetaProperties(t *task.Task, d *storage.Dir) (MetaProperties, error) {
+func (m *Member) readMetaProperties(t *task.Task, d *storage.Dir) (MetaProperties, error) {
 	found, err := nodefile.Read(t, d.Disk, metaPropertiesName, metaPropertiesBytesMax+1)
 	if err != nil {
 		return MetaProperties{}, err
 	}
-	nodeID := s.Node.NodeID
+	nodeID := m.Node.NodeID
 	text, _ := textsum.Verify(found)
-	m, err := parseMetaProperties(string(text))
+	props, err := parseMetaProperties(string(text))
 	if edited, err := parseMetaProperties(string(found)); err == nil && edited.nodeID == nodeID &&
-		m.nodeID != nodeID {
-		m, text = edited, found // a new node.id, in the settings too, may differ in one bit
+		props.nodeID != nodeID {
+		props, text = edited, found // an edited node.id that matches the settings is not a bit flip
 	}
 	if err != nil {
-		return m, fmt.Errorf("%w; restore the file from a backup, or replace it with the lines "+
+		return props, fmt.Errorf("%w; restore the file from a backup, or replace it with the lines "+
 			"version=1, node.id=%d, directory.id=%s and the cluster.id of another node or log directory "+
-			"(any value if there is none)", err, nodeID, randomID(s.World.Random.Fork("id of "+d.Path)))
+			"(any value if there is none)", err, nodeID, randomID(m.World.Random.Fork("id of "+d.Path)))
 	}
 	d.NoteChecksum(metaPropertiesName, found)
-	s.metaFile(d).Expect(found, sealProperties(string(text)))
-	if m.nodeID != nodeID {
+	m.metaFile(d).Expect(found, sealProperties(string(text)))
+	if props.nodeID != nodeID {
 		settings := ""
-		if len(m.member.peers) > 0 {
+		if len(props.member.peers) > 0 {
 			settings = " and its cluster settings (--config or --join)"
 		}
-		return m, fmt.Errorf("%w: it belongs to node.id %d, and this node is %d; "+
+		return props, fmt.Errorf("%w: it belongs to node.id %d, and this node is %d; "+
 			"give this node its own log.dirs, or start it with --node.id %d%s",
-			ErrMetaProperties, m.nodeID, nodeID, m.nodeID, settings)
+			ErrMetaProperties, props.nodeID, nodeID, props.nodeID, settings)
 	}
-	return m, nil
+	return props, nil
 }
 
 // checkUnused rejects a directory that has a metadata log but no meta.properties. A new cluster
@@ -104,11 +104,11 @@ func newMetaProperties(clusterID string, id kafka.TopicID, nodeID kafka.BrokerID
 }
 
 // metaFile returns the meta.properties of a directory.
-func (s *Member) metaFile(d *storage.Dir) *nodefile.File {
-	if s.metaFiles[d.Disk] == nil {
-		s.metaFiles[d.Disk] = d.NodeFile(metaPropertiesName, ".tmp")
+func (m *Member) metaFile(d *storage.Dir) *nodefile.File {
+	if m.metaFiles[d.Disk] == nil {
+		m.metaFiles[d.Disk] = d.NodeFile(metaPropertiesName, ".tmp")
 	}
-	return s.metaFiles[d.Disk]
+	return m.metaFiles[d.Disk]
 }
 
 // sealProperties puts a new checksum before directory.id, where no valid truncation can remove it.
@@ -150,36 +150,36 @@ func randomID(random env.Random) kafka.TopicID {
 }
 
 func parseMetaProperties(text string) (MetaProperties, error) {
-	m := MetaProperties{text: text}
+	props := MetaProperties{text: text}
 	if len(text) > metaPropertiesBytesMax {
-		return m, fmt.Errorf("%w: it exceeds %d bytes", ErrMetaProperties, metaPropertiesBytesMax)
+		return props, fmt.Errorf("%w: it exceeds %d bytes", ErrMetaProperties, metaPropertiesBytesMax)
 	}
 	properties, err := config.ParseProperties(text)
 	if err != nil {
-		return m, fmt.Errorf("%w: %w", ErrMetaProperties, err)
+		return props, fmt.Errorf("%w: %w", ErrMetaProperties, err)
 	}
 	values := map[string]string{}
 	for _, p := range properties {
 		values[p.Key] = p.Value // the last value wins, as in Java
 	}
 	if values["version"] != "1" {
-		return m, fmt.Errorf("%w: version is %q, not 1", ErrMetaProperties, values["version"])
+		return props, fmt.Errorf("%w: version is %q, not 1", ErrMetaProperties, values["version"])
 	}
-	m.ClusterID = values["cluster.id"]
-	if m.ClusterID == "" {
-		return m, fmt.Errorf("%w: cluster.id is missing", ErrMetaProperties)
+	props.ClusterID = values["cluster.id"]
+	if props.ClusterID == "" {
+		return props, fmt.Errorf("%w: cluster.id is missing", ErrMetaProperties)
 	}
 	id, err := strconv.ParseInt(values["node.id"], 10, 32)
 	if err != nil || id < 0 {
-		return m, fmt.Errorf("%w: node.id is %q, not a non-negative integer",
+		return props, fmt.Errorf("%w: node.id is %q, not a non-negative integer",
 			ErrMetaProperties, values["node.id"])
 	}
-	m.nodeID, m.dataOnly = kafka.BrokerID(id), values[dataOnlyProperty] == "true"
-	if m.DirectoryID, err = kafka.ParseTopicID(values["directory.id"]); err != nil {
-		return m, fmt.Errorf("%w: directory.id: %w", ErrMetaProperties, err)
+	props.nodeID, props.dataOnly = kafka.BrokerID(id), values[dataOnlyProperty] == "true"
+	if props.DirectoryID, err = kafka.ParseTopicID(values["directory.id"]); err != nil {
+		return props, fmt.Errorf("%w: directory.id: %w", ErrMetaProperties, err)
 	}
-	if m.member, err = parseMembership(values); err != nil {
-		return m, fmt.Errorf("%w: %s*: %w", ErrMetaProperties, membershipPrefix, err)
+	if props.member, err = parseMembership(values); err != nil {
+		return props, fmt.Errorf("%w: %s*: %w", ErrMetaProperties, membershipPrefix, err)
 	}
-	return m, nil
+	return props, nil
 }

@@ -13,33 +13,34 @@ import (
 const backupRemedy = "replace the node's log directories with a backup"
 
 // HasBeenMember reports whether meta.properties records that the directory has been in a quorum.
-func (s *Member) HasBeenMember() bool { return s.identity.member.origin != "" }
+func (m *Member) HasBeenMember() bool { return m.identity.member.origin != "" }
 
 // RecoverySources returns the voters from which a node can fetch its corrupt metadata log again, or
 // nil if the settings list them. salvaged is the last voter set that is still readable, and may be
 // outdated. If there is no such voter, the error is the remedy.
-func (s *Member) RecoverySources(t *task.Task, salvaged []record.VoterNode) ([]record.VoterNode,
+func (m *Member) RecoverySources(t *task.Task, salvaged []record.VoterNode) ([]record.VoterNode,
 	error) {
-	m, c, self := s.identity.member, s.Node.Cluster, s.Node.NodeID
+	state, c, self := m.identity.member, m.Node.Cluster, m.Node.NodeID
 	hasOthers := func(voters []record.VoterNode) bool {
-		return len(s.otherIDs(voterIDs(m.remaining(voters)))) > 0
+		return len(m.otherIDs(voterIDs(state.remaining(voters)))) > 0
 	}
 	switch {
-	case len(s.lost) > 0:
+	case len(m.lost) > 0:
 		return nil, errors.New("--lost-voters requires intact metadata: start without it, use it on " +
 			"another node, or " + backupRemedy)
 	case c == nil:
-	case len(salvaged) == 0 && hasOthers(s.listedVoters()):
+	case len(salvaged) == 0 && hasOthers(m.listedVoters()):
 		return nil, nil
 	case hasOthers(salvaged) &&
-		(slices.Contains(voterIDs(salvaged), self) || len(s.bootstrapServers()) == 0):
+		(slices.Contains(voterIDs(salvaged), self) || len(m.bootstrapServers()) == 0):
 		return salvaged, nil
-	case len(m.peers) > 0 || m.origin == originJoined || !c.Roles.Controller || hasOthers(salvaged):
-		found, err := s.findCluster(t, s.bootstrapServers())
+	case len(state.peers) > 0 || state.origin == originJoined || !c.Roles.Controller ||
+		hasOthers(salvaged):
+		found, err := m.findCluster(t, m.bootstrapServers())
 		if err != nil {
 			return nil, err
 		} else if found != nil {
-			return found.voters, s.checkClusterID(found.id)
+			return found.voters, m.checkClusterID(found.id)
 		}
 		return nil, fmt.Errorf("if the cluster has other voters, start this node with --join (%s) and "+
 			"the address of one. If it is the only voter, %s, or restart another node that has the "+
@@ -49,5 +50,5 @@ func (s *Member) RecoverySources(t *task.Task, salvaged []record.VoterNode) ([]r
 	return nil, errors.New("no other node has the metadata; " + backupRemedy)
 }
 
-// KeepsVoters reports whether the settings leave the node among the voters that it has had.
-func (s *Member) KeepsVoters() bool { return s.Node.Cluster != nil && len(s.lost) == 0 }
+// KeepsVoters reports whether the settings preserve the node's previous voter set.
+func (m *Member) KeepsVoters() bool { return m.Node.Cluster != nil && len(m.lost) == 0 }

@@ -12,8 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// membership is what meta.properties records about a directory's place in a cluster. Apache Kafka
-// ignores these keys. The directory of a node that has always been standalone has none.
+// membership is a directory's cluster membership, as recorded in meta.properties. Apache Kafka
+// ignores these keys. They are absent if the node has always been standalone.
 type membership struct {
 	// origin is how the node entered its quorum; empty if it has not been in one.
 	origin string
@@ -30,10 +30,11 @@ type membership struct {
 // Values of membership.origin.
 const (
 	originFounded = "founded"
-	// originDisplaced: it founded a cluster at the address of a voter of another one.
+	// originDisplaced means that the node founded a cluster at the address of another cluster's voter.
 	originDisplaced = "displaced"
 	originJoined    = "joined"
-	// originConfigured: by a static voter list, or with a directory that existed before.
+	// originConfigured means that the node joined through a static voter list, or with an existing
+	// directory.
 	originConfigured = "configured"
 )
 
@@ -103,27 +104,27 @@ func (m membership) hasLost(id kafka.BrokerID) bool {
 }
 
 // saveMembership makes a change of the membership durable, and keeps the file's other lines.
-func (s *Member) saveMembership(t *task.Task, m membership) error {
-	if m.String() == s.identity.member.String() {
+func (m *Member) saveMembership(t *task.Task, state membership) error {
+	if state.String() == m.identity.member.String() {
 		return nil
 	}
 	text := ""
-	for line := range strings.Lines(s.identity.text) {
+	for line := range strings.Lines(m.identity.text) {
 		if !strings.HasPrefix(line, membershipPrefix) {
 			text += strings.TrimSuffix(line, "\n") + "\n"
 		}
 	}
-	err := writeMetaProperties(t, s.metaFiles[s.World.Disk], text+m.String())
+	err := writeMetaProperties(t, m.metaFiles[m.World.Disk], text+state.String())
 	if err == nil {
-		s.identity.member = m
+		m.identity.member = state
 	}
 	return err
 }
 
 // otherIDs returns the IDs except this node's, sorted and without duplicates.
-func (s *Member) otherIDs(ids []kafka.BrokerID) []kafka.BrokerID {
+func (m *Member) otherIDs(ids []kafka.BrokerID) []kafka.BrokerID {
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(ids))),
-		func(id kafka.BrokerID) bool { return id == s.Node.NodeID })
+		func(id kafka.BrokerID) bool { return id == m.Node.NodeID })
 }
 
 // voterIDs returns the IDs of voters, sorted.
@@ -144,7 +145,7 @@ func joinIDs(ids []kafka.BrokerID) string {
 }
 
 // IsRejoining reports whether the node found its former cluster after losing its log directory.
-func (s *Member) IsRejoining() bool { return s.identity.member.rejoin != "" }
+func (m *Member) IsRejoining() bool { return m.identity.member.rejoin != "" }
 
 // ForkEpoch returns the epoch in which the node continued without lost voters, or 0.
-func (s *Member) ForkEpoch() kafka.LeaderEpoch { return s.identity.member.forkEpoch }
+func (m *Member) ForkEpoch() kafka.LeaderEpoch { return m.identity.member.forkEpoch }

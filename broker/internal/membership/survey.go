@@ -38,79 +38,80 @@ type survey struct {
 
 type surveyedVoter struct {
 	config.Voter
-	// polled is set after the first attempt, and formatted while it has another ID.
+	// polled is set after the first request. formatted is set while the voter has a different cluster
+	// ID.
 	polled, empty, formatted bool
 	err                      error
 }
 
 // surveyVoters returns the ID of the existing cluster, or derived for a new one.
-func (s *Member) surveyVoters(t *task.Task, derived string) (string, error) {
-	v := &survey{derived: derived}
-	if s.Node.Cluster.Roles.Controller {
-		own, err := s.listenBeforeQuorum(v)
+func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
+	s := &survey{derived: derived}
+	if m.Node.Cluster.Roles.Controller {
+		listener, err := m.listenBeforeQuorum(s)
 		if err != nil {
 			return "", err
 		}
-		defer own.Close()
+		defer listener.Close()
 	}
-	for _, voter := range s.Node.Cluster.Voters {
-		self := voter.ID == s.Node.NodeID
+	for _, voter := range m.Node.Cluster.Voters {
+		self := voter.ID == m.Node.NodeID
 		one := &surveyedVoter{Voter: voter, polled: self, empty: self}
-		if v.voters = append(v.voters, one); !self {
-			s.World.Loop.Spawn("request the cluster ID", func(t *task.Task) { s.pollVoter(t, v, one) })
+		if s.voters = append(s.voters, one); !self {
+			m.World.Loop.Spawn("request the cluster ID", func(t *task.Task) { m.pollVoter(t, s, one) })
 		}
 	}
-	defer func() { s.discoveryErr = nil }()
-	for warnAt := t.Now().Plus(discoveryWarnAfter); !s.Stopping; {
-		if v.found == "" && v.isNewCluster() {
-			v.found = derived
+	defer func() { m.discoveryErr = nil }()
+	for warnAt := t.Now().Plus(discoveryWarnAfter); !m.Stopping; {
+		if s.found == "" && s.isNewCluster() {
+			s.found = derived
 		}
-		if v.found != "" {
-			s.World.Trace.Sometimes("membership: an empty node adopts the cluster ID", v.found != derived)
-			return v.found, nil
+		if s.found != "" {
+			m.World.Trace.Sometimes("membership: an empty node adopts the cluster ID", s.found != derived)
+			return s.found, nil
 		}
-		if s.discoveryErr = v.waitingFor(); t.Now() >= warnAt {
+		if m.discoveryErr = s.waitingFor(); t.Now() >= warnAt {
 			warnAt = kafka.Never
-			s.World.Log.Warn("the log directory is empty and the cluster ID is unknown", "error",
-				s.discoveryErr, "remedy", "start the other voters, or set --cluster-id")
+			m.World.Log.Warn("the log directory is empty and the cluster ID is unknown", "error",
+				m.discoveryErr, "remedy", "start the other voters, or set --cluster-id")
 		}
-		_ = v.changed.Wait(t, t.Now().Plus(discoveryBackoff), "the cluster ID") // polls Stopping
+		_ = s.changed.Wait(t, t.Now().Plus(discoveryBackoff), "the cluster ID") // polls Stopping
 	}
 	return "", errors.New("the node was stopped before it found its cluster")
 }
 
 // pollVoter requests a voter's cluster ID until the survey has a result.
-func (s *Member) pollVoter(t *task.Task, v *survey, voter *surveyedVoter) {
-	p := s.dialer.NewControllerPeer(env.Address(voter.Address()), v.clientID(s.Node.NodeID))
+func (m *Member) pollVoter(t *task.Task, s *survey, voter *surveyedVoter) {
+	p := m.dialer.NewControllerPeer(env.Address(voter.Address()), s.clientID(m.Node.NodeID))
 	defer p.Close()
-	for ; v.found == "" && !s.Stopping; t.Sleep(surveyBackoff) {
-		id := v.derived
+	for ; s.found == "" && !m.Stopping; t.Sleep(surveyBackoff) {
+		id := s.derived
 		response, err := p.Ask(t, clusterIDProbe(id), t.Now().Plus(discoveryTimeout))
 		if err == nil {
 			switch code := kafka.ErrorCode(response.(*kmsg.FetchResponse).ErrorCode); code {
 			case kafka.None:
 			case kafka.ErrInconsistentClusterID:
 				voter.formatted = true
-				id, err = s.clusterIDAt(t, p.Address())
+				id, err = m.clusterIDAt(t, p.Address())
 				voter.formatted = !errors.Is(err, errOtherVoters)
 			default:
 				err = code
 			}
 		}
 		if voter.polled, voter.err = true, err; err == nil {
-			v.found = id
+			s.found = id
 		}
-		v.changed.Broadcast()
+		s.changed.Broadcast()
 	}
 }
 
 // clusterIDAt returns the ID of the cluster at an address, if it has the configured voters.
-func (s *Member) clusterIDAt(t *task.Task, at env.Address) (string, error) {
-	found, err := s.discoverAt(t, at, "cluster-id-check")
+func (m *Member) clusterIDAt(t *task.Task, at env.Address) (string, error) {
+	found, err := m.discoverAt(t, at, "cluster-id-check")
 	if err != nil {
 		return "", err
 	}
-	listed, common := s.Node.Cluster.Voters, 0
+	listed, common := m.Node.Cluster.Voters, 0
 	for _, v := range found.voters {
 		if slices.ContainsFunc(v.Endpoints, func(e record.Endpoint) bool {
 			return slices.Contains(listed, config.Voter{ID: v.ID, Host: e.Host, Port: e.Port})
@@ -118,14 +119,14 @@ func (s *Member) clusterIDAt(t *task.Task, at env.Address) (string, error) {
 			common++
 		}
 	}
-	if common == 0 || s.Node.Cluster.Roles.Controller && common < max(len(listed), len(found.voters)) {
+	if common == 0 || m.Node.Cluster.Roles.Controller && common < max(len(listed), len(found.voters)) {
 		return "", errOtherVoters
 	}
 	return found.id, nil
 }
 
-// clusterIDProbe returns a Fetch without effect. A voter checks its cluster ID even if the quorum
-// has no leader.
+// clusterIDProbe returns a Fetch request without side effects. A voter checks its cluster ID even
+// if the quorum has no leader.
 func clusterIDProbe(id string) kmsg.Request {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.ClusterID = 17, &id
@@ -136,9 +137,9 @@ func clusterIDProbe(id string) kmsg.Request {
 	return q
 }
 
-func (v *survey) isNewCluster() bool {
+func (s *survey) isNewCluster() bool {
 	empty := 0
-	for _, voter := range v.voters {
+	for _, voter := range s.voters {
 		if voter.formatted || !voter.polled && !voter.empty {
 			return false
 		}
@@ -146,13 +147,13 @@ func (v *survey) isNewCluster() bool {
 			empty++
 		}
 	}
-	return empty > len(v.voters)/2
+	return empty > len(s.voters)/2
 }
 
 // waitingFor describes the latest failure of each voter.
-func (v *survey) waitingFor() error {
+func (s *survey) waitingFor() error {
 	err := errors.New("waiting for a majority of the voters to form a quorum")
-	for _, voter := range v.voters {
+	for _, voter := range s.voters {
 		if voter.err != nil && !voter.empty {
 			err = fmt.Errorf("%w; node %d: %w", err, voter.ID, voter.err)
 		}
@@ -160,16 +161,16 @@ func (v *survey) waitingFor() error {
 	return err
 }
 
-func (v *survey) clientID(id kafka.BrokerID) string {
-	return fmt.Sprintf("empty-%d-%s", id, v.derived)
+func (s *survey) clientID(id kafka.BrokerID) string {
+	return fmt.Sprintf("empty-%d-%s", id, s.derived)
 }
 
 // Received implements env.Door.
-func (v *survey) Received(c env.Conn, frame *env.Frame) {
-	for _, voter := range v.voters {
-		if bytes.Contains(frame.Payload, []byte(v.clientID(voter.ID))) {
+func (s *survey) Received(c env.Conn, frame *env.Frame) {
+	for _, voter := range s.voters {
+		if bytes.Contains(frame.Payload, []byte(s.clientID(voter.ID))) {
 			voter.empty, voter.formatted = true, false
-			v.changed.Broadcast()
+			s.changed.Broadcast()
 		}
 	}
 	frame.Release()

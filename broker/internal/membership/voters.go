@@ -25,22 +25,22 @@ const (
 )
 
 // SelfAsVoter returns this node's entry for the voter set.
-func (s *Member) SelfAsVoter() record.VoterNode {
-	l := s.Node.Cluster.Controllers
+func (m *Member) SelfAsVoter() record.VoterNode {
+	l := m.Node.Cluster.Controllers
 	at := record.Endpoint{Name: l.Name, Host: l.AdvertisedHost, Port: l.AdvertisedPort}
-	for _, v := range s.Node.Cluster.Voters {
-		if v.ID == s.Node.NodeID {
+	for _, v := range m.Node.Cluster.Voters {
+		if v.ID == m.Node.NodeID {
 			at.Host, at.Port = v.Host, v.Port
 		}
 	}
-	return record.VoterNode{Voter: record.Voter{ID: s.Node.NodeID,
-		DirectoryID: record.UUID(s.DirectoryID)}, KRaftMax: KRaftVersion,
+	return record.VoterNode{Voter: record.Voter{ID: m.Node.NodeID,
+		DirectoryID: record.UUID(m.DirectoryID)}, KRaftMax: KRaftVersion,
 		Endpoints: []record.Endpoint{at}}
 }
 
 // initialVoters returns the voter sets known at startup. It takes them from the snapshot and the
 // log, or else from the configuration, or else from discovery.
-func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
+func (m *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	first []record.VoterNode, sets []quorum.VoterSet, err error) {
 	from := newest.Provenance().LastOffset + 1
 	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
@@ -56,7 +56,7 @@ func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	if first = newest.Quorum().Voters; len(first) > 0 {
 		return first, sets, nil
 	}
-	first = s.listedVoters()
+	first = m.listedVoters()
 	// The first voters record may still be truncated, and the node then needs voters to contact.
 	if len(first) == 0 && len(sets) > 0 {
 		first = sets[0].Nodes
@@ -64,31 +64,31 @@ func (s *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	if len(first) > 0 {
 		return first, sets, nil
 	}
-	alone, err := s.wasStandalone(t, l, newest)
-	if err == nil && !alone && s.joins == nil && s.identity.member.forkEpoch == 0 {
-		if s.joins, err = s.findCluster(t, s.bootstrapServers()); s.joins != nil {
-			err = s.checkClusterID(s.joins.id)
+	alone, err := m.wasStandalone(t, l, newest)
+	if err == nil && !alone && m.joins == nil && m.identity.member.forkEpoch == 0 {
+		if m.joins, err = m.findCluster(t, m.bootstrapServers()); m.joins != nil {
+			err = m.checkClusterID(m.joins.id)
 		}
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	if s.joins != nil {
-		return s.joins.voters, nil, nil
+	if m.joins != nil {
+		return m.joins.voters, nil, nil
 	}
-	return []record.VoterNode{s.SelfAsVoter()}, nil, nil
+	return []record.VoterNode{m.SelfAsVoter()}, nil, nil
 }
 
 // wasStandalone reports whether this node last registered as a standalone node, and so needs no
 // peers to start. A log without voters does not prove that, because members of a static quorum have
 // none either.
-func (s *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (alone bool,
+func (m *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (alone bool,
 	err error) {
 	from := newest.Provenance().LastOffset + 1
-	if !s.Node.Cluster.Roles.Controller || s.identity.member.origin == originJoined {
+	if !m.Node.Cluster.Roles.Controller || m.identity.member.origin == originJoined {
 		return false, nil
 	}
-	if b := newest.Broker(s.Node.NodeID); b != nil {
+	if b := newest.Broker(m.Node.NodeID); b != nil {
 		alone = !SupportsKRaftVersion(b.Features)
 	}
 	err = storage.EachBatch(t, l, from, func(b batch.Batch) error {
@@ -98,7 +98,7 @@ func (s *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (a
 			if err != nil {
 				return err
 			}
-			if r, ok := entry.(*record.RegisterBrokerRecord); ok && r.BrokerID == s.Node.NodeID {
+			if r, ok := entry.(*record.RegisterBrokerRecord); ok && r.BrokerID == m.Node.NodeID {
 				alone = !SupportsKRaftVersion(r.Features)
 			}
 		}
@@ -127,19 +127,19 @@ func DescribeQuorumRequest() *kmsg.DescribeQuorumRequest {
 
 // ConfigureQuorum fills in the identity and voter sets of c from the newest snapshot, the log after
 // it, and the settings.
-func (s *Member) ConfigureQuorum(t *task.Task, c *quorum.Config, newest *image.Image) error {
-	first, sets, err := s.initialVoters(t, c.Log, newest)
+func (m *Member) ConfigureQuorum(t *task.Task, c *quorum.Config, newest *image.Image) error {
+	first, sets, err := m.initialVoters(t, c.Log, newest)
 	if err != nil {
 		return err
 	}
-	founds := len(first) == 1 && len(sets) == 0 && s.joins == nil &&
-		len(newest.Quorum().Voters) == 0 && len(s.Node.Cluster.Voters) == 0
-	self := raft.Voter{ID: s.Node.NodeID, Directory: s.DirectoryID}
-	first, forked := s.withoutLost(first), s.identity.member.forkEpoch
+	founds := len(first) == 1 && len(sets) == 0 && m.joins == nil &&
+		len(newest.Quorum().Voters) == 0 && len(m.Node.Cluster.Voters) == 0
+	self := raft.Voter{ID: m.Node.NodeID, Directory: m.DirectoryID}
+	first, forked := m.withoutLost(first), m.identity.member.forkEpoch
 	for i := range sets {
-		sets[i].Nodes = s.withoutLost(sets[i].Nodes)
+		sets[i].Nodes = m.withoutLost(sets[i].Nodes)
 	}
-	c.ClusterID, c.Self, c.Cluster = s.ClusterID, self, s.Node.Cluster
+	c.ClusterID, c.Self, c.Cluster = m.ClusterID, self, m.Node.Cluster
 	c.First, c.Sets, c.Founds = first, sets, founds
 	c.WithoutLost, c.EpochMin = forked > 0, forked
 	return nil

@@ -9,66 +9,66 @@ import (
 
 // watchMembership keeps the recorded peers current, and halts a node that has bootstrapped a second
 // cluster by mistake.
-func (s *Member) watchMembership(t *task.Task) {
-	for ; !s.Stopping; t.Sleep(kafka.Milliseconds(s.Node.Cluster.FetchMs) / 4) {
-		m := s.identity.member
-		if s.cluster.IsPublishing() { // before that, the metadata may be far behind
-			m.peers = s.currentPeers()
+func (m *Member) watchMembership(t *task.Task) {
+	for ; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs) / 4) {
+		state := m.identity.member
+		if m.cluster.IsPublishing() { // before that, the metadata may be far behind
+			state.peers = m.currentPeers()
 		}
-		displaced := s.isDisplaced()
+		displaced := m.isDisplaced()
 		switch {
 		case displaced:
-			m.origin = originDisplaced
-		case m.origin == "", m.origin != originJoined && len(m.peers) > 0:
-			m.origin = originConfigured
+			state.origin = originDisplaced
+		case state.origin == "", state.origin != originJoined && len(state.peers) > 0:
+			state.origin = originConfigured
 		}
-		if err := s.saveMembership(t, m); err != nil {
-			s.DiskFailed(err) // a full disk is retried
+		if err := m.saveMembership(t, state); err != nil {
+			m.DiskFailed(err) // a full disk is retried
 		}
 		if displaced {
-			s.Refuse(s.errDisplaced())
+			m.Refuse(m.errDisplaced())
 			return
 		}
 	}
 }
 
-func (s *Member) currentPeers() []kafka.BrokerID {
-	ids := voterIDs(s.cluster.Quorum().Voters())
-	for b := range s.cluster.LoadedImage().Brokers() {
-		if !b.Fenced || !s.identity.member.hasLost(b.ID) {
+func (m *Member) currentPeers() []kafka.BrokerID {
+	ids := voterIDs(m.cluster.Quorum().Voters())
+	for b := range m.cluster.LoadedImage().Brokers() {
+		if !b.Fenced || !m.identity.member.hasLost(b.ID) {
 			ids = append(ids, b.ID)
 		}
 	}
-	return s.otherIDs(ids)
+	return m.otherIDs(ids)
 }
 
-// misaddressedMax is how many requests for another directory are tolerated as strays.
+// misaddressedMax is the number of stray requests for another directory ID that are tolerated.
 const misaddressedMax = 2
 
 // isDisplaced reports whether this node has founded a cluster that no other node has joined, while
 // a quorum keeps addressing it as one of its voters.
-func (s *Member) isDisplaced() bool {
-	origin := s.identity.member.origin
+func (m *Member) isDisplaced() bool {
+	origin := m.identity.member.origin
 	return (origin == originFounded || origin == originDisplaced) &&
-		s.cluster.Quorum().Misaddressed() > misaddressedMax && len(s.currentPeers()) == 0
+		m.cluster.Quorum().Misaddressed() > misaddressedMax && len(m.currentPeers()) == 0
 }
 
-func (s *Member) errDisplaced() error {
+func (m *Member) errDisplaced() error {
 	return fmt.Errorf("%w: this node founded cluster %s on an empty directory, but another cluster "+
 		"has voter %d at this address. Move the log directory aside and start with --join and one of "+
-		"that cluster's nodes, or give this node other ports", ErrMembership, s.ClusterID,
-		s.Node.NodeID)
+		"that cluster's nodes, or give this node other ports", ErrMembership, m.ClusterID,
+		m.Node.NodeID)
 }
 
 // Watch starts the background membership checks. A previously displaced node waits for the other
 // cluster's requests, so that a restart loop acknowledges no writes.
-func (s *Member) Watch(t *task.Task, cluster Cluster) {
-	s.cluster = cluster
-	s.World.Loop.Spawn("watch the membership", s.watchMembership)
-	if s.joins == nil && len(s.Node.Cluster.Bootstrap) > 0 {
-		s.World.Loop.Spawn("check the bootstrap servers", s.watchBootstrapCluster)
+func (m *Member) Watch(t *task.Task, cluster Cluster) {
+	m.cluster = cluster
+	m.World.Loop.Spawn("watch the membership", m.watchMembership)
+	if m.joins == nil && len(m.Node.Cluster.Bootstrap) > 0 {
+		m.World.Loop.Spawn("check the bootstrap servers", m.watchBootstrapCluster)
 	}
-	if s.identity.member.origin == originDisplaced {
-		t.Sleep(2 * misaddressedMax * kafka.Milliseconds(s.Node.Cluster.FetchMs))
+	if m.identity.member.origin == originDisplaced {
+		t.Sleep(2 * misaddressedMax * kafka.Milliseconds(m.Node.Cluster.FetchMs))
 	}
 }

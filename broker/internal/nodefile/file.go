@@ -34,9 +34,9 @@ func Read(t *task.Task, disk env.Disk, name string, bytesMax int64) ([]byte, err
 type File struct {
 	disk            env.Disk
 	name, temporary string
-	// contents is what the file should hold, or nil if that is unknown.
+	// contents are the expected contents, or nil if unknown.
 	contents []byte
-	// outdated is what it held at startup, unless that was corrupt.
+	// outdated are the contents found at startup, or nil if they were corrupt.
 	outdated []byte
 	// busy locks the file.
 	busy bool
@@ -48,8 +48,8 @@ func New(disk env.Disk, name, suffix string) *File {
 	return &File{disk: disk, name: name, temporary: name + suffix}
 }
 
-// Expect takes what startup has found in the file, and what it should hold. Scrub replaces the
-// first with the second, and reports corruption only if a bit had flipped.
+// Expect records the contents found at startup and the expected contents. Scrub replaces the former
+// with the latter, and reports corruption only if a bit had flipped.
 func (f *File) Expect(found, contents []byte) {
 	f.contents, f.outdated = contents, found
 	if _, status := textsum.Verify(found); status == textsum.Corrected {

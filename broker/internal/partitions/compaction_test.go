@@ -26,10 +26,10 @@ func TestCompactionErrors(t *testing.T) {
 		{err: fmt.Errorf("compact orders-3: %w", env.ErrIO), halts: true},
 	} {
 		node := shardtest.New(t)
-		s := newTable(node)
-		hosted := &Hosted{Dir: s.store.Metadata, Replica: &replica.Replica{Topic: "orders",
+		tbl := newTable(node)
+		hosted := &Hosted{Dir: tbl.store.Metadata, Replica: &replica.Replica{Topic: "orders",
 			Partition: kafka.TopicPartition{Partition: 3}}}
-		s.cleaningFailed(hosted, c.err)
+		tbl.cleaningFailed(hosted, c.err)
 		if halted, notice := node.Halted != nil, node.Notice; halted != c.halts ||
 			(notice != nil) != c.notifies {
 			t.Errorf("%v: halted %v, notice %v", c.err, halted, notice)
@@ -44,34 +44,34 @@ func (fourShards) Count() int { return 4 }
 
 // The node's cleaner limits are divided among the shards.
 func TestShardsShareTheCleanersLimits(t *testing.T) {
-	s := newTable(shardtest.New(t))
-	s.World.Shards = fourShards{}
-	s.Node.Cleaner = config.Cleaner{DedupeBytes: 4 << 20, LoadFactor: 900_000, ReadBytes: 8192,
+	tbl := newTable(shardtest.New(t))
+	tbl.World.Shards = fourShards{}
+	tbl.Node.Cleaner = config.Cleaner{DedupeBytes: 4 << 20, LoadFactor: 900_000, ReadBytes: 8192,
 		BytesPerSecondMax: 3}
 	want := log.CleanerConfig{KeyMapBytes: 1 << 20, LoadFactor: 900_000, ReadBytes: 2048,
 		BytesPerSecondMax: 1}
-	if got := s.cleanerConfig(); got != want {
+	if got := tbl.cleanerConfig(); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	s.Node.Cleaner.BytesPerSecondMax = 0
-	if got := s.cleanerConfig(); got.BytesPerSecondMax != 0 {
+	tbl.Node.Cleaner.BytesPerSecondMax = 0
+	if got := tbl.cleanerConfig(); got.BytesPerSecondMax != 0 {
 		t.Errorf("the rate limit is %d, want none", got.BytesPerSecondMax)
 	}
 }
 
 func TestMemoryLimitLowersOnlyTheDefaultKeyMap(t *testing.T) {
-	s := newTable(shardtest.New(t))
-	s.World.Shards, s.MemoryBytes = fourShards{}, 256<<20
-	if got := s.keyMapBytes(); got != 8<<20 {
+	tbl := newTable(shardtest.New(t))
+	tbl.World.Shards, tbl.MemoryBytes = fourShards{}, 256<<20
+	if got := tbl.keyMapBytes(); got != 8<<20 {
 		t.Errorf("%d bytes by default", got)
 	}
 	var err error
-	s.Static, _, err = config.Load(config.Sources{
+	tbl.Static, _, err = config.Load(config.Sources{
 		Flags: []config.Entry{{Name: config.CleanerDedupeBufferSize, Value: "134217728"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := s.keyMapBytes(); got != 32<<20 {
+	if got := tbl.keyMapBytes(); got != 32<<20 {
 		t.Errorf("%d bytes with an explicit setting", got)
 	}
 }

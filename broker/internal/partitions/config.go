@@ -11,34 +11,34 @@ import (
 	"odradek/core/task"
 )
 
-// Reconfigure applies changed configurations to the partitions concerned.
-func (s *Table) Reconfigure(t *task.Task, changed []image.Resource) {
+// Reconfigure applies config changes to the affected partitions.
+func (tbl *Table) Reconfigure(t *task.Task, changed []image.Resource) {
 	for _, resource := range changed {
 		switch resource.Type {
 		case record.TopicResource:
-			if topic := s.Image.Topic(resource.Name); topic != nil {
-				s.reconfigureTopic(t, topic)
+			if topic := tbl.Image.Topic(resource.Name); topic != nil {
+				tbl.reconfigureTopic(t, topic)
 			}
 		case record.BrokerResource:
-			for topic := range s.Image.Topics() {
-				s.reconfigureTopic(t, topic)
+			for topic := range tbl.Image.Topics() {
+				tbl.reconfigureTopic(t, topic)
 			}
 		}
 	}
 }
 
-func (s *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
-	settings := s.View(s.Image).TopicConfig(topic.Name)
+func (tbl *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
+	settings := tbl.View(tbl.Image).TopicConfig(topic.Name)
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if hosted := s.byID[id]; hosted != nil {
-			s.paceChange(t)
-			hosted.configure(s.Node, settings)
+		if hosted := tbl.byID[id]; hosted != nil {
+			tbl.paceChange(t)
+			hosted.configure(tbl.Node, settings)
 		}
 	}
 }
 
-// configure gives a partition its topic's configuration.
+// configure applies the topic's configuration to the partition.
 func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Log.SetConfig(logConfig(node, settings))
 	h.minISR, h.Throttled = settings.MinInsyncReplicas, settings.Throttled

@@ -9,47 +9,48 @@ import (
 	"odradek/core/task"
 )
 
-// dropTopic removes the partitions of a deleted topic. keep sets their logs aside.
-func (s *Table) dropTopic(t *task.Task, topic *image.Topic, keep bool) {
+// dropTopic removes the partitions of a deleted topic. If keep is set, their logs become stray logs
+// instead of being deleted.
+func (tbl *Table) dropTopic(t *task.Task, topic *image.Topic, keep bool) {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		if hosted := s.byID[id]; hosted != nil && !keep {
-			s.Drop(t, hosted)
+		if hosted := tbl.byID[id]; hosted != nil && !keep {
+			tbl.Drop(t, hosted)
 		} else if hosted != nil {
-			s.DropAndKeep(t, hosted, "the recovered quorum does not know the topic")
+			tbl.DropAndKeep(t, hosted, "the recovered quorum does not know the topic")
 		}
-		s.store.Forget(id)
+		tbl.store.Forget(id)
 	}
 }
 
 // DropReassigned removes a topic's partitions that have been reassigned to other brokers.
-func (s *Table) DropReassigned(t *task.Task, change image.TopicChange) {
+func (tbl *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 	topic := change.New
 	for i, p := range Changed(change) {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		hosted := s.byID[id]
-		if s.Node.Cluster == nil || slices.Contains(p.Replicas, s.Node.NodeID) {
+		hosted := tbl.byID[id]
+		if tbl.Node.Cluster == nil || slices.Contains(p.Replicas, tbl.Node.NodeID) {
 			continue
 		}
 		if hosted == nil {
-			if s.store.IsUnavailable(id) {
-				s.store.Discard(id)
+			if tbl.store.IsUnavailable(id) {
+				tbl.store.Discard(id)
 			}
 			continue
 		}
-		s.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
-		s.store.Discard(id)
+		tbl.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
+		tbl.store.Discard(id)
 		if hadAdditions(change.Old, id.Partition) || hosted.isEmpty() {
-			s.Drop(t, hosted)
+			tbl.Drop(t, hosted)
 		} else {
-			s.setAside(t, hosted, func(stray string) { s.observer.Reassigned(hosted, stray) })
+			tbl.setAside(t, hosted, func(stray string) { tbl.observer.Reassigned(hosted, stray) })
 		}
-		s.routes.byID[topic.ID].Partitions[i].Hosted = nil
+		tbl.routes.byID[topic.ID].Partitions[i].Hosted = nil
 	}
 }
 
-// hadAdditions reports whether a reassignment was adding replicas. If it has completed, they have
-// validated every batch. If it was cancelled, the original replicas remain.
+// hadAdditions reports whether a reassignment was adding replicas. If it has completed, the new
+// replicas have validated every batch. If it was cancelled, the original replicas remain.
 func hadAdditions(old *image.Topic, partition kafka.Partition) bool {
 	return old != nil && old.Partition(partition) != nil &&
 		len(old.Partition(partition).AddingReplicas) > 0
@@ -60,16 +61,17 @@ func (h *Hosted) isEmpty() bool {
 }
 
 // DropAndKeep removes a partition from the shard, sets its log aside and logs the reason.
-func (s *Table) DropAndKeep(t *task.Task, hosted *Hosted, reason string) {
-	s.setAside(t, hosted, func(stray string) {
-		s.World.Log.Warn("set a log aside", hosted.LogAttrs("reason", reason,
+func (tbl *Table) DropAndKeep(t *task.Task, hosted *Hosted, reason string) {
+	tbl.setAside(t, hosted, func(stray string) {
+		tbl.World.Log.Warn("set a log aside", hosted.LogAttrs("reason", reason,
 			"directory", hosted.Dir.PathOf(stray), "remedy", storage.StrayRemedy)...)
 	})
 }
 
-// setAside removes a partition from the shard, and calls done with its stray, if it had files.
-func (s *Table) setAside(t *task.Task, hosted *Hosted, done func(stray string)) {
-	s.dispose(t, hosted, func(t *task.Task) {
+// setAside removes a partition from the shard and keeps its log as a stray. If the log had files,
+// it calls done with the stray directory's name.
+func (tbl *Table) setAside(t *task.Task, hosted *Hosted, done func(stray string)) {
+	tbl.dispose(t, hosted, func(t *task.Task) {
 		if stray, err := hosted.Dir.SetAside(t, hosted.Log); err != nil {
 			hosted.Dir.Fail(err)
 		} else if stray != "" {
@@ -79,8 +81,8 @@ func (s *Table) setAside(t *task.Task, hosted *Hosted, done func(stray string)) 
 }
 
 // Drop removes a partition from the shard and deletes its log.
-func (s *Table) Drop(t *task.Task, hosted *Hosted) {
-	s.dispose(t, hosted, func(t *task.Task) {
+func (tbl *Table) Drop(t *task.Task, hosted *Hosted) {
+	tbl.dispose(t, hosted, func(t *task.Task) {
 		if err := hosted.Log.Remove(t); err != nil {
 			hosted.Dir.Fail(err)
 		}
@@ -88,16 +90,16 @@ func (s *Table) Drop(t *task.Task, hosted *Hosted) {
 }
 
 // retire removes a partition from the shard and ends its role.
-func (s *Table) retire(t *task.Task, hosted *Hosted) {
-	hosted.tryAwaitIdle(t, nil) // a retired partition takes no appends, so it need not be idle
+func (tbl *Table) retire(t *task.Task, hosted *Hosted) {
+	hosted.tryAwaitIdle(t, nil) // a retired partition accepts no appends, so it need not be idle
 	hosted.Retired = true
-	s.remove(hosted.Partition)
+	tbl.remove(hosted.Partition)
 	led := hosted.Leads()
 	if hosted.Retire(); led {
-		s.endLeadership(hosted)
+		tbl.endLeadership(hosted)
 	}
-	s.observer.AssignmentChanged(hosted)
-	s.releaseSlot(hosted)
+	tbl.observer.AssignmentChanged(hosted)
+	tbl.releaseSlot(hosted)
 }
 
 // isDeletion reports whether a change deletes a topic, or replaces it with one of the same name.
@@ -106,27 +108,27 @@ func isDeletion(c image.TopicChange) bool {
 }
 
 // DropDeleted removes the partitions of deleted topics, before the shard switches to the new image.
-// If that is of a forked quorum, a topic may be missing although it was never deleted.
-func (s *Table) DropDeleted(t *task.Task, changes []image.TopicChange, forked bool) {
+// If the image comes from a forked quorum, a topic may be missing although it was never deleted.
+func (tbl *Table) DropDeleted(t *task.Task, changes []image.TopicChange, forked bool) {
 	for _, change := range changes {
 		if isDeletion(change) {
-			s.deleting = append(s.deleting, change.Old.ID)
+			tbl.deleting = append(tbl.deleting, change.Old.ID)
 		}
 	}
 	for _, change := range changes {
 		if isDeletion(change) {
-			s.dropTopic(t, change.Old, forked)
+			tbl.dropTopic(t, change.Old, forked)
 		}
 	}
 }
 
 // DropRoutes completes DropDeleted after the switch. It returns the names of the deleted topics.
-func (s *Table) DropRoutes(changes []image.TopicChange) []string {
-	s.deleting = nil
+func (tbl *Table) DropRoutes(changes []image.TopicChange) []string {
+	tbl.deleting = nil
 	var deleted []string
 	for _, change := range changes {
 		if isDeletion(change) {
-			s.dropRoute(change.Old)
+			tbl.dropRoute(change.Old)
 			deleted = append(deleted, change.Old.Name)
 		}
 	}

@@ -23,14 +23,14 @@ func Changed(c image.TopicChange) iter.Seq2[int, *image.Partition] {
 	}
 }
 
-// paceChange precedes the update of each partition between BeginChange and EndChange. It yields at
+// paceChange is called before each partition update between BeginChange and EndChange. It yields at
 // intervals, so that a large metadata change does not delay heartbeats and quorum traffic.
-func (s *Table) paceChange(t *task.Task) {
-	full := s.updatedInTurn >= s.partitionsPerTurn()
-	s.World.Trace.Sometimes("a metadata change is applied over several turns", full)
+func (tbl *Table) paceChange(t *task.Task) {
+	full := tbl.updatedInTurn >= tbl.partitionsPerTurn()
+	tbl.World.Trace.Sometimes("a metadata change is applied over several turns", full)
 	if full {
-		s.updatedInTurn = 0
+		tbl.updatedInTurn = 0
 		t.Yield()
 	}
-	s.updatedInTurn++
+	tbl.updatedInTurn++
 }

@@ -9,10 +9,11 @@ import (
 	"odradek/core/task"
 )
 
-// Metadata is applied without waiting for an unresponsive directory. A partition there is opened,
-// removed or given its role later, and then catches up with the image of that time.
+// Metadata is applied without waiting for an unresponsive directory. Opening, removing or changing
+// the role of a partition in such a directory is deferred, and the partition then catches up with
+// the latest image.
 
-// reopenInterval is how often partitions that no directory accepted check for one.
+// reopenInterval is the interval between checks for a directory that accepts new logs.
 const reopenInterval = 250 * time.Millisecond
 
 // dirs returns the directories that the partition's log may wait for.
@@ -28,7 +29,7 @@ func (h *Hosted) IsUnresponsive() bool {
 	return h.Dir.IsUnresponsive() || h.switchesTo != nil && h.switchesTo.IsUnresponsive()
 }
 
-// IsBusy reports whether a truncation or a switch of directories keeps the role from changing.
+// IsBusy reports whether a truncation or a directory switch is blocking role changes.
 func (h *Hosted) IsBusy() bool { return h.Truncating || h.switchesTo != nil }
 
 // awaitIdle waits until IsBusy is false.
@@ -50,8 +51,8 @@ func (h *Hosted) tryAwaitIdle(t *task.Task, late func(t *task.Task)) bool {
 	return true
 }
 
-// mayAssign waits until the partition's role may change. If it returns false, the role follows
-// later.
+// mayAssign waits until the partition's role may change. If it returns false, the role change is
+// deferred.
 func (h *Hosted) mayAssign(t *task.Task) bool {
 	if h.roleDeferred {
 		return false
@@ -65,64 +66,64 @@ func (h *Hosted) mayAssign(t *task.Task) bool {
 	return !h.roleDeferred
 }
 
-// catchUp takes the lock for changes, calls prepare, and applies the current image to a topic.
-func (s *Table) catchUp(t *task.Task, id kafka.TopicID, prepare func()) {
-	s.BeginChange(t)
-	defer s.EndChange()
+// catchUp calls prepare and applies the current image to a topic, under the BeginChange lock.
+func (tbl *Table) catchUp(t *task.Task, id kafka.TopicID, prepare func()) {
+	tbl.BeginChange(t)
+	defer tbl.EndChange()
 	prepare()
-	if topic := s.Image.TopicByID(id); topic != nil && !s.Stopping {
-		s.Reopen(t, topic)
-		s.observer.UpdateFetchers()
+	if topic := tbl.Image.TopicByID(id); topic != nil && !tbl.Stopping {
+		tbl.Reopen(t, topic)
+		tbl.observer.UpdateFetchers()
 	}
 }
 
 // dispose retires a partition and calls remove, which deletes its log or sets it aside.
-func (s *Table) dispose(t *task.Task, h *Hosted, remove func(t *task.Task)) {
-	s.retire(t, h)
+func (tbl *Table) dispose(t *task.Task, h *Hosted, remove func(t *task.Task)) {
+	tbl.retire(t, h)
 	id := h.Partition
-	s.detached[id] = true
-	if s.store.Change(t, storage.Step{Name: "remove a log", Dirs: h.dirs(),
+	tbl.detached[id] = true
+	if tbl.store.Change(t, storage.Step{Name: "remove a log", Dirs: h.dirs(),
 		Work: func(t *task.Task) {
 			h.awaitIdle(t)
 			remove(t)
 		},
-		Late: func(t *task.Task) { s.catchUp(t, id.Topic, func() { delete(s.detached, id) }) },
+		Late: func(t *task.Task) { tbl.catchUp(t, id.Topic, func() { delete(tbl.detached, id) }) },
 	}) {
-		delete(s.detached, id)
+		delete(tbl.detached, id)
 	}
 }
 
-// adopt receives the result of a detached creation. It hosts the log if that is still wanted, and
-// otherwise removes it.
-func (s *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log,
+// adopt receives the result of a detached creation. It hosts the log if the replica is still
+// assigned to this broker, and otherwise removes it.
+func (tbl *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log,
 	dir *storage.Dir) {
-	s.catchUp(t, id.Topic, func() {
-		delete(s.detached, id)
+	tbl.catchUp(t, id.Topic, func() {
+		delete(tbl.detached, id)
 		if l == nil || dir.Failed() != nil {
 			return
 		}
-		h := s.host(topic, id, l, dir, s.View(s.Image).TopicConfig(topic))
-		s.add(id, h)
-		s.store.Place(id, dir)
-		if p := s.Image.Partition(id); p == nil || !s.HasReplica(id, p) {
-			s.store.Forget(id)
-			s.Drop(t, h)
+		h := tbl.host(topic, id, l, dir, tbl.View(tbl.Image).TopicConfig(topic))
+		tbl.add(id, h)
+		tbl.store.Place(id, dir)
+		if p := tbl.Image.Partition(id); p == nil || !tbl.HasReplica(id, p) {
+			tbl.store.Forget(id)
+			tbl.Drop(t, h)
 		}
 	})
 }
 
 // reopenLater retries the unopened partitions as soon as a directory accepts logs.
-func (s *Table) reopenLater() {
-	if s.reopening {
+func (tbl *Table) reopenLater() {
+	if tbl.reopening {
 		return
 	}
-	s.reopening = true
-	s.World.Loop.Spawn("open partitions when a directory responds", func(t *task.Task) {
-		for t.Sleep(reopenInterval); !s.store.AcceptsLogs(); {
+	tbl.reopening = true
+	tbl.World.Loop.Spawn("open partitions when a directory responds", func(t *task.Task) {
+		for t.Sleep(reopenInterval); !tbl.store.AcceptsLogs(); {
 			t.Sleep(reopenInterval)
 		}
-		s.reopening = false
-		s.retryUnopened(t)
+		tbl.reopening = false
+		tbl.retryUnopened(t)
 	})
 }
 

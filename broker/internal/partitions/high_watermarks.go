@@ -29,7 +29,7 @@ const (
 	recentFileName     = watermarksFileName + "-recent"
 	watermarksFileName = "odradek.high-watermarks"
 	watermarksInterval = 5 * time.Second
-	// The second file is used while the first has recentDivisor times as many entries.
+	// The second file is used while the first has at least recentDivisor times as many entries.
 	recentDivisor = 4
 )
 
@@ -42,10 +42,11 @@ type watermarkEntry struct {
 type watermarks struct {
 	// loaded is the checkpoint at startup. All shards share it, read-only.
 	loaded map[kafka.TopicPartition]replica.Checkpoint
-	// The rest is used on shard 0. stored is the number of entries in the first file, or 0 if the next
-	// checkpoint must replace it.
+	// The remaining fields are used only on shard 0. stored is the number of entries in the first
+	// file, or 0 if the next checkpoint must replace it.
 	stored int
-	// recent has the changes since then, and dirty is set until they are written.
+	// recent holds the changes since the first file was written. dirty is set while some are
+	// unwritten.
 	recent opaque.Map[kafka.TopicPartition, replica.Checkpoint]
 	dirty  bool
 	// writing locks the files.
@@ -54,19 +55,19 @@ type watermarks struct {
 }
 
 // CheckpointsWatermarks reports whether the node keeps a high watermark checkpoint.
-func (s *Table) CheckpointsWatermarks() bool { return s.Node.Cluster != nil && s.IsBroker() }
+func (tbl *Table) CheckpointsWatermarks() bool { return tbl.Node.Cluster != nil && tbl.IsBroker() }
 
 // LoadWatermarks reads the checkpoint, on shard 0.
-func (s *Table) LoadWatermarks(t *task.Task) map[kafka.TopicPartition]replica.Checkpoint {
-	if !s.CheckpointsWatermarks() {
+func (tbl *Table) LoadWatermarks(t *task.Task) map[kafka.TopicPartition]replica.Checkpoint {
+	if !tbl.CheckpointsWatermarks() {
 		return nil
 	}
-	s.store.Metadata.Guard(watermarksFileName, s.scrubWatermarks)
+	tbl.store.Metadata.Guard(watermarksFileName, tbl.scrubWatermarks)
 	loaded := map[kafka.TopicPartition]replica.Checkpoint{}
 	for _, name := range []string{watermarksFileName, recentFileName} {
-		entries, err := readWatermarks(t, s.World.Disk, name)
+		entries, err := readWatermarks(t, tbl.World.Disk, name)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
-			s.World.Log.Warn("ignoring the high watermark checkpoint", "error", err,
+			tbl.World.Log.Warn("ignoring the high watermark checkpoint", "error", err,
 				"remedy", "start the other replicas if committed records are unreadable")
 		}
 		for _, e := range entries {
@@ -97,11 +98,11 @@ func readWatermarks(t *task.Task, disk env.Disk, name string) ([]watermarkEntry,
 }
 
 // scrubWatermarks verifies both files, and writes a full checkpoint if one is corrupt or missing.
-func (s *Table) scrubWatermarks(t *task.Task) (corrupt bool, _ error) {
-	w := &s.watermarks
+func (tbl *Table) scrubWatermarks(t *task.Task) (corrupt bool, _ error) {
+	w := &tbl.watermarks
 	for _, name := range []string{watermarksFileName, recentFileName} {
 		needed := name == watermarksFileName && w.stored > 0
-		switch _, err := readWatermarks(t, s.World.Disk, name); {
+		switch _, err := readWatermarks(t, tbl.World.Disk, name); {
 		case errors.Is(err, env.ErrNotExist):
 			corrupt = corrupt || needed
 		case errors.Is(err, log.ErrCorrupt), errors.Is(err, env.ErrIO):
@@ -115,7 +116,7 @@ func (s *Table) scrubWatermarks(t *task.Task) (corrupt bool, _ error) {
 	}
 	w.awaitIdle(t)
 	w.stored, w.dirty = 0, true
-	return true, s.StoreWatermarks(t)
+	return true, tbl.StoreWatermarks(t)
 }
 
 func (w *watermarks) awaitIdle(t *task.Task) {
@@ -124,48 +125,49 @@ func (w *watermarks) awaitIdle(t *task.Task) {
 	}
 }
 
-// WatermarksLoop runs on shard 0 until the shutdown, which writes the last checkpoint.
-func (s *Table) WatermarksLoop(t *task.Task) {
-	for t.Sleep(watermarksInterval); !s.Stopping; t.Sleep(watermarksInterval) {
-		if err := s.StoreWatermarks(t); err != nil {
-			s.DiskFailed(err)
+// WatermarksLoop checkpoints the high watermarks periodically, on shard 0. The shutdown writes the
+// last checkpoint.
+func (tbl *Table) WatermarksLoop(t *task.Task) {
+	for t.Sleep(watermarksInterval); !tbl.Stopping; t.Sleep(watermarksInterval) {
+		if err := tbl.StoreWatermarks(t); err != nil {
+			tbl.DiskFailed(err)
 			return
 		}
 	}
 }
 
 // StoreWatermarks replaces the checkpoint if it has changed. A full disk keeps the previous one.
-func (s *Table) StoreWatermarks(t *task.Task) error {
-	if !s.CheckpointsWatermarks() || !s.Serving {
+func (tbl *Table) StoreWatermarks(t *task.Task) error {
+	if !tbl.CheckpointsWatermarks() || !tbl.Serving {
 		return nil
 	}
-	w := &s.watermarks
+	w := &tbl.watermarks
 	w.awaitIdle(t)
 	w.writing = true
-	err := s.writeWatermarks(t)
+	err := tbl.writeWatermarks(t)
 	w.writing = false
 	w.written.Broadcast()
 	if shard.IsFullDisk(err) {
-		s.World.Log.Warn("cannot checkpoint high watermarks", "error", err, "remedy", "free disk space")
+		tbl.World.Log.Warn("cannot checkpoint high watermarks", "error", err, "remedy", "free disk space")
 		return nil
 	}
 	return err
 }
 
-func (s *Table) writeWatermarks(t *task.Task) error {
-	w := &s.watermarks
-	if s.Stopping { // an older version reads only the first file
-		return s.writeAllWatermarks(t)
+func (tbl *Table) writeWatermarks(t *task.Task) error {
+	w := &tbl.watermarks
+	if tbl.Stopping { // an older version reads only the first file
+		return tbl.writeAllWatermarks(t)
 	}
-	changed := s.collectWatermarks(t, (*Table).changedWatermarks)
+	changed := tbl.collectWatermarks(t, (*Table).changedWatermarks)
 	if w.dirty = w.dirty || len(changed) > 0; !w.dirty {
 		return nil
 	}
-	divisor := s.World.Limit("checkpointed high watermarks per changed one", 1, recentDivisor)
+	divisor := tbl.World.Limit("checkpointed high watermarks per changed one", 1, recentDivisor)
 	split := w.stored > 0 && (w.recent.Len()+len(changed))*divisor <= w.stored
-	s.World.Trace.Sometimes("only the changed high watermarks are checkpointed", split)
+	tbl.World.Trace.Sometimes("only the changed high watermarks are checkpointed", split)
 	if !split {
-		return s.writeAllWatermarks(t)
+		return tbl.writeAllWatermarks(t)
 	}
 	for _, e := range changed {
 		w.recent.Put(e.Partition, e.Checkpoint)
@@ -174,7 +176,7 @@ func (s *Table) writeWatermarks(t *task.Task) error {
 	for id, c := range w.recent.Entries() {
 		entries = append(entries, watermarkEntry{id, c})
 	}
-	if err := s.replaceWatermarks(t, recentFileName, entries); err != nil {
+	if err := tbl.replaceWatermarks(t, recentFileName, entries); err != nil {
 		return err
 	}
 	w.dirty = false
@@ -183,11 +185,11 @@ func (s *Table) writeWatermarks(t *task.Task) error {
 
 // writeAllWatermarks replaces the first file and then removes the second. A crash in between leaves
 // each partition with its previous checkpoint or the new one.
-func (s *Table) writeAllWatermarks(t *task.Task) error {
-	w, disk := &s.watermarks, s.World.Disk
+func (tbl *Table) writeAllWatermarks(t *task.Task) error {
+	w, disk := &tbl.watermarks, tbl.World.Disk
 	w.stored = 0
-	entries := s.collectWatermarks(t, (*Table).allWatermarks)
-	if err := s.replaceWatermarks(t, watermarksFileName, entries); err != nil {
+	entries := tbl.collectWatermarks(t, (*Table).allWatermarks)
+	if err := tbl.replaceWatermarks(t, watermarksFileName, entries); err != nil {
 		return err
 	}
 	err := disk.Remove(recentFileName)
@@ -202,9 +204,9 @@ func (s *Table) writeAllWatermarks(t *task.Task) error {
 	return nil
 }
 
-func (s *Table) replaceWatermarks(t *task.Task, name string, entries []watermarkEntry) error {
+func (tbl *Table) replaceWatermarks(t *task.Task, name string, entries []watermarkEntry) error {
 	var data []byte
-	for part := range slices.Chunk(entries, s.partitionsPerTurn()) {
+	for part := range slices.Chunk(entries, tbl.partitionsPerTurn()) {
 		if len(data) > 0 {
 			t.Yield()
 		}
@@ -213,24 +215,24 @@ func (s *Table) replaceWatermarks(t *task.Task, name string, entries []watermark
 		assert.That(err == nil, "a checkpoint entry has a fixed size")
 	}
 	data = binary.BigEndian.AppendUint32(data, crc32.ChecksumIEEE(data))
-	if err := env.ReplaceFile(t, s.World.Disk, name, watermarksFileName+".new", data); err != nil {
+	if err := env.ReplaceFile(t, tbl.World.Disk, name, watermarksFileName+".new", data); err != nil {
 		return err
 	}
-	return s.World.Disk.SyncDir(t, "")
+	return tbl.World.Disk.SyncDir(t, "")
 }
 
 // collectWatermarks calls list on every shard and joins the results.
-func (s *Table) collectWatermarks(t *task.Task,
+func (tbl *Table) collectWatermarks(t *task.Task,
 	list func(*Table, *task.Task) []watermarkEntry) []watermarkEntry {
-	parts := make([][]watermarkEntry, s.World.Shards.Count())
-	s.shards.OnAll(t, "collect high watermarks", func(t *task.Task, other *Table) {
+	parts := make([][]watermarkEntry, tbl.World.Shards.Count())
+	tbl.shards.OnAll(t, "collect high watermarks", func(t *task.Task, other *Table) {
 		parts[other.Index()] = list(other, t)
 	})
 	return slices.Concat(parts...)
 }
 
-func (s *Table) changedWatermarks(t *task.Task) (entries []watermarkEntry) {
-	for hosted := range s.due(t, watermarkSweep) {
+func (tbl *Table) changedWatermarks(t *task.Task) (entries []watermarkEntry) {
+	for hosted := range tbl.due(t, watermarkSweep) {
 		if c := hosted.watermark(); c != hosted.checkpointed {
 			hosted.checkpointed = c
 			entries = append(entries, watermarkEntry{hosted.Partition, c})
@@ -240,8 +242,8 @@ func (s *Table) changedWatermarks(t *task.Task) (entries []watermarkEntry) {
 	return entries
 }
 
-func (s *Table) allWatermarks(t *task.Task) (entries []watermarkEntry) {
-	for hosted := range s.paced(t, s.All()) {
+func (tbl *Table) allWatermarks(t *task.Task) (entries []watermarkEntry) {
+	for hosted := range tbl.paced(t, tbl.All()) {
 		if hosted.checkpointed = hosted.watermark(); hosted.checkpointed.Offset > 0 {
 			entries = append(entries, watermarkEntry{hosted.Partition, hosted.checkpointed})
 		}
@@ -258,6 +260,6 @@ func (h *Hosted) watermark() replica.Checkpoint {
 }
 
 // RestoreWatermarks sets the checkpoints that partitions start from when they are opened.
-func (s *Table) RestoreWatermarks(loaded map[kafka.TopicPartition]replica.Checkpoint) {
-	s.watermarks.loaded = loaded
+func (tbl *Table) RestoreWatermarks(loaded map[kafka.TopicPartition]replica.Checkpoint) {
+	tbl.watermarks.loaded = loaded
 }

@@ -38,7 +38,8 @@ type Hosted struct {
 	truncated  task.Signal
 	// switchesTo is set during a Switch, which blocks role changes in the same way.
 	switchesTo *storage.Dir
-	// roleDeferred is set while the role lags behind the image, and compacting during a pass.
+	// roleDeferred is set while the role lags behind the image. compacting is set during a cleaner
+	// pass.
 	roleDeferred, compacting bool
 
 	// dueAt is when each sweep next visits the partition, and watch reports changes of the replica.

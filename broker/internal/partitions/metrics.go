@@ -12,10 +12,10 @@ import (
 )
 
 // AddMetrics adds the topic and replica metrics to a snapshot. It yields during the scan.
-func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
+func (tbl *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	var replicas, offline, leaders, under, underMin, atMin, reassigning, seen int64
-	for topic := range s.Image.Topics() {
-		if route := s.routes.byID[topic.ID]; route != nil {
+	for topic := range tbl.Image.Topics() {
+		if route := tbl.routes.byID[topic.ID]; route != nil {
 			route.traffic.AddTo(into, "topic", topic.Name)
 		}
 		for i, p := range topic.Partitions() {
@@ -23,11 +23,11 @@ func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 				t.Yield()
 			}
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if !s.HasReplica(id, p) {
+			if !tbl.HasReplica(id, p) {
 				continue
 			}
 			replicas++
-			hosted := s.byID[id]
+			hosted := tbl.byID[id]
 			if hosted == nil || hosted.Log.Failed() != nil {
 				offline++
 				continue
@@ -54,17 +54,17 @@ func (s *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 }
 
 // CountTraffic adds to the broker's total and, if the topic exists, to the topic's counter.
-func (s *Table) CountTraffic(topic kafka.TopicID, flow stats.Flow, amount int64) {
-	s.Counters.Traffic[flow] += amount
-	if route := s.FindID(&s.lastTopic, topic); route != nil {
+func (tbl *Table) CountTraffic(topic kafka.TopicID, flow stats.Flow, amount int64) {
+	tbl.Counters.Traffic[flow] += amount
+	if route := tbl.FindID(&tbl.lastTopic, topic); route != nil {
 		route.traffic[flow] += amount
 	}
 }
 
 // CountAppended counts a batch that a producer has appended.
-func (s *Table) CountAppended(topic kafka.TopicID, b batch.Batch, at log.Appended) {
-	if s.Counters != nil {
-		s.CountTraffic(topic, stats.BytesIn, int64(len(b)))
-		s.CountTraffic(topic, stats.MessagesIn, int64(at.LastOffset-at.BaseOffset)+1)
+func (tbl *Table) CountAppended(topic kafka.TopicID, b batch.Batch, at log.Appended) {
+	if tbl.Counters != nil {
+		tbl.CountTraffic(topic, stats.BytesIn, int64(len(b)))
+		tbl.CountTraffic(topic, stats.MessagesIn, int64(at.LastOffset-at.BaseOffset)+1)
 	}
 }

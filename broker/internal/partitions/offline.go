@@ -22,9 +22,9 @@ const offlineCode = kafka.ErrKafkaStorageError
 // Only an offline partition gets a storage error, which some clients treat as fatal.
 // NOT_LEADER_OR_FOLLOWER makes every client refresh its metadata and discover a deleted or
 // recreated topic.
-func (s *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
-	p := s.Image.Partition(id)
-	if s.Stopping || p == nil || !s.HasReplica(id, p) || slices.Contains(s.deleting, id.Topic) {
+func (tbl *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
+	p := tbl.Image.Partition(id)
+	if tbl.Stopping || p == nil || !tbl.HasReplica(id, p) || slices.Contains(tbl.deleting, id.Topic) {
 		return kafka.ErrNotLeaderOrFollower
 	}
 	return offlineCode
@@ -33,22 +33,22 @@ func (s *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 // markOffline records that a partition failed to open or is corrupt. A full disk is retried. Other
 // failures need a restart or re-replication. Corruption affects only this partition, and the node
 // keeps serving the others.
-func (s *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err error) {
-	s.World.Trace.Event("partition offline", topic.Name, int64(id.Partition), 0)
-	s.offline = append(s.offline, fmt.Errorf("%s-%d: %w", topic.Name, id.Partition, err))
+func (tbl *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err error) {
+	tbl.World.Trace.Event("partition offline", topic.Name, int64(id.Partition), 0)
+	tbl.offline = append(tbl.offline, fmt.Errorf("%s-%d: %w", topic.Name, id.Partition, err))
 	if shard.IsFullDisk(err) {
-		s.unopened = append(s.unopened, id)
+		tbl.unopened = append(tbl.unopened, id)
 	}
 	if errors.Is(err, env.ErrHung) {
-		s.reopenLater()
+		tbl.reopenLater()
 	} else if errors.Is(err, storage.ErrDetached) {
-		s.detached[id] = true
+		tbl.detached[id] = true
 	}
 }
 
 // reportOffline notifies the operator of partitions that went offline after startup.
-func (s *Table) reportOffline(topic string, errs []error) {
-	if len(errs) == 0 || !s.offlineReported {
+func (tbl *Table) reportOffline(topic string, errs []error) {
+	if len(errs) == 0 || !tbl.offlineReported {
 		return
 	}
 	until := "the next restart"
@@ -62,56 +62,56 @@ func (s *Table) reportOffline(topic string, errs []error) {
 	case shard.IsFullDisk(errs[0]):
 		until = "disk space is available"
 	}
-	s.Notify(fmt.Errorf("%d partitions of topic %s are offline until %s; first error: %w",
+	tbl.Notify(fmt.Errorf("%d partitions of topic %s are offline until %s; first error: %w",
 		len(errs), topic, until, errs[0]))
 }
 
 // BeginChange takes the lock for opening and removing partitions. Without it, two tasks could open
 // the same files.
-func (s *Table) BeginChange(t *task.Task) {
-	for s.changingPartitions {
+func (tbl *Table) BeginChange(t *task.Task) {
+	for tbl.changingPartitions {
 		// Wait cannot fail without a deadline.
-		_ = s.partitionsChanged.Wait(t, kafka.Never, "another change of the shard's partitions")
+		_ = tbl.partitionsChanged.Wait(t, kafka.Never, "another change of the shard's partitions")
 	}
-	s.changingPartitions, s.updatedInTurn = true, 0
+	tbl.changingPartitions, tbl.updatedInTurn = true, 0
 }
 
 // EndChange releases the lock that BeginChange took.
-func (s *Table) EndChange() {
-	s.changingPartitions = false
-	s.partitionsChanged.Notify()
+func (tbl *Table) EndChange() {
+	tbl.changingPartitions = false
+	tbl.partitionsChanged.Notify()
 }
 
 // retryUnopened reopens the partitions that failed on a full disk, skipping deleted topics.
-func (s *Table) retryUnopened(t *task.Task) {
-	s.BeginChange(t)
-	defer s.EndChange()
+func (tbl *Table) retryUnopened(t *task.Task) {
+	tbl.BeginChange(t)
+	defer tbl.EndChange()
 	var topics []kafka.TopicID
-	for _, id := range s.unopened {
+	for _, id := range tbl.unopened {
 		if !slices.Contains(topics, id.Topic) {
 			topics = append(topics, id.Topic) // Reopen covers all partitions of the topic
 		}
 	}
-	s.unopened = nil
+	tbl.unopened = nil
 	for _, id := range topics {
-		if topic := s.Image.TopicByID(id); topic != nil {
-			s.Reopen(t, topic)
+		if topic := tbl.Image.TopicByID(id); topic != nil {
+			tbl.Reopen(t, topic)
 		}
 	}
-	s.observer.UpdateFetchers()
+	tbl.observer.UpdateFetchers()
 }
 
 // TakeOffline returns the errors of the partitions that failed to open during startup. Later
 // failures are logged as they occur.
-func (s *Table) TakeOffline() []error {
-	s.offlineReported = true
-	return s.offline
+func (tbl *Table) TakeOffline() []error {
+	tbl.offlineReported = true
+	return tbl.offline
 }
 
 // Reopen opens the partitions of a topic that are not open, and assigns their roles.
-func (s *Table) Reopen(t *task.Task, topic *image.Topic) {
+func (tbl *Table) Reopen(t *task.Task, topic *image.Topic) {
 	whole := image.TopicChange{New: topic}
-	s.OpenTopic(t, s.Image, whole)
-	s.SetRoute(whole)
-	s.SetRoles(t, whole)
+	tbl.OpenTopic(t, tbl.Image, whole)
+	tbl.SetRoute(whole)
+	tbl.SetRoles(t, whole)
 }

@@ -30,29 +30,29 @@ func TestOpenErrors(t *testing.T) {
 		{err: fmt.Errorf("open: %w", env.ErrNoSpace), again: true, until: "disk space is available"},
 	} {
 		node := shardtest.New(t)
-		s := newTable(node)
+		tbl := newTable(node)
 		id := kafka.TopicPartition{Partition: 3}
-		s.World.Disk.(*disktest.Disk).Before = func(disktest.Op) error { return c.err }
+		tbl.World.Disk.(*disktest.Disk).Before = func(disktest.Op) error { return c.err }
 		node.Run(func(on *task.Task) error {
-			_, _, err := s.store.OpenLog(on, "orders", id, record.UUID{}, log.DefaultConfig())
-			s.markOffline(&image.Topic{Name: "orders"}, id, err)
+			_, _, err := tbl.store.OpenLog(on, "orders", id, record.UUID{}, log.DefaultConfig())
+			tbl.markOffline(&image.Topic{Name: "orders"}, id, err)
 			return nil
 		})
 		if halted := node.Halted != nil; halted != c.halts {
 			t.Errorf("%v: halted %v, want %v", c.err, halted, c.halts)
 		}
-		if again := len(s.unopened) == 1; again != c.again {
+		if again := len(tbl.unopened) == 1; again != c.again {
 			t.Errorf("%v: retry %v, want %v", c.err, again, c.again)
 		}
-		if len(s.offline) != 1 || !strings.HasPrefix(s.offline[0].Error(), "orders-3: ") {
-			t.Errorf("%v: reported as %v", c.err, s.offline)
+		if len(tbl.offline) != 1 || !strings.HasPrefix(tbl.offline[0].Error(), "orders-3: ") {
+			t.Errorf("%v: reported as %v", c.err, tbl.offline)
 		}
 
-		if s.reportOffline("orders", s.offline); node.Notice != nil {
+		if tbl.reportOffline("orders", tbl.offline); node.Notice != nil {
 			t.Errorf("%v: notice before the startup report: %s", c.err, node.Notice)
 		}
-		s.offlineReported = true
-		s.reportOffline("orders", s.offline)
+		tbl.offlineReported = true
+		tbl.reportOffline("orders", tbl.offline)
 		want := "1 partitions of topic orders are offline until " + c.until +
 			"; first error: orders-3: "
 		if notice := fmt.Sprint(node.Notice); !strings.HasPrefix(notice, want) {
@@ -68,17 +68,17 @@ func TestAbsentCode(t *testing.T) {
 	self := []kafka.BrokerID{node.Node.NodeID}
 	node.Apply(&record.TopicRecord{Name: "orders", TopicID: topic},
 		&record.PartitionRecord{TopicID: topic, Replicas: self, ISR: self, Leader: self[0]})
-	s := newTable(node)
+	tbl := newTable(node)
 	existing := kafka.TopicPartition{Topic: topic}
-	if got := s.AbsentCode(existing); got != kafka.ErrKafkaStorageError {
+	if got := tbl.AbsentCode(existing); got != kafka.ErrKafkaStorageError {
 		t.Errorf("existing topic: %v", got)
 	}
-	s.deleting = []kafka.TopicID{topic}
-	if got := s.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
+	tbl.deleting = []kafka.TopicID{topic}
+	if got := tbl.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
 		t.Errorf("topic being deleted: %v", got)
 	}
 	gone := kafka.TopicPartition{Topic: kafka.TopicID{9}}
-	if got := s.AbsentCode(gone); got != kafka.ErrNotLeaderOrFollower {
+	if got := tbl.AbsentCode(gone); got != kafka.ErrNotLeaderOrFollower {
 		t.Errorf("deleted topic: %v", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // reportOpenTransactions warns about open transactions in newly opened partitions if
 // __transaction_state does not exist, because no coordinator will time them out.
-func (s *Table) reportOpenTransactions(next *image.Image, topic string,
+func (tbl *Table) reportOpenTransactions(next *image.Image, topic string,
 	opened []kafka.TopicPartition) {
 	if next.Topic(kafka.TransactionStateTopic) != nil {
 		return
@@ -17,7 +17,7 @@ func (s *Table) reportOpenTransactions(next *image.Image, topic string,
 	var first *Hosted
 	partitions := 0
 	for _, id := range opened {
-		hosted := s.byID[id]
+		hosted := tbl.byID[id]
 		if hosted == nil || hosted.Log.Failed() != nil || hosted.Log.OpenTransactions() == 0 {
 			continue
 		}
@@ -28,8 +28,9 @@ func (s *Table) reportOpenTransactions(next *image.Image, topic string,
 	if partitions == 0 {
 		return
 	}
-	s.Notify(fmt.Errorf("topic %s has open transactions in %d partitions, the first at offset %d of "+
-		"partition %d; they block consumers with isolation.level=read_committed until you run "+
-		"`odradek transactions abort`", topic, partitions,
+	tbl.Notify(fmt.Errorf(
+		"topic %s has open transactions in %d partitions, the first at offset %d of "+
+			"partition %d; they block consumers with isolation.level=read_committed until you run "+
+			"`odradek transactions abort`", topic, partitions,
 		first.LastStableOffset(), first.Partition.Partition))
 }

@@ -8,31 +8,31 @@ import (
 
 // RetentionLoop applies retention every log.retention.check.interval.ms, in bounded steps between
 // requests.
-func (s *Table) RetentionLoop(t *task.Task) {
+func (tbl *Table) RetentionLoop(t *task.Task) {
 	for {
-		t.Sleep(kafka.Milliseconds(s.Node.RetentionCheckIntervalMs))
-		s.retryUnopened(t)
-		if s.retainDue(t); s.DiskError != nil {
+		t.Sleep(kafka.Milliseconds(tbl.Node.RetentionCheckIntervalMs))
+		tbl.retryUnopened(t)
+		if tbl.retainDue(t); tbl.DiskError != nil {
 			return
 		}
 	}
 }
 
-func (s *Table) retainDue(t *task.Task) {
-	for hosted := range s.due(t, retentionSweep) {
-		if err := s.retain(t, hosted); err != nil {
+func (tbl *Table) retainDue(t *task.Task) {
+	for hosted := range tbl.due(t, retentionSweep) {
+		if err := tbl.retain(t, hosted); err != nil {
 			hosted.Dir.Fail(err)
 		}
-		if s.DiskError != nil {
+		if tbl.DiskError != nil {
 			return
 		}
 		hosted.skipUntil(retentionSweep, hosted.retentionDeadline())
 	}
 }
 
-func (s *Table) retain(t *task.Task, hosted *Hosted) error {
+func (tbl *Table) retain(t *task.Task, hosted *Hosted) error {
 	for hosted.isMaintainable() && hosted.Log.Failed() == nil {
-		more, err := hosted.Log.RetentionStep(s.World.Clock.Wall(), hosted.retentionLimit())
+		more, err := hosted.Log.RetentionStep(tbl.World.Clock.Wall(), hosted.retentionLimit())
 		if err != nil || !more {
 			return err
 		}
@@ -42,8 +42,8 @@ func (s *Table) retain(t *task.Task, hosted *Hosted) error {
 }
 
 // retentionLimit returns the offset below which retention may delete. A follower takes its log
-// start from the leader. It deletes only an active segment that lies below it, and expires
-// producers, whose last batches and markers compaction would keep forever.
+// start from the leader. Its own retention only deletes an active segment below that offset and
+// expires producers. Otherwise compaction would keep their last batches and markers forever.
 func (h *Hosted) retentionLimit() kafka.Offset {
 	if h.Leads() {
 		return h.HighWatermark()

@@ -11,20 +11,20 @@ import (
 )
 
 // HasReplica reports whether this broker has a replica of a partition, and this shard owns it.
-func (s *Table) HasReplica(id kafka.TopicPartition, p *image.Partition) bool {
-	return OwnerOf(id, s.World.Shards.Count()) == s.Index() && s.IsBroker() &&
-		slices.Contains(p.Replicas, s.Node.NodeID)
+func (tbl *Table) HasReplica(id kafka.TopicPartition, p *image.Partition) bool {
+	return OwnerOf(id, tbl.World.Shards.Count()) == tbl.Index() && tbl.IsBroker() &&
+		slices.Contains(p.Replicas, tbl.Node.NodeID)
 }
 
 // assignmentOf converts partition metadata to a replica assignment. A standalone node is the only
 // ISR member, even if the metadata lists former brokers.
-func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
+func (tbl *Table) assignmentOf(p *image.Partition) replica.Assignment {
 	a := replica.Assignment{Leader: p.Leader, Epoch: p.LeaderEpoch, Version: p.PartitionEpoch,
 		Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR}
-	if s.Node.Cluster == nil {
-		a.Replicas = []kafka.BrokerID{s.Node.NodeID}
+	if tbl.Node.Cluster == nil {
+		a.Replicas = []kafka.BrokerID{tbl.Node.NodeID}
 		a.ISR, a.ELR = a.Replicas, nil
-	} else if !slices.Contains(p.Replicas, s.Node.NodeID) {
+	} else if !slices.Contains(p.Replicas, tbl.Node.NodeID) {
 		// The replica is about to be deleted and must not fetch. If it were reassigned here again, the
 		// leader could add it to the ISR.
 		a.Leader = kafka.NoBroker
@@ -35,40 +35,40 @@ func (s *Table) assignmentOf(p *image.Partition) replica.Assignment {
 // SetRoles assigns leader and follower roles to this shard's changed partitions. The shard
 // already exposes the new image, so a client that gets NOT_LEADER_OR_FOLLOWER can find the new
 // leader.
-func (s *Table) SetRoles(t *task.Task, change image.TopicChange) {
+func (tbl *Table) SetRoles(t *task.Task, change image.TopicChange) {
 	topic := change.New
 	for i, p := range Changed(change) {
-		hosted := s.byID[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]
+		hosted := tbl.byID[kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}]
 		if hosted == nil {
 			continue
 		}
-		s.paceChange(t)
+		tbl.paceChange(t)
 		if !hosted.mayAssign(t) {
 			continue
 		}
-		if err := hosted.checkAssignment(s.assignmentOf(p)); err != nil {
-			s.World.Halt(err)
+		if err := hosted.checkAssignment(tbl.assignmentOf(p)); err != nil {
+			tbl.World.Halt(err)
 			return
 		}
 		hosted.ReplicaCount = len(p.Replicas)
 		led := hosted.Leads()
-		hosted.Assign(s.World.Loop.Now(), s.assignmentOf(p))
-		s.sorted.version++
-		s.observer.AssignmentChanged(hosted)
+		hosted.Assign(tbl.World.Loop.Now(), tbl.assignmentOf(p))
+		tbl.sorted.version++
+		tbl.observer.AssignmentChanged(hosted)
 		if hosted.Leads() == led {
 			continue
 		}
-		s.World.Trace.Event(hosted.Role().String(), hosted.Topic, int64(i), int64(p.LeaderEpoch))
+		tbl.World.Trace.Event(hosted.Role().String(), hosted.Topic, int64(i), int64(p.LeaderEpoch))
 		if led {
-			s.endLeadership(hosted)
+			tbl.endLeadership(hosted)
 		} else {
-			s.observer.BecameLeader(hosted)
+			tbl.observer.BecameLeader(hosted)
 		}
 	}
 }
 
-// checkAssignment fails if the metadata contradicts what this replica has acted on. A snapshot of a
-// quorum that was recovered from an outdated voter can do so.
+// checkAssignment returns an error if the metadata contradicts an assignment that the replica has
+// already applied. This can happen after the quorum was recovered from an outdated voter.
 func (h *Hosted) checkAssignment(a replica.Assignment) error {
 	if a.Epoch > h.Epoch() || a.Epoch == h.Epoch() && a.Leader == h.Leader() {
 		return nil
@@ -80,8 +80,8 @@ func (h *Hosted) checkAssignment(a replica.Assignment) error {
 }
 
 // endLeadership cancels the transaction verifications and the coordinator of a partition.
-func (s *Table) endLeadership(hosted *Hosted) {
+func (tbl *Table) endLeadership(hosted *Hosted) {
 	hosted.verifications = nil
 	hosted.LeadershipsLost++
-	s.observer.LostLeadership(hosted)
+	tbl.observer.LostLeadership(hosted)
 }

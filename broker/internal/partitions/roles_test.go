@@ -9,12 +9,13 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// If it kept fetching and were added again, it would join the ISR just before its log is deleted.
+// A removed replica that kept fetching and was then added back could join the ISR just before its
+// log is deleted.
 func TestARemovedReplicaFollowsNoLeader(t *testing.T) {
-	s := newTable(shardtest.New(t))
-	s.Node = &config.Node{NodeID: 1, Cluster: &config.Cluster{}}
+	tbl := newTable(shardtest.New(t))
+	tbl.Node = &config.Node{NodeID: 1, Cluster: &config.Cluster{}}
 	others := []kafka.BrokerID{2, 3}
-	a := s.assignmentOf(&image.Partition{Leader: 2, Replicas: others, ISR: others})
+	a := tbl.assignmentOf(&image.Partition{Leader: 2, Replicas: others, ISR: others})
 	if a.Leader != kafka.NoBroker {
 		t.Errorf("it follows broker %d", a.Leader)
 	}

@@ -10,14 +10,14 @@ import (
 	"odradek/core/task"
 )
 
-// routes find the shard of a partition on the hot path: by topic name for older
-// clients, by topic id for newer ones. Each shard has its own.
+// routes map a partition to its shard on the hot path: by topic name for older clients, and by
+// topic ID for newer ones. Each shard has its own copy.
 type routes struct {
 	byName map[string]*TopicRoute
 	byID   map[kafka.TopicID]*TopicRoute
 }
 
-// TopicRoute is a topic as one shard sees it.
+// TopicRoute is a shard's routing entry for a topic.
 type TopicRoute struct {
 	name      string
 	NameBytes []byte
@@ -26,7 +26,7 @@ type TopicRoute struct {
 	Internal bool
 	// Partitions holds partition p at index p.
 	Partitions []PartitionRoute
-	// replaced is set when the topic was deleted or got another route.
+	// replaced is set once the topic is deleted or its route is rebuilt.
 	replaced bool
 	traffic  stats.Traffic
 }
@@ -39,21 +39,21 @@ type PartitionRoute struct {
 
 // FindName returns a topic's route, or nil. cached holds a connection's previous result, because
 // most connections keep using one topic.
-func (s *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
+func (tbl *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
 	if k := *cached; k != nil && !k.replaced && k.name == string(name) {
 		return k
 	}
-	route := s.routes.byName[string(name)]
+	route := tbl.routes.byName[string(name)]
 	*cached = route
 	return route
 }
 
 // FindID is like FindName for a topic ID.
-func (s *Table) FindID(cached **TopicRoute, id kafka.TopicID) *TopicRoute {
+func (tbl *Table) FindID(cached **TopicRoute, id kafka.TopicID) *TopicRoute {
 	if k := *cached; k != nil && !k.replaced && k.ID == id {
 		return k
 	}
-	route := s.routes.byID[id]
+	route := tbl.routes.byID[id]
 	*cached = route
 	return route
 }
@@ -74,33 +74,35 @@ func OwnerOf(id kafka.TopicPartition, shards int) int {
 }
 
 // SetRoute updates the routes of a topic's changed partitions.
-func (s *Table) SetRoute(change image.TopicChange) {
-	r := s.routes.byID[change.New.ID]
+func (tbl *Table) SetRoute(change image.TopicChange) {
+	r := tbl.routes.byID[change.New.ID]
 	if r == nil || len(r.Partitions) != change.New.PartitionCount() {
-		s.buildRoute(change.New)
+		tbl.buildRoute(change.New)
 		return
 	}
 	for i := range Changed(change) {
-		r.Partitions[i].Hosted = s.byID[kafka.TopicPartition{Topic: r.ID, Partition: kafka.Partition(i)}]
+		r.Partitions[i].Hosted =
+			tbl.byID[kafka.TopicPartition{Topic: r.ID, Partition: kafka.Partition(i)}]
 	}
 }
 
 // buildRoute replaces a topic's route, using the image and the hosted partitions.
-func (s *Table) buildRoute(topic *image.Topic) {
+func (tbl *Table) buildRoute(topic *image.Topic) {
 	r := &TopicRoute{name: topic.Name, NameBytes: []byte(topic.Name), ID: topic.ID,
 		Internal:   controller.IsInternal(topic.Name),
 		Partitions: make([]PartitionRoute, topic.PartitionCount())}
 	for i := range r.Partitions {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-		r.Partitions[i] = PartitionRoute{Shard: OwnerOf(id, s.World.Shards.Count()), Hosted: s.byID[id]}
+		r.Partitions[i] = PartitionRoute{Shard: OwnerOf(id, tbl.World.Shards.Count()),
+			Hosted: tbl.byID[id]}
 	}
-	if old := s.routes.byID[topic.ID]; old != nil {
+	if old := tbl.routes.byID[topic.ID]; old != nil {
 		r.traffic = old.traffic
 	}
-	s.routes.retire(s.routes.byName[topic.Name])
-	s.routes.retire(s.routes.byID[topic.ID])
-	s.routes.byName[topic.Name] = r
-	s.routes.byID[topic.ID] = r
+	tbl.routes.retire(tbl.routes.byName[topic.Name])
+	tbl.routes.retire(tbl.routes.byID[topic.ID])
+	tbl.routes.byName[topic.Name] = r
+	tbl.routes.byID[topic.ID] = r
 }
 
 // retire invalidates cached references to a route, which may be nil. It clears the partitions so
@@ -111,31 +113,31 @@ func (r *routes) retire(route *TopicRoute) {
 	}
 }
 
-func (s *Table) dropRoute(topic *image.Topic) {
-	s.routes.retire(s.routes.byID[topic.ID])
-	if r := s.routes.byName[topic.Name]; r != nil && r.ID == topic.ID {
-		delete(s.routes.byName, topic.Name)
+func (tbl *Table) dropRoute(topic *image.Topic) {
+	tbl.routes.retire(tbl.routes.byID[topic.ID])
+	if r := tbl.routes.byName[topic.Name]; r != nil && r.ID == topic.ID {
+		delete(tbl.routes.byName, topic.Name)
 	}
-	delete(s.routes.byID, topic.ID)
+	delete(tbl.routes.byID, topic.ID)
 }
 
 // AtPartitions runs fn for each partition on the shard that owns it, with the shards running
 // concurrently, and waits. index is the position in ids; fn may write shared memory only at that
 // index. If the partition is not open, hosted is nil and absent is the error code.
-func (s *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartition,
+func (tbl *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartition,
 	fn func(t *task.Task, hosted *Hosted, absent kafka.ErrorCode, index int)) {
-	count := s.World.Shards.Count()
-	concerned := make([]bool, count)
+	count := tbl.World.Shards.Count()
+	involved := make([]bool, count)
 	for _, id := range ids {
-		concerned[OwnerOf(id, count)] = true
+		involved[OwnerOf(id, count)] = true
 	}
 	var shards []int
-	for shard, ok := range concerned {
+	for shard, ok := range involved {
 		if ok {
 			shards = append(shards, shard)
 		}
 	}
-	s.shards.OnEach(t, shards, name, func(t *task.Task, owner *Table) {
+	tbl.shards.OnEach(t, shards, name, func(t *task.Task, owner *Table) {
 		for i, id := range ids {
 			if OwnerOf(id, count) != owner.Index() {
 				continue
@@ -150,10 +152,10 @@ func (s *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicPartiti
 }
 
 // TopicNamed returns the route of a topic, or nil.
-func (s *Table) TopicNamed(name string) *TopicRoute { return s.routes.byName[name] }
+func (tbl *Table) TopicNamed(name string) *TopicRoute { return tbl.routes.byName[name] }
 
 // TopicByID returns the route of a topic, or nil.
-func (s *Table) TopicByID(id kafka.TopicID) *TopicRoute { return s.routes.byID[id] }
+func (tbl *Table) TopicByID(id kafka.TopicID) *TopicRoute { return tbl.routes.byID[id] }
 
 // Name returns the name of the topic, or "" if r is nil.
 func (r *TopicRoute) Name() string {
@@ -164,27 +166,27 @@ func (r *TopicRoute) Name() string {
 }
 
 // Owns reports whether a partition maps to this shard.
-func (s *Table) Owns(id kafka.TopicPartition) bool {
-	return OwnerOf(id, s.World.Shards.Count()) == s.Index()
+func (tbl *Table) Owns(id kafka.TopicPartition) bool {
+	return OwnerOf(id, tbl.World.Shards.Count()) == tbl.Index()
 }
 
 // MetadataMayLag reports whether an error may be caused by metadata that this node has not applied
 // yet. Either this shard does not know the partition, or it knows that the node leads it and the
 // owning shard does not.
-func (s *Table) MetadataMayLag(id kafka.TopicPartition, code kafka.ErrorCode) bool {
+func (tbl *Table) MetadataMayLag(id kafka.TopicPartition, code kafka.ErrorCode) bool {
 	switch {
-	case s.Node.Cluster == nil: // a standalone node applies changes before it responds
+	case tbl.Node.Cluster == nil: // a standalone node applies changes before it responds
 		return false
 	case code == kafka.ErrNotLeaderOrFollower:
-		p := s.Image.Partition(id)
-		return p != nil && p.Leader == s.Node.NodeID
+		p := tbl.Image.Partition(id)
+		return p != nil && p.Leader == tbl.Node.NodeID
 	}
 	return code == kafka.ErrUnknownTopicOrPartition || code == kafka.ErrUnknownTopicID
 }
 
 // PartitionNamed finds a partition by its topic's name.
-func (s *Table) PartitionNamed(topic string, p kafka.Partition) (kafka.TopicPartition, bool) {
-	route := s.TopicNamed(topic)
+func (tbl *Table) PartitionNamed(topic string, p kafka.Partition) (kafka.TopicPartition, bool) {
+	route := tbl.TopicNamed(topic)
 	if route == nil || route.Partition(p) == nil {
 		return kafka.TopicPartition{}, false
 	}

@@ -14,7 +14,7 @@ import (
 	"odradek/replica"
 )
 
-// sweep is a periodic job that visits only the partitions that are due. A change of a partition
+// sweep is a periodic job that visits only the partitions that are due. Any change to a partition
 // makes it due for every sweep. After a visit, the sweep sets the wall time at which the unchanged
 // partition next needs one.
 type sweep int
@@ -90,36 +90,37 @@ func (h *Hosted) setDue(k sweep, at kafka.Timestamp) {
 }
 
 // due iterates over the partitions that a sweep must visit now. They stay due until skipUntil.
-func (s *Table) due(t *task.Task, k sweep) iter.Seq[*Hosted] {
+func (tbl *Table) due(t *task.Task, k sweep) iter.Seq[*Hosted] {
 	var list []*Hosted
-	now := s.World.Clock.Wall()
-	for v := range s.schedules[k].Entries() {
+	now := tbl.World.Clock.Wall()
+	for v := range tbl.schedules[k].Entries() {
 		if v.at > now {
 			break
 		}
-		s.World.Trace.Sometimes("an unchanged partition reaches a sweep deadline", v.at != log.AlwaysDue)
+		tbl.World.Trace.Sometimes("an unchanged partition reaches a sweep deadline",
+			v.at != log.AlwaysDue)
 		list = append(list, v.hosted)
 	}
-	return s.paced(t, list)
+	return tbl.paced(t, list)
 }
 
 // paced iterates over the partitions of a list that are still hosted, and yields at intervals.
-func (s *Table) paced(t *task.Task, list []*Hosted) iter.Seq[*Hosted] {
+func (tbl *Table) paced(t *task.Task, list []*Hosted) iter.Seq[*Hosted] {
 	return func(yield func(*Hosted) bool) {
-		perTurn := s.partitionsPerTurn()
+		perTurn := tbl.partitionsPerTurn()
 		for i, hosted := range list {
 			if i > 0 && i%perTurn == 0 {
 				t.Yield()
 			}
-			if s.byID[hosted.Partition] == hosted && !yield(hosted) {
+			if tbl.byID[hosted.Partition] == hosted && !yield(hosted) {
 				return
 			}
 		}
 	}
 }
 
-func (s *Table) partitionsPerTurn() int {
-	return s.World.Limit("hosted partitions per turn", 2, shard.PartitionsPerTurn)
+func (tbl *Table) partitionsPerTurn() int {
+	return tbl.World.Limit("hosted partitions per turn", 2, shard.PartitionsPerTurn)
 }
 
 // CheckSchedules returns an error if a sweep would skip the partition when it has work to do.

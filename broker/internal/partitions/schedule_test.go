@@ -23,9 +23,9 @@ func (silentObserver) AssignmentChanged(*Hosted) {}
 // lowest value.
 func ledPartitions(t *testing.T) (*shardtest.Shard, *Table) {
 	node := shardtest.New(t)
-	s := New(node.Context, node.OpenStore(), silentObserver{})
-	s.World.Lower = func(_ string, lowest, _ int) int { return lowest }
-	self, id := []kafka.BrokerID{s.Node.NodeID}, kafka.TopicID{1}
+	tbl := New(node.Context, node.OpenStore(), silentObserver{})
+	tbl.World.Lower = func(_ string, lowest, _ int) int { return lowest }
+	self, id := []kafka.BrokerID{tbl.Node.NodeID}, kafka.TopicID{1}
 	records := []record.Record{&record.TopicRecord{Name: "orders", TopicID: id}}
 	for p := range kafka.Partition(20) {
 		records = append(records, &record.PartitionRecord{TopicID: id, PartitionID: p,
@@ -33,11 +33,11 @@ func ledPartitions(t *testing.T) (*shardtest.Shard, *Table) {
 	}
 	node.Apply(records...)
 	node.Run(func(t *task.Task) error {
-		s.Reopen(t, s.Image.TopicByID(id))
+		tbl.Reopen(t, tbl.Image.TopicByID(id))
 		return nil
 	})
-	appendTo(node, s.All()...)
-	return node, s
+	appendTo(node, tbl.All()...)
+	return node, tbl
 }
 
 func appendTo(node *shardtest.Shard, list ...*Hosted) {
@@ -54,62 +54,62 @@ func appendTo(node *shardtest.Shard, list ...*Hosted) {
 }
 
 func TestSweepsVisitOnlyChangedPartitions(t *testing.T) {
-	node, s := ledPartitions(t)
+	node, tbl := ledPartitions(t)
 	expectVisits := func(want ...*Hosted) {
 		node.Run(func(tt *task.Task) error {
 			for k := range sweepCount {
-				if got := slices.Collect(s.due(tt, k)); !slices.Equal(got, want) {
+				if got := slices.Collect(tbl.due(tt, k)); !slices.Equal(got, want) {
 					t.Errorf("sweep %d visits %d partitions, want %d", k, len(got), len(want))
 				}
 			}
-			s.retainDue(tt)
-			s.changedWatermarks(tt)
-			_, err := s.dirtiest(tt)
+			tbl.retainDue(tt)
+			tbl.changedWatermarks(tt)
+			_, err := tbl.dirtiest(tt)
 			return err
 		})
 	}
-	expectVisits(s.All()...)
+	expectVisits(tbl.All()...)
 	expectVisits()
-	appendTo(node, s.All()[7])
-	expectVisits(s.All()[7])
-	s.All()[3].configure(s.Node, s.View(s.Image).TopicConfig("orders"))
-	expectVisits(s.All()[3])
+	appendTo(node, tbl.All()[7])
+	expectVisits(tbl.All()[7])
+	tbl.All()[3].configure(tbl.Node, tbl.View(tbl.Image).TopicConfig("orders"))
+	expectVisits(tbl.All()[3])
 	expectVisits()
 }
 
 func TestOnlyChangedPartitionsAreAssignedRoles(t *testing.T) {
-	node, s := ledPartitions(t)
-	h, before := s.All()[7], s.Version()
+	node, tbl := ledPartitions(t)
+	h, before := tbl.All()[7], tbl.Version()
 	changes := node.Apply(&record.PartitionChangeRecord{TopicID: h.Partition.Topic, PartitionID: 7,
 		Leader: kafka.NoBroker, RecoveryState: record.RecoveryUnchanged})
 	node.Run(func(t *task.Task) error {
-		s.SetRoles(t, changes.Topics[0])
+		tbl.SetRoles(t, changes.Topics[0])
 		return nil
 	})
-	if assigned := s.Version() - before; assigned != 1 || h.Leads() {
+	if assigned := tbl.Version() - before; assigned != 1 || h.Leads() {
 		t.Errorf("%d assignments; the role is %v", assigned, h.Role())
 	}
 }
 
 func TestFewChangedWatermarksGoToTheSecondFile(t *testing.T) {
-	node, s := ledPartitions(t)
-	s.World.Lower, s.Node.Cluster = nil, &config.Cluster{}
-	s.Node.Cluster.Roles.Broker = true
+	node, tbl := ledPartitions(t)
+	tbl.World.Lower, tbl.Node.Cluster = nil, &config.Cluster{}
+	tbl.Node.Cluster.Roles.Broker = true
 	for _, step := range []struct {
 		from, to, wantRecent int
 		stopping             bool
 	}{{0, 0, 0, false}, {0, 2, 2, false}, {1, 3, 3, false}, {0, 9, 0, false}, {4, 5, 1, false},
 		{0, 0, 0, true}} {
-		appendTo(node, s.All()[step.from:step.to]...)
-		s.Stopping = step.stopping
-		node.Run(s.writeWatermarks)
+		appendTo(node, tbl.All()[step.from:step.to]...)
+		tbl.Stopping = step.stopping
+		node.Run(tbl.writeWatermarks)
 		node.Run(func(tt *task.Task) error {
-			if recent, err := readWatermarks(tt, s.World.Disk, recentFileName); len(recent) !=
+			if recent, err := readWatermarks(tt, tbl.World.Disk, recentFileName); len(recent) !=
 				step.wantRecent {
 				t.Errorf("%+v: %d recent entries, error %v", step, len(recent), err)
 			}
-			loaded := s.LoadWatermarks(tt)
-			for _, h := range s.All() {
+			loaded := tbl.LoadWatermarks(tt)
+			for _, h := range tbl.All() {
 				if got := loaded[h.Partition].Offset; got != h.HighWatermark() {
 					t.Errorf("%+v: loaded %d, want %d", step, got, h.HighWatermark())
 				}

@@ -13,7 +13,7 @@ type slots struct {
 	free []int
 }
 
-func (s *slots) take() int {
+func (s *slots) allocate() int {
 	if n := len(s.free); n > 0 {
 		slot := s.free[n-1]
 		s.free = s.free[:n-1]
@@ -23,10 +23,10 @@ func (s *slots) take() int {
 	return s.last
 }
 
-// releaseSlot has the components clear the state of a removed partition, and frees its slot.
-func (s *Table) releaseSlot(h *Hosted) {
-	s.observer.Removed(h)
-	s.slots.free = append(s.slots.free, h.slot)
+// releaseSlot notifies the observer, which clears a removed partition's state, and frees the slot.
+func (tbl *Table) releaseSlot(h *Hosted) {
+	tbl.observer.Removed(h)
+	tbl.slots.free = append(tbl.slots.free, h.slot)
 	h.slot = noSlot
 }
 

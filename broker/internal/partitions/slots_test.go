@@ -13,13 +13,13 @@ func (c *counters) Removed(h *Hosted) { ClearState(c.states, h) }
 func TestAReusedSlotSharesNoState(t *testing.T) {
 	c := &counters{}
 	table := &Table{observer: c}
-	removed, kept := &Hosted{slot: table.slots.take()}, &Hosted{slot: table.slots.take()}
-	unused := &Hosted{slot: table.slots.take()}
+	removed, kept := &Hosted{slot: table.slots.allocate()}, &Hosted{slot: table.slots.allocate()}
+	unused := &Hosted{slot: table.slots.allocate()}
 	*StateOf(&c.states, removed), *StateOf(&c.states, kept) = 1, 2
 	table.releaseSlot(unused)
 	table.releaseSlot(removed)
 
-	next := &Hosted{slot: table.slots.take()}
+	next := &Hosted{slot: table.slots.allocate()}
 	if next.slot != 1 {
 		t.Fatalf("the next partition has slot %d, want the free slot 1", next.slot)
 	}

@@ -20,7 +20,7 @@ type Observer interface {
 	AssignmentChanged(p *Hosted)
 	// Removed is called when a partition has left the table, after its last AssignmentChanged.
 	Removed(p *Hosted)
-	// Reassigned is called with the stray of a removed replica that no new replica has replaced.
+	// Reassigned is called with the stray log of a replica that was removed without a replacement.
 	Reassigned(p *Hosted, stray string)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
 	UpdateFetchers()
@@ -36,7 +36,7 @@ type Table struct {
 	observer Observer
 
 	routes routes
-	// lastTopic caches the route that was counted last.
+	// lastTopic caches the route that CountTraffic used last.
 	lastTopic *TopicRoute
 	byID      map[kafka.TopicPartition]*Hosted
 	sorted    sortedList
@@ -50,7 +50,7 @@ type Table struct {
 	codecs *batch.Codecs
 
 	// offline are the errors of partitions that failed to open. offlineReported is set once the
-	// startup report has taken them.
+	// startup report has consumed them.
 	offline         []error
 	offlineReported bool
 	// unopened are the partitions that failed on a full disk, and that retryUnopened retries.
@@ -64,22 +64,22 @@ type Table struct {
 	// changingPartitions is set while a task opens or removes partitions.
 	changingPartitions bool
 	partitionsChanged  task.Signal
-	// updatedInTurn counts the partitions that this task has updated since it last yielded.
+	// updatedInTurn counts the partitions that the lock holder has updated since it last yielded.
 	updatedInTurn int
 }
 
 // New returns the Table of a shard.
 func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
-	s := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
+	tbl := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
 		byID: map[kafka.TopicPartition]*Hosted{}, detached: map[kafka.TopicPartition]bool{}}
-	store.Adopt = s.adopt
-	s.shards = shard.Register(ctx, s)
-	store.OnDirFailed(s.dirFailed)
-	s.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}
+	store.Adopt = tbl.adopt
+	tbl.shards = shard.Register(ctx, tbl)
+	store.OnDirFailed(tbl.dirFailed)
+	tbl.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}
 	for k := range sweepCount {
-		s.schedules[k] = newSchedule()
+		tbl.schedules[k] = newSchedule()
 	}
-	return s
+	return tbl
 }
 
 // sortedList holds a shard's partitions in order. A task may wait while it iterates, so the list is
@@ -94,32 +94,32 @@ type sortedList struct {
 }
 
 // add inserts a partition into the table.
-func (s *Table) add(id kafka.TopicPartition, hosted *Hosted) {
-	s.byID[id] = hosted
+func (tbl *Table) add(id kafka.TopicPartition, hosted *Hosted) {
+	tbl.byID[id] = hosted
 	hosted.beginSweeps()
-	s.sorted.added = append(s.sorted.added, hosted)
-	s.sorted.version++
+	tbl.sorted.added = append(tbl.sorted.added, hosted)
+	tbl.sorted.version++
 }
 
 // remove deletes a partition from the table.
-func (s *Table) remove(id kafka.TopicPartition) {
-	s.byID[id].endSweeps()
-	delete(s.byID, id)
-	s.sorted.removed = true
-	s.sorted.version++
+func (tbl *Table) remove(id kafka.TopicPartition) {
+	tbl.byID[id].endSweeps()
+	delete(tbl.byID, id)
+	tbl.sorted.removed = true
+	tbl.sorted.version++
 }
 
 // All returns the shard's partitions in order. A caller that waits while iterating must check
 // Retired.
-func (s *Table) All() []*Hosted {
-	o := &s.sorted
+func (tbl *Table) All() []*Hosted {
+	o := &tbl.sorted
 	if len(o.added) == 0 && !o.removed {
 		return o.list
 	}
 	order.Sort(o.added, func(a, b *Hosted) int { return a.Partition.Compare(b.Partition) })
-	merged := make([]*Hosted, 0, len(s.byID))
+	merged := make([]*Hosted, 0, len(tbl.byID))
 	add := func(hosted *Hosted) {
-		if s.byID[hosted.Partition] == hosted {
+		if tbl.byID[hosted.Partition] == hosted {
 			merged = append(merged, hosted)
 		}
 	}
@@ -141,38 +141,38 @@ func (s *Table) All() []*Hosted {
 	return merged
 }
 
-// RetireAll ends the service of all partitions at shutdown, and returns their logs by directory.
-func (s *Table) RetireAll() [][]*log.Log {
-	logs := make([][]*log.Log, len(s.store.All))
-	for _, hosted := range s.All() {
-		s.endLeadership(hosted)
+// RetireAll retires all partitions at shutdown, and returns their logs by directory.
+func (tbl *Table) RetireAll() [][]*log.Log {
+	logs := make([][]*log.Log, len(tbl.store.All))
+	for _, hosted := range tbl.All() {
+		tbl.endLeadership(hosted)
 	}
-	for _, hosted := range s.All() {
+	for _, hosted := range tbl.All() {
 		hosted.Retired = true
 		logs[hosted.Dir.Index] = append(logs[hosted.Dir.Index], hosted.Log)
 	}
-	s.sorted.version++
+	tbl.sorted.version++
 	return logs
 }
 
 // Get returns a partition, or nil if it is not open on this shard.
-func (s *Table) Get(id kafka.TopicPartition) *Hosted { return s.byID[id] }
+func (tbl *Table) Get(id kafka.TopicPartition) *Hosted { return tbl.byID[id] }
 
 // Version changes whenever a partition is added, removed or assigned a role.
-func (s *Table) Version() int { return s.sorted.version }
+func (tbl *Table) Version() int { return tbl.sorted.version }
 
 // Unsorted returns the partitions in two lists, without the cost of sorting. The lists may include
 // retired partitions.
-func (s *Table) Unsorted() (older, newer []*Hosted) { return s.sorted.list, s.sorted.added }
+func (tbl *Table) Unsorted() (older, newer []*Hosted) { return tbl.sorted.list, tbl.sorted.added }
 
 // HostsAll reports whether every partition assigned to the shard is open, ignoring those with
 // missing directories. A partition that failed on a full disk may have been opened since.
-func (s *Table) HostsAll() bool {
-	for topic := range s.Image.Topics() {
+func (tbl *Table) HostsAll() bool {
+	for topic := range tbl.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if s.HasReplica(id, p) && s.byID[id] == nil && !s.store.IsUnavailable(id) &&
-				s.store.RecoveryError(id) == nil {
+			if tbl.HasReplica(id, p) && tbl.byID[id] == nil && !tbl.store.IsUnavailable(id) &&
+				tbl.store.RecoveryError(id) == nil {
 				return false
 			}
 		}

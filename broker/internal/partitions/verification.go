@@ -34,8 +34,8 @@ func (h *Hosted) IsVerified(b batch.Batch) bool {
 	return e != nil && e.confirmed && e.epoch == b.ProducerEpoch()
 }
 
-// TransactionEndedCode returns the error for a batch that a transaction marker has overtaken. If
-// the marker bumped the epoch, as a timeout does, the producer can abort and continue;
+// TransactionEndedCode returns the error for a batch whose transaction ended before it was
+// appended. If the marker bumped the epoch, as a timeout does, the producer can abort and continue;
 // INVALID_TXN_STATE would be fatal. Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
 func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
 	epoch kafka.ProducerEpoch) kafka.ErrorCode {
@@ -58,8 +58,8 @@ func (h *Hosted) CancelVerification(marker batch.Batch, bumped bool) {
 	}
 }
 
-// Verify checks that a producer may write to the partition in its transaction. If the log does not
-// show that, it calls confirm, which may wait for the transaction coordinator.
+// Verify checks that a producer may write to the partition in its transaction. Unless the log shows
+// an open transaction, it calls confirm, which may wait for the transaction coordinator.
 func (h *Hosted) Verify(producer coordinator.Producer, adds bool,
 	confirm func() kafka.ErrorCode) kafka.ErrorCode {
 	if h.Log.InTransaction(producer.ID, producer.Epoch) {

@@ -15,7 +15,7 @@ import (
 // Odradek raises the state epoch for every reset, so its requests for the current epoch are
 // duplicates and change nothing. Kafka 4.3 resets offsets within an epoch, so an explicit start
 // offset from any other sender overwrites the state.
-func (s *Client) initializeState(t *task.Task, q *session.Request,
+func (c *Client) initializeState(t *task.Task, q *session.Request,
 	body *kmsg.InitializeShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {
 		return body.ResponseKind() // as in Kafka
@@ -30,7 +30,7 @@ func (s *Client) initializeState(t *task.Task, q *session.Request,
 			ops = append(ops, op)
 		}
 	}
-	results := s.serve(t, ops)
+	results := c.serve(t, ops)
 	response := kmsg.NewPtrInitializeShareGroupStateResponse()
 	for _, group := range byTopic(ops) {
 		topic := kmsg.InitializeShareGroupStateResponseTopic{TopicID: group.id}

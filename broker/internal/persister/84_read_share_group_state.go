@@ -10,7 +10,7 @@ import (
 
 // ReadShareGroupState (key 84) returns the state of share partitions to their leader. A higher
 // leader epoch is committed before the response.
-func (s *Client) readState(t *task.Task, _ *session.Request,
+func (c *Client) readState(t *task.Task, _ *session.Request,
 	body *kmsg.ReadShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {
 		return body.ResponseKind() // as in Kafka
@@ -24,7 +24,7 @@ func (s *Client) readState(t *task.Task, _ *session.Request,
 			ops = append(ops, op)
 		}
 	}
-	results := s.serve(t, ops)
+	results := c.serve(t, ops)
 	response := kmsg.NewPtrReadShareGroupStateResponse()
 	for _, group := range byTopic(ops) {
 		topic := kmsg.ReadShareGroupStateResponseTopic{TopicID: group.id}

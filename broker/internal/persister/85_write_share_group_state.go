@@ -12,7 +12,7 @@ import (
 // responds once they are committed.
 //
 // Versions: 1 delivery complete count (KIP-1226).
-func (s *Client) writeState(t *task.Task, _ *session.Request,
+func (c *Client) writeState(t *task.Task, _ *session.Request,
 	body *kmsg.WriteShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {
 		return body.ResponseKind() // as in Kafka
@@ -32,7 +32,7 @@ func (s *Client) writeState(t *task.Task, _ *session.Request,
 			ops = append(ops, op)
 		}
 	}
-	results := s.serve(t, ops)
+	results := c.serve(t, ops)
 	response := kmsg.NewPtrWriteShareGroupStateResponse()
 	for _, group := range byTopic(ops) {
 		topic := kmsg.WriteShareGroupStateResponseTopic{TopicID: group.id}

@@ -9,7 +9,7 @@ import (
 )
 
 // DeleteShareGroupState (key 86) removes the state of share partitions for a group coordinator.
-func (s *Client) deleteState(t *task.Task, _ *session.Request,
+func (c *Client) deleteState(t *task.Task, _ *session.Request,
 	body *kmsg.DeleteShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {
 		return body.ResponseKind() // as in Kafka
@@ -22,7 +22,7 @@ func (s *Client) deleteState(t *task.Task, _ *session.Request,
 			ops = append(ops, op)
 		}
 	}
-	results := s.serve(t, ops)
+	results := c.serve(t, ops)
 	response := kmsg.NewPtrDeleteShareGroupStateResponse()
 	for _, group := range byTopic(ops) {
 		topic := kmsg.DeleteShareGroupStateResponseTopic{TopicID: group.id}

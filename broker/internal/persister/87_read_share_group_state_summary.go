@@ -12,7 +12,7 @@ import (
 // those without state. It fences no leader.
 //
 // Versions: 1 delivery complete count (KIP-1226).
-func (s *Client) readSummary(t *task.Task, _ *session.Request,
+func (c *Client) readSummary(t *task.Task, _ *session.Request,
 	body *kmsg.ReadShareGroupStateSummaryRequest) kmsg.Response {
 	if body.GroupID == "" {
 		return body.ResponseKind() // as in Kafka
@@ -25,7 +25,7 @@ func (s *Client) readSummary(t *task.Task, _ *session.Request,
 			ops = append(ops, op)
 		}
 	}
-	results := s.serve(t, ops)
+	results := c.serve(t, ops)
 	response := kmsg.NewPtrReadShareGroupStateSummaryResponse()
 	for _, group := range byTopic(ops) {
 		topic := kmsg.ReadShareGroupStateSummaryResponseTopic{TopicID: group.id}

@@ -19,10 +19,10 @@ import (
 //	                                                                                   is committed
 
 const (
-	// redundantRecordsMax is how many redundant records start pruning before its interval. It bounds
-	// the replay after a failover, however fast a queue is.
+	// redundantRecordsMax is the number of redundant records that triggers pruning before the interval
+	// ends. It bounds the replay after a failover, regardless of the write rate.
 	redundantRecordsMax = 100_000
-	// cleanupPause separates passes, so that one that fails does not spin.
+	// cleanupPause is the delay between passes, which keeps a failing pass from spinning.
 	cleanupPause = time.Second
 	// concurrentCleanupsMax is how many partitions a pass handles at a time.
 	concurrentCleanupsMax = 16
@@ -40,52 +40,52 @@ type cleaner struct {
 	wake      task.Signal
 }
 
-func startCleaner(s *Client) *cleaner {
-	c := &cleaner{Client: s,
-		redundantMax: s.World.Limit("redundant share state records", 4, redundantRecordsMax)}
-	s.World.Loop.Spawn("clean up share state", c.run)
+func startCleaner(client *Client) *cleaner {
+	c := &cleaner{Client: client,
+		redundantMax: client.World.Limit("redundant share state records", 4, redundantRecordsMax)}
+	client.World.Loop.Spawn("clean up share state", c.run)
 	return c
 }
 
 // TopicsDeleted starts removing the share state of topics that are no longer in the metadata.
-func (s *Client) TopicsDeleted(names []string) {
-	if len(names) > 0 && s.cleaner != nil {
-		s.cleaner.request()
+func (c *Client) TopicsDeleted(names []string) {
+	if len(names) > 0 && c.cleaner != nil {
+		c.cleaner.request()
 	}
 }
 
 // checkGrowth requests a pass if a coordinator's log has too many redundant records.
-func (s *cleaner) checkGrowth(c *coordinators.Coordinator) {
-	if machine := machineOf(c); machine != nil && s.overgrown(machine) {
-		s.request()
+func (c *cleaner) checkGrowth(coord *coordinators.Coordinator) {
+	if machine := machineOf(coord); machine != nil && c.needsPruning(machine) {
+		c.request()
 	}
 }
 
-func (s *cleaner) overgrown(machine *sharestate.Coordinator) bool {
-	return machine.Redundant() > s.redundantMax+machine.Len()
+func (c *cleaner) needsPruning(machine *sharestate.Coordinator) bool {
+	return machine.Redundant() > c.redundantMax+machine.Len()
 }
 
-func (s *cleaner) request() {
-	s.requested = true
-	s.wake.Notify()
+func (c *cleaner) request() {
+	c.requested = true
+	c.wake.Notify()
 }
 
-func (s *cleaner) run(t *task.Task) {
-	settings := &s.Node.Share
+func (c *cleaner) run(t *task.Task) {
+	settings := &c.Node.Share
 	interval := kafka.Milliseconds(min(settings.PruneIntervalMs, settings.ColdSnapshotIntervalMs))
 	for next := t.Now().Plus(interval); ; t.Sleep(min(interval, cleanupPause)) {
-		if !s.requested {
-			_ = s.wake.Wait(t, next, "share state to clean up") // a timeout starts the periodic pass
+		if !c.requested {
+			_ = c.wake.Wait(t, next, "share state to clean up") // a timeout starts the periodic pass
 		}
 		periodic := t.Now() >= next
-		if s.requested = false; periodic {
+		if c.requested = false; periodic {
 			next = t.Now().Plus(interval)
 		}
-		all := s.router.CoordinatorsOf(&s.router.Kinds.Share)
+		all := c.router.CoordinatorsOf(&c.router.Kinds.Share)
 		task.Each(t, "clean up a share coordinator", len(all), concurrentCleanupsMax,
 			func(t *task.Task, i int) {
-				if err := s.clean(t, all[i], periodic); err != nil && s.hostedOf(all[i]) != nil {
-					s.World.Log.Warn("share state cleanup failed; retrying later", "topic", all[i].Topic,
+				if err := c.clean(t, all[i], periodic); err != nil && c.hostedOf(all[i]) != nil {
+					c.World.Log.Warn("share state cleanup failed; retrying later", "topic", all[i].Topic,
 						"partition", all[i].Partition, "error", err,
 						"remedy", "check the partition's ISR and the topic's max.message.bytes")
 				}
@@ -93,41 +93,41 @@ func (s *cleaner) run(t *task.Task) {
 	}
 }
 
-func (s *cleaner) clean(t *task.Task, c *coordinators.Coordinator, periodic bool) error {
-	machine, hosted := machineOf(c), s.hostedOf(c)
-	if machine == nil || hosted == nil || !s.Serving || s.Stopping {
+func (c *cleaner) clean(t *task.Task, coord *coordinators.Coordinator, periodic bool) error {
+	machine, hosted := machineOf(coord), c.hostedOf(coord)
+	if machine == nil || hosted == nil || !c.Serving || c.Stopping {
 		return nil
 	}
 	scan := machine.BeginScan()
-	deleted := func(id kafka.TopicID) bool { return s.Image.TopicByID(id) == nil }
-	if code := c.Ask(t, func(coordinator.Machine, coordinator.Moment) coordinator.Decision {
+	deleted := func(id kafka.TopicID) bool { return c.Image.TopicByID(id) == nil }
+	if code := coord.Ask(t, func(coordinator.Machine, coordinator.Moment) coordinator.Decision {
 		return machine.RemoveTopics(scan, deleted)
 	}); code != kafka.None {
 		return fmt.Errorf("write tombstones: %w", code)
 	}
-	if periodic && machine.Redundant() > 0 || s.overgrown(machine) {
-		return s.prune(t, c, machine, hosted)
+	if periodic && machine.Redundant() > 0 || c.needsPruning(machine) {
+		return c.prune(t, coord, machine, hosted)
 	}
 	return nil
 }
 
 // prune writes a snapshot of every key, and deletes the log before them once they are committed.
-func (s *cleaner) prune(t *task.Task, c *coordinators.Coordinator,
+func (c *cleaner) prune(t *task.Task, coord *coordinators.Coordinator,
 	machine *sharestate.Coordinator, hosted *partitions.Hosted) error {
 	start, scan := hosted.Log.LogEndOffset(), machine.BeginScan()
 	// Snapshots would only pile up in a partition that cannot commit.
-	if err := hosted.AwaitAcknowledged(t, start, t.Now().Plus(s.timeout())); err != nil {
+	if err := hosted.AwaitAcknowledged(t, start, t.Now().Plus(c.timeout())); err != nil {
 		return fmt.Errorf("wait for the high watermark: %w", err)
 	}
-	if code := c.Ask(t, func(_ coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+	if code := coord.Ask(t, func(_ coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.SnapshotAll(m, scan)
 	}); code != kafka.None {
 		return fmt.Errorf("write snapshots: %w", code)
 	}
-	if err := s.awaitDurable(t, hosted); err != nil {
+	if err := c.awaitDurable(t, hosted); err != nil {
 		return fmt.Errorf("commit snapshots: %w", err)
 	}
-	if machineOf(c) != machine || s.Stopping {
+	if machineOf(coord) != machine || c.Stopping {
 		return nil // leadership was lost, and the snapshots may have been truncated
 	}
 	before := hosted.Log.LogStartOffset()
@@ -135,22 +135,22 @@ func (s *cleaner) prune(t *task.Task, c *coordinators.Coordinator,
 		return fmt.Errorf("delete records: %w", err)
 	}
 	machine.Pruned(scan)
-	s.metrics.pruned += int64(hosted.Log.LogStartOffset() - before)
-	s.World.Trace.Sometimes("the share state topic is pruned", true)
-	s.World.Log.Debug("pruned share state", hosted.LogAttrs("log_start_offset", start)...)
+	c.metrics.pruned += int64(hosted.Log.LogStartOffset() - before)
+	c.World.Trace.Sometimes("the share state topic is pruned", true)
+	c.World.Log.Debug("pruned share state", hosted.LogAttrs("log_start_offset", start)...)
 	return nil
 }
 
 // awaitDurable waits until the current log is committed and on the leader's disk. Under
 // flush.policy=background, a power loss could otherwise keep the deletion and lose the snapshots.
-func (s *cleaner) awaitDurable(t *task.Task, hosted *partitions.Hosted) error {
+func (c *cleaner) awaitDurable(t *task.Task, hosted *partitions.Hosted) error {
 	end := hosted.Log.LogEndOffset()
-	err := hosted.AwaitAcknowledged(t, end, t.Now().Plus(s.timeout()))
-	if err != nil || s.Node.FlushDurable || hosted.Retired {
+	err := hosted.AwaitAcknowledged(t, end, t.Now().Plus(c.timeout()))
+	if err != nil || c.Node.FlushDurable || hosted.Retired {
 		return err
 	}
 	hosted.Log.RequestCheckpoint()
-	for deadline := t.Now().Plus(s.timeout()); hosted.Log.SyncedEndOffset() < end; {
+	for deadline := t.Now().Plus(c.timeout()); hosted.Log.SyncedEndOffset() < end; {
 		if t.Now() >= deadline {
 			return task.ErrDeadline
 		}

@@ -24,7 +24,7 @@ type (
 type Initialization struct {
 	Key        Key
 	StateEpoch int32
-	// StartOffset is NoOffset if the leader is to apply share.auto.offset.reset.
+	// StartOffset is NoOffset if the leader should apply share.auto.offset.reset.
 	StartOffset kafka.Offset
 }
 
@@ -65,14 +65,14 @@ type Summary struct {
 }
 
 // Initialize creates or resets share partitions, and returns a result for each.
-func (s *Client) Initialize(t *task.Task, all []Initialization) []Result {
+func (c *Client) Initialize(t *task.Task, all []Initialization) []Result {
 	ops := make([]operation, len(all))
 	for i, one := range all {
 		ops[i] = operation{API: kmsg.InitializeShareGroupState, Key: one.Key,
 			StateEpoch: one.StateEpoch, StartOffset: one.StartOffset}
 	}
 	results := make([]Result, len(all))
-	for i, o := range s.executeAll(t, ops) {
+	for i, o := range c.executeAll(t, ops) {
 		results[i] = Result{o.Code, o.Message}
 	}
 	return results
@@ -80,9 +80,9 @@ func (s *Client) Initialize(t *task.Task, all []Initialization) []Result {
 
 // Delete removes the state of share partitions, and returns a result for each. It succeeds if there
 // is no state, or if the topic has been deleted.
-func (s *Client) Delete(t *task.Task, keys []Key) []Result {
+func (c *Client) Delete(t *task.Task, keys []Key) []Result {
 	results := make([]Result, len(keys))
-	for i, o := range s.executeAll(t, forKeys(kmsg.DeleteShareGroupState, keys)) {
+	for i, o := range c.executeAll(t, forKeys(kmsg.DeleteShareGroupState, keys)) {
 		if o.Code != kafka.ErrUnknownTopicOrPartition {
 			results[i] = Result{o.Code, o.Message}
 		}
@@ -91,9 +91,9 @@ func (s *Client) Delete(t *task.Task, keys []Key) []Result {
 }
 
 // Summary returns a summary for each key.
-func (s *Client) Summary(t *task.Task, keys []Key) []Summary {
+func (c *Client) Summary(t *task.Task, keys []Key) []Summary {
 	summaries := make([]Summary, len(keys))
-	for i, o := range s.executeAll(t, forKeys(kmsg.ReadShareGroupStateSummary, keys)) {
+	for i, o := range c.executeAll(t, forKeys(kmsg.ReadShareGroupStateSummary, keys)) {
 		if o.Code != kafka.None {
 			o.StartOffset, o.DeliveryCompleteCount = kafka.NoOffset, record.UnknownCount
 		}
@@ -105,21 +105,21 @@ func (s *Client) Summary(t *task.Task, keys []Key) []Summary {
 
 // Read returns the state for a partition leader, and durably fences leaders with lower epochs. It
 // fails with INVALID_REQUEST if the share partition is not initialized, or FENCED_LEADER_EPOCH.
-func (s *Client) Read(t *task.Task, key Key, epoch kafka.LeaderEpoch) (State, kafka.ErrorCode) {
+func (c *Client) Read(t *task.Task, key Key, epoch kafka.LeaderEpoch) (State, kafka.ErrorCode) {
 	op := operation{API: kmsg.ReadShareGroupState, Key: key, LeaderEpoch: epoch}
-	o := s.execute(t, &op, t.Now().Plus(s.timeout()))
+	o := c.execute(t, &op, t.Now().Plus(c.timeout()))
 	return State{o.StateEpoch, o.StartOffset, o.Ranges}, o.Code
 }
 
 // Write stores an update and waits until it is committed. It fails like Read, with
 // FENCED_STATE_EPOCH after a reset, or with MESSAGE_TOO_LARGE if there are too many ranges.
-func (s *Client) Write(t *task.Task, key Key, u Update) kafka.ErrorCode {
+func (c *Client) Write(t *task.Task, key Key, u Update) kafka.ErrorCode {
 	op := operation{API: kmsg.WriteShareGroupState, Key: key, StateEpoch: u.StateEpoch,
 		LeaderEpoch: u.LeaderEpoch, StartOffset: u.StartOffset,
 		DeliveryCompleteCount: u.DeliveryCompleteCount, Ranges: u.Ranges}
 	began := t.Now()
-	code := s.execute(t, &op, began.Plus(s.timeout())).Code
-	s.metrics.recordWrite(code, t.Now().Since(began))
+	code := c.execute(t, &op, began.Plus(c.timeout())).Code
+	c.metrics.recordWrite(code, t.Now().Since(began))
 	return code
 }
 

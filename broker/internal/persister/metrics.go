@@ -24,20 +24,20 @@ func (m *metrics) recordWrite(code kafka.ErrorCode, took time.Duration) {
 }
 
 // AddMetrics adds the shard's share state metrics, once share groups are in use.
-func (s *Client) AddMetrics(into *stats.Snapshot) {
-	if s.metrics.writes != nil {
-		into.AddLatency(s.metrics.writes, "odradek_share_state_write_time_ms")
-		into.Add(s.metrics.failedWrites, "odradek_share_state_write_errors_total")
+func (c *Client) AddMetrics(into *stats.Snapshot) {
+	if c.metrics.writes != nil {
+		into.AddLatency(c.metrics.writes, "odradek_share_state_write_time_ms")
+		into.Add(c.metrics.failedWrites, "odradek_share_state_write_errors_total")
 	}
-	if s.cleaner == nil {
+	if c.cleaner == nil {
 		return
 	}
 	keys := 0
-	for _, c := range s.router.CoordinatorsOf(&s.router.Kinds.Share) {
-		if machine := machineOf(c); machine != nil {
+	for _, coordinator := range c.router.CoordinatorsOf(&c.router.Kinds.Share) {
+		if machine := machineOf(coordinator); machine != nil {
 			keys += machine.Len()
 		}
 	}
 	into.Add(int64(keys), "odradek_share_state_keys")
-	into.Add(s.metrics.pruned, "odradek_share_state_pruned_records_total")
+	into.Add(c.metrics.pruned, "odradek_share_state_pruned_records_total")
 }

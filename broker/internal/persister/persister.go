@@ -47,10 +47,10 @@ type Dependencies struct {
 
 // New returns the Client of a shard.
 func New(ctx *shard.Context, d Dependencies) *Client {
-	s := &Client{Context: ctx, partitions: d.Partitions, router: d.Router,
+	c := &Client{Context: ctx, partitions: d.Partitions, router: d.Router,
 		cluster: d.Cluster, dialer: d.Dialer}
-	s.shards = shard.Register(ctx, s)
-	s.router.Kinds.Share = coordination.Kind{
+	c.shards = shard.Register(ctx, c)
+	c.router.Kinds.Share = coordination.Kind{
 		Topic:    kafka.ShareGroupStateTopic,
 		Creation: controller.ShareStateTopicRequest,
 		ValidKey: func(key string, version int16) bool {
@@ -58,37 +58,37 @@ func New(ctx *shard.Context, d Dependencies) *Client {
 			return ok && version >= 6
 		},
 		Options: func() coordinators.Options {
-			return coordinators.Options{NewMachine: s.newMachine,
-				Compression: s.Node.Share.TopicCompression, WriteTimeout: s.timeout()}
+			return coordinators.Options{NewMachine: c.newMachine,
+				Compression: c.Node.Share.TopicCompression, WriteTimeout: c.timeout()}
 		},
 	}
-	return s
+	return c
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Client) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.initializeState)
-	session.Route(routes, s.readState)
-	session.Route(routes, s.writeState)
-	session.Route(routes, s.deleteState)
-	session.Route(routes, s.readSummary)
+func (c *Client) AddRoutes(routes session.Routes) {
+	session.Route(routes, c.initializeState)
+	session.Route(routes, c.readState)
+	session.Route(routes, c.writeState)
+	session.Route(routes, c.deleteState)
+	session.Route(routes, c.readSummary)
 }
 
-func (s *Client) timeout() time.Duration {
-	return kafka.Milliseconds(s.Node.Share.WriteTimeoutMs)
+func (c *Client) timeout() time.Duration {
+	return kafka.Milliseconds(c.Node.Share.WriteTimeoutMs)
 }
 
 // newMachine creates the state machine of a share coordinator.
-func (s *Client) newMachine(c *coordinators.Coordinator) coordinator.Machine {
-	if s.cleaner == nil {
-		s.cleaner = startCleaner(s)
+func (c *Client) newMachine(coord *coordinators.Coordinator) coordinator.Machine {
+	if c.cleaner == nil {
+		c.cleaner = startCleaner(c)
 	}
-	updatesMax := s.World.Limit("share state updates per snapshot", 1, updatesPerSnapshotMax)
+	updatesMax := c.World.Limit("share state updates per snapshot", 1, updatesPerSnapshotMax)
 	return sharestate.New(sharestate.Options{
-		UpdatesPerSnapshot: func() int { return min(updatesMax, s.Node.Share.UpdatesPerSnapshot) },
-		BatchBytesMax:      c.Log.BatchBytesMax,
+		UpdatesPerSnapshot: func() int { return min(updatesMax, c.Node.Share.UpdatesPerSnapshot) },
+		BatchBytesMax:      coord.Log.BatchBytesMax,
 		Exists: func(id kafka.TopicPartition) bool {
-			return s.Image.Partition(id) != nil && s.leadsInImage(c)
+			return c.Image.Partition(id) != nil && c.leadsInImage(coord)
 		},
 	})
 }
@@ -96,21 +96,21 @@ func (s *Client) newMachine(c *coordinators.Coordinator) coordinator.Machine {
 // updatesPerSnapshotMax is the maximum of share.coordinator.snapshot.update.records.per.snapshot.
 const updatesPerSnapshotMax = 500
 
-// leadsInImage reports whether the shard's image has the coordinator's leader epoch. State is
-// created only then. Every later leader thus has newer metadata than its creator, and can treat an
-// unknown topic as deleted.
-func (s *Client) leadsInImage(c *coordinators.Coordinator) bool {
-	hosted := s.hostedOf(c)
+// leadsInImage reports whether the shard's image has the coordinator's leader epoch. The
+// coordinator creates state only in that case. Every later leader therefore has newer metadata than
+// the one that created the state, and can treat an unknown topic as deleted.
+func (c *Client) leadsInImage(coord *coordinators.Coordinator) bool {
+	hosted := c.hostedOf(coord)
 	return hosted != nil && hosted.Metadata() != nil && hosted.Metadata().LeaderEpoch == hosted.Epoch()
 }
 
 // hostedOf returns a coordinator's partition, or nil if the coordinator has stopped.
-func (s *Client) hostedOf(c *coordinators.Coordinator) *partitions.Hosted {
-	id, _ := s.partitions.PartitionNamed(c.Topic, c.Partition)
-	if s.router.CoordinatorAt(id) != c {
+func (c *Client) hostedOf(coord *coordinators.Coordinator) *partitions.Hosted {
+	id, _ := c.partitions.PartitionNamed(coord.Topic, coord.Partition)
+	if c.router.CoordinatorAt(id) != coord {
 		return nil
 	}
-	return s.partitions.Get(id)
+	return c.partitions.Get(id)
 }
 
 // machineOf returns a coordinator's state, or nil if it is loading or has stopped.

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// channelName ends the client ID of this package's requests.
+	// channelName is the client ID suffix of this package's requests.
 	channelName = "share-state"
 	// connectionsMax limits a shard's connections to one broker. A request carries a single group,
 	// so several connections let the writes of different groups share a flush.
@@ -24,13 +24,13 @@ const (
 type outcomes = map[kafka.TopicPartition]*outcome
 
 // callRemote sends an operation to another broker, batched with others of its group and API.
-func (s *Client) callRemote(t *task.Task, to kafka.BrokerID, op *operation,
+func (c *Client) callRemote(t *task.Task, to kafka.BrokerID, op *operation,
 	deadline kafka.Instant) outcome {
-	if s.remote == nil {
-		s.remote = dial.NewChannel(s.Context, s.dialer,
+	if c.remote == nil {
+		c.remote = dial.NewChannel(c.Context, c.dialer,
 			dial.Protocol[operation, kafka.TopicPartition, outcome]{
-				Name: channelName, Timeout: s.timeout(),
-				ConnectionsMax: s.World.Limit("connections to a share coordinator", 1, connectionsMax),
+				Name: channelName, Timeout: c.timeout(),
+				ConnectionsMax: c.World.Limit("connections to a share coordinator", 1, connectionsMax),
 				Key:            func(op *operation) kafka.TopicPartition { return op.Key.Partition },
 				Compatible: func(first, op *operation) bool {
 					return first.API == op.API && first.Key.Group == op.Key.Group
@@ -39,13 +39,14 @@ func (s *Client) callRemote(t *task.Task, to kafka.BrokerID, op *operation,
 				Request: requestFor, Results: outcomesOf,
 			})
 	}
-	if o := s.remote.Call(t, to, *op, deadline); o != nil {
+	if o := c.remote.Call(t, to, *op, deadline); o != nil {
 		return *o
 	}
 	return outcome{Code: kafka.ErrNetworkException}
 }
 
-// elements returns an operation's share of the array elements that a request may have.
+// elements returns the number of array elements that an operation counts for in the request size
+// limit.
 func elements(op *operation) int {
 	if op.API == kmsg.ReadShareGroupState {
 		return wire.KmsgElementsMax / 2 / readsMax
@@ -83,19 +84,19 @@ func outcomesOf(response kmsg.Response) outcomes {
 }
 
 // serve runs the operations of another broker's request once, on this broker's coordinators.
-func (s *Client) serve(t *task.Task, ops []operation) []outcome {
+func (c *Client) serve(t *task.Task, ops []operation) []outcome {
 	seen := map[kafka.TopicPartition]bool{}
-	return runAll(t, len(ops), t.Now().Plus(s.timeout()), func(t *task.Task, i int) outcome {
+	return runAll(t, len(ops), t.Now().Plus(c.timeout()), func(t *task.Task, i int) outcome {
 		op := &ops[i]
 		if seen[op.Key.Partition] {
 			return sharestate.Failure(kafka.ErrInvalidRequest, "The request repeats this partition.")
 		}
 		seen[op.Key.Partition] = true
-		location, ok := s.router.Locate(&s.router.Kinds.Share, op.Key.String())
+		location, ok := c.router.Locate(&c.router.Kinds.Share, op.Key.String())
 		if !ok {
 			return outcome{Code: kafka.ErrNotCoordinator}
 		}
-		return s.callLocal(t, location, op)
+		return c.callLocal(t, location, op)
 	})
 }
 

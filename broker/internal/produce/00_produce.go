@@ -107,23 +107,23 @@ type produceLeg struct {
 }
 
 // Begin starts a Produce request. It never blocks.
-func (s *Handler) Begin(k session.Ticket, held *session.RawRequest) {
-	p := s.takeProduce()
-	p.ticket, p.header, p.frame = k, held.Header, held.Frame
-	p.responded, p.retried, p.timeQuota = false, false, held.TimeQuota
-	if err := p.request.Parse(held.Header.Version, held.Body); err != nil {
-		s.recycleProduce(p)
+func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
+	p := h.takeProduce()
+	p.ticket, p.header, p.frame = k, raw.Header, raw.Frame
+	p.responded, p.retried, p.timeQuota = false, false, raw.TimeQuota
+	if err := p.request.Parse(raw.Header.Version, raw.Body); err != nil {
+		h.recycleProduce(p)
 		k.Disconnect()
 		return
 	}
 	p.collect()
-	p.sample = k.Session.EnterWindow(len(held.Body))
-	p.deadline = s.World.Loop.Now().Plus(time.Duration(p.request.TimeoutMillis) * time.Millisecond)
-	s.sendLegs(p)
+	p.sample = k.Session.EnterWindow(len(raw.Body))
+	p.deadline = h.World.Loop.Now().Plus(time.Duration(p.request.TimeoutMillis) * time.Millisecond)
+	h.sendLegs(p)
 }
 
 // sendLegs starts each leg on its shard.
-func (s *Handler) sendLegs(p *produce) {
+func (h *Handler) sendLegs(p *produce) {
 	p.pendingLegs = 1 // delays the response until every leg has been sent
 	for i := range p.legs {
 		if len(p.legs[i].entries) > 0 {
@@ -135,15 +135,15 @@ func (s *Handler) sendLegs(p *produce) {
 		leg.returned, leg.timeoutSent, leg.late, leg.index = false, false, nil, unlisted
 		switch {
 		case len(leg.entries) == 0:
-		case i == s.Index():
-			leg.begin(s)
+		case i == h.Index():
+			leg.begin(h)
 		default:
-			s.World.Shards.Send(i, leg)
+			h.World.Shards.Send(i, leg)
 		}
 	}
 	p.legDone()
 	if !p.responded {
-		s.trackTimeout(p)
+		h.trackTimeout(p)
 	}
 }
 
@@ -187,7 +187,7 @@ func (p *produce) collect() {
 				outcome.Error = kafka.ErrInvalidTopicException
 				continue
 			}
-			e.shard, e.local = target.Shard, p.handler.of(target.Hosted)
+			e.shard, e.local = target.Shard, p.handler.stateOf(target.Hosted)
 			e.id.Topic, e.id.Partition = route.ID, requested.Partition
 			e.pending = true
 			p.legs[e.shard].entries = append(p.legs[e.shard].entries, len(p.entries)-1)
@@ -238,45 +238,45 @@ func (p *produce) hasTransactional() bool {
 	return false
 }
 
-// begin does a leg's appends, on the shard that owns the partitions.
-func (leg *produceLeg) begin(s *Handler) {
-	leg.handler = s
+// begin appends a leg's entries, on the shard that owns the partitions.
+func (leg *produceLeg) begin(h *Handler) {
+	leg.handler = h
 	leg.waiting = 1
 	for _, i := range leg.entries {
 		e := &leg.produce.entries[i]
-		hosted := s.hostedOf(e)
-		if queue := s.queueOf(e, hosted); len(s.delayed[queue]) > 0 ||
-			hosted != nil && hosted.isCongested(e) || !leg.appendEntry(s, i, hosted) {
-			s.delayProduce(leg, i, queue)
+		hosted := h.hostedOf(e)
+		if queue := h.queueOf(e, hosted); len(h.delayed[queue]) > 0 ||
+			hosted != nil && hosted.isCongested(e) || !leg.appendEntry(h, i, hosted) {
+			h.delayProduce(leg, i, queue)
 		}
 	}
-	if leg.waiting > 1 && s != leg.produce.handler {
-		s.listRemoteLeg(leg)
+	if leg.waiting > 1 && h != leg.produce.handler {
+		h.listRemoteLeg(leg)
 	}
 	leg.entryDone()
 }
 
 // isCongested reports whether an entry must wait for journal space, or for the next turn.
-func (h *partition) isCongested(e *produceEntry) bool {
-	return h.Dir.Logs.Busy() || h.Log.Paused() ||
-		h.handler.Node.FlushDurable && h.Log.Ready(len(e.records)) == journal.ErrCongested
+func (p *partition) isCongested(e *produceEntry) bool {
+	return p.Dir.Logs.Busy() || p.Log.Paused() ||
+		p.handler.Node.FlushDurable && p.Log.Ready(len(e.records)) == journal.ErrCongested
 }
 
 // appendEntry appends or queues one entry. It returns false if the entry must wait for journal
 // space, which can happen when rebuilding has enlarged the batch.
-func (leg *produceLeg) appendEntry(s *Handler, i int, hosted *partition) (done bool) {
+func (leg *produceLeg) appendEntry(h *Handler, i int, hosted *partition) (done bool) {
 	p := leg.produce
 	e := &p.entries[i]
 	if hosted == nil || hosted.Retired {
-		p.response.Partitions[i].Error, e.pending = s.partitions.AbsentCode(e.id), false
+		p.response.Partitions[i].Error, e.pending = h.partitions.AbsentCode(e.id), false
 		return true
 	}
 	if hosted.deferred > 0 || !leg.appendTo(hosted, i) && e.large {
-		s.deferProduce(leg, i, hosted)
+		h.deferProduce(leg, i, hosted)
 		return true
 	}
 	if e.unverified {
-		s.queueForVerification(leg, i, hosted)
+		h.queueForVerification(leg, i, hosted)
 		return true
 	}
 	return e.spaceNeeded == 0
@@ -394,14 +394,14 @@ func (p *produce) respond() {
 }
 
 func (p *produce) send(response *wire.ProduceResponse) {
-	s, header := p.handler, &p.header
+	h, header := p.handler, &p.header
 	if p.needsLeaderHints(response) {
 		p.addLeaderHints(response)
 	}
 	response.ThrottleMillis = p.ticket.Session.ThrottleMillis()
-	s.sessions.Scratch = response.AppendFrame(s.sessions.Scratch[:0], header.Version,
+	h.sessions.Scratch = response.AppendFrame(h.sessions.Scratch[:0], header.Version,
 		header.CorrelationID)
-	s.sessions.RespondScratch(p.ticket)
+	h.sessions.RespondScratch(p.ticket)
 }
 
 // needsLeaderHints reports whether a partition failed with NOT_LEADER_OR_FOLLOWER.
@@ -415,25 +415,25 @@ func (p *produce) needsLeaderHints(response *wire.ProduceResponse) bool {
 }
 
 // takeProduce returns a produce from the pool, or a new one.
-func (s *Handler) takeProduce() *produce {
-	if n := len(s.idleProduces); n > 0 {
-		p := s.idleProduces[n-1]
-		s.idleProduces = s.idleProduces[:n-1]
+func (h *Handler) takeProduce() *produce {
+	if n := len(h.idleProduces); n > 0 {
+		p := h.idleProduces[n-1]
+		h.idleProduces = h.idleProduces[:n-1]
 		return p
 	}
-	p := &produce{handler: s, legs: make([]produceLeg, s.World.Shards.Count())}
+	p := &produce{handler: h, legs: make([]produceLeg, h.World.Shards.Count())}
 	for i := range p.legs {
 		p.legs[i].produce = p
 	}
 	return p
 }
 
-func (s *Handler) recycleProduce(p *produce) {
+func (h *Handler) recycleProduce(p *produce) {
 	p.frame.Release()
 	p.frame, p.header, p.ticket = nil, wire.RequestHeader{}, session.Ticket{}
 	p.resetEntries()
-	if len(s.idleProduces) < shard.PooledRequestsMax && cap(p.entries) <= shard.PooledEntriesMax {
-		s.idleProduces = append(s.idleProduces, p)
+	if len(h.idleProduces) < shard.PooledRequestsMax && cap(p.entries) <= shard.PooledEntriesMax {
+		h.idleProduces = append(h.idleProduces, p)
 	}
 }
 
@@ -447,8 +447,8 @@ func (p *produce) resetEntries() {
 	}
 }
 
-// deniesTransaction reports whether the request has transactional batches under an id that the
-// caller may not write to.
+// deniesTransaction reports whether the request has transactional batches and the caller is not
+// authorized for the transactional ID.
 func (p *produce) deniesTransaction() bool {
 	s, id := p.ticket.Session, p.request.TransactionalID
 	return id != nil && p.hasTransactional() &&
@@ -465,15 +465,15 @@ func (p *produce) addLeaderHints(response *wire.ProduceResponse) {
 	}
 }
 
-// count counts the outcome of each partition of a Produce.
+// count records each partition's outcome in the metrics.
 func (p *produce) count(response *wire.ProduceResponse) {
-	s := p.handler
+	h := p.handler
 	for i := range response.Partitions {
 		topic := p.entries[i].id.Topic
-		s.partitions.CountTraffic(topic, stats.Produces, 1)
+		h.partitions.CountTraffic(topic, stats.Produces, 1)
 		if code := response.Partitions[i].Error; code != kafka.None {
-			s.partitions.CountTraffic(topic, stats.FailedProduces, 1)
-			s.Counters.Requests.Of(wire.KeyProduce).CountError(code)
+			h.partitions.CountTraffic(topic, stats.FailedProduces, 1)
+			h.Counters.Requests.Of(wire.KeyProduce).CountError(code)
 		}
 	}
 }

@@ -18,97 +18,97 @@ const AppendEvent = "append"
 // is the offset after the batch, which the acknowledgement waits for. If done is false, nothing was
 // appended and e records what to wait for. queued means that earlier batches of the connection are
 // waiting for verification.
-func (h *partition) produce(s *Handler, e *produceEntry, version, acks int16, queued bool,
+func (p *partition) produce(h *Handler, e *produceEntry, version, acks int16, queued bool,
 	outcome *wire.ProduceResponsePartition) (next kafka.Offset, done bool) {
 	e.spaceNeeded, e.unverified = 0, false
-	if h.Log.Failed() != nil {
+	if p.Log.Failed() != nil {
 		outcome.Error = kafka.ErrKafkaStorageError
 		return 0, true
 	}
-	if !h.Leads() {
+	if !p.Leads() {
 		outcome.Error = kafka.ErrNotLeaderOrFollower
 		return 0, true
 	}
 	e.reachedLeader = true
-	if acks == -1 && h.UnderMinISR() {
+	if acks == -1 && p.UnderMinISR() {
 		outcome.Error = kafka.ErrNotEnoughReplicas
 		return 0, true
 	}
-	if h.rejectImpaired(outcome) {
+	if p.rejectImpaired(outcome) {
 		return 0, true
 	}
 	var verdict batch.Verdict
-	h.validate(s, e, version, &verdict)
+	p.validate(h, e, version, &verdict)
 	if verdict.Deferred {
 		e.large = true
 		return 0, false
 	}
 	if verdict.Error != kafka.None {
-		h.reject(outcome, &verdict)
+		p.reject(outcome, &verdict)
 		return 0, true
 	}
 	code := kafka.None
 	if e.unverified = queued; !queued && verdict.Batch.IsTransactional() {
-		code = h.checkTransaction(e, verdict.Batch, version)
+		code = p.checkTransaction(e, verdict.Batch, version)
 	}
 	switch {
 	case e.unverified:
 		e.keep(verdict)
 		return 0, false
 	case code != kafka.None:
-		h.reject(outcome, &batch.Verdict{Error: code})
+		p.reject(outcome, &batch.Verdict{Error: code})
 		return 0, true
 	}
-	appended, code, err := h.Append(verdict.Batch)
+	appended, code, err := p.Append(verdict.Batch)
 	if err != nil {
 		if errors.Is(err, journal.ErrCongested) {
 			e.spaceNeeded = len(verdict.Batch)
 			e.keep(verdict)
 			return 0, false
 		}
-		h.Dir.Fail(err)
+		p.Dir.Fail(err)
 		outcome.Error = kafka.ErrKafkaStorageError
 		return 0, true
 	}
 	if code != kafka.None {
-		h.rejectAppend(outcome, code, verdict.Batch)
+		p.rejectAppend(outcome, code, verdict.Batch)
 		return 0, true
 	}
 	if verdict.Batch.IsTransactional() {
-		h.ClearVerification(verdict.Batch.ProducerID())
+		p.ClearVerification(verdict.Batch.ProducerID())
 	}
 	if !appended.Duplicate {
-		s.World.Trace.Event(AppendEvent, h.Topic, int64(appended.BaseOffset), int64(appended.LastOffset))
-		s.partitions.CountAppended(h.Partition.Topic, verdict.Batch, appended)
-		h.Log.FlushWritten()
+		h.World.Trace.Event(AppendEvent, p.Topic, int64(appended.BaseOffset), int64(appended.LastOffset))
+		h.partitions.CountAppended(p.Partition.Topic, verdict.Batch, appended)
+		p.Log.FlushWritten()
 	}
 	outcome.BaseOffset, outcome.LogAppendTime = appended.BaseOffset, appended.LogAppendTime
-	outcome.LogStartOffset = h.Log.FlushedStartOffset()
+	outcome.LogStartOffset = p.Log.FlushedStartOffset()
 	return appended.LastOffset + 1, true
 }
 
 // validate checks an entry's batch against the topic's rules, or reuses an earlier result. verdict
 // must be empty.
-func (h *partition) validate(s *Handler, e *produceEntry, version int16, verdict *batch.Verdict) {
+func (p *partition) validate(h *Handler, e *produceEntry, version int16, verdict *batch.Verdict) {
 	if e.verdict != nil {
 		*verdict = *e.verdict
 		return
 	}
-	h.Rules.Now, h.Rules.ProduceVersion = s.World.Clock.Wall(), version
-	verdict.Validate(e.records, &h.Rules)
+	p.Rules.Now, p.Rules.ProduceVersion = h.World.Clock.Wall(), version
+	verdict.Validate(e.records, &p.Rules)
 }
 
 // keep saves the verdict of an entry that must wait. Validation stamps a batch with LogAppendTime
-// in place, so a second one would reject it.
+// in place, so a second validation would reject it.
 func (e *produceEntry) keep(verdict batch.Verdict) { e.verdict = &verdict }
 
-// rejectImpaired sets a retriable error if the disk is full, or if waiting for it would hold up the
-// connection's other partitions. It reports whether it did.
-func (h *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool {
+// rejectImpaired sets a retriable error if the disk is full or stalled, because waiting would block
+// the connection's other partitions. It reports whether it set one.
+func (p *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool {
 	switch {
-	case h.Dir.Disk.Full():
-		h.rejectFull(outcome)
-	case h.IsUnresponsive():
+	case p.Dir.Disk.Full():
+		p.rejectFull(outcome)
+	case p.IsUnresponsive():
 		outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is stalled"
 	default:
 		return false
@@ -117,35 +117,35 @@ func (h *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool 
 }
 
 // rejectFull sets a retriable error. The remaining space is reserved for deletions and startup.
-func (h *partition) rejectFull(outcome *wire.ProduceResponsePartition) {
+func (p *partition) rejectFull(outcome *wire.ProduceResponsePartition) {
 	outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
-	if env.OutOfInodes(h.Dir.Disk) {
+	if env.OutOfInodes(p.Dir.Disk) {
 		outcome.ErrorMessage = "the broker's disk is out of inodes"
 	}
 }
 
 // rejectAppend sets the outcome of a batch that Append has rejected.
-func (h *partition) rejectAppend(outcome *wire.ProduceResponsePartition, code kafka.ErrorCode,
+func (p *partition) rejectAppend(outcome *wire.ProduceResponsePartition, code kafka.ErrorCode,
 	b batch.Batch) {
 	rejection := batch.Verdict{Error: code}
 	if code == kafka.ErrMessageTooLarge {
 		rejection.Message = fmt.Sprintf("a batch of %d bytes exceeds the journal's size limit, "+
 			"regardless of max.message.bytes", len(b))
 	}
-	h.reject(outcome, &rejection)
+	p.reject(outcome, &rejection)
 }
 
 // acknowledged returns the high watermark for acks=all, and otherwise the local flushed end offset.
-func (h *partition) acknowledged(all bool) kafka.Offset {
+func (p *partition) acknowledged(all bool) kafka.Offset {
 	if all {
-		return h.HighWatermark()
+		return p.HighWatermark()
 	}
-	return h.Log.FlushedEndOffset()
+	return p.Log.FlushedEndOffset()
 }
 
 // reject sets the outcome of a rejected batch. As in Kafka, it includes the log start offset unless
 // the batch is malformed or too large.
-func (h *partition) reject(outcome *wire.ProduceResponsePartition, v *batch.Verdict) {
+func (p *partition) reject(outcome *wire.ProduceResponsePartition, v *batch.Verdict) {
 	outcome.Error, outcome.ErrorMessage = v.Error, v.Message
 	for _, fault := range v.RecordErrors {
 		outcome.RecordErrors = append(outcome.RecordErrors, wire.RecordError(fault))
@@ -154,7 +154,7 @@ func (h *partition) reject(outcome *wire.ProduceResponsePartition, v *batch.Verd
 	case kafka.ErrCorruptMessage, kafka.ErrMessageTooLarge, kafka.ErrRecordListTooLarge:
 	default:
 		if !v.Outright {
-			outcome.LogStartOffset = h.Log.FlushedStartOffset()
+			outcome.LogStartOffset = p.Log.FlushedStartOffset()
 		}
 	}
 }

@@ -8,14 +8,14 @@ import (
 	"odradek/core/task"
 )
 
-// leaveWindow takes a request out of the window at once.
+// leaveWindow removes the request from the backpressure window immediately.
 func (p *produce) leaveWindow() {
 	if p.sample.Bytes > 0 {
 		p.ticket.Session.MoveWindow(0, p.sample)
 	}
 }
 
-// appendedBatch is a batch that is replicated once the highWatermark is above its baseOffset.
+// appendedBatch identifies a batch, which is replicated once the high watermark exceeds baseOffset.
 type appendedBatch struct {
 	id         kafka.TopicPartition
 	baseOffset kafka.Offset
@@ -28,17 +28,17 @@ func (p *produce) leaveWindowWhenReplicated() {
 		p.leaveWindow()
 		return
 	}
-	s, session, sample := p.handler, p.ticket.Session, p.sample
+	h, session, sample := p.handler, p.ticket.Session, p.sample
 	byShard := make([][]appendedBatch, len(p.legs))
 	for i := range p.entries {
 		if e, outcome := &p.entries[i], &p.response.Partitions[i]; outcome.Error == kafka.None {
 			byShard[e.shard] = append(byShard[e.shard], appendedBatch{e.id, outcome.BaseOffset})
 		}
 	}
-	s.World.Loop.Spawn("await replication", func(t *task.Task) {
+	h.World.Loop.Spawn("await replication", func(t *task.Task) {
 		for shard, batches := range byShard {
 			if len(batches) > 0 {
-				s.shards.On(t, shard, "await replication", func(t *task.Task, owner *Handler) {
+				h.shards.On(t, shard, "await replication", func(t *task.Task, owner *Handler) {
 					owner.awaitReplicated(t, batches)
 				})
 			}
@@ -47,12 +47,12 @@ func (p *produce) leaveWindowWhenReplicated() {
 	})
 }
 
-// awaitReplicated waits as long as healthy followers lack one of the batches.
-func (s *Handler) awaitReplicated(t *task.Task, batches []appendedBatch) {
-	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
+// awaitReplicated waits until the healthy followers have replicated the batches.
+func (h *Handler) awaitReplicated(t *task.Task, batches []appendedBatch) {
+	lag := kafka.Milliseconds(h.Node.Cluster.LagMs)
 	recheck := session.WindowHorizon(lag) / 2
 	for _, b := range batches {
-		hosted, end := s.get(b.id), b.baseOffset+1
+		hosted, end := h.get(b.id), b.baseOffset+1
 		for hosted != nil && hosted.Replicating(t.Now(), end, lag) {
 			if !errors.Is(hosted.AwaitAcknowledged(t, end, t.Now().Plus(recheck)), task.ErrDeadline) {
 				break

@@ -64,20 +64,20 @@ type Dependencies struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions,
+	h := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions,
 		quotas: d.Quotas, cluster: d.Cluster, transactions: d.Transactions,
 		delayed:           make([][]delayedEntry, len(d.Store.All)),
 		delayedPartitions: map[kafka.TopicPartition]delayedPartition{}}
-	s.shards = shard.Register(ctx, s)
-	s.produceSweep = ctx.World.Loop.NewTimer(s.sweepProduces)
-	return s
+	h.shards = shard.Register(ctx, h)
+	h.produceSweep = ctx.World.Loop.NewTimer(h.sweepProduces)
+	return h
 }
 
 // Receive handles a message from another shard and reports whether it was for this package.
-func (s *Handler) Receive(message any) bool {
+func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *produceLeg:
-		s.quotas.Timed(m.produce.timeQuota, func() { m.begin(s) })
+		h.quotas.Timed(m.produce.timeQuota, func() { m.begin(h) })
 	case produceLegDone:
 		m.arrive()
 	case legTimedOut:

@@ -33,9 +33,9 @@ func (d *deferredEntry) bytes() int { return len(d.leg.produce.entries[d.entry].
 
 // deferProduce queues an entry behind the shard's large batches. If the queue is full, the entry
 // fails with a retriable error.
-func (s *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
+func (h *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
 	d := deferredEntry{delayedEntry{leg, entry}, hosted}
-	if len(s.deferred) > 0 && s.deferredBytes+d.bytes() > deferredBytesMax {
+	if len(h.deferred) > 0 && h.deferredBytes+d.bytes() > deferredBytesMax {
 		outcome := &leg.produce.response.Partitions[entry]
 		outcome.Error = kafka.ErrRequestTimedOut
 		outcome.ErrorMessage = "the queue of large batches awaiting validation is full"
@@ -44,47 +44,47 @@ func (s *Handler) deferProduce(leg *produceLeg, entry int, hosted *partition) {
 	}
 	leg.waiting++
 	hosted.deferred++
-	s.deferredBytes += d.bytes()
-	s.deferred = append(s.deferred, d)
-	if len(s.deferred) == 1 {
-		s.World.Loop.Spawn("produce long batches", s.appendDeferred)
+	h.deferredBytes += d.bytes()
+	h.deferred = append(h.deferred, d)
+	if len(h.deferred) == 1 {
+		h.World.Loop.Spawn("produce long batches", h.appendDeferred)
 	}
 }
 
 // appendDeferred appends the entries of Handler.deferred in order.
-func (s *Handler) appendDeferred(t *task.Task) {
-	s.World.Trace.Sometimes("a batch is looked at beside the shard", true)
+func (h *Handler) appendDeferred(t *task.Task) {
+	h.World.Trace.Sometimes("a batch is looked at beside the shard", true)
 	codecs := new(batch.Codecs) // the shard keeps using its own codecs concurrently
-	for len(s.deferred) > 0 {
-		d := s.deferred[0]
-		s.appendWaiting(t, &d, codecs)
+	for len(h.deferred) > 0 {
+		d := h.deferred[0]
+		h.appendWaiting(t, &d, codecs)
 		// Dequeue only after the append, so that later entries cannot overtake this one.
 		d.hosted.deferred--
-		s.deferredBytes -= d.bytes()
-		s.deferred[0] = deferredEntry{}
-		s.deferred = s.deferred[1:]
+		h.deferredBytes -= d.bytes()
+		h.deferred[0] = deferredEntry{}
+		h.deferred = h.deferred[1:]
 		d.leg.entryDone()
 	}
-	s.deferred = nil
+	h.deferred = nil
 }
 
 // appendWaiting appends one entry, waiting for validation and journal space as needed.
-func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Codecs) {
+func (h *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Codecs) {
 	p := d.leg.produce
 	e := &p.entries[d.entry]
 	for {
 		if e.large && e.verdict == nil {
-			e.verdict = s.validateOnWorker(t, d.hosted, e.records, p.header.Version, codecs)
+			e.verdict = h.validateOnWorker(t, d.hosted, e.records, p.header.Version, codecs)
 		}
 		if d.hosted.Retired {
-			p.response.Partitions[d.entry].Error, e.pending = s.partitions.AbsentCode(e.id), false
+			p.response.Partitions[d.entry].Error, e.pending = h.partitions.AbsentCode(e.id), false
 			return
 		}
 		if !d.hosted.isCongested(e) && d.leg.appendTo(d.hosted, d.entry) {
 			return
 		}
 		if e.unverified {
-			s.queueForVerification(d.leg, d.entry, d.hosted)
+			h.queueForVerification(d.leg, d.entry, d.hosted)
 			return
 		}
 		if !e.large || e.verdict != nil {
@@ -95,13 +95,13 @@ func (s *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 
 // validateOnWorker runs batch.Validate on a worker thread. It copies the batch, because the network
 // buffer may be freed at shutdown while the worker still runs.
-func (s *Handler) validateOnWorker(t *task.Task, hosted *partition, records []byte, version int16,
+func (h *Handler) validateOnWorker(t *task.Task, hosted *partition, records []byte, version int16,
 	codecs *batch.Codecs) *batch.Verdict {
 	rules := hosted.Rules
-	rules.Now, rules.ProduceVersion = s.World.Clock.Wall(), version
+	rules.Now, rules.ProduceVersion = h.World.Clock.Wall(), version
 	rules.AtOnce, rules.Codecs = false, codecs
 	records = bytes.Clone(records)
 	verdict := new(batch.Verdict)
-	s.World.Beside(t, func() { *verdict = batch.Validate(records, &rules) })
+	h.World.Beside(t, func() { *verdict = batch.Validate(records, &rules) })
 	return verdict
 }

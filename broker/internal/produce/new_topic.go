@@ -22,19 +22,19 @@ func (p *produce) shouldRetry() bool {
 
 // retry runs the request again after the metadata is applied. The connection is paused until the
 // response.
-func (s *Handler) retry(p *produce) {
+func (h *Handler) retry(p *produce) {
 	session := p.ticket.Session
 	p.retried = true
 	session.PauseUntilIdle()
-	s.World.Loop.Spawn("Produce that came early", func(t *task.Task) {
-		s.cluster.AwaitReceivedMetadata(t)
-		s.untrackTimeout(p)
-		if p.responded || session.Closed || s.Stopping { // it may have timed out
-			s.recycleProduce(p)
+	h.World.Loop.Spawn("Produce that came early", func(t *task.Task) {
+		h.cluster.AwaitReceivedMetadata(t)
+		h.untrackTimeout(p)
+		if p.responded || session.Closed || h.Stopping { // it may have timed out
+			h.recycleProduce(p)
 			return
 		}
 		p.resetEntries()
 		p.collect()
-		s.sendLegs(p)
+		h.sendLegs(p)
 	})
 }

@@ -14,49 +14,49 @@ import (
 // AppendOwn appends a non-transactional batch that this broker has built, like a Produce request
 // with acks=all but without ACLs and quotas. It may be called on any shard, and waits for the
 // acknowledgement.
-func (s *Handler) AppendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
+func (h *Handler) AppendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
 	timeout time.Duration) (code kafka.ErrorCode) {
-	s.shards.On(t, partitions.OwnerOf(id, s.World.Shards.Count()), "append the broker's batch",
+	h.shards.On(t, partitions.OwnerOf(id, h.World.Shards.Count()), "append the broker's batch",
 		func(t *task.Task, owner *Handler) { code = owner.appendOwn(t, id, b, t.Now().Plus(timeout)) })
 	return code
 }
 
-func (s *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
+func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
 	deadline kafka.Instant) kafka.ErrorCode {
 	api, _ := wire.Lookup(wire.KeyProduce)
 	e := produceEntry{id: id, records: b}
 	for ; t.Now() < deadline; t.Yield() {
-		h := s.get(id)
-		if h != nil {
+		hosted := h.get(id)
+		if hosted != nil {
 			// If the journal has failed, the append reports the error.
-			_ = h.Log.AwaitReady(t, max(len(b), e.spaceNeeded), deadline)
+			_ = hosted.Log.AwaitReady(t, max(len(b), e.spaceNeeded), deadline)
 		}
-		if h == nil || h.Retired {
-			return s.partitions.AbsentCode(id)
+		if hosted == nil || hosted.Retired {
+			return h.partitions.AbsentCode(id)
 		}
 		var outcome wire.ProduceResponsePartition
-		next, done := h.produce(s, &e, api.Max, -1, false, &outcome)
+		next, done := hosted.produce(h, &e, api.Max, -1, false, &outcome)
 		switch {
 		case outcome.Error != kafka.None:
 			return outcome.Error
 		case done:
-			return h.awaitReplication(t, next, deadline)
+			return hosted.awaitReplication(t, next, deadline)
 		case e.large && e.verdict == nil:
-			e.verdict = s.validateOnWorker(t, h, b, api.Max, new(batch.Codecs))
+			e.verdict = h.validateOnWorker(t, hosted, b, api.Max, new(batch.Codecs))
 		}
 	}
 	return kafka.ErrRequestTimedOut
 }
 
 // awaitReplication returns the result of an acks=all append that ends before next.
-func (h *partition) awaitReplication(t *task.Task, next kafka.Offset,
+func (p *partition) awaitReplication(t *task.Task, next kafka.Offset,
 	deadline kafka.Instant) kafka.ErrorCode {
-	switch err := h.AwaitAcknowledged(t, next, deadline); {
+	switch err := p.AwaitAcknowledged(t, next, deadline); {
 	case errors.Is(err, task.ErrDeadline):
 		return kafka.ErrRequestTimedOut
 	case err != nil:
 		return kafka.ErrNotLeaderOrFollower
-	case h.UnderMinISR():
+	case p.UnderMinISR():
 		return kafka.ErrNotEnoughReplicasAfterAppend
 	}
 	return kafka.None

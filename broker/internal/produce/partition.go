@@ -18,20 +18,20 @@ type partition struct {
 	queues    map[*session.Session]connectionQueue
 }
 
-// of returns this package's view of a hosted partition, or nil if hosted is nil.
-func (s *Handler) of(hosted *partitions.Hosted) *partition {
+// stateOf returns this package's state for a hosted partition, or nil if hosted is nil.
+func (h *Handler) stateOf(hosted *partitions.Hosted) *partition {
 	if hosted == nil {
 		return nil
 	}
-	p := partitions.StateOf(&s.states, hosted)
+	p := partitions.StateOf(&h.states, hosted)
 	if p.Hosted == nil {
-		*p = partition{Hosted: hosted, handler: s}
+		*p = partition{Hosted: hosted, handler: h}
 	}
 	return p
 }
 
 // ClearState deletes this package's state for a removed partition.
-func (s *Handler) ClearState(hosted *partitions.Hosted) { partitions.ClearState(s.states, hosted) }
+func (h *Handler) ClearState(hosted *partitions.Hosted) { partitions.ClearState(h.states, hosted) }
 
 // get returns a partition, or nil if it is not open on this shard.
-func (s *Handler) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }
+func (h *Handler) get(id kafka.TopicPartition) *partition { return h.stateOf(h.partitions.Get(id)) }

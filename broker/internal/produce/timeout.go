@@ -25,31 +25,31 @@ const (
 
 // sweepProduces responds to timed-out requests and reports timed-out remote legs. A request is kept
 // until its legs return.
-func (s *Handler) sweepProduces() {
-	now := s.World.Loop.Now()
-	for p := s.oldestProduce; p != nil; {
+func (h *Handler) sweepProduces() {
+	now := h.World.Loop.Now()
+	for p := h.oldestProduce; p != nil; {
 		next := p.next
 		p.respondIfOverdue(now)
 		p = next
 	}
-	for _, leg := range s.remoteLegs {
+	for _, leg := range h.remoteLegs {
 		if !leg.timeoutSent && leg.produce.request.Acks != 0 && leg.deadline <= now {
 			leg.timeoutSent = true
-			s.World.Shards.Send(leg.produce.handler.Index(), legTimedOut{leg, leg.outcomes()})
+			h.World.Shards.Send(leg.produce.handler.Index(), legTimedOut{leg, leg.outcomes()})
 		}
 	}
-	if s.needsSweep() {
-		s.produceSweep.Set(now.Plus(produceSweepInterval))
+	if h.needsSweep() {
+		h.produceSweep.Set(now.Plus(produceSweepInterval))
 	}
 }
 
 // needsSweep reports whether any request or leg can still time out.
-func (s *Handler) needsSweep() bool { return s.oldestProduce != nil || len(s.remoteLegs) > 0 }
+func (h *Handler) needsSweep() bool { return h.oldestProduce != nil || len(h.remoteLegs) > 0 }
 
 // scheduleSweep starts the timer if it is idle. Call it before tracking a request or leg.
-func (s *Handler) scheduleSweep() {
-	if !s.needsSweep() {
-		s.produceSweep.Set(s.World.Loop.Now().Plus(produceSweepInterval))
+func (h *Handler) scheduleSweep() {
+	if !h.needsSweep() {
+		h.produceSweep.Set(h.World.Loop.Now().Plus(produceSweepInterval))
 	}
 }
 
@@ -140,58 +140,58 @@ func (m legTimedOut) arrive() {
 }
 
 // listRemoteLeg tracks the timeout of a leg from another shard.
-func (s *Handler) listRemoteLeg(leg *produceLeg) {
+func (h *Handler) listRemoteLeg(leg *produceLeg) {
 	assert.That(leg.index == unlisted, "a leg is listed once")
-	s.scheduleSweep()
+	h.scheduleSweep()
 	timeout := time.Duration(leg.produce.request.TimeoutMillis) * time.Millisecond
-	leg.deadline = s.World.Loop.Now().Plus(timeout)
-	leg.index = len(s.remoteLegs)
-	s.remoteLegs = append(s.remoteLegs, leg)
+	leg.deadline = h.World.Loop.Now().Plus(timeout)
+	leg.index = len(h.remoteLegs)
+	h.remoteLegs = append(h.remoteLegs, leg)
 }
 
-// unlistRemoteLeg takes a leg off the list, if it is there.
-func (s *Handler) unlistRemoteLeg(leg *produceLeg) {
+// unlistRemoteLeg removes a leg from remoteLegs, if present.
+func (h *Handler) unlistRemoteLeg(leg *produceLeg) {
 	if leg.index == unlisted {
 		return
 	}
-	last := len(s.remoteLegs) - 1
-	moved := s.remoteLegs[last]
-	s.remoteLegs[leg.index], moved.index = moved, leg.index
-	s.remoteLegs[last] = nil
-	s.remoteLegs = s.remoteLegs[:last]
+	last := len(h.remoteLegs) - 1
+	moved := h.remoteLegs[last]
+	h.remoteLegs[leg.index], moved.index = moved, leg.index
+	h.remoteLegs[last] = nil
+	h.remoteLegs = h.remoteLegs[:last]
 	leg.index = unlisted
-	if !s.needsSweep() {
-		s.produceSweep.Stop()
+	if !h.needsSweep() {
+		h.produceSweep.Stop()
 	}
 }
 
-func (s *Handler) trackTimeout(p *produce) {
-	s.scheduleSweep()
-	p.prev, p.next = s.newestProduce, nil
-	if s.newestProduce != nil {
-		s.newestProduce.next = p
+func (h *Handler) trackTimeout(p *produce) {
+	h.scheduleSweep()
+	p.prev, p.next = h.newestProduce, nil
+	if h.newestProduce != nil {
+		h.newestProduce.next = p
 	} else {
-		s.oldestProduce = p
+		h.oldestProduce = p
 	}
-	s.newestProduce = p
+	h.newestProduce = p
 }
 
-func (s *Handler) untrackTimeout(p *produce) {
-	if p.prev == nil && s.oldestProduce != p {
-		return // it never had to wait
+func (h *Handler) untrackTimeout(p *produce) {
+	if p.prev == nil && h.oldestProduce != p {
+		return // the request never had to wait
 	}
 	if p.prev != nil {
 		p.prev.next = p.next
 	} else {
-		s.oldestProduce = p.next
+		h.oldestProduce = p.next
 	}
 	if p.next != nil {
 		p.next.prev = p.prev
 	} else {
-		s.newestProduce = p.prev
+		h.newestProduce = p.prev
 	}
 	p.prev, p.next = nil, nil
-	if !s.needsSweep() {
-		s.produceSweep.Stop()
+	if !h.needsSweep() {
+		h.produceSweep.Stop()
 	}
 }

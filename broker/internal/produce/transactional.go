@@ -10,16 +10,16 @@ import (
 
 // checkTransaction returns the error, if any, for a transactional batch. It sets e.unverified if
 // the batch, or an earlier one of its producer, must wait for verification.
-func (h *partition) checkTransaction(e *produceEntry, b batch.Batch,
+func (p *partition) checkTransaction(e *produceEntry, b batch.Batch,
 	version int16) kafka.ErrorCode {
 	switch id := b.ProducerID(); {
 	case !e.verified:
-		e.unverified = h.verifying[id] != nil || !h.IsVerified(b)
-	case !h.IsVerified(b) && e.verifiedIn != h.LeadershipsLost:
+		e.unverified = p.verifying[id] != nil || !p.IsVerified(b)
+	case !p.IsVerified(b) && e.verifiedIn != p.LeadershipsLost:
 		return kafka.ErrNotLeaderOrFollower // the producer retries and is verified again
-	case !h.IsVerified(b):
-		return h.TransactionEndedCode(id, b.ProducerEpoch())
-	case version >= 12 && !h.Log.KnowsProducer(id) && b.BaseSequence() != 0:
+	case !p.IsVerified(b):
+		return p.TransactionEndedCode(id, b.ProducerEpoch())
+	case version >= 12 && !p.Log.KnowsProducer(id) && b.BaseSequence() != 0:
 		return kafka.ErrOutOfOrderSequenceNumber
 	}
 	return kafka.None
@@ -33,35 +33,35 @@ type connectionQueue struct {
 }
 
 // joinQueue counts a waiting entry of a connection and returns the producer whose queue it joins.
-func (h *partition) joinQueue(of *session.Session, producer kafka.ProducerID) kafka.ProducerID {
-	if h.verifying == nil {
-		h.verifying, h.queues = map[kafka.ProducerID][]delayedEntry{},
+func (p *partition) joinQueue(sess *session.Session, producer kafka.ProducerID) kafka.ProducerID {
+	if p.verifying == nil {
+		p.verifying, p.queues = map[kafka.ProducerID][]delayedEntry{},
 			map[*session.Session]connectionQueue{}
 	}
-	l, waits := h.queues[of]
+	queue, waits := p.queues[sess]
 	if !waits {
-		l.producer = producer
+		queue.producer = producer
 	}
-	l.entries++
-	h.queues[of] = l
-	return l.producer
+	queue.entries++
+	p.queues[sess] = queue
+	return queue.producer
 }
 
 // leaveQueue is called when an entry of a connection is done.
-func (h *partition) leaveQueue(of *session.Session) {
-	l := h.queues[of]
-	if l.entries--; l.entries == 0 {
-		delete(h.queues, of)
+func (p *partition) leaveQueue(sess *session.Session) {
+	queue := p.queues[sess]
+	if queue.entries--; queue.entries == 0 {
+		delete(p.queues, sess)
 		return
 	}
-	h.queues[of] = l
+	p.queues[sess] = queue
 }
 
 // queueForVerification queues an entry until its producer is verified. Later batches for the
 // partition from the same producer or connection queue behind it.
-func (s *Handler) queueForVerification(leg *produceLeg, entry int, hosted *partition) {
+func (h *Handler) queueForVerification(leg *produceLeg, entry int, hosted *partition) {
 	e := &leg.produce.entries[entry]
-	if len(hosted.verifying) > 0 && s.verifyingBytes+len(e.records) > deferredBytesMax {
+	if len(hosted.verifying) > 0 && h.verifyingBytes+len(e.records) > deferredBytesMax {
 		outcome := &leg.produce.response.Partitions[entry]
 		outcome.Error = kafka.ErrRequestTimedOut
 		outcome.ErrorMessage = "the queue of batches awaiting transaction verification is full"
@@ -69,21 +69,21 @@ func (s *Handler) queueForVerification(leg *produceLeg, entry int, hosted *parti
 		return
 	}
 	leg.waiting++
-	s.verifyingBytes += len(e.records)
+	h.verifyingBytes += len(e.records)
 	id := hosted.joinQueue(leg.produce.ticket.Session, e.verdict.Batch.ProducerID())
 	hosted.verifying[id] = append(hosted.verifying[id], delayedEntry{leg, entry})
 	if len(hosted.verifying[id]) == 1 {
-		s.World.Loop.Spawn("enter a transaction", func(t *task.Task) { s.drainVerifying(t, hosted, id) })
+		h.World.Loop.Spawn("enter a transaction", func(t *task.Task) { h.drainVerifying(t, hosted, id) })
 	}
 }
 
 // drainVerifying appends the entries in a producer's queue, in order.
-func (s *Handler) drainVerifying(t *task.Task, hosted *partition, id kafka.ProducerID) {
+func (h *Handler) drainVerifying(t *task.Task, hosted *partition, id kafka.ProducerID) {
 	for len(hosted.verifying[id]) > 0 {
 		d := hosted.verifying[id][0]
-		s.verifyAndAppend(t, hosted, &d)
+		h.verifyAndAppend(t, hosted, &d)
 		// Dequeue only after the append, so that later entries cannot overtake this one.
-		s.verifyingBytes -= len(d.leg.produce.entries[d.entry].records)
+		h.verifyingBytes -= len(d.leg.produce.entries[d.entry].records)
 		hosted.verifying[id] = hosted.verifying[id][1:]
 		hosted.leaveQueue(d.leg.produce.ticket.Session)
 		d.leg.entryDone()
@@ -92,13 +92,13 @@ func (s *Handler) drainVerifying(t *task.Task, hosted *partition, id kafka.Produ
 }
 
 // verifyAndAppend verifies an entry's transaction, waits for journal space, and appends the entry.
-func (s *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEntry) {
+func (h *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEntry) {
 	p := d.leg.produce
 	e, outcome := &p.entries[d.entry], &p.response.Partitions[d.entry]
 	b, version, code := e.verdict.Batch, p.header.Version, kafka.None
 	if b.IsTransactional() {
 		producer := coordinator.Producer{ID: b.ProducerID(), Epoch: b.ProducerEpoch()}
-		code = s.transactions.VerifyPartition(t, hosted.Hosted, string(p.request.TransactionalID),
+		code = h.transactions.VerifyPartition(t, hosted.Hosted, string(p.request.TransactionalID),
 			producer, version >= 12)
 		defer hosted.ClearVerification(producer.ID) // a rejected batch starts no transaction
 	}
@@ -112,7 +112,7 @@ func (s *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEnt
 	}
 	for e.verified, e.verifiedIn = true, hosted.LeadershipsLost; ; {
 		if hosted.Retired {
-			outcome.Error, e.pending = s.partitions.AbsentCode(e.id), false
+			outcome.Error, e.pending = h.partitions.AbsentCode(e.id), false
 			return
 		}
 		if !hosted.isCongested(e) && d.leg.appendTo(hosted, d.entry) {

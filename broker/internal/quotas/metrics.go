@@ -9,14 +9,14 @@ import (
 const throttledClientsMax = 1000
 
 // AddMetrics adds the throttling metrics to a snapshot.
-func (s *Manager) AddMetrics(into *stats.Snapshot) {
+func (m *Manager) AddMetrics(into *stats.Snapshot) {
 	for kind := range quota.Kinds {
-		into.Add(s.throttles[kind], "odradek_throttles_total", "quota", kind.String())
-		into.Add(s.throttled[kind].Milliseconds(), "odradek_throttle_time_ms_total",
+		into.Add(m.throttles[kind], "odradek_throttles_total", "quota", kind.String())
+		into.Add(m.throttled[kind].Milliseconds(), "odradek_throttle_time_ms_total",
 			"quota", kind.String())
 	}
 	left := throttledClientsMax
-	for _, b := range s.buckets.All() {
+	for _, b := range m.buckets.All() {
 		if b.Throttled == 0 || b.Kind == quota.Accepts || left == 0 {
 			continue
 		}

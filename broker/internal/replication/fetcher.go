@@ -16,19 +16,18 @@ import (
 )
 
 // A shard runs one fetcher task for each leader that it follows. The task fetches, appends, waits
-// for the flush and fetches again. The fetch offset therefore shows the leader what is durable on
-// the follower, without any extension to Kafka's protocol. fetcher_partitions.go selects the
-// partitions of a request, fetcher_size.go its size, and fetcher_stream.go overlaps receiving with
-// flushing.
+// for the flush and fetches again. The fetch offset therefore is the follower's durable end offset,
+// without any extension to Kafka's protocol. fetcher_partitions.go selects the partitions of a
+// request, fetcher_size.go its size, and fetcher_stream.go overlaps receiving with flushing.
 //
 //	leader  append ----------------> flushed ---------------- highWatermark, acknowledged
 //	              \                                          /
 //	follower       Fetch response -> append -> flushed -> next Fetch
 
 const (
-	// fetchVersion is the newest Fetch, with topic ids.
+	// fetchVersion is the newest Fetch version, which uses topic IDs.
 	fetchVersion = 18
-	// fetchTimeout is how much longer than its maximum wait a fetch may go without progress.
+	// fetchTimeout is how long a fetch may make no progress beyond its maximum wait.
 	fetchTimeout = 2 * time.Second
 	// FetchBackoff is the delay after a fetch fails or reaches a broker that is not the leader.
 	FetchBackoff = 20 * time.Millisecond
@@ -54,8 +53,8 @@ type fetcher struct {
 
 // run fetches until no partition follows this leader.
 func (f *fetcher) run(t *task.Task) {
-	s := f.manager
-	for !s.Stopping && f.followed > 0 {
+	m := f.manager
+	for !m.Stopping && f.followed > 0 {
 		if !f.connect(t) || !f.fetch(t) {
 			t.Sleep(FetchBackoff)
 		}
@@ -63,7 +62,7 @@ func (f *fetcher) run(t *task.Task) {
 	if f.peer != nil {
 		f.peer.Close()
 	}
-	s.fetchers = slices.DeleteFunc(s.fetchers, func(other *fetcher) bool { return other == f })
+	m.fetchers = slices.DeleteFunc(m.fetchers, func(other *fetcher) bool { return other == f })
 }
 
 // fetch sends one request and applies the response. It returns false if the fetcher should back
@@ -75,7 +74,7 @@ func (f *fetcher) fetch(t *task.Task) bool {
 		return false
 	}
 	if q.SessionID == 0 && f.peer.Software() == peer.Kafka {
-		q.SessionID = f.session.abandoned // closes it; Kafka keeps sessions beyond their connection
+		q.SessionID = f.session.abandoned // closes the old session, which Kafka keeps after a disconnect
 	}
 	f.peer.Recycle()
 	f.stream.reset()
@@ -87,13 +86,13 @@ func (f *fetcher) fetch(t *task.Task) bool {
 }
 
 func (f *fetcher) deadline() kafka.Instant {
-	s := f.manager
-	return s.World.Loop.Now().Plus(kafka.Milliseconds(s.Node.Cluster.FetchWaitMs) + fetchTimeout)
+	m := f.manager
+	return m.World.Loop.Now().Plus(kafka.Milliseconds(m.Node.Cluster.FetchWaitMs) + fetchTimeout)
 }
 
-// awaitDurable waits until the changed partitions are durable, as the next request will claim.
-// Unflushed records can remain from a term as leader or a partly applied response. A DeleteRecords
-// request at the leader waits for the log start offset.
+// awaitDurable waits until the changed partitions are durable, because the next request's fetch
+// offsets claim that they are. Unflushed records can remain from a term as leader or a partly
+// applied response. A DeleteRecords request at the leader waits for the log start offset.
 func (f *fetcher) awaitDurable(t *task.Task) {
 	for _, e := range f.session.changed {
 		if h := f.partition(e.id); h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset() {
@@ -103,7 +102,7 @@ func (f *fetcher) awaitDurable(t *task.Task) {
 			_ = h.Dir.Await(t, func(until kafka.Instant) error { return j.Await(t, end, until) })
 		}
 	}
-	// Roles may change during a wait, so the last pass must be one without waiting.
+	// Roles may change during a wait, so repeat until a pass does not wait.
 	for waited := true; waited; {
 		waited = false
 		for _, e := range f.session.changed {
@@ -116,13 +115,13 @@ func (f *fetcher) awaitDurable(t *task.Task) {
 
 // awaitFlushed waits until the log is flushed or has failed, or until its directory is blocked, and
 // reports whether it had to wait. skipsFetch leaves a blocked directory out of the request.
-func (h *partition) awaitFlushed(t *task.Task) bool {
-	end := h.Log.LogEndOffset()
-	if h.Log.FlushedEndOffset() >= end || h.Dir.IsBlocked() {
+func (p *partition) awaitFlushed(t *task.Task) bool {
+	end := p.Log.LogEndOffset()
+	if p.Log.FlushedEndOffset() >= end || p.Dir.IsBlocked() {
 		return false
 	}
-	// The next user of the log sees a failure.
-	_ = h.Dir.Await(t, func(until kafka.Instant) error { return h.Log.AwaitFlushed(t, end, until) })
+	// A failure is reported by the next operation on the log.
+	_ = p.Dir.Await(t, func(until kafka.Instant) error { return p.Log.AwaitFlushed(t, end, until) })
 	return true
 }
 
@@ -166,16 +165,16 @@ func (f *fetcher) locateLeader() bool {
 
 // request builds a Fetch from the end of each log.
 func (f *fetcher) request() *kmsg.FetchRequest {
-	s := f.manager
+	m := f.manager
 	q := kmsg.NewPtrFetchRequest()
 	q.Version = fetchVersion
-	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(s.Node.NodeID), int64(s.BrokerEpoch())
-	memory := s.MemoryShare(fetchMemoryDivisor, fetchMemoryBytes) / len(s.fetchers)
+	q.ReplicaState.ID, q.ReplicaState.Epoch = int32(m.Node.NodeID), int64(m.BrokerEpoch())
+	memory := m.MemoryShare(fetchMemoryDivisor, fetchMemoryBytes) / len(m.fetchers)
 	responseBytes := f.sizer.responseBytes(memory)
 	q.MaxWaitMillis, q.MaxBytes = int32(f.maxWaitMs()), int32(f.peer.ResponseBytes(responseBytes))
-	f.sizer.prepare(q, s.World.Loop.Now())
+	f.sizer.prepare(q, m.World.Loop.Now())
 	partitionBytes := f.sizer.partitionBytes(responseBytes)
-	s.World.Trace.Sometimes("a follower's fetch size grows", partitionBytes > f.sizer.partition.bytes)
+	m.World.Trace.Sometimes("a follower's fetch size grows", partitionBytes > f.sizer.partition.bytes)
 	f.session.buildRequest(q, func(id kafka.TopicPartition) fetchPlan {
 		return f.plan(id, partitionBytes)
 	})

@@ -22,8 +22,8 @@ const TruncationEvent = "log is cut"
 // applyResponse appends the fetched records and waits for the flush. It returns false if the
 // fetcher should back off.
 func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool {
-	s, succeeded := f.manager, true
-	var grown []fetched
+	m, succeeded := f.manager, true
+	var appended []fetched
 	received, listed, began := 0, 0, t.Now()
 	for i := range response.Topics {
 		topic := &response.Topics[i]
@@ -33,7 +33,7 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 			listed++
 			received += len(p.RecordBatches)
 			id := kafka.TopicPartition{Topic: topic.TopicID, Partition: kafka.Partition(p.Partition)}
-			hosted, from := s.get(id), f.session.responded(id)
+			hosted, from := m.get(id), f.session.responded(id)
 			if from == nil {
 				continue
 			}
@@ -46,17 +46,17 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 				succeeded = false
 			} else if err != nil {
 				from.invalidate()
-				s.applyFailed(hosted, err)
+				m.applyFailed(hosted, err)
 			} else if len(p.RecordBatches) > 0 {
-				grown = append(grown, item)
+				appended = append(appended, item)
 			} else if p.DivergingEpoch.Epoch < 0 {
-				// Not after a truncation: the log may still diverge, because the leader has no epochs below its
-				// log start offset.
+				// Skip this after a truncation: the log may still diverge, because the leader has no epochs
+				// below its log start offset.
 				hosted.Followed(kafka.Offset(p.HighWatermark))
 			}
 		}
 	}
-	for _, item := range grown {
+	for _, item := range appended {
 		item.hosted.awaitFlushed(t)
 		if item.isCurrent() {
 			item.hosted.Followed(kafka.Offset(item.response.HighWatermark))
@@ -73,7 +73,7 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 
 // applyFailed handles an error in applying a response. Only a failure of this node's own disk
 // takes the log directory offline.
-func (s *Manager) applyFailed(hosted *partition, err error) {
+func (m *Manager) applyFailed(hosted *partition, err error) {
 	switch {
 	case hosted.Retired || errors.Is(err, log.ErrClosed) || errors.Is(err, storage.ErrBlocked),
 		errors.Is(err, errUnverified):
@@ -90,10 +90,10 @@ func (s *Manager) applyFailed(hosted *partition, err error) {
 	}
 }
 
-// errLeaderBusy: the leader does not serve the partition now.
+// errLeaderBusy means that the leader cannot serve the partition at the moment.
 var errLeaderBusy = errors.New("the leader does not serve the partition")
 
-// errLeaderStorage: the leader cannot read its log at the fetch offset.
+// errLeaderStorage means that the leader cannot read its log at the fetch offset.
 var errLeaderStorage = errors.New("the leader cannot read its log")
 
 // fetched is one partition of a fetch response.
@@ -165,7 +165,7 @@ func (f *fetched) append(t *task.Task) error {
 			if f.first && len(rest) == len(f.response.RecordBatches) {
 				return badResponse("the first batch is incomplete") // KIP-74
 			}
-			return nil // the last one did not fit
+			return nil // the last batch was cut off by the size limit
 		}
 		if err != nil {
 			return badResponse("%v", err)
@@ -175,7 +175,7 @@ func (f *fetched) append(t *task.Task) error {
 		}
 		end, start := h.Log.LogEndOffset(), kafka.Offset(f.response.LogStartOffset)
 		if b.BaseOffset() < end && max(start, h.Log.LogStartOffset()) >= end {
-			// This log ends within the batch, and has nothing that the leader has. Discard it.
+			// The local log ends inside this batch and shares no records with the leader's. Discard it.
 			return f.resetLog(t, b.BaseOffset(), max(start, b.BaseOffset()))
 		}
 		if ok, err := f.admit(t, b); !ok {
@@ -234,18 +234,18 @@ func (f *fetched) truncate(t *task.Task) error {
 }
 
 // runTruncation calls truncate while role changes are blocked. If the directory is unresponsive,
-// truncate continues without the fetcher, and the result is storage.ErrBlocked.
-func (h *partition) runTruncation(t *task.Task, truncate func(t *task.Task) error) error {
+// truncate continues in the background, and runTruncation returns storage.ErrBlocked.
+func (p *partition) runTruncation(t *task.Task, truncate func(t *task.Task) error) error {
 	var err error
-	end := h.BeginTruncation()
-	if !h.manager.store.Attempt(t, storage.Step{Name: "truncate a log", Dirs: []*storage.Dir{h.Dir},
+	end := p.BeginTruncation()
+	if !p.manager.store.Attempt(t, storage.Step{Name: "truncate a log", Dirs: []*storage.Dir{p.Dir},
 		Work: func(t *task.Task) {
 			defer end()
 			err = truncate(t)
 		},
 		Late: func(*task.Task) {
 			if err != nil && !errors.Is(err, errLeaderBusy) {
-				h.manager.applyFailed(h, err)
+				p.manager.applyFailed(p, err)
 			}
 		}}) {
 		return storage.ErrBlocked
@@ -253,15 +253,15 @@ func (h *partition) runTruncation(t *task.Task, truncate func(t *task.Task) erro
 	return err
 }
 
-func (h *partition) truncateTo(t *task.Task, to kafka.Offset) error {
+func (p *partition) truncateTo(t *task.Task, to kafka.Offset) error {
 	// A corrupt base offset near the truncation point would remove too many records.
-	_, err := h.Log.Verify(t, to, 1)
-	h.verified(to, to+1, err)
-	if err := h.Log.Truncate(t, to); err != nil {
+	_, err := p.Log.Verify(t, to, 1)
+	p.handleVerifyResult(to, to+1, err)
+	if err := p.Log.Truncate(t, to); err != nil {
 		return err
 	}
-	h.LogCut()
-	h.health.discard = nil
-	h.manager.World.Trace.Event(TruncationEvent, h.Topic, int64(h.Partition.Partition), int64(to))
+	p.LogCut()
+	p.health.discard = nil
+	p.manager.World.Trace.Event(TruncationEvent, p.Topic, int64(p.Partition.Partition), int64(to))
 	return nil
 }

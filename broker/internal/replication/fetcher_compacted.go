@@ -11,18 +11,19 @@ import (
 	"odradek/core/task"
 )
 
-// A follower that has a key's value and never receives its tombstone resurrects the key. One that
-// misses a transaction marker gives the transaction the outcome of the producer's next one, or
-// none. Two rules prevent this:
-//
-//  1. Nothing expires while an assigned replica lags (replica.Replica.HoldsTombstones). So from a
-//     follower's first fetch in a leader epoch, that leader keeps what the follower needs.
+// A follower that has a key's value and never receives its tombstone resurrects the key. A follower
+// that misses a transaction marker applies the outcome of the producer's next transaction, or
+// leaves the transaction open. Two rules prevent this:
+//  1. No tombstone or marker expires while an assigned replica lags
+//     (replica.Replica.HoldsTombstones). So after a follower's first fetch in a leader epoch, that
+//     leader retains all that the follower needs.
 //  2. Before a follower skips compacted offsets for the first time in a leader epoch, it verifies
-//     that nothing expired at or above its log end earlier. Otherwise it re-replicates the log.
+//     that nothing has already expired at or above its log end offset. Otherwise it re-replicates
+//     the log.
 //
-// The second rule covers what the first cannot see: an old disk, a replica that was unassigned for
-// a while, a leader change during a fill, and a cleaner with stale metadata. Only committed records
-// are compacted, so it never discards a log that has all of them.
+// The second rule covers the cases that the first misses: an old disk, a replica that was
+// unassigned for a while, a leader change during catch-up, and a cleaner with stale metadata. Only
+// committed records are compacted, so the rule never discards a log that has all of them.
 
 // ExpiredEndTag is a private tagged field of a partition in OffsetForLeaderEpoch. It is empty in
 // the request. In the response it is the leader's log.Log.ExpiredEndOffset, an int64.
@@ -49,7 +50,7 @@ func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 func (f *fetched) isAdmitted(b batch.Batch) bool {
 	l, epoch := f.hosted.Log, f.requested.leaderEpoch
 	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
-		l.MarkVerified(epoch) // nothing here waits for a tombstone or a marker
+		l.MarkVerified(epoch) // an empty log needs no tombstone or marker
 	}
 	return !l.LeavesGap(b) || l.IsVerified(epoch)
 }
@@ -96,8 +97,9 @@ func (f *fetched) replicateAgain(t *task.Task, reason string) error {
 }
 
 // cannotTruncate reports whether truncating to an offset would not restore a prefix of the leader's
-// log. After an unclean election the truncated records may have replaced earlier ones. After
-// divergesInGap no committed record would remain.
+// log. After an unclean election, compaction may have dropped earlier records in favour of the
+// truncated ones. If the logs diverge at the leader's log start (divergesInGap in package fetch),
+// no committed record would remain.
 func (f *fetched) cannotTruncate(to kafka.Offset) bool {
 	return to < f.hosted.Log.CompactedEndOffset() ||
 		to < f.hosted.HighWatermark() && to == kafka.Offset(f.response.LogStartOffset)

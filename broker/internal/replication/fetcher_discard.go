@@ -11,17 +11,18 @@ import (
 	"odradek/core/task"
 )
 
-// discard is a follower's request to discard its records from an offset on. The partition is not
-// fetched until a task has made that safe (replacement.go). The next response then repeats it.
+// discard is a follower's pending decision to discard its records from an offset onwards. Fetching
+// pauses until a task has made that safe (replacement.go). The next response then triggers the
+// discard again.
 type discard struct {
 	replacement
-	// It applies while the replica has this leader epoch and this log end offset.
+	// The discard is valid only while the replica has this leader epoch and log end offset.
 	epoch kafka.LeaderEpoch
 	local extent
 	safe  bool
 }
 
-// errUnverified: the partition is paused until its records may be discarded.
+// errUnverified means that the partition is paused until its records may be discarded.
 var errUnverified = errors.New("the replacement of the log is not verified")
 
 // mayDiscard returns nil if the follower may discard its records from an offset on. Otherwise it
@@ -35,7 +36,8 @@ func (f *fetched) mayDiscard(from kafka.Offset) error {
 	d := &discard{replacement: replacement{first: from}, epoch: h.Epoch(),
 		local: h.openExtent(h.committedEnd(from))}
 	h.health.discard = d
-	h.manager.World.Loop.Spawn("verify the leader's log", func(t *task.Task) { h.secure(t, d) })
+	h.manager.World.Loop.Spawn("verify the leader's log",
+		func(t *task.Task) { h.prepareDiscard(t, d) })
 	return errUnverified
 }
 
@@ -51,70 +53,71 @@ func (f *fetched) mayTruncate(to kafka.Offset) error {
 }
 
 // committedEnd returns the end of the records that may be committed, before a truncation to an
-// offset. The checkpointed high watermark says nothing about a disk that was away, and may be
-// missing. After a fork of the quorum, the leader may lack committed records beyond it.
-func (h *partition) committedEnd(to kafka.Offset) kafka.Offset {
-	start := h.Log.LogStartOffset()
-	forked := h.Epoch()-h.Log.LastLeaderEpoch() >= quorum.GenerationGap
-	if !h.matched && (forked || h.Dir.Returned || max(to, h.HighWatermark()) <= start) {
-		return h.Log.LogEndOffset()
+// offset. The checkpointed high watermark may be missing, and does not cover a disk that was
+// temporarily absent. After a fork of the quorum, the leader may lack committed records beyond it.
+func (p *partition) committedEnd(to kafka.Offset) kafka.Offset {
+	start := p.Log.LogStartOffset()
+	forked := p.Epoch()-p.Log.LastLeaderEpoch() >= quorum.GenerationGap
+	if !p.matched && (forked || p.Dir.Returned || max(to, p.HighWatermark()) <= start) {
+		return p.Log.LogEndOffset()
 	}
-	return h.HighWatermark()
+	return p.HighWatermark()
 }
 
-// currentDiscard returns the request that still applies, or nil.
-func (h *partition) currentDiscard() *discard {
-	d := h.health.discard
-	if d == nil || d.epoch != h.Epoch() || d.local.end != h.Log.LogEndOffset() {
+// currentDiscard returns the pending discard if it is still valid, or nil.
+func (p *partition) currentDiscard() *discard {
+	d := p.health.discard
+	if d == nil || d.epoch != p.Epoch() || d.local.end != p.Log.LogEndOffset() {
 		return nil
 	}
 	return d
 }
 
-// secure verifies the leader's records, and copies aside those that the leader lacks.
-func (h *partition) secure(t *task.Task, d *discard) {
-	s := h.manager
+// prepareDiscard verifies the leader's records, and saves a copy of the local records that the
+// leader lacks.
+func (p *partition) prepareDiscard(t *task.Task, d *discard) {
+	m := p.manager
 	ended := func() bool {
-		return h.Retired || s.Stopping || h.Log.Failed() != nil || h.currentDiscard() != d
+		return p.Retired || m.Stopping || p.Log.Failed() != nil || p.currentDiscard() != d
 	}
-	d.safe = s.awaitReplacement(t, h.LogAttrs(), "see the leader's log; this replica is not "+
+	d.safe = m.awaitReplacement(t, p.LogAttrs(), "see the leader's log; this replica is not "+
 		"replicated until the leader is repaired or its corrupt records are deleted", ended,
 		func(t *task.Task) error {
 			covered := false
-			err := s.withLeader(h.Partition, func(leader repairSource) (err error) {
+			err := m.withLeader(p.Partition, func(leader repairSource) (err error) {
 				covered, err = d.verify(t, leader, d.local, d.local.end, ended)
 				return err
 			})
-			if err != nil || covered || ended() || h.acceptsLoss() {
+			if err != nil || covered || ended() || p.acceptsLoss() {
 				return err
 			}
-			return h.copyAside(t, d.first)
+			return p.copyAside(t, d.first)
 		})
-	if !d.safe && h.health.discard == d {
-		h.health.discard = nil
+	if !d.safe && p.health.discard == d {
+		p.health.discard = nil
 	}
 }
 
 // acceptsLoss reports whether the topic prefers availability to its committed records.
-func (h *partition) acceptsLoss() bool {
-	return h.manager.View(h.manager.Image).TopicConfig(h.Topic).UncleanLeaderElection
+func (p *partition) acceptsLoss() bool {
+	return p.manager.View(p.manager.Image).TopicConfig(p.Topic).UncleanLeaderElection
 }
 
-func (h *partition) copyAside(t *task.Task, from kafka.Offset) error {
-	dir, end := h.Dir, h.Log.LogEndOffset()
-	if _, err := h.Log.Verify(t, end-1, 1); err != nil { // it writes buffered appends to the file
+func (p *partition) copyAside(t *task.Task, from kafka.Offset) error {
+	dir, end := p.Dir, p.Log.LogEndOffset()
+	if _, err := p.Log.Verify(t, end-1, 1); err != nil { // Verify writes buffered appends to the file
 		return err
 	}
-	name, err := dir.CopyAside(t, h.Log, h.Topic, h.Partition, from)
+	name, err := dir.CopyAside(t, p.Log, p.Topic, p.Partition, from)
 	if errors.Is(err, env.ErrIO) {
 		dir.Fail(err)
 	}
 	if err != nil {
 		return fmt.Errorf("set the records aside that the leader lacks: %w", err)
 	}
-	h.manager.World.Trace.Sometimes("a follower sets committed records aside", true)
-	h.manager.World.Log.Warn("set possibly committed records aside, which the leader lacks",
-		h.LogAttrs("offset", from, "end_offset", end, "directory", dir.PathOf(name),
+	p.manager.World.Trace.Sometimes("a follower sets committed records aside", true)
+	p.manager.World.Log.Warn("set possibly committed records aside, which the leader lacks",
+		p.LogAttrs("offset", from, "end_offset", end, "directory", dir.PathOf(name),
 			"remedy", storage.StrayRemedy)...)
 	return nil
 }

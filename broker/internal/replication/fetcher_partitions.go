@@ -12,16 +12,17 @@ import (
 // marked when its assignment changes and when a response lists it. It stays marked while its next
 // fetch depends on the clock, for example while it is paused or throttled.
 
-// reconnectPartitionsMax is the largest session that is discarded to end a long poll.
+// reconnectPartitionsMax is the size of the largest fetch session that a follower discards to end a
+// long poll.
 const reconnectPartitionsMax = 1024
 
 // AssignmentChanged moves a partition to the fetcher of its leader, or out of its fetcher if it is
 // no longer a follower. Call UpdateFetchers after a series of changes.
-func (s *Manager) AssignmentChanged(hosted *partitions.Hosted) {
-	if s.Node.Cluster == nil || s.Stopping {
+func (m *Manager) AssignmentChanged(hosted *partitions.Hosted) {
+	if m.Node.Cluster == nil || m.Stopping {
 		return
 	}
-	h := s.of(hosted)
+	h := m.stateOf(hosted)
 	if h.fetcher != nil {
 		h.markChanged()
 		h.fetcher.followed--
@@ -30,7 +31,7 @@ func (s *Manager) AssignmentChanged(hosted *partitions.Hosted) {
 	if h.Role() != replica.Follower || h.Log.Failed() != nil {
 		return
 	}
-	h.fetcher = s.fetcherOf(h.Leader())
+	h.fetcher = m.fetcherOf(h.Leader())
 	h.fetcher.followed++
 	h.markChanged()
 	if h.followed != h.Epoch() {
@@ -39,30 +40,30 @@ func (s *Manager) AssignmentChanged(hosted *partitions.Hosted) {
 }
 
 // markChanged makes the partition's fetcher, if any, visit it before the next request.
-func (h *partition) markChanged() {
-	if h.fetcher != nil {
-		h.fetcher.session.mark(h.Partition)
+func (p *partition) markChanged() {
+	if p.fetcher != nil {
+		p.fetcher.session.mark(p.Partition)
 	}
 }
 
 // fetcherOf returns the fetcher for a leader, and starts one if necessary.
-func (s *Manager) fetcherOf(leader kafka.BrokerID) *fetcher {
-	for _, f := range s.fetchers {
+func (m *Manager) fetcherOf(leader kafka.BrokerID) *fetcher {
+	for _, f := range m.fetchers {
 		if f.leader == leader {
 			return f
 		}
 	}
-	f := &fetcher{manager: s, leader: leader, session: newFetchSession(), sizer: s.newFetchSizer()}
-	s.fetchers = append(s.fetchers, f)
-	s.World.Loop.Spawn(fmt.Sprint("follow broker ", leader), f.run)
+	f := &fetcher{manager: m, leader: leader, session: newFetchSession(), sizer: m.newFetchSizer()}
+	m.fetchers = append(m.fetchers, f)
+	m.World.Loop.Spawn(fmt.Sprint("follow broker ", leader), f.run)
 	return f
 }
 
-// UpdateFetchers ends the long polls that delay the first fetch of a partition. Reconnecting does
-// so with any leader, but costs a full fetch. A large session is kept instead, and a leader that
+// UpdateFetchers ends the long polls that delay the first fetch of a partition. Reconnecting works
+// with any leader, but costs a full fetch. A large session is kept instead, and a leader that
 // ignores peer.Peer.Wake responds within replica.fetch.wait.max.ms.
-func (s *Manager) UpdateFetchers() {
-	for _, f := range s.fetchers {
+func (m *Manager) UpdateFetchers() {
+	for _, f := range m.fetchers {
 		if f.added && f.leaderRestarted() {
 			f.peer.Interrupt() // a handshake or fetch on a half-open connection would only time out
 		}
@@ -70,9 +71,9 @@ func (s *Manager) UpdateFetchers() {
 			continue
 		}
 		f.added = false
-		keep := f.followed > s.World.Limit("partitions of a discarded fetch session", 1,
+		keep := f.followed > m.World.Limit("partitions of a discarded fetch session", 1,
 			reconnectPartitionsMax)
-		s.World.Trace.Sometimes("a follower ends a long poll and keeps its session", keep)
+		m.World.Trace.Sometimes("a follower ends a long poll and keeps its session", keep)
 		if keep {
 			f.peer.Wake()
 		} else {

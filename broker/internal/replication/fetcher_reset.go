@@ -37,21 +37,21 @@ func (f *fetched) resetLog(t *task.Task, start, from kafka.Offset) error {
 	return h.runTruncation(t, func(t *task.Task) error { return h.startAt(t, start, from) })
 }
 
-func (h *partition) startAt(t *task.Task, start, from kafka.Offset) error {
-	err := h.Log.StartAt(t, start)
-	h.LogCut()
+func (p *partition) startAt(t *task.Task, start, from kafka.Offset) error {
+	err := p.Log.StartAt(t, start)
+	p.LogCut()
 	if shard.IsFullDisk(err) {
 		return errLeaderBusy // retry when space is free
 	} else if err != nil {
 		return err
 	}
-	h.leaderStart = from // only after the reset: a fetch offset claims all earlier records
+	p.leaderStart = from // only after the reset: a fetch offset claims all earlier records
 	return nil
 }
 
 // fetchOffset returns the log end offset, or the leader's log start offset if that is inside the
 // next batch.
-func (h *partition) fetchOffset() kafka.Offset { return max(h.Log.LogEndOffset(), h.leaderStart) }
+func (p *partition) fetchOffset() kafka.Offset { return max(p.Log.LogEndOffset(), p.leaderStart) }
 
 // leaderStart requests the leader's log start offset and the base offset of the batch that contains
 // it, if any.

@@ -7,8 +7,8 @@ import (
 
 // responseScanner finds the records in a Fetch response of fetchVersion while it is arriving.
 type responseScanner struct {
-	// found counts the partitions so far. id and code are those of the last, and its records are
-	// [from, to) of the body.
+	// found counts the partitions scanned so far. id and code belong to the last one, whose records
+	// are body[from:to].
 	found    int
 	id       kafka.TopicPartition
 	code     kafka.ErrorCode

@@ -11,7 +11,7 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// The scanner finds what kmsg has encoded, wherever the response is split.
+// The scanner finds the partitions that kmsg encoded, wherever the response is split.
 func TestScannerFindsRecordsInPrefixes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		small := rapid.Int32Range(0, 3)

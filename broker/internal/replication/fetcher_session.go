@@ -27,12 +27,12 @@ type fetchSession struct {
 // sessionEntry is one partition of a fetchSession.
 type sessionEntry struct {
 	id kafka.TopicPartition
-	// requested is what the leader's session has, if listed is set.
+	// requested is the state stored in the leader's session, if listed is set.
 	requested      fetchState
 	listed, marked bool
 }
 
-// fetchPlan is how a request treats a partition. The zero value removes it from the session.
+// fetchPlan describes how a request treats a partition. The zero value removes it from the session.
 type fetchPlan struct {
 	// fetch is set to fetch the partition with state.
 	fetch bool
@@ -56,16 +56,16 @@ type fetchState struct {
 }
 
 // fetchState returns the partition's parameters for the next fetch.
-func (h *partition) fetchState(bytesMax int) fetchState {
-	a := fetchState{partition: h.Partition, leaderEpoch: h.Epoch(), offset: h.fetchOffset(),
-		logStart: h.Log.FlushedStartOffset(), lastFetchedEpoch: kafka.NoLeaderEpoch,
+func (p *partition) fetchState(bytesMax int) fetchState {
+	state := fetchState{partition: p.Partition, leaderEpoch: p.Epoch(), offset: p.fetchOffset(),
+		logStart: p.Log.FlushedStartOffset(), lastFetchedEpoch: kafka.NoLeaderEpoch,
 		bytesMax: int32(bytesMax)}
-	if end := h.Log.LogEndOffset(); end > 0 {
+	if end := p.Log.LogEndOffset(); end > 0 {
 		// Send the last epoch even if all records were deleted, because the leader's log may have
 		// diverged earlier.
-		a.lastFetchedEpoch = h.Log.EpochAt(max(end-1, h.Log.LogStartOffset()))
+		state.lastFetchedEpoch = p.Log.EpochAt(max(end-1, p.Log.LogStartOffset()))
 	}
-	return a
+	return state
 }
 
 // mark records that a partition may have been added, changed or removed.
@@ -81,8 +81,8 @@ func (s *fetchSession) mark(id kafka.TopicPartition) {
 	}
 }
 
-// buildRequest adds to q what the leader's session lacks. It calls plan for the marked partitions,
-// or for all of them if there is no session.
+// buildRequest adds the changes to the leader's session to q. It calls plan for the marked
+// partitions, or for all of them if there is no session.
 func (s *fetchSession) buildRequest(q *kmsg.FetchRequest,
 	plan func(kafka.TopicPartition) fetchPlan) {
 	q.SessionID, q.SessionEpoch = s.id, s.epoch
@@ -101,7 +101,7 @@ func (s *fetchSession) buildRequest(q *kmsg.FetchRequest,
 		case next.fetch && (!e.listed || e.requested != next.state):
 			next.state.addTo(q)
 		case !next.fetch && e.listed:
-			forget(q, e.id)
+			addForgotten(q, e.id)
 		}
 		e.requested, e.listed, e.marked = next.state, next.fetch, next.revisit
 		if !e.listed && !e.marked {
@@ -116,23 +116,23 @@ func (s *fetchSession) reset() { s.abandoned, s.id, s.epoch = cmp.Or(s.id, s.aba
 
 // invalidate marks a partition's response as not fully applied. The next request lists the
 // partition again, so the leader resends its state.
-func (a *fetchState) invalidate() { a.offset = kafka.NoOffset }
+func (s *fetchState) invalidate() { s.offset = kafka.NoOffset }
 
-func (a *fetchState) addTo(q *kmsg.FetchRequest) {
+func (s *fetchState) addTo(q *kmsg.FetchRequest) {
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.CurrentLeaderEpoch = int32(a.partition.Partition), int32(a.leaderEpoch)
-	p.FetchOffset, p.LogStartOffset = int64(a.offset), int64(a.logStart)
-	p.LastFetchedEpoch, p.PartitionMaxBytes = int32(a.lastFetchedEpoch), a.bytesMax
-	if n := len(q.Topics); n == 0 || q.Topics[n-1].TopicID != [16]byte(a.partition.Topic) {
+	p.Partition, p.CurrentLeaderEpoch = int32(s.partition.Partition), int32(s.leaderEpoch)
+	p.FetchOffset, p.LogStartOffset = int64(s.offset), int64(s.logStart)
+	p.LastFetchedEpoch, p.PartitionMaxBytes = int32(s.lastFetchedEpoch), s.bytesMax
+	if n := len(q.Topics); n == 0 || q.Topics[n-1].TopicID != [16]byte(s.partition.Topic) {
 		topic := kmsg.NewFetchRequestTopic()
-		topic.TopicID = a.partition.Topic
+		topic.TopicID = s.partition.Topic
 		q.Topics = append(q.Topics, topic)
 	}
 	topic := &q.Topics[len(q.Topics)-1]
 	topic.Partitions = append(topic.Partitions, p)
 }
 
-func forget(q *kmsg.FetchRequest, id kafka.TopicPartition) {
+func addForgotten(q *kmsg.FetchRequest, id kafka.TopicPartition) {
 	if n := len(q.ForgottenTopics); n == 0 ||
 		q.ForgottenTopics[n-1].TopicID != [16]byte(id.Topic) {
 		topic := kmsg.NewFetchRequestForgottenTopic()

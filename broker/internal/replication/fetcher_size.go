@@ -11,13 +11,14 @@ import (
 )
 
 // A fetcher has one request in flight, so its link is idle for one round trip per response. It
-// therefore requests a window of several times bandwidth x delay. On a local network that is below
-// the default sizes, which then apply: a larger response would only delay other partitions.
+// therefore requests a window of several times the bandwidth-delay product. On a local network that
+// is below the default sizes, which then apply: a larger response would only delay other
+// partitions.
 //
-// A long poll hides the delay, so the request after a large response is a probe, which the leader
-// may hold for only a fraction of the delay. A probe also asks the leader to use that time. It
-// acknowledges records, producers respond with a burst, and a response with only the burst's first
-// batch would leave the rest waiting for another round trip.
+// A long poll hides the network delay, so the request after a large response is a probe, which the
+// leader may hold for only a fraction of the delay. A probe also raises MinBytes so that the leader
+// waits that long. The fetch acknowledges records, and producers respond with a burst. If the
+// response had only the burst's first batch, the rest would wait for another round trip.
 const (
 	// windowRoundTrips is how many round trips receiving and flushing a window should take, up to
 	// windowTimeMax. With 6, the link is busy about 85% of the time.
@@ -25,7 +26,7 @@ const (
 	windowTimeMax    = 500 * time.Millisecond
 	// windowGrowth limits the window to a multiple of the largest response so far.
 	windowGrowth = 4
-	// windowBytesMax is about the most that a producer's connection can have unreplicated.
+	// windowBytesMax is roughly the maximum unreplicated bytes of one producer connection.
 	windowBytesMax = 32 << 20
 	// The responses of a shard's fetchers share fetchMemoryBytes, or 1/fetchMemoryDivisor of the
 	// shard's memory if that is less.
@@ -36,11 +37,12 @@ const (
 	// A probe waits at the leader for 1/probeWaitDivisor of the delay, up to probeWaitMax.
 	probeWaitDivisor = 4
 	probeWaitMax     = 25 * time.Millisecond
-	// probeBackoffMax is the most probes to skip after several in a row have found little.
+	// probeBackoffMax is the maximum number of probes skipped after consecutive probes returned little
+	// data.
 	probeBackoffMax = 32
 )
 
-// sizeSetting is a replica.fetch.* setting. Only one that is not explicit adapts.
+// sizeSetting is a replica.fetch.* setting. It adapts only if it was not set explicitly.
 type sizeSetting struct {
 	bytes    int
 	explicit bool
@@ -55,80 +57,83 @@ type fetchSizer struct {
 	delays [delaySamples]time.Duration
 	// probing is set if the current or next request is a probe.
 	probing bool
-	// skipped counts down the probes to skip, and backoff is its value after the next futile probe.
+	// skipped counts down the probes to skip. backoff is its value after the next probe that returns
+	// little data.
 	skipped, backoff int
 	sentAt           kafka.Instant
 }
 
-func (s *Manager) newFetchSizer() fetchSizer {
-	layers := config.StaticLayers(s.Static)
+func (m *Manager) newFetchSizer() fetchSizer {
+	layers := config.StaticLayers(m.Static)
 	setting := func(name string, bytes int) sizeSetting {
 		_, source, _ := layers.BrokerValue(name)
 		return sizeSetting{bytes, source != config.FromDefault}
 	}
 	sizes := layers.ReplicaFetch()
-	z := fetchSizer{partition: setting(config.ReplicaFetchBytes, s.Node.Cluster.FetchBytes),
+	sizer := fetchSizer{partition: setting(config.ReplicaFetchBytes, m.Node.Cluster.FetchBytes),
 		response: setting(config.ReplicaFetchResponseBytes, int(sizes.ResponseBytes)),
 		minimum:  setting(config.ReplicaFetchMinBytes, int(sizes.MinBytes))}
-	if !z.partition.explicit {
-		z.partition.bytes = s.World.Limit("initial bytes of a follower fetch", 256, z.partition.bytes)
+	if !sizer.partition.explicit {
+		sizer.partition.bytes = m.World.Limit("initial bytes of a follower fetch", 256,
+			sizer.partition.bytes)
 	}
-	return z
+	return sizer
 }
 
 // responseBytes returns the size limit of a response, given the fetcher's share of memory.
-func (z *fetchSizer) responseBytes(memory int) int {
-	if z.response.explicit {
-		return z.response.bytes
+func (s *fetchSizer) responseBytes(memory int) int {
+	if s.response.explicit {
+		return s.response.bytes
 	}
-	if z.partition.explicit {
-		memory = max(memory, z.partition.bytes)
+	if s.partition.explicit {
+		memory = max(memory, s.partition.bytes)
 	}
-	return max(min(max(z.response.bytes, z.window), memory), z.minimum.bytes)
+	return max(min(max(s.response.bytes, s.window), memory), s.minimum.bytes)
 }
 
 // partitionBytes returns the size limit of one partition. Growth leaves a quarter of the response
 // to the other partitions.
-func (z *fetchSizer) partitionBytes(responseBytes int) int {
-	if z.partition.explicit {
-		return z.partition.bytes
+func (s *fetchSizer) partitionBytes(responseBytes int) int {
+	if s.partition.explicit {
+		return s.partition.bytes
 	}
-	return max(z.partition.bytes, min(z.window, responseBytes/4*3))
+	return max(s.partition.bytes, min(s.window, responseBytes/4*3))
 }
 
-// prepare sets how much a request waits for. q must have its MaxBytes and MaxWaitMillis.
-func (z *fetchSizer) prepare(q *kmsg.FetchRequest, now kafka.Instant) {
-	z.sentAt, q.MinBytes = now, int32(z.minimum.bytes)
-	if z.probing && !z.minimum.explicit {
-		q.MaxWaitMillis = min(q.MaxWaitMillis, z.probeWaitMs())
-		q.MinBytes = max(1, min(q.MaxBytes, int32(z.partitionBytes(int(q.MaxBytes)))))
+// prepare sets the request's MinBytes, and shortens the wait of a probe. q.MaxBytes and
+// q.MaxWaitMillis must be set.
+func (s *fetchSizer) prepare(q *kmsg.FetchRequest, now kafka.Instant) {
+	s.sentAt, q.MinBytes = now, int32(s.minimum.bytes)
+	if s.probing && !s.minimum.explicit {
+		q.MaxWaitMillis = min(q.MaxWaitMillis, s.probeWaitMs())
+		q.MinBytes = max(1, min(q.MaxBytes, int32(s.partitionBytes(int(q.MaxBytes)))))
 	}
 }
 
-func (z *fetchSizer) delay() time.Duration { return slices.Min(z.delays[:]) }
+func (s *fetchSizer) delay() time.Duration { return slices.Min(s.delays[:]) }
 
-func (z *fetchSizer) probeWaitMs() int32 {
-	return int32(min(z.delay()/probeWaitDivisor, probeWaitMax).Milliseconds())
+func (s *fetchSizer) probeWaitMs() int32 {
+	return int32(min(s.delay()/probeWaitDivisor, probeWaitMax).Milliseconds())
 }
 
-// observe adapts to a response with the given bytes of records.
-func (z *fetchSizer) observe(bytes int, firstByte, flushed kafka.Instant) {
-	// Whole batches fill more than half of any limit that holds some back.
-	large := bytes > min(z.partition.bytes, z.response.bytes)/2
-	if z.probing {
-		if !large || z.probeWaitMs() > 0 && bytes <= z.partition.bytes {
-			z.skipped, z.backoff = z.backoff, min(2*z.backoff+1, probeBackoffMax)
+// observe updates the estimates after a response with the given number of record bytes.
+func (s *fetchSizer) observe(bytes int, firstByte, flushed kafka.Instant) {
+	// A response that was cut off by a size limit fills more than half of that limit.
+	large := bytes > min(s.partition.bytes, s.response.bytes)/2
+	if s.probing {
+		if !large || s.probeWaitMs() > 0 && bytes <= s.partition.bytes {
+			s.skipped, s.backoff = s.backoff, min(2*s.backoff+1, probeBackoffMax)
 		} else {
-			z.backoff /= 2
+			s.backoff /= 2
 		}
-		copy(z.delays[1:], z.delays[:])
-		z.delays[0] = firstByte.Since(z.sentAt)
+		copy(s.delays[1:], s.delays[:])
+		s.delays[0] = firstByte.Since(s.sentAt)
 	}
-	if z.probing = large && z.skipped == 0; !large {
+	if s.probing = large && s.skipped == 0; !large {
 		return
 	}
-	z.skipped = max(z.skipped-1, 0)
-	target := min(windowRoundTrips*z.delay(), windowTimeMax)
+	s.skipped = max(s.skipped-1, 0)
+	target := min(windowRoundTrips*s.delay(), windowTimeMax)
 	fits := int64(bytes) * int64(target) / int64(max(flushed.Since(firstByte), 1))
-	z.window = int(min(fits, int64(max(z.window, windowGrowth*bytes)), windowBytesMax))
+	s.window = int(min(fits, int64(max(s.window, windowGrowth*bytes)), windowBytesMax))
 }

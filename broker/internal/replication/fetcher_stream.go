@@ -46,7 +46,7 @@ func (r *responseStream) reset() {
 	*r = responseStream{firstByte: kafka.Never, appended: r.appended[:0], flushTime: r.flushTime}
 }
 
-// appendedOf returns what was appended of the response's nth partition.
+// appendedOf returns the early append of the response's nth partition.
 func (r *responseStream) appendedOf(n int) earlyAppend {
 	if n >= len(r.appended) {
 		return earlyAppend{}
@@ -87,7 +87,7 @@ func (f *fetcher) receive(body []byte) {
 // appendEarly appends as many of a partition's records as it can without waiting. f.response is not
 // set yet. Unless the records are complete, validating a batch needs the header of the next.
 func (f *fetched) appendEarly(records []byte, complete bool) {
-	h, s := f.hosted, f.fetcher.manager
+	h, m := f.hosted, f.fetcher.manager
 	if !f.continuesLog() || h.savesSpace() || h.fetchOffset() != h.Log.LogEndOffset() {
 		return
 	}
@@ -100,11 +100,11 @@ func (f *fetched) appendEarly(records []byte, complete bool) {
 		}
 		if err := h.Log.AppendFetched(b); err != nil {
 			if h.Log.Failed() != nil {
-				s.applyFailed(h, err)
+				m.applyFailed(h, err)
 			}
 			return
 		}
-		s.World.Trace.Sometimes("a follower appends from an incomplete response", true)
+		m.World.Trace.Sometimes("a follower appends from an incomplete response", true)
 		f.early = earlyAppend{f.early.bytes + len(b), b.NextOffset() - f.requested.offset}
 	}
 }

@@ -24,26 +24,26 @@ func badResponse(format string, args ...any) error {
 }
 
 // rejectResponse logs a rejected response and pauses the partition.
-func (h *partition) rejectResponse(err error) {
-	h.manager.repairs.Rejected++
-	h.manager.World.Log.Warn("rejected a fetch response from the leader", h.LogAttrs(
-		"leader", h.Leader(), "offset", h.Log.LogEndOffset(), "error", err)...)
-	h.pauseFetching()
+func (p *partition) rejectResponse(err error) {
+	p.manager.repairs.Rejected++
+	p.manager.World.Log.Warn("rejected a fetch response from the leader", p.LogAttrs(
+		"leader", p.Leader(), "offset", p.Log.LogEndOffset(), "error", err)...)
+	p.pauseFetching()
 }
 
 // pauseFetching leaves the partition out of fetch requests briefly, or until the leader changes.
-func (h *partition) pauseFetching() {
-	h.health.pausedUntil = h.manager.World.Loop.Now().Plus(rejectPause)
-	h.health.pausedEpoch = h.Epoch()
+func (p *partition) pauseFetching() {
+	p.health.pausedUntil = p.manager.World.Loop.Now().Plus(rejectPause)
+	p.health.pausedEpoch = p.Epoch()
 }
 
 // isPaused reports whether the follower must not fetch now.
-func (h *partition) isPaused() bool {
-	if d := h.currentDiscard(); d != nil && !d.safe {
+func (p *partition) isPaused() bool {
+	if d := p.currentDiscard(); d != nil && !d.safe {
 		return true
 	}
-	return h.health.resigning ||
-		h.manager.World.Loop.Now() < h.health.pausedUntil && h.health.pausedEpoch == h.Epoch()
+	return p.health.resigning ||
+		p.manager.World.Loop.Now() < p.health.pausedUntil && p.health.pausedEpoch == p.Epoch()
 }
 
 // checkBatch validates a fetched batch. It rejects an epoch above the requested one, because that

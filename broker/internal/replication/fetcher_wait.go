@@ -13,7 +13,7 @@ type commitPoll struct {
 	waitMs int64
 }
 
-// maxWaitMs is how long the leader may hold the next fetch. A leader completes a fetch for new
+// maxWaitMs returns how long the leader may hold the next fetch. A leader completes a fetch for new
 // records but not for a new high watermark. So where consumers read from followers, a follower with
 // uncommitted records polls; otherwise they see the last record replica.fetch.wait.max.ms late.
 func (f *fetcher) maxWaitMs() int64 {
@@ -38,6 +38,6 @@ func (f *fetcher) maxWaitMs() int64 {
 }
 
 // awaitsCommit reports whether the follower polls for the partition's high watermark.
-func (h *partition) awaitsCommit() bool {
-	return h.manager.Node.Cluster.NearbyReads && h.HighWatermark() < h.Log.LogEndOffset()
+func (p *partition) awaitsCommit() bool {
+	return p.manager.Node.Cluster.NearbyReads && p.HighWatermark() < p.Log.LogEndOffset()
 }

@@ -39,21 +39,23 @@ const ISRChangeEvent = "who is in sync changes"
 
 // ScheduleISRCheck queues a partition for an ISR check, for example when a follower may have caught
 // up.
-func (s *Manager) ScheduleISRCheck(hosted *partitions.Hosted) { s.of(hosted).scheduleISRCheck() }
+func (m *Manager) ScheduleISRCheck(hosted *partitions.Hosted) {
+	m.stateOf(hosted).scheduleISRCheck()
+}
 
-func (h *partition) scheduleISRCheck() {
-	if s := h.manager; !h.isrCheckQueued {
-		h.isrCheckQueued = true
-		s.caughtUp = append(s.caughtUp, h)
-		s.isrCheckDue.Notify()
-		h.addToISRSweep()
+func (p *partition) scheduleISRCheck() {
+	if m := p.manager; !p.isrCheckQueued {
+		p.isrCheckQueued = true
+		m.caughtUp = append(m.caughtUp, p)
+		m.isrCheckDue.Notify()
+		p.addToISRSweep()
 	}
 }
 
 // mayJoin reports whether a broker may join the ISR: it is active and the broker epoch is current.
-func (s *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
-	b := s.Image.Broker(id)
-	if level, _ := s.Image.Feature(controller.MetadataVersionFeature); b != nil && epoch == -1 &&
+func (m *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
+	b := m.Image.Broker(id)
+	if level, _ := m.Image.Feature(controller.MetadataVersionFeature); b != nil && epoch == -1 &&
 		level < replicaEpochFrom { //sim:unreached only Kafka omits the epoch
 		epoch = b.Epoch
 	}
@@ -61,27 +63,27 @@ func (s *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
 }
 
 // ISRLoop proposes ISR changes until the shard stops.
-func (s *Manager) ISRLoop(t *task.Task) {
-	lag := kafka.Milliseconds(s.Node.Cluster.LagMs)
-	for all := t.Now().Plus(lag / 2); !s.Stopping; {
-		if len(s.caughtUp) == 0 {
-			_ = s.isrCheckDue.Wait(t, all, "an ISR change") // a timeout starts a sweep
+func (m *Manager) ISRLoop(t *task.Task) {
+	lag := kafka.Milliseconds(m.Node.Cluster.LagMs)
+	for nextSweep := t.Now().Plus(lag / 2); !m.Stopping; {
+		if len(m.caughtUp) == 0 {
+			_ = m.isrCheckDue.Wait(t, nextSweep, "an ISR change") // a timeout starts a sweep
 		}
-		candidates := s.caughtUp
-		s.caughtUp = nil
+		candidates := m.caughtUp
+		m.caughtUp = nil
 		for _, hosted := range candidates {
 			hosted.isrCheckQueued = false
 		}
-		if t.Now() >= all {
-			all = t.Now().Plus(lag / 2)
-			candidates = append(candidates, s.beginSweep()...)
+		if t.Now() >= nextSweep {
+			nextSweep = t.Now().Plus(lag / 2)
+			candidates = append(candidates, m.beginSweep()...)
 		}
 		var proposals []proposed
 		for i, hosted := range candidates {
 			if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
 				t.Yield()
 			}
-			if p := hosted.propose(s, t.Now(), lag); p != nil {
+			if p := hosted.propose(m, t.Now(), lag); p != nil {
 				proposals = append(proposals, proposed{hosted, p})
 			}
 		}
@@ -89,8 +91,8 @@ func (s *Manager) ISRLoop(t *task.Task) {
 		for _, item := range proposals {
 			members = max(members, len(item.proposal.ISR))
 		}
-		for part := range slices.Chunk(proposals, s.alterBatchSize(members)) {
-			if !s.propose(t, part) {
+		for part := range slices.Chunk(proposals, m.alterBatchSize(members)) {
+			if !m.propose(t, part) {
 				t.Sleep(alterBackoff)
 			}
 		}
@@ -99,8 +101,8 @@ func (s *Manager) ISRLoop(t *task.Task) {
 
 // alterBatchSize returns how many partitions with the given ISR size fit in one AlterPartition.
 // Each needs two more array elements, for the partition and its topic.
-func (s *Manager) alterBatchSize(members int) int {
-	return max(1, min(alterPartitionsMax, s.ElementsMax(wire.KeyAlterPartition)/(2+members)))
+func (m *Manager) alterBatchSize(members int) int {
+	return max(1, min(alterPartitionsMax, m.ElementsMax(wire.KeyAlterPartition)/(2+members)))
 }
 
 // proposed is a pending ISR change of one partition.
@@ -110,17 +112,17 @@ type proposed struct {
 }
 
 // propose sends ISR changes to the controller. It returns false if any must be retried.
-func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
+func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 	q := kmsg.NewPtrAlterPartitionRequest()
-	q.Version, q.BrokerID = alterPartitionVersion, int32(s.Node.NodeID)
-	q.BrokerEpoch = int64(s.BrokerEpoch())
+	q.Version, q.BrokerID = alterPartitionVersion, int32(m.Node.NodeID)
+	q.BrokerEpoch = int64(m.BrokerEpoch())
 	for _, item := range proposals {
 		p := kmsg.NewAlterPartitionRequestTopicPartition()
 		p.Partition, p.LeaderEpoch = int32(item.hosted.Partition.Partition), int32(item.proposal.Epoch)
 		p.PartitionEpoch = int32(item.proposal.Version)
-		for _, m := range item.proposal.ISR {
+		for _, inSync := range item.proposal.ISR {
 			member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
-			member.BrokerID, member.BrokerEpoch = int32(m.ID), int64(m.Process)
+			member.BrokerID, member.BrokerEpoch = int32(inSync.ID), int64(inSync.Process)
 			p.NewEpochISR = append(p.NewEpochISR, member)
 		}
 		topic := kmsg.NewAlterPartitionRequestTopic()
@@ -128,8 +130,8 @@ func (s *Manager) propose(t *task.Task, proposals []proposed) bool {
 		topic.Partitions = append(topic.Partitions, p)
 		q.Topics = append(q.Topics, topic)
 	}
-	s.World.Trace.Event(ISRChangeEvent, "", int64(len(proposals)), 0)
-	response := s.cluster.AlterPartition(t, q, alterTimeout)
+	m.World.Trace.Event(ISRChangeEvent, "", int64(len(proposals)), 0)
+	response := m.cluster.AlterPartition(t, q, alterTimeout)
 	result, ok := response.(*kmsg.AlterPartitionResponse)
 	succeeded := true
 	for i, item := range proposals {

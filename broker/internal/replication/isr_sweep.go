@@ -14,27 +14,28 @@ import (
 // sweepEntry is the state of a partition in the ISR sweep.
 type sweepEntry struct {
 	partition *partition
-	// listed is set while the partition is in Manager.mayLag. Otherwise a leader has the watch.
+	// listed is set while the partition is in Manager.mayLag. Otherwise, on a leader, watch adds it
+	// again when the replica changes.
 	listed bool
 	watch  replica.Watch
 }
 
 // AddToISRSweep includes a partition in the next sweep. Call it when the node becomes the leader.
-func (s *Manager) AddToISRSweep(hosted *partitions.Hosted) { s.of(hosted).addToISRSweep() }
+func (m *Manager) AddToISRSweep(hosted *partitions.Hosted) { m.stateOf(hosted).addToISRSweep() }
 
-func (h *partition) addToISRSweep() {
-	s := h.manager
-	if s.Node.Cluster == nil {
+func (p *partition) addToISRSweep() {
+	m := p.manager
+	if m.Node.Cluster == nil {
 		return
 	}
-	if h.sweep == nil {
-		h.sweep = &sweepEntry{partition: h}
-		h.sweep.watch.Owner = h.sweep
+	if p.sweep == nil {
+		p.sweep = &sweepEntry{partition: p}
+		p.sweep.watch.Owner = p.sweep
 	}
-	if !h.sweep.listed {
-		h.sweep.listed = true
-		h.sweep.watch.Unwatch()
-		s.mayLag = append(s.mayLag, h)
+	if !p.sweep.listed {
+		p.sweep.listed = true
+		p.sweep.watch.Unwatch()
+		m.mayLag = append(m.mayLag, p)
 	}
 }
 
@@ -42,21 +43,21 @@ func (h *partition) addToISRSweep() {
 func (e *sweepEntry) Moved(*replica.Watch) { e.partition.addToISRSweep() }
 
 // InISRSweep reports whether the next sweep visits a partition.
-func (s *Manager) InISRSweep(hosted *partitions.Hosted) bool {
-	e := s.of(hosted).sweep
+func (m *Manager) InISRSweep(hosted *partitions.Hosted) bool {
+	e := m.stateOf(hosted).sweep
 	return e != nil && e.listed
 }
 
 // beginSweep returns the partitions that may need an ISR change because time has passed: a follower
 // lags, or a corrupt leader is due to hand over.
-func (s *Manager) beginSweep() []*partition {
-	s.mayLag = slices.DeleteFunc(s.mayLag, func(h *partition) bool {
+func (m *Manager) beginSweep() []*partition {
+	m.mayLag = slices.DeleteFunc(m.mayLag, func(h *partition) bool {
 		h.sweep.listed = h.MayShrinkISR() || h.Leads() && h.health.repair != nil
-		s.World.Trace.Sometimes("a partition leaves the ISR sweep", !h.sweep.listed)
+		m.World.Trace.Sometimes("a partition leaves the ISR sweep", !h.sweep.listed)
 		if !h.sweep.listed && h.Leads() {
 			h.WatchChange(&h.sweep.watch)
 		}
 		return !h.sweep.listed
 	})
-	return s.mayLag
+	return m.mayLag
 }

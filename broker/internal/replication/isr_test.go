@@ -7,16 +7,17 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A restarted broker may have lost its disk, so what its previous process fetched does not count.
+// A restarted broker may have lost its disk, so fetches from its previous broker epoch do not
+// count.
 func TestOnlyTheCurrentBrokerEpochJoinsTheISR(t *testing.T) {
 	shard := shardtest.New(t)
-	s := &Manager{Context: shard.Context}
+	m := &Manager{Context: shard.Context}
 	shard.Apply(&record.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 10})
 	shard.Apply(&record.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 20})
-	if s.mayJoin(2, 10) {
+	if m.mayJoin(2, 10) {
 		t.Error("the previous broker epoch may join the ISR")
 	}
-	if !s.mayJoin(2, 20) {
+	if !m.mayJoin(2, 20) {
 		t.Error("the current broker epoch may not join the ISR")
 	}
 }

@@ -55,11 +55,12 @@ type Manager struct {
 	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
 	followerThrottle, leaderThrottle throttle
 	repairs                          repairs
-	// verifications has its own slots, because a leader's repair may be what they wait for.
+	// verifications has slots separate from repairs, because a verification may wait for a leader's
+	// repair.
 	verifications slots
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition
-	// cannotDisqualify is set while the controller lacks that request.
+	// cannotDisqualify is set while the controller does not support disqualification.
 	cannotDisqualify bool
 	// reportsLogs is set while reportLogs runs, and reportsDue signals a partition without a leader.
 	reportsLogs bool
@@ -77,8 +78,8 @@ type Dependencies struct {
 
 // New returns the Manager of a shard.
 func New(ctx *shard.Context, d Dependencies) *Manager {
-	s := &Manager{Context: ctx, store: d.Store, partitions: d.Partitions, dialer: d.Dialer,
+	m := &Manager{Context: ctx, store: d.Store, partitions: d.Partitions, dialer: d.Dialer,
 		cluster: d.Cluster, scrubber: d.Scrubber}
-	s.shards = shard.Register(ctx, s)
-	return s
+	m.shards = shard.Register(ctx, m)
+	return m
 }

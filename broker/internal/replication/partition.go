@@ -9,7 +9,7 @@ import (
 type partition struct {
 	*partitions.Hosted
 	manager *Manager
-	// health is what is known about corruption; see repair.go.
+	// health is the replica's corruption state; see repair.go.
 	health health
 	// sweep is nil until the partition first enters the ISR sweep.
 	sweep *sweepEntry
@@ -27,20 +27,20 @@ type partition struct {
 	nextImpairedFetch kafka.Instant
 }
 
-// of returns this package's view of a hosted partition, or nil if hosted is nil.
-func (s *Manager) of(hosted *partitions.Hosted) *partition {
+// stateOf returns this package's state for a hosted partition, or nil if hosted is nil.
+func (m *Manager) stateOf(hosted *partitions.Hosted) *partition {
 	if hosted == nil {
 		return nil
 	}
-	p := partitions.StateOf(&s.states, hosted)
+	p := partitions.StateOf(&m.states, hosted)
 	if p.Hosted == nil {
-		*p = partition{Hosted: hosted, manager: s, followed: kafka.NoLeaderEpoch}
+		*p = partition{Hosted: hosted, manager: m, followed: kafka.NoLeaderEpoch}
 	}
 	return p
 }
 
 // ClearState deletes this package's state for a removed partition.
-func (s *Manager) ClearState(hosted *partitions.Hosted) { partitions.ClearState(s.states, hosted) }
+func (m *Manager) ClearState(hosted *partitions.Hosted) { partitions.ClearState(m.states, hosted) }
 
 // get returns a partition, or nil if it is not open on this shard.
-func (s *Manager) get(id kafka.TopicPartition) *partition { return s.of(s.partitions.Get(id)) }
+func (m *Manager) get(id kafka.TopicPartition) *partition { return m.stateOf(m.partitions.Get(id)) }

@@ -14,30 +14,30 @@ import (
 // VerifyReassigned deletes the stray of a replica that was reassigned, once the leader's log is
 // verified. No new replica has read that log, so the stray may have the last intact copy of a
 // batch. After a restart it stays until an operator deletes it.
-func (s *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string) {
-	h, id, dir := s.of(hosted), hosted.Partition, hosted.Dir
+func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string) {
+	h, id, dir := m.stateOf(hosted), hosted.Partition, hosted.Dir
 	local, offline := h.openExtent(h.HighWatermark()), !errors.Is(h.Log.Failed(), log.ErrClosed)
 	attrs := h.LogAttrs("directory", dir.PathOf(stray))
-	ended := func() bool { return s.Stopping || dir.Failed() != nil }
-	s.World.Log.Info("set a reassigned replica aside until the leader's log is verified", attrs...)
-	s.World.Loop.Spawn("verify the remaining replica", func(t *task.Task) {
+	ended := func() bool { return m.Stopping || dir.Failed() != nil }
+	m.World.Log.Info("set a reassigned replica aside until the leader's log is verified", attrs...)
+	m.World.Loop.Spawn("verify the remaining replica", func(t *task.Task) {
 		if offline {
 			local = extentOf(t, salvage.Files{Disk: dir.Disk, Dir: stray})
 		}
 		var r replacement
-		covered := true // by the deletion of the topic, unless the leader is read
-		done := s.awaitReplacement(t, attrs, "if the leader is corrupt, assign the partition to this "+
+		covered := true // stays true only if the topic was deleted or the leader has the records
+		done := m.awaitReplacement(t, attrs, "if the leader is corrupt, assign the partition to this "+
 			"broker again, which repairs it from this directory", ended, func(t *task.Task) error {
-			if covered = s.Image.Partition(id) == nil; covered {
+			if covered = m.Image.Partition(id) == nil; covered {
 				return nil
 			}
-			return s.withLeader(id, func(leader repairSource) (err error) {
+			return m.withLeader(id, func(leader repairSource) (err error) {
 				covered, err = r.verify(t, leader, local, local.end, ended)
 				return err
 			})
 		})
 		if done && !covered {
-			s.World.Log.Warn("keeping a reassigned replica with records that the leader lacks",
+			m.World.Log.Warn("keeping a reassigned replica with records that the leader lacks",
 				append(attrs, "remedy", storage.StrayRemedy)...)
 		} else if done {
 			if err := dir.RemoveStray(t, stray); errors.Is(err, env.ErrIO) {

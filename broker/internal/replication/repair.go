@@ -28,11 +28,11 @@ import (
 const (
 	// The pause between attempts doubles from repairPauseMin to repairPauseMax.
 	repairPauseMin, repairPauseMax = 50 * time.Millisecond, 5 * time.Second
-	// patchAttempts is how often an overwrite is tried before re-replication is tried too.
+	// patchAttempts is the number of failed overwrites after which re-replication is also tried.
 	patchAttempts = 5
 	// concurrentRepairsMax bounds a shard's concurrent attempts, and so their memory and connections.
 	concurrentRepairsMax = 4
-	// repairReminder is the interval at which corruption that remains is logged again.
+	// repairReminder is the interval at which unrepaired corruption is logged again.
 	repairReminder = 10 * time.Minute
 	// handOverPauseMax bounds the pause between two hand-overs of one replica. Without a pause,
 	// leadership would circulate when all replicas are corrupt.
@@ -54,7 +54,7 @@ type RepairCounts struct {
 	Found, Pending, Patched, Replaced, Rejected, Unverified int64
 }
 
-// health is what a replica knows about corruption, its own and its leader's.
+// health is a replica's state for handling corruption in its own log or the leader's.
 type health struct {
 	// repair is nil unless the repair task runs.
 	repair *repair
@@ -71,8 +71,8 @@ type repair struct {
 	hosted *partition
 	// pause is the time until the next attempt.
 	pause time.Duration
-	// from and end are the offsets to verify because a read failed. unreadable is the error if that
-	// fails too.
+	// from and end delimit the offsets to verify after a failed read. unreadable is the error if the
+	// verification also fails.
 	from, end  kafka.Offset
 	unreadable error
 	// logged are the corrupt ranges that were logged.
@@ -88,15 +88,15 @@ type repair struct {
 	rejectedUntil kafka.Instant
 }
 
-// corruption returns why some of this replica's records cannot be read, or nil.
-func (h *partition) corruption() error {
-	if failed := h.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
+// corruption returns the error that makes some of this replica's records unreadable, or nil.
+func (p *partition) corruption() error {
+	if failed := p.Log.Failed(); errors.Is(failed, log.ErrCorrupt) {
 		return failed
 	}
-	if all := h.Log.Corruptions(); len(all) > 0 {
+	if all := p.Log.Corruptions(); len(all) > 0 {
 		return all[0]
 	}
-	if r := h.health.repair; r != nil {
+	if r := p.health.repair; r != nil {
 		return r.unreadable
 	}
 	return nil
@@ -104,33 +104,34 @@ func (h *partition) corruption() error {
 
 // readFailed handles a read error at an unknown offset: the whole log is verified, unless it is
 // already known to be corrupt.
-func (h *partition) readFailed(err error) {
+func (p *partition) readFailed(err error) {
 	if !errors.Is(err, env.ErrIO) && !errors.Is(err, log.ErrCorrupt) {
 		return
 	}
-	if h.corruption() != nil {
+	if p.corruption() != nil {
 		err = nil
 	}
-	h.verified(0, h.Log.LogEndOffset(), err)
+	p.handleVerifyResult(0, p.Log.LogEndOffset(), err)
 }
 
-// verified handles the result of reading a range of offsets, and starts a repair if one is needed.
-func (h *partition) verified(from, end kafka.Offset, err error) {
+// handleVerifyResult handles the result of reading a range of offsets, and starts a repair if
+// needed.
+func (p *partition) handleVerifyResult(from, end kafka.Offset, err error) {
 	failed := errors.Is(err, env.ErrIO) || storage.IsUnlocated(err)
-	if h.Retired || !failed && h.corruption() == nil {
+	if p.Retired || !failed && p.corruption() == nil {
 		return
 	}
 	if failed {
-		h.manager.World.Log.Warn("cannot read a log", h.LogAttrs("error", err)...)
+		p.manager.World.Log.Warn("cannot read a log", p.LogAttrs("error", err)...)
 	}
-	if !h.manager.scrubber.VerifiesReads() && !storage.IsUnlocated(err) {
+	if !p.manager.scrubber.VerifiesReads() && !storage.IsUnlocated(err) {
 		return
 	}
-	r := h.health.repair
+	r := p.health.repair
 	if r == nil {
-		r = &repair{hosted: h, handOverEpoch: kafka.NoLeaderEpoch}
-		h.health.repair = r
-		h.manager.World.Loop.Spawn("repair a replica", r.run)
+		r = &repair{hosted: p, handOverEpoch: kafka.NoLeaderEpoch}
+		p.health.repair = r
+		p.manager.World.Loop.Spawn("repair a replica", r.run)
 	}
 	if failed && r.from < r.end {
 		r.from, r.end = min(r.from, from), max(r.end, end)
@@ -140,38 +141,39 @@ func (h *partition) verified(from, end kafka.Offset, err error) {
 }
 
 // propose returns the ISR change that this replica requests, or nil.
-func (h *partition) propose(s *Manager, now kafka.Instant, lag time.Duration) *replica.Proposal {
-	r := h.health.repair
-	if r != nil && h.corruption() != nil && now >= r.rejectedUntil &&
-		(now >= r.handOverAt || h.Epoch() == r.handOverEpoch || h.Log.Failed() != nil) {
-		if p := h.HandOver(); p != nil {
-			if h.Epoch() != r.handOverEpoch {
+func (p *partition) propose(m *Manager, now kafka.Instant, lag time.Duration) *replica.Proposal {
+	r := p.health.repair
+	if r != nil && p.corruption() != nil && now >= r.rejectedUntil &&
+		(now >= r.handOverAt || p.Epoch() == r.handOverEpoch || p.Log.Failed() != nil) {
+		if proposal := p.HandOver(); proposal != nil {
+			if p.Epoch() != r.handOverEpoch {
 				r.handOverPause = min(max(4*r.handOverPause, repairPauseMax), handOverPauseMax)
 				r.pause = repairPauseMin
-				r.handOverEpoch, r.handOverAt = h.Epoch(), now.Plus(r.handOverPause)
-				s.World.Log.Warn("handing over leadership of a corrupt replica",
-					h.LogAttrs("epoch", h.Epoch())...)
+				r.handOverEpoch, r.handOverAt = p.Epoch(), now.Plus(r.handOverPause)
+				m.World.Log.Warn("handing over leadership of a corrupt replica",
+					p.LogAttrs("epoch", p.Epoch())...)
 			}
-			return p
+			return proposal
 		}
 	}
-	return h.Propose(now, lag, s.mayJoin)
+	return p.Propose(now, lag, m.mayJoin)
 }
 
-// abandonHandOver discards a proposal without the leader, which Apache Kafka rejects. While it is
-// pending, the ISR cannot change. It adds no member, so discarding it is always safe.
-func (h *partition) abandonHandOver(p *replica.Proposal) {
-	s := h.manager
-	if slices.ContainsFunc(p.ISR, func(m replica.Member) bool { return m.ID == s.Node.NodeID }) {
+// abandonHandOver discards a proposal that omits the leader, which Apache Kafka rejects. While it
+// is pending, the ISR cannot change. It adds no member, so discarding it is always safe.
+func (p *partition) abandonHandOver(proposal *replica.Proposal) {
+	m := p.manager
+	if slices.ContainsFunc(proposal.ISR,
+		func(member replica.Member) bool { return member.ID == m.Node.NodeID }) {
 		return
 	}
-	h.Refused(p)
-	if r := h.health.repair; r != nil {
-		r.rejectedUntil = s.World.Loop.Now().Plus(handOverRejectedPause)
-		s.World.Log.Warn("the controller does not support handing over a corrupt replica", h.LogAttrs(
+	p.Refused(proposal)
+	if r := p.health.repair; r != nil {
+		r.rejectedUntil = m.World.Loop.Now().Plus(handOverRejectedPause)
+		m.World.Log.Warn("the controller does not support handing over a corrupt replica", p.LogAttrs(
 			"remedy", "if the repair fails, reassign the partition or restart this broker")...)
 	}
-	h.scheduleISRCheck()
+	p.scheduleISRCheck()
 }
 
 func (r *repair) ended() bool {
@@ -179,44 +181,44 @@ func (r *repair) ended() bool {
 }
 
 func (r *repair) run(t *task.Task) {
-	h, s := r.hosted, r.hosted.manager
-	s.repairs.Pending++
+	h, m := r.hosted, r.hosted.manager
+	m.repairs.Pending++
 	r.pause = repairPauseMin
 	remindAt := t.Now()
-	if s.Node.Cluster != nil {
+	if m.Node.Cluster != nil {
 		remindAt = remindAt.Plus(repairPauseMax)
 	}
 	for attempt := 0; ; attempt++ {
-		err := s.repairs.run(t, func() error { return r.attempt(t, attempt) })
+		err := m.repairs.run(t, func() error { return r.attempt(t, attempt) })
 		if r.ended() || h.corruption() == nil && r.from >= r.end {
 			break
 		}
 		if h.corruption() != nil && err != nil && t.Now() >= remindAt {
 			remindAt = t.Now().Plus(repairReminder)
-			s.World.Log.Error("cannot repair a corrupt replica", h.LogAttrs(
+			m.World.Log.Error("cannot repair a corrupt replica", h.LogAttrs(
 				"corruption", h.corruption(), "error", err, "remedy", r.remedy())...)
 		}
 		t.Sleep(r.pause)
 		r.pause = min(2*r.pause, repairPauseMax)
 	}
-	s.repairs.Pending--
+	m.repairs.Pending--
 	if r.unverified {
-		s.repairs.Unverified--
+		m.repairs.Unverified--
 	}
 	h.health.repair = nil
 }
 
 var errNoPeer = errors.New("no other replica is available")
 
-// attempt tries once to repair everything that is known to be wrong.
+// attempt tries once to repair all known corruption.
 func (r *repair) attempt(t *task.Task, number int) error {
-	h, s := r.hosted, r.hosted.manager
+	h, m := r.hosted, r.hosted.manager
 	r.locate(t)
 	r.logNew()
 	if r.ended() || h.corruption() == nil {
 		return nil
 	}
-	if s.Node.Cluster != nil {
+	if m.Node.Cluster != nil {
 		h.scheduleISRCheck()
 	}
 	var err error
@@ -225,7 +227,7 @@ func (r *repair) attempt(t *task.Task, number int) error {
 			err = failed
 		}
 	}
-	if s.Node.Cluster == nil {
+	if m.Node.Cluster == nil {
 		return errNoPeer
 	}
 	if h.Log.Failed() != nil || errors.Is(err, log.ErrDifferentCopy) ||
@@ -299,26 +301,27 @@ func (r *repair) remedy() string {
 }
 
 // RepairCounts returns the corruption metrics.
-func (s *Manager) RepairCounts() RepairCounts { return s.repairs.RepairCounts }
+func (m *Manager) RepairCounts() RepairCounts { return m.repairs.RepairCounts }
 
 // ReportReadError starts a repair if err, from a read of p at an unknown offset, shows corruption.
-func (s *Manager) ReportReadError(p *partitions.Hosted, err error) { s.of(p).readFailed(err) }
+func (m *Manager) ReportReadError(p *partitions.Hosted, err error) { m.stateOf(p).readFailed(err) }
 
 // ReportVerified records the result of verifying a range of p, and starts a repair if needed.
-func (s *Manager) ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error) {
-	s.of(p).verified(from, end, err)
+func (m *Manager) ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error) {
+	m.stateOf(p).handleVerifyResult(from, end, err)
 }
 
-// ReadVerified is ReadCold after verification: the range ends before the first corrupt batch.
-func (s *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
+// ReadVerified is like ReadCold, but verifies the range first and ends it before the first corrupt
+// batch.
+func (m *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
 	bytesMax int, atLeastOne bool) (log.Range, error) {
-	for s.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating {
+	for m.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating {
 		end, err := h.Log.Verify(t, offset, bytesMax)
 		if errors.Is(err, log.ErrInterrupted) {
 			t.Sleep(time.Millisecond)
 			continue
 		}
-		if s.ReportVerified(h, offset, offset+1, err); err != nil {
+		if m.ReportVerified(h, offset, offset+1, err); err != nil {
 			return log.Range{}, err
 		}
 		h.Log.NoteVerifiedRead(offset, end, t.Now())

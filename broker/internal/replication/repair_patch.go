@@ -26,18 +26,18 @@ type batchSource func(t *task.Task, offset kafka.Offset, bytesMax int64) (
 
 // patch overwrites a corrupt range with the first copy that fits, from a peer or a local stray.
 func (r *repair) patch(t *task.Task, c *log.Corruption) error {
-	h, s := r.hosted, r.hosted.manager
-	p, err := s.Image.Partition(h.Partition), errNoPeer
+	h, m := r.hosted, r.hosted.manager
+	p, err := m.Image.Partition(h.Partition), errNoPeer
 	if p == nil {
 		return err
 	} else if c.Length > patchBytesMax {
 		return fmt.Errorf("%d bytes are too many to overwrite in place", c.Length)
 	}
 	for _, id := range p.Replicas {
-		if id == s.Node.NodeID || r.ended() {
+		if id == m.Node.NodeID || r.ended() {
 			continue
 		}
-		from, ok := s.source(h.Partition, id)
+		from, ok := m.source(h.Partition, id)
 		if !ok {
 			continue
 		}
@@ -47,7 +47,7 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 		}
 		err = fmt.Errorf("copy from broker %d: %w", id, err)
 	}
-	for _, stray := range s.store.StraysOf(t, h.Partition) {
+	for _, stray := range m.store.StraysOf(t, h.Partition) {
 		if !r.ended() && r.patchFrom(t, c, readerOf(stray), "directory", stray.Dir) == nil {
 			return nil
 		}
@@ -55,10 +55,11 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 	return err
 }
 
-// patchFrom overwrites a corrupt range with the batches of one source, which attrs name.
+// patchFrom overwrites a corrupt range with the batches of one source, which attrs identify in the
+// log message.
 func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 	attrs ...any) error {
-	h, s := r.hosted, r.hosted.manager
+	h, m := r.hosted, r.hosted.manager
 	copies, err := h.copiesOf(t, c, c.Offset, source)
 	if err == nil {
 		err = h.Log.Repair(t, c, copies)
@@ -66,14 +67,14 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 	if err != nil && !errors.Is(err, log.ErrInterrupted) && h.Log.Failed() == nil {
 		if copies = h.identify(t, c, copies, source); copies != nil {
 			err = h.Log.Repair(t, c, copies)
-			s.World.Trace.Sometimes("a batch is repaired from an incomplete copy", err == nil)
+			m.World.Trace.Sometimes("a batch is repaired from an incomplete copy", err == nil)
 		}
 	}
 	if errors.Is(err, log.ErrInterrupted) {
 		return nil
 	} else if err == nil {
-		s.repairs.Patched++
-		s.World.Log.Info("repaired a corrupt batch from a peer", append(h.LogAttrs("file", c.File,
+		m.repairs.Patched++
+		m.World.Log.Info("repaired a corrupt batch from a peer", append(h.LogAttrs("file", c.File,
 			"offset", c.Offset, "bytes", c.Length), attrs...)...)
 	} else if failed := h.Dir.Journal.Failed(); failed != nil {
 		h.Dir.Fail(failed)
@@ -83,12 +84,12 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 
 var errUnconfirmed = errors.New("its batches are not known to be the committed ones")
 
-// copiesOf returns a source's batches from an offset to the end of a corrupt range. With an error
-// they are incomplete, or may be of a diverging log.
-func (h *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offset,
-	source batchSource) (copies []batch.Batch, doubt error) {
+// copiesOf returns a source's batches from an offset to the end of a corrupt range. If it returns
+// an error, they are incomplete or may come from a diverging log.
+func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offset,
+	source batchSource) (copies []batch.Batch, unconfirmed error) {
 	size := 0
-	for offset = max(offset, h.Log.LogStartOffset()); offset < c.End; {
+	for offset = max(offset, p.Log.LogStartOffset()); offset < c.End; {
 		batches, highWatermark, err := source(t, offset, max(c.Length, patchFetchBytesMin))
 		if err != nil {
 			return copies, err
@@ -98,8 +99,8 @@ func (h *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 		for _, b := range batches {
 			// Equal offsets in equal leader epochs hold equal records (KIP-101).
 			if offset < c.End && b.NextOffset() > highWatermark && (b.BaseOffset() > offset ||
-				b.LeaderEpoch() < 0 || b.LeaderEpoch() != h.Log.EpochAt(b.LastOffset())) {
-				doubt = errUnconfirmed
+				b.LeaderEpoch() < 0 || b.LeaderEpoch() != p.Log.EpochAt(b.LastOffset())) {
+				unconfirmed = errUnconfirmed
 			}
 			if offset = b.NextOffset(); b.BaseOffset() < c.End {
 				copies, size = append(copies, slices.Clone(b)), size+len(b)
@@ -109,13 +110,13 @@ func (h *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 			return copies, log.ErrDifferentCopy
 		}
 	}
-	return copies, doubt
+	return copies, unconfirmed
 }
 
 // identify returns the batches of a corrupt range if its bytes identify them, and otherwise nil.
-func (h *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
+func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
 	source batchSource) (found []batch.Batch) {
-	file, err := h.Dir.Disk.Open(c.File)
+	file, err := p.Dir.Disk.Open(c.File)
 	if err != nil {
 		return nil
 	}
@@ -127,11 +128,11 @@ func (h *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 	// The range may start with a gap that the source has not compacted, or cannot read.
 	if base := stored.BaseOffset(); base > c.Offset && base < c.End &&
 		(len(copies) == 0 || copies[len(copies)-1].NextOffset() <= base) {
-		more, _ := h.copiesOf(t, c, base, source) // Identify needs no guarantees
+		more, _ := p.copiesOf(t, c, base, source) // Identify tolerates incomplete copies
 		copies = append(copies, more...)
 	}
 	if len(copies) > 0 {
-		h.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies) })
+		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies) })
 	}
 	return found
 }

@@ -37,36 +37,36 @@ type repairSource struct {
 }
 
 // source returns a source for a partition of the image, if the broker is up.
-func (s *Manager) source(id kafka.TopicPartition, broker kafka.BrokerID) (repairSource, bool) {
-	b, p := s.Image.Broker(broker), s.Image.Partition(id)
-	if s.Node.Cluster == nil || b == nil || b.Fenced || p == nil {
+func (m *Manager) source(id kafka.TopicPartition, broker kafka.BrokerID) (repairSource, bool) {
+	b, p := m.Image.Broker(broker), m.Image.Partition(id)
+	if m.Node.Cluster == nil || b == nil || b.Fenced || p == nil {
 		return repairSource{}, false
 	}
-	at, ok := b.Endpoint(s.Node.Cluster.Brokers)
+	at, ok := b.Endpoint(m.Node.Cluster.Brokers)
 	if !ok {
 		return repairSource{}, false
 	}
 	address := env.Address(config.JoinHostPort(at.Host, at.Port))
-	name := fmt.Sprintf("broker-%d-repair", s.Node.NodeID)
-	return repairSource{s.dialer.NewBrokerPeer(address, name), s, broker,
-		s.Image.TopicByID(id.Topic).Name, id, p.LeaderEpoch}, true
+	name := fmt.Sprintf("broker-%d-repair", m.Node.NodeID)
+	return repairSource{m.dialer.NewBrokerPeer(address, name), m, broker,
+		m.Image.TopicByID(id.Topic).Name, id, p.LeaderEpoch}, true
 }
 
-// fetch implements batchSource. The broker epoch requests batches above the high watermark too; see
-// fetch/repair.go.
-func (p repairSource) fetch(t *task.Task, offset kafka.Offset, bytesMax int64) (
+// fetch implements batchSource. Setting the broker epoch also requests batches above the high
+// watermark; see fetch/repair.go.
+func (s repairSource) fetch(t *task.Task, offset kafka.Offset, bytesMax int64) (
 	batches []batch.Batch, highWatermark kafka.Offset, _ error) {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.SessionEpoch, q.ReplicaState.ID = fetchVersion, -1, RepairReplicaID
-	q.ReplicaState.Epoch = int64(max(p.manager.BrokerEpoch(), 0))
+	q.ReplicaState.Epoch = int64(max(s.manager.BrokerEpoch(), 0))
 	q.MaxBytes = int32(min(bytesMax, repairStepBytes))
 	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset = int32(p.id.Partition), int64(offset)
+	part.Partition, part.FetchOffset = int32(s.id.Partition), int64(offset)
 	part.PartitionMaxBytes = q.MaxBytes
-	q.Topics = []kmsg.FetchRequestTopic{{TopicID: p.id.Topic,
+	q.Topics = []kmsg.FetchRequestTopic{{TopicID: s.id.Topic,
 		Partitions: []kmsg.FetchRequestTopicPartition{part}}}
-	p.Recycle()
-	response, err := p.Ask(t, q, t.Now().Plus(repairTimeout))
+	s.Recycle()
+	response, err := s.Ask(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -98,9 +98,9 @@ func intactBatches(records []byte, offset kafka.Offset) (batches []batch.Batch) 
 }
 
 // fetchFromLog is like fetch, but fails unless the batches are from the peer's open log.
-func (p repairSource) fetchFromLog(t *task.Task, offset kafka.Offset, bytesMax int64) (
+func (s repairSource) fetchFromLog(t *task.Task, offset kafka.Offset, bytesMax int64) (
 	[]batch.Batch, kafka.Offset, error) {
-	batches, highWatermark, err := p.fetch(t, offset, bytesMax)
+	batches, highWatermark, err := s.fetch(t, offset, bytesMax)
 	if err == nil && highWatermark < 0 {
 		return nil, 0, fmt.Errorf("fetch offset %d: %w", offset, kafka.ErrKafkaStorageError)
 	}
@@ -109,16 +109,16 @@ func (p repairSource) fetchFromLog(t *task.Task, offset kafka.Offset, bytesMax i
 
 // epochEnd returns the largest leader epoch up to the given one, and its end offset, in the log of
 // a peer that leads the partition.
-func (p repairSource) epochEnd(t *task.Task, epoch kafka.LeaderEpoch) (kafka.LeaderEpoch,
+func (s repairSource) epochEnd(t *task.Task, epoch kafka.LeaderEpoch) (kafka.LeaderEpoch,
 	kafka.Offset, error) {
 	part := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
-	part.Partition, part.CurrentLeaderEpoch = int32(p.id.Partition), int32(p.epoch)
+	part.Partition, part.CurrentLeaderEpoch = int32(s.id.Partition), int32(s.epoch)
 	part.LeaderEpoch = int32(epoch)
 	q := kmsg.NewPtrOffsetForLeaderEpochRequest()
-	q.Version, q.ReplicaID = 4, int32(p.manager.Node.NodeID)
-	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: p.topic,
+	q.Version, q.ReplicaID = 4, int32(s.manager.Node.NodeID)
+	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: s.topic,
 		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{part}}}
-	response, err := p.Ask(t, q, t.Now().Plus(repairTimeout))
+	response, err := s.Ask(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return 0, 0, err
 	}
@@ -134,16 +134,16 @@ func (p repairSource) epochEnd(t *task.Task, epoch kafka.LeaderEpoch) (kafka.Lea
 }
 
 // logStart returns the log start offset of a peer that leads the partition.
-func (p repairSource) logStart(t *task.Task) (kafka.Offset, error) {
+func (s repairSource) logStart(t *task.Task) (kafka.Offset, error) {
 	q := kmsg.NewPtrListOffsetsRequest()
-	q.Version, q.ReplicaID = 6, int32(p.manager.Node.NodeID)
+	q.Version, q.ReplicaID = 6, int32(s.manager.Node.NodeID)
 	part := kmsg.NewListOffsetsRequestTopicPartition()
-	part.Partition, part.Timestamp = int32(p.id.Partition),
+	part.Partition, part.Timestamp = int32(s.id.Partition),
 		int64(kafka.EarliestTimestamp)
-	part.CurrentLeaderEpoch = int32(p.epoch)
-	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.topic,
+	part.CurrentLeaderEpoch = int32(s.epoch)
+	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: s.topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{part}}}
-	response, err := p.Ask(t, q, t.Now().Plus(repairTimeout))
+	response, err := s.Ask(t, q, t.Now().Plus(repairTimeout))
 	if err != nil {
 		return 0, err
 	}

@@ -12,7 +12,7 @@ import (
 
 // A replica discards committed records only after it has read the same offsets from the leader,
 // which verifies them as it responds. A corrupt leader thereby finds its corruption, and repairs it
-// from the replica that waits. Records that the leader does not have are set aside instead.
+// from the waiting replica. Records that the leader does not have are set aside instead.
 //
 //	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
 //	repair_replicate.go   a replica cannot be repaired in place
@@ -24,23 +24,23 @@ type extent struct {
 	// last of them. end is the end of the log.
 	committed, end kafka.Offset
 	epoch          kafka.LeaderEpoch
-	// unknown is set if the files do not show it.
+	// unknown is set if the extent cannot be read from the files.
 	unknown bool
 }
 
-// extent returns that of the replica's log.
-func (h *partition) extent(t *task.Task) extent {
-	if h.Log.Failed() != nil {
-		return extentOf(t, salvage.Files{Disk: h.Dir.Disk, Dir: h.Log.Dir()})
+// extent returns the extent of the replica's log.
+func (p *partition) extent(t *task.Task) extent {
+	if p.Log.Failed() != nil {
+		return extentOf(t, salvage.Files{Disk: p.Dir.Disk, Dir: p.Log.Dir()})
 	}
-	return h.openExtent(h.HighWatermark())
+	return p.openExtent(p.HighWatermark())
 }
 
-func (h *partition) openExtent(committed kafka.Offset) extent {
-	if committed <= h.Log.LogStartOffset() {
+func (p *partition) openExtent(committed kafka.Offset) extent {
+	if committed <= p.Log.LogStartOffset() {
 		committed = 0
 	}
-	return extent{committed: committed, end: h.Log.LogEndOffset(), epoch: h.Log.EpochAt(committed - 1)}
+	return extent{committed: committed, end: p.Log.LogEndOffset(), epoch: p.Log.EpochAt(committed - 1)}
 }
 
 // extentOf returns the extent of a log that has no high watermark.
@@ -49,9 +49,9 @@ func extentOf(t *task.Task, files salvage.Files) extent {
 	return extent{committed: end, end: end, epoch: epoch, unknown: err != nil}
 }
 
-// replacement is the verification of a leader's log, across attempts.
+// replacement is the progress of verifying a leader's log, kept across attempts.
 type replacement struct {
-	// first is the lowest offset that matters.
+	// first is the lowest offset to verify.
 	first kafka.Offset
 	// blockedAt is where the leader's log could not be read in the last attempt.
 	blockedAt kafka.Offset
@@ -110,15 +110,15 @@ var (
 	errNoLeader = errors.New("the partition has no leader")
 )
 
-// awaitReplacement calls attempt until it succeeds, and reports whether it did before ended. attrs
-// name the replica.
-func (s *Manager) awaitReplacement(t *task.Task, attrs []any, remedy string, ended func() bool,
+// awaitReplacement retries attempt until it succeeds or ended returns true, and reports whether it
+// succeeded. attrs identify the replica in log messages.
+func (m *Manager) awaitReplacement(t *task.Task, attrs []any, remedy string, ended func() bool,
 	attempt func(*task.Task) error) bool {
-	s.repairs.Unverified++
-	defer func() { s.repairs.Unverified-- }()
+	m.repairs.Unverified++
+	defer func() { m.repairs.Unverified-- }()
 	remindAt := t.Now().Plus(repairPauseMax)
 	for pause := repairPauseMin; !ended(); pause = min(2*pause, repairPauseMax) {
-		err := s.verifications.run(t, func() error {
+		err := m.verifications.run(t, func() error {
 			if ended() {
 				return errEnded
 			}
@@ -127,10 +127,10 @@ func (s *Manager) awaitReplacement(t *task.Task, attrs []any, remedy string, end
 		if err == nil || ended() {
 			return !ended()
 		}
-		s.World.Trace.Sometimes("a replica is kept because the leader's log is unverified", true)
+		m.World.Trace.Sometimes("a replica is kept because the leader's log is unverified", true)
 		if t.Now() >= remindAt {
 			remindAt = t.Now().Plus(repairReminder)
-			s.World.Log.Error("keeping a log until its replacement is verified",
+			m.World.Log.Error("keeping a log until its replacement is verified",
 				append(attrs, "error", err, "remedy", remedy)...)
 		}
 		for until := t.Now().Plus(pause); t.Now() < until && !ended(); {
@@ -144,12 +144,12 @@ func (s *Manager) awaitReplacement(t *task.Task, attrs []any, remedy string, end
 const endedPollInterval = 200 * time.Millisecond
 
 // withLeader calls fn with a connection to the partition's leader.
-func (s *Manager) withLeader(id kafka.TopicPartition, fn func(repairSource) error) error {
-	p := s.Image.Partition(id)
+func (m *Manager) withLeader(id kafka.TopicPartition, fn func(repairSource) error) error {
+	p := m.Image.Partition(id)
 	if p == nil {
 		return errEnded
 	}
-	leader, ok := s.source(id, p.Leader)
+	leader, ok := m.source(id, p.Leader)
 	if !ok {
 		return errNoLeader
 	}

@@ -22,86 +22,87 @@ type throttle struct {
 	at                kafka.Instant
 }
 
-// unbounded is the rate from which throttling is off. A lower rate times time.Second fits in an
-// int64.
+// unbounded is the lowest rate at which throttling is off. Any lower rate times time.Second fits in
+// an int64.
 const unbounded = 1 << 33
 
 // set changes the rate.
-func (t *throttle) set(perSecond int64) {
-	if perSecond != t.perSecond {
-		t.perSecond, t.tokens = perSecond, min(t.tokens, perSecond)
+func (th *throttle) set(perSecond int64) {
+	if perSecond != th.perSecond {
+		th.perSecond, th.tokens = perSecond, min(th.tokens, perSecond)
 	}
 }
 
 // allows refills the bucket and reports whether it has tokens. The next transfer may overdraw it.
-func (t *throttle) allows(now kafka.Instant) bool {
-	if t.perSecond >= unbounded {
+func (th *throttle) allows(now kafka.Instant) bool {
+	if th.perSecond >= unbounded {
 		return true
 	}
-	if more := t.perSecond * int64(min(now.Since(t.at), time.Second)) / int64(time.Second); more > 0 {
-		t.tokens, t.at = min(t.tokens+more, t.perSecond), now
+	if more := th.perSecond * int64(min(now.Since(th.at), time.Second)) /
+		int64(time.Second); more > 0 {
+		th.tokens, th.at = min(th.tokens+more, th.perSecond), now
 	}
-	return t.tokens > 0
+	return th.tokens > 0
 }
 
 // consume deducts transferred bytes.
-func (t *throttle) consume(bytes int64) { t.tokens -= bytes }
+func (th *throttle) consume(bytes int64) { th.tokens -= bytes }
 
 // SetThrottles applies the rates in an image. Each shard gets an equal share.
-func (s *Manager) SetThrottles(now *image.Image) {
-	layers, shards := s.View(now).Layers(), int64(s.World.Shards.Count())
-	s.followerThrottle.set(layers.DynamicNumber(config.FollowerThrottledRate) / shards)
-	s.leaderThrottle.set(layers.DynamicNumber(config.LeaderThrottledRate) / shards)
+func (m *Manager) SetThrottles(img *image.Image) {
+	layers, shards := m.View(img).Layers(), int64(m.World.Shards.Count())
+	m.followerThrottle.set(layers.DynamicNumber(config.FollowerThrottledRate) / shards)
+	m.leaderThrottle.set(layers.DynamicNumber(config.LeaderThrottledRate) / shards)
 }
 
 // isFollowerThrottled reports whether the follower throttle applies to this replica.
-func (h *partition) isFollowerThrottled() bool {
-	self := h.manager.Node.NodeID
-	return !slices.Contains(h.ISR(), self) && h.Throttled.Follower.Has(h.Partition.Partition, self)
+func (p *partition) isFollowerThrottled() bool {
+	self := p.manager.Node.NodeID
+	return !slices.Contains(p.ISR(), self) && p.Throttled.Follower.Has(p.Partition.Partition, self)
 }
 
 // isThrottledByLeader reports whether the leader's throttle applies to this replica.
-func (h *partition) isThrottledByLeader() bool {
-	listed, p, self := h.Throttled.Leader, h.Partition.Partition, h.manager.Node.NodeID
-	return !slices.Contains(h.ISR(), self) && (listed.Has(p, h.Leader()) || listed.Has(p, self))
+func (p *partition) isThrottledByLeader() bool {
+	listed, id, self := p.Throttled.Leader, p.Partition.Partition, p.manager.Node.NodeID
+	return !slices.Contains(p.ISR(), self) && (listed.Has(id, p.Leader()) || listed.Has(id, self))
 }
 
 // mustDelayFetch reports whether to omit the partition from the next fetch.
-func (h *partition) mustDelayFetch() bool {
-	if h.isPaused() {
+func (p *partition) mustDelayFetch() bool {
+	if p.isPaused() {
 		return true
 	}
-	return h.isFollowerThrottled() && !h.manager.followerThrottle.allows(h.manager.World.Loop.Now()) ||
-		h.skipsFetch()
+	return p.isFollowerThrottled() && !p.manager.followerThrottle.allows(p.manager.World.Loop.Now()) ||
+		p.skipsFetch()
 }
 
 // recordReceived counts fetched bytes for metrics and the follower throttle.
-func (h *partition) recordReceived(bytes int64) {
-	if c := h.manager.Counters; c != nil {
+func (p *partition) recordReceived(bytes int64) {
+	if c := p.manager.Counters; c != nil {
 		c.Traffic[stats.ReplicationBytesIn] += bytes
 	}
-	if h.isFollowerThrottled() {
-		h.manager.followerThrottle.consume(bytes)
+	if p.isFollowerThrottled() {
+		p.manager.followerThrottle.consume(bytes)
 	}
 }
 
 // IsThrottled reports whether the leader throttle currently withholds records from a follower.
-func (s *Manager) IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
-	return s.isLeaderThrottled(h, follower) && !s.leaderThrottle.allows(s.World.Loop.Now())
+func (m *Manager) IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
+	return m.isLeaderThrottled(h, follower) && !m.leaderThrottle.allows(m.World.Loop.Now())
 }
 
 // RecordSent counts the bytes sent to a follower.
-func (s *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64) {
+func (m *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64) {
 	h.SentTo(follower, bytes)
-	if bytes > 0 && s.isLeaderThrottled(h, follower) {
-		s.leaderThrottle.consume(bytes)
+	if bytes > 0 && m.isLeaderThrottled(h, follower) {
+		m.leaderThrottle.consume(bytes)
 	}
 }
 
 // isLeaderThrottled reports whether the leader throttle applies to a follower. Kafka's tools list
 // the leader's replica; listing the follower's selects that follower alone.
-func (s *Manager) isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
+func (m *Manager) isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
 	listed, p := h.Throttled.Leader, h.Partition.Partition
 	return follower != kafka.NoBroker && !slices.Contains(h.ISR(), follower) &&
-		(listed.Has(p, s.Node.NodeID) || listed.Has(p, follower))
+		(listed.Has(p, m.Node.NodeID) || listed.Has(p, follower))
 }

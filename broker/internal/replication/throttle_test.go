@@ -39,12 +39,12 @@ func TestThrottle(t *testing.T) {
 }
 
 func TestLeaderThrottleSelectsReplicas(t *testing.T) {
-	s := New(shardtest.New(t).Context, Dependencies{}) // the rate is 0
-	s.Node.NodeID = 1
+	m := New(shardtest.New(t).Context, Dependencies{}) // the rate is 0
+	m.Node.NodeID = 1
 	for list, want := range map[config.ReplicaList]bool{
 		"*": true, "0:1": true, "0:2": true, "": false, "0:3": false, "1:1": false} {
 		h := &partitions.Hosted{Replica: &replica.Replica{}, Throttled: config.Throttled{Leader: list}}
-		if got := s.IsThrottled(h, 2); got != want {
+		if got := m.IsThrottled(h, 2); got != want {
 			t.Errorf("%q throttles follower 2 of leader 1: %v, want %v", list, got, want)
 		}
 	}

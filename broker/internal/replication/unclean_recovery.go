@@ -26,30 +26,30 @@ const (
 )
 
 // BeginUncleanRecovery starts reporting if a partition of the topic needs it.
-func (s *Manager) BeginUncleanRecovery(change image.TopicChange) {
+func (m *Manager) BeginUncleanRecovery(change image.TopicChange) {
 	for i, p := range partitions.Changed(change) {
-		if !s.mustReport(kafka.TopicPartition{Topic: change.New.ID, Partition: kafka.Partition(i)}, p) {
+		if !m.mustReport(kafka.TopicPartition{Topic: change.New.ID, Partition: kafka.Partition(i)}, p) {
 			continue
 		}
-		if s.reportsDue.Notify(); !s.reportsLogs {
-			s.reportsLogs = true
-			s.World.Loop.Spawn("report logs for unclean recovery", s.reportLogs)
+		if m.reportsDue.Notify(); !m.reportsLogs {
+			m.reportsLogs = true
+			m.World.Loop.Spawn("report logs for unclean recovery", m.reportLogs)
 		}
 	}
 }
 
 // mustReport reports whether only an unclean election can make a replica of this shard the leader.
-func (s *Manager) mustReport(id kafka.TopicPartition, p *image.Partition) bool {
-	self := s.Node.NodeID
-	return s.Node.Cluster != nil && p.Leader == kafka.NoBroker && s.partitions.HasReplica(id, p) &&
+func (m *Manager) mustReport(id kafka.TopicPartition, p *image.Partition) bool {
+	self := m.Node.NodeID
+	return m.Node.Cluster != nil && p.Leader == kafka.NoBroker && m.partitions.HasReplica(id, p) &&
 		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
 }
 
-func (s *Manager) reportLogs(t *task.Task) {
-	defer func() { s.reportsLogs = false }()
-	for warnAt := t.Now().Plus(recoveryWarnAfter); !s.Stopping; t.Sleep(logReportInterval) {
-		reported := s.Image
-		reports, recovering := s.logReports()
+func (m *Manager) reportLogs(t *task.Task) {
+	defer func() { m.reportsLogs = false }()
+	for warnAt := t.Now().Plus(recoveryWarnAfter); !m.Stopping; t.Sleep(logReportInterval) {
+		reported := m.Image
+		reports, recovering := m.logReports()
 		if len(reports) == 0 {
 			return
 		}
@@ -57,33 +57,33 @@ func (s *Manager) reportLogs(t *task.Task) {
 			warnAt = t.Now().Plus(recoveryWarnAfter)
 		} else if id := recovering[0]; t.Now() >= warnAt {
 			warnAt = t.Now().Plus(recoveryWarnAfter)
-			p := s.Image.Partition(id)
-			s.World.Log.Warn("unclean recovery is waiting for replicas", "partitions", len(recovering),
-				"topic", s.Image.TopicByID(id.Topic).Name, "partition", id.Partition, "replicas", p.Replicas,
+			p := m.Image.Partition(id)
+			m.World.Log.Warn("unclean recovery is waiting for replicas", "partitions", len(recovering),
+				"topic", m.Image.TopicByID(id.Topic).Name, "partition", id.Partition, "replicas", p.Replicas,
 				"last_known_elr", p.LastKnownELR,
 				"remedy", "start their brokers, or accept data loss with an unclean leader election")
 		}
-		for part := range slices.Chunk(reports, min(s.alterBatchSize(1), wire.UnknownTagsMax)) {
+		for part := range slices.Chunk(reports, min(m.alterBatchSize(1), wire.UnknownTagsMax)) {
 			q := kmsg.NewPtrAlterPartitionRequest()
-			q.Version, q.BrokerID, q.Topics = alterPartitionVersion, int32(s.Node.NodeID), part
-			s.cluster.SendLogReports(t, q, alterTimeout)
+			q.Version, q.BrokerID, q.Topics = alterPartitionVersion, int32(m.Node.NodeID), part
+			m.cluster.SendLogReports(t, q, alterTimeout)
 		}
-		if s.cluster.ControllerIsKafka(t) { // it elects the last known leader instead
+		if m.cluster.ControllerIsKafka(t) { // Kafka elects the last known leader instead
 			t.Sleep(unsupportedBackoff)
-		} else if len(recovering) == 0 && s.Image == reported {
-			_ = s.reportsDue.Wait(t, t.Now().Plus(idleReportInterval), "a partition without a leader")
+		} else if len(recovering) == 0 && m.Image == reported {
+			_ = m.reportsDue.Wait(t, t.Now().Plus(idleReportInterval), "a partition without a leader")
 		}
 	}
 }
 
-// logReports has one entry for each replica that must report. recovering lists those whose
+// logReports returns one entry for each replica that must report. recovering lists those whose
 // partitions need unclean recovery.
-func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic,
+func (m *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic,
 	recovering []kafka.TopicPartition) {
-	for topic := range s.Image.Topics() {
+	for topic := range m.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
-			if !s.mustReport(id, p) {
+			if !m.mustReport(id, p) {
 				continue
 			}
 			if controller.NeedsRecovery(p) {
@@ -91,7 +91,7 @@ func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic,
 			}
 			entry := kmsg.AlterPartitionRequestTopicPartition{Partition: int32(i),
 				LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: int32(p.PartitionEpoch)}
-			s.logReport(id).AttachTo(&entry)
+			m.logReport(id).AttachTo(&entry)
 			reports = append(reports, kmsg.AlterPartitionRequestTopic{TopicID: topic.ID,
 				Partitions: []kmsg.AlterPartitionRequestTopicPartition{entry}})
 		}
@@ -99,8 +99,8 @@ func (s *Manager) logReports() (reports []kmsg.AlterPartitionRequestTopic,
 	return reports, recovering
 }
 
-func (s *Manager) logReport(id kafka.TopicPartition) controller.LogReport {
-	hosted := s.get(id)
+func (m *Manager) logReport(id kafka.TopicPartition) controller.LogReport {
+	hosted := m.get(id)
 	if hosted == nil || hosted.Log.Failed() != nil {
 		return controller.LogReport{End: kafka.NoOffset}
 	}

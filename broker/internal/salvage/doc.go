@@ -1,6 +1,6 @@
 // Package salvage recovers batches that an open log cannot return. It reads them from the segment
-// files of a log that is offline or set aside, and finds the ones that a corrupt range held among
-// those of a replica that is shorter or was compacted differently.
+// files of a log that is offline or set aside, and identifies the batches of a corrupt range in
+// another replica, even if that replica is shorter or was compacted differently.
 //
 // It never changes the files that it reads, and never returns a batch that fails its CRC.
 //

@@ -37,7 +37,7 @@ func (f Files) Read(t *task.Task, offset kafka.Offset, bytesMax int64) (log.Rang
 		if err != nil {
 			return log.Range{}, err
 		}
-		found, err := s.run(offset, bytesMax)
+		found, err := s.read(offset, bytesMax)
 		if err == nil && found.Length > 0 {
 			return found, nil
 		}
@@ -107,9 +107,10 @@ func fileName(dir string, base kafka.Offset, suffix string) string {
 }
 
 const (
-	// windowBytes is how much is read at a time.
+	// windowBytes is the size of one read.
 	windowBytes = 256 << 10
-	// batchBytesMax bounds what a corrupt length can allocate. It exceeds the default request size.
+	// batchBytesMax limits the allocation that a corrupt batch length can cause. It exceeds the
+	// default request size.
 	batchBytesMax = 128 << 20
 )
 
@@ -129,8 +130,8 @@ func (f Files) open(t *task.Task, base kafka.Offset) (*segment, error) {
 	return &segment{Files: f, task: t, base: base, file: file}, err
 }
 
-// run is Files.Read for this segment.
-func (s *segment) run(offset kafka.Offset, bytesMax int64) (found log.Range, err error) {
+// read implements Files.Read for this segment.
+func (s *segment) read(offset kafka.Offset, bytesMax int64) (found log.Range, err error) {
 	err = s.each(offset, func(position int64, b batch.Batch) bool {
 		switch size := int64(len(b)); {
 		case found.Length > 0 && b.BaseOffset() < found.NextOffset:
@@ -170,8 +171,9 @@ func (s *segment) copy(offset kafka.Offset, dir string) error {
 	return errors.Join(err, failed, to.Sync(s.task), to.Close())
 }
 
-// each visits the intact batches from one at or before an offset, until visit returns false. After
-// a corrupt batch it tries every position, because the length may be what is wrong.
+// each calls visit for the intact batches, starting at or before an offset, until visit returns
+// false. After a corrupt batch it tries every byte position, because the batch length may be
+// corrupt.
 func (s *segment) each(offset kafka.Offset, visit func(position int64, b batch.Batch) bool) error {
 	for position := s.indexed(offset); position+batch.HeaderSize <= s.file.Size(); {
 		b, err := s.batchAt(position)

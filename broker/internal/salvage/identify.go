@@ -14,8 +14,8 @@ import (
 const lengthAt, crcAt, bodyAt = 8, 17, 21
 
 // Identify returns the batches that a corrupt range held, or nil. copies are another replica's
-// batches in offset order, of which any number may be missing or surplus. Equal offsets and sizes
-// prove nothing then, so what remains of the stored bytes must identify each batch.
+// batches in offset order, and may have missing or extra batches. Equal offsets and sizes are
+// therefore not enough: the intact part of the stored bytes must identify each batch.
 func Identify(stored []byte, copies []batch.Batch) (found []batch.Batch) {
 	rest := stored
 	for _, b := range copies {
@@ -52,7 +52,8 @@ func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
 		fixed[c.at] ^= c.mask
 		for _, b := range copies {
 			if b.BaseOffset() != stored.BaseOffset() && (c.mask != 0 || stored.RecordCount() == 0) {
-				continue // the wrong byte is not in the base offset, or no record could confirm that
+				// a wrong base offset is accepted only if the rest is intact and has records to compare
+				continue
 			}
 			copy(fixed, b[:crcAt])
 			binary.BigEndian.PutUint32(fixed[lengthAt:], uint32(len(fixed)-batch.PrefixSize))
@@ -97,7 +98,7 @@ func corrections(b batch.Batch) (all []correction) {
 	return all
 }
 
-// isSubset reports whether compaction could have made one batch from another.
+// isSubset reports whether compacting whole could have produced part.
 func isSubset(part, whole batch.Batch) bool {
 	if part.LastOffset() != whole.LastOffset() || part.ProducerID() != whole.ProducerID() ||
 		part.ProducerEpoch() != whole.ProducerEpoch() || part.BaseSequence() != whole.BaseSequence() ||

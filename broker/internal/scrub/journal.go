@@ -7,7 +7,8 @@ import (
 	"odradek/core/task"
 )
 
-// scrubJournals verifies the shard's journal in each log directory and, on shard 0, their base.
+// scrubJournals verifies the shard's journal in each log directory. Shard 0 also verifies the
+// journal base file.
 func (s *Scrubber) scrubJournals(t *task.Task) {
 	for _, d := range s.store.All {
 		j := d.Journal

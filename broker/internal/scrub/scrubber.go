@@ -30,7 +30,7 @@ type Scrubber struct {
 	at      scrubPosition
 	saveAt  kafka.Instant
 	saveIn  time.Duration
-	// bytes, passes and journalFiles, the corrupt ones, are counters for metrics.
+	// bytes, passes and journalFiles are metrics. journalFiles counts corrupt journal files.
 	bytes, passes, journalFiles int64
 }
 
@@ -89,7 +89,7 @@ func (s *Scrubber) scrubLoop(t *task.Task) {
 	s.at = s.loadScrubPosition(t)
 	s.saveIn, s.saveAt = scrubSaveMin, t.Now().Plus(scrubSaveMin)
 	if !s.at.Active && s.at.Started != 0 {
-		s.scrubJournals(t) // the base of this run needs its copy before the next pass is due
+		s.scrubJournals(t) // back up this run's journal base without waiting for the next pass
 	}
 	for s.Enabled() {
 		now := s.World.Clock.Wall()
@@ -146,7 +146,7 @@ func (s *Scrubber) ScrubLog(t *task.Task, id kafka.TopicPartition, l *log.Log,
 	}
 }
 
-// rate is the shard's share of the read rate, in bytes per second.
+// rate returns the shard's share of the read rate, in bytes per second.
 func (s *Scrubber) rate() int64 {
 	return max(s.config.BytesPerSecond/int64(s.World.Shards.Count()), 1)
 }
@@ -164,7 +164,8 @@ func (s *Scrubber) pace(t *task.Task, started kafka.Instant, bytes int64) {
 func (s *Scrubber) scrubFile() string { return fmt.Sprint("odradek.scrub-", s.Index()) }
 
 func (s *Scrubber) loadScrubPosition(t *task.Task) (at scrubPosition) {
-	text, _ := nodefile.Read(t, s.World.Disk, s.scrubFile(), env.BlockSize) // an error is no JSON
+	// after a read error, parsing fails below
+	text, _ := nodefile.Read(t, s.World.Disk, s.scrubFile(), env.BlockSize)
 	text, status := textsum.Verify(text)
 	if status == textsum.Mismatch || json.Unmarshal(text, &at) != nil {
 		return scrubPosition{}

@@ -15,26 +15,26 @@ import (
 // session (KIP-368). For an unsupported mechanism it returns the enabled ones and closes the
 // connection.
 //
-// Versions: after 0, tokens follow as frames without a header; after 1, in SaslAuthenticate.
+// Versions: 0 is followed by tokens in frames without a header; 1 by SaslAuthenticate requests.
 func (s *Server) saslHandshake(t *task.Task, q *Request,
 	body *kmsg.SASLHandshakeRequest) kmsg.Response {
-	response, l := kmsg.NewPtrSASLHandshakeResponse(), q.Session.auth
+	response, auth := kmsg.NewPtrSASLHandshakeResponse(), q.Session.auth
 	reject := func(code kafka.ErrorCode, cause string) kmsg.Response {
 		q.Session.rejectAuthentication(t, cause)
 		response.ErrorCode = int16(code)
 		return response
 	}
-	if l == nil || l.state == authenticated && t.Now() < l.renewable {
+	if auth == nil || auth.state == authenticated && t.Now() < auth.renewable {
 		response.ErrorCode = int16(kafka.ErrIllegalSASLState)
 		return response
 	}
-	if l.state == exchanging {
+	if auth.state == exchanging {
 		return reject(kafka.ErrIllegalSASLState, "the client sent a second SaslHandshake")
 	}
-	response.SupportedMechanisms = l.settings.Mechanisms
-	if l.state == authenticated {
-		response.SupportedMechanisms = []string{l.mechanism}
-		l.deadline.Set(t.Now().Plus(authenticationTimeout))
+	response.SupportedMechanisms = auth.settings.Mechanisms
+	if auth.state == authenticated {
+		response.SupportedMechanisms = []string{auth.mechanism}
+		auth.deadline.Set(t.Now().Plus(authenticationTimeout))
 	}
 	if !slices.Contains(response.SupportedMechanisms, body.Mechanism) {
 		return reject(kafka.ErrUnsupportedSASLMechanism,
@@ -42,13 +42,13 @@ func (s *Server) saslHandshake(t *task.Task, q *Request,
 				body.Mechanism,
 				response.SupportedMechanisms))
 	}
-	server := sasl.Server{Settings: l.settings, Keys: s.auth.keys}
+	server := sasl.Server{Settings: auth.settings, Keys: s.auth.keys}
 	if q.Session.ControllerListener {
 		server.Node = s.Node.Cluster.ControllerLogin
 	}
-	l.mechanism, l.exchange = body.Mechanism, server.Begin(body.Mechanism, s.Nonce())
-	if l.state = exchanging; body.Version == 0 {
-		l.state = exchangingRaw
+	auth.mechanism, auth.exchange = body.Mechanism, server.Begin(body.Mechanism, s.Nonce())
+	if auth.state = exchanging; body.Version == 0 {
+		auth.state = exchangingRaw
 	}
 	return response
 }

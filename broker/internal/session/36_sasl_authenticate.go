@@ -18,7 +18,7 @@ import (
 func (s *Server) saslAuthenticate(t *task.Task, q *Request,
 	body *kmsg.SASLAuthenticateRequest) kmsg.Response {
 	response := kmsg.NewPtrSASLAuthenticateResponse()
-	if l := q.Session.auth; l == nil || l.state != exchanging {
+	if auth := q.Session.auth; auth == nil || auth.state != exchanging {
 		response.ErrorCode = int16(kafka.ErrIllegalSASLState)
 		response.ErrorMessage = new("SaslAuthenticate request received after successful authentication")
 		return response

@@ -35,7 +35,7 @@ const (
 type authentication struct {
 	settings *config.SASL
 	state    authState
-	// versionRequests is how many ApiVersions requests may still come before the handshake.
+	// versionRequests is the number of ApiVersions requests still allowed before the handshake.
 	versionRequests int
 	// mechanism is fixed by the first handshake. exchange is the exchange in progress.
 	mechanism string
@@ -54,7 +54,7 @@ type authState int8
 const (
 	awaitsHandshake authState = iota
 	exchanging
-	// exchangingRaw follows version 0 of SaslHandshake: frames are messages without a header.
+	// exchangingRaw follows SaslHandshake version 0. Each frame is a SASL token without a header.
 	exchangingRaw
 	authenticated
 )
@@ -87,18 +87,18 @@ func (s *Session) requireAuthentication(settings *config.SASL) {
 // admits reports whether the authentication state allows a request. If not, the caller closes the
 // connection.
 func (s *Session) admits(key int16) bool {
-	l, now := s.auth, s.server.World.Loop.Now()
+	auth, now := s.auth, s.server.World.Loop.Now()
 	switch {
-	case l.state == authenticated:
-		if now < l.expires || key == wire.KeySASLHandshake && now >= l.renewable {
+	case auth.state == authenticated:
+		if now < auth.expires || key == wire.KeySASLHandshake && now >= auth.renewable {
 			return true
 		}
 		s.server.auth.counts.Expired++
 		return false
-	case key == wire.KeySASLHandshake, key == wire.KeySASLAuthenticate && l.state == exchanging:
+	case key == wire.KeySASLHandshake, key == wire.KeySASLAuthenticate && auth.state == exchanging:
 		return true
-	case key == wire.KeyAPIVersions && l.state == awaitsHandshake && l.versionRequests > 0:
-		l.versionRequests--
+	case key == wire.KeyAPIVersions && auth.state == awaitsHandshake && auth.versionRequests > 0:
+		auth.versionRequests--
 		return true
 	}
 	api, _ := wire.Lookup(key)
@@ -111,18 +111,18 @@ func (s *Session) admits(key int16) bool {
 // connection after the response. sessionMs is the session lifetime; 0 means unlimited.
 func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Result,
 	sessionMs int64) {
-	l, world := s.auth, s.server.World
-	exchange, store, now := l.exchange, s.server.Image, world.Clock.Wall()
+	auth, world := s.auth, s.server.World
+	exchange, store, now := auth.exchange, s.server.Image, world.Clock.Wall()
 	world.Beside(t, func() { r = exchange.Step(message, store, now) })
-	if r.Identity != nil && l.identity != nil && r.Identity.Principal != l.identity.Principal {
+	if r.Identity != nil && auth.identity != nil && r.Identity.Principal != auth.identity.Principal {
 		r = sasl.Result{Failure: &sasl.Failure{Cause: "the client re-authenticated as a different " +
 			"principal",
 			Message: fmt.Sprintf("Cannot change principals during re-authentication from User.%s: User.%s",
-				l.identity.Principal.Name, r.Identity.Principal.Name)}}
+				auth.identity.Principal.Name, r.Identity.Principal.Name)}}
 	}
 	switch {
 	case r.Failure != nil:
-		s.rejectAuthentication(t, l.mechanism+": "+r.Failure.Cause)
+		s.rejectAuthentication(t, auth.mechanism+": "+r.Failure.Cause)
 	case r.Identity != nil && !s.Closed:
 		sessionMs = s.completeAuthentication(r.Identity)
 		s.revalidateCredential() // the metadata may have changed during the step
@@ -132,26 +132,26 @@ func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Resul
 
 // completeAuthentication sets the principal for later requests and returns the session lifetime.
 func (s *Session) completeAuthentication(identity *sasl.Identity) (sessionMs int64) {
-	l, clock := s.auth, s.server.World.Clock
-	l.expires, l.renewable = kafka.Never, clock.Now()
-	if l.identity != nil {
-		l.renewable = l.renewable.Plus(reauthenticationIntervalMin)
+	auth, clock := s.auth, s.server.World.Clock
+	auth.expires, auth.renewable = kafka.Never, clock.Now()
+	if auth.identity != nil {
+		auth.renewable = auth.renewable.Plus(reauthenticationIntervalMin)
 		s.server.auth.counts.Renewed++
 	} else {
 		s.server.auth.counts.Succeeded++
 	}
-	sessionMs = max(l.settings.SessionMs[l.mechanism], 0)
+	sessionMs = max(auth.settings.SessionMs[auth.mechanism], 0)
 	if left := max(int64(identity.Expires-clock.Wall()), 1); identity.Expires != 0 &&
 		(sessionMs == 0 || left < sessionMs) {
 		sessionMs = left
 	}
 	if sessionMs > 0 {
-		l.expires = clock.Now().Plus(kafka.Milliseconds(sessionMs))
+		auth.expires = clock.Now().Plus(kafka.Milliseconds(sessionMs))
 	} else {
-		l.renewable = kafka.Never
+		auth.renewable = kafka.Never
 	}
-	l.state, l.identity, l.exchange = authenticated, identity, nil
-	l.deadline.Stop()
+	auth.state, auth.identity, auth.exchange = authenticated, identity, nil
+	auth.deadline.Stop()
 	caller := *s.Caller
 	caller.Principal, caller.ByToken = identity.Principal, identity.TokenID != ""
 	s.Caller = &caller
@@ -190,8 +190,8 @@ func (s *Server) ReportAuthFailure(failure error) {
 	s.Notify(failure)
 }
 
-// RevalidateCredentials closes sessions whose user was deleted or whose token was expired since the
-// image before.
+// RevalidateCredentials closes the sessions whose user was deleted or whose token was expired after
+// the given image.
 func (s *Server) RevalidateCredentials(before *image.Image) {
 	if s.Image.SharesCredentials(before) {
 		return
@@ -206,23 +206,24 @@ func (s *Server) RevalidateCredentials(before *image.Image) {
 // revalidateCredential closes or shortens the session if its credential has changed. In-flight
 // requests still get responses.
 func (s *Session) revalidateCredential() {
-	l, clock := s.auth, s.server.World.Clock
-	until, valid := l.identity.ValidUntil(s.server.Image)
+	auth, clock := s.auth, s.server.World.Clock
+	until, valid := auth.identity.ValidUntil(s.server.Image)
 	if !valid {
 		s.server.auth.counts.Expired++
 		s.newTicket().Disconnect()
 		for _, f := range s.waiting {
 			f.Expire()
 		}
-	} else if until < l.identity.Expires {
-		l.expires = min(l.expires, clock.Now().Plus(kafka.Milliseconds(int64(until-clock.Wall()))))
+	} else if until < auth.identity.Expires {
+		auth.expires = min(auth.expires, clock.Now().Plus(kafka.Milliseconds(int64(until-clock.Wall()))))
 	}
 }
 
-// VersionsNegotiated records a successful ApiVersions: no other is allowed before authentication.
+// VersionsNegotiated records a successful ApiVersions request. No more are allowed before
+// authentication.
 func (s *Session) VersionsNegotiated() {
-	if l := s.auth; l != nil {
-		l.versionRequests = 0 // the handshake is next
+	if auth := s.auth; auth != nil {
+		auth.versionRequests = 0 // the handshake is next
 	}
 }
 

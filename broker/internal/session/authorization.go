@@ -21,9 +21,9 @@ func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) b
 	return s.permissions.Decide(&authorizer, server.access.AuditLog(), key, action)
 }
 
-// AuthorizeTopic returns an authorization error, or else found, the result of the topic lookup.
-// existing is the topic's name if it exists, and name the name in the request. A name is checked
-// even if the topic is missing; an unknown ID cannot be checked.
+// AuthorizeTopic returns TOPIC_AUTHORIZATION_FAILED if access is denied, and otherwise found, the
+// result of the topic lookup. existing is the topic's name if it exists, and name is the name in
+// the request. A name is checked even if the topic is missing; an unknown ID cannot be checked.
 func (s *Session) AuthorizeTopic(key int16, existing string, name []byte,
 	found kafka.ErrorCode) kafka.ErrorCode {
 	if found == kafka.ErrUnknownTopicID || existing != "" && s.Authorize(key, acl.Topic, existing) ||

@@ -6,23 +6,25 @@ import (
 	"odradek/core/kafka"
 )
 
-// A producer that outruns replication would push healthy followers out of the ISR. So, with any
-// acks, a connection is not read while its unreplicated bytes exceed a window:
+// A producer that outruns replication would push healthy followers out of the ISR. So, regardless
+// of acks, the broker stops reading a connection while its unreplicated bytes exceed a window:
 //
 //	window = windowBytesMin + the connection's bytes that were replicated in the last horizon
 //
-// On a fast link the window doubles with each round trip and is soon out of reach. On a slow one it
-// keeps followers about one horizon behind, however many partitions share the link. TCP carries the
-// pressure to the client: no request is rejected or reordered, and other connections are read.
+// On a fast link the window doubles with each round trip and soon stops limiting the producer. On a
+// slow link it keeps followers about one horizon behind, however many partitions share the link.
+// TCP flow control slows the client: no request is rejected or reordered, and other connections are
+// unaffected.
 //
-// Only samples are followed to the highWatermark. Each stands for all bytes since the one before.
+// Only sampled requests are tracked until the high watermark passes them. Each sample represents
+// all bytes since the previous one.
 const (
 	// windowBytesMin is the window of a connection that was idle.
 	windowBytesMin = 256 << 10
-	// windowBytesMax bounds the backlog that a sudden loss of bandwidth leaves. It covers the fetch
-	// response that a follower is writing and the next two.
+	// windowBytesMax bounds the backlog after a sudden loss of bandwidth. It covers the fetch response
+	// that a follower is writing and the next two.
 	windowBytesMax = 30 << 20
-	// samplesPerWindow is the least number of samples in a full window of small requests.
+	// samplesPerWindow is the minimum number of samples in a full window of small requests.
 	samplesPerWindow = 8
 	// The horizon is this fraction of replica.lag.time.max.ms, and at most horizonMax.
 	horizonsPerLag = 8
@@ -33,10 +35,11 @@ const (
 
 // produceWindow is the flow control of one connection's Produce requests.
 type produceWindow struct {
-	// unsampled counts the bytes since the last sample, unreplicated those of samples in flight.
+	// unsampled counts the bytes since the last sample, and unreplicated the bytes of the samples in
+	// flight.
 	unsampled, unreplicated int64
 	samples                 int64
-	// replicated decays over the horizon; it is as of updated.
+	// replicated is the recently replicated bytes as of updated. It decays over the horizon.
 	replicated int64
 	updated    kafka.Instant
 	// full pauses the connection. paused is the total pause since countedFrom.
@@ -47,13 +50,15 @@ type produceWindow struct {
 
 func (w *produceWindow) size() int64 { return windowBytesMin + w.replicated }
 
-// WindowSample is a request that is followed until it is replicated; zero for other requests.
+// WindowSample is a sampled request, which is tracked until it is replicated. It is zero for other
+// requests.
 type WindowSample struct {
 	Bytes   int64
 	entered kafka.Instant
 }
 
-// EnterWindow counts a request.
+// EnterWindow adds a request to the window, and returns a non-zero sample if the caller must track
+// it.
 func (s *Session) EnterWindow(bytes int) (sample WindowSample) {
 	if s.server.Node.Cluster == nil {
 		return sample
@@ -76,7 +81,7 @@ func (s *Session) MoveWindow(entered int64, left WindowSample) {
 	horizon := WindowHorizon(kafka.Milliseconds(s.server.Node.Cluster.LagMs))
 	elapsed := now.Since(w.updated)
 	w.replicated -= w.replicated * int64(min(elapsed, horizon)) / int64(horizon)
-	// Of a sample that took longer than the horizon, only a part was replicated within it.
+	// If a sample took longer than the horizon, count only the part that was replicated within it.
 	recent := left.Bytes * int64(horizon) / int64(max(horizon, now.Since(left.entered)))
 	w.replicated, w.updated = min(w.replicated+recent, windowBytesMax), now
 	w.unreplicated += entered - left.Bytes

@@ -5,9 +5,9 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// OverrideConnectionLimits applies the limits of single listeners and hosts. Listeners that only
-// nodes use are exempt from max.connections, so that clients cannot lock out replication and the
-// quorum (KIP-402). One shard does it for all.
+// OverrideConnectionLimits applies the per-listener and per-host limits. Listeners that only nodes
+// use are exempt from max.connections, so that clients cannot lock out replication and the quorum
+// (KIP-402). Shard 0 applies the limits for all shards.
 func (s *Server) OverrideConnectionLimits(layers config.Layers) {
 	network, supported := s.World.Network.(env.ConnectionOverrider)
 	if !supported || s.Index() != 0 {

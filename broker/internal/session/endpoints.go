@@ -63,7 +63,8 @@ func (s *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
 	endpoint, ok := b.Endpoint(s.Caller.Listener)
 	if id == server.Node.NodeID && server.Node.Cluster != nil && server.Image.BrokerCount() == 1 &&
 		server.Node.Listener(s.Caller.Listener).AdvertisedHost == "" {
-		endpoint.Host = "" // the registered host is a default, and the client has one that works
+		// the registered host is only a default; use the host that the client connected to
+		endpoint.Host = ""
 	}
 	return ReachableBroker{ID: int32(b.ID), Host: s.AdvertisedHost(endpoint.Host),
 		Port: int32(endpoint.Port), Rack: b.Rack}, ok
@@ -76,7 +77,7 @@ func (s *Session) AdvertisedHost(host string) string {
 		return host
 	}
 	if named, ok := s.Conn.(env.NamedConn); ok && named.ServerName() != "" {
-		return named.ServerName() // the certificate is valid for it, and rarely for the address
+		return named.ServerName() // the certificate covers the name, but rarely the IP address
 	}
 	return hostOf(s.Conn.Local())
 }

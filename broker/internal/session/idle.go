@@ -47,7 +47,7 @@ func (s *Server) DisconnectClients() {
 
 // closeIdleLoop enforces connections.max.idle.ms. It scans all connections periodically, so the
 // request path needs no LRU list. A connection that awaits a response is not idle, but a closing
-// one whose client does not read is.
+// connection is idle if its client stops reading.
 func (s *Server) closeIdleLoop(t *task.Task) {
 	limit := kafka.Milliseconds(s.Node.ConnectionsMaxIdleMs)
 	for {

@@ -58,7 +58,8 @@ func (s *Server) Listen(t *task.Task) ([]config.Listener, error) {
 	return listeners, nil
 }
 
-// advertiseWildcard gives a wildcard listener a host by which other nodes reach it.
+// advertiseWildcard sets the advertised host of a wildcard listener, so that other nodes can reach
+// it.
 func (s *Server) advertiseWildcard(l *config.Listener) {
 	if l.AdvertisedHost != "" || s.Node.Cluster == nil {
 		return
@@ -75,24 +76,24 @@ func (s *Server) listenAt(name, address string) (port uint16, err error) {
 	return s.listenWith(address, &acceptor{server: s, listener: name})
 }
 
-func (s *Server) listenWith(address string, d *acceptor) (port uint16, err error) {
-	if d.subjects, err = s.newSubjectMapper(d.listener); err != nil {
+func (s *Server) listenWith(address string, a *acceptor) (port uint16, err error) {
+	if a.subjects, err = s.newSubjectMapper(a.listener); err != nil {
 		return 0, err
 	}
 	options := env.Options{
 		FrameBytesMax:    s.Node.SocketRequestMaxBytes,
 		UnsentBytesMax:   unsentBytesMax,
 		BufferedBytesMax: s.queuedBytesMax(),
-		TLS:              s.TLSOf(d.listener),
-		Listener:         d.listener,
+		TLS:              s.TLSOf(a.listener),
+		Listener:         a.listener,
 
 		SendBufferBytes:    s.Node.SocketSendBufferBytes,
 		ReceiveBufferBytes: s.Node.SocketReceiveBufferBytes,
 	}
-	if d.sasl = s.Node.Listener(d.listener).SASL; d.sasl != nil {
-		options.InitialFrameBytesMax = d.sasl.ReceiveBytesMax
+	if a.sasl = s.Node.Listener(a.listener).SASL; a.sasl != nil {
+		options.InitialFrameBytesMax = a.sasl.ReceiveBytesMax
 	}
-	l, err := s.World.Network.Listen(env.Address(address), options, d)
+	l, err := s.World.Network.Listen(env.Address(address), options, a)
 	if err != nil {
 		return 0, err
 	}

@@ -12,7 +12,8 @@ import (
 type countedRequest struct {
 	api     *stats.API
 	arrived kafka.Instant
-	// precise selects a fresh clock reading. The most frequent APIs use the time of the turn instead.
+	// precise selects a fresh clock reading. The most frequent APIs use the event loop's cached time
+	// instead.
 	precise bool
 }
 

@@ -16,11 +16,11 @@ import (
 // running its handler, and running Produce or Fetch legs on other shards. Waiting is not counted.
 // The clock is read only for clients with this quota.
 
-// requestOverhead is charged for each request on top of what is measured. It stands for the work
-// that a shard does for many requests together: system calls, commits, coordinators' batches.
+// requestOverhead is charged for each request in addition to the measured time. It approximates the
+// work that a shard amortizes over many requests: system calls, commits and coordinator batches.
 const requestOverhead = 5 * time.Microsecond
 
-// startTiming begins to count a request's time, and reports whether the caller has a quota for it.
+// startTiming starts timing a request, and reports whether the caller has a request quota.
 func (s *Session) startTiming(r *RawRequest) bool {
 	if s.isSettingUp(r.Header.Key) {
 		return false
@@ -43,7 +43,7 @@ func (s *Session) isSettingUp(key int16) bool {
 	return key == wire.KeyAPIVersions && s.next == 0
 }
 
-// stopTiming charges the time since startTiming, unless that was done already.
+// stopTiming charges the time since startTiming. Further calls have no effect.
 func (q *sessionQuota) stopTiming() {
 	if !q.timing {
 		return
@@ -60,7 +60,8 @@ func (s *Session) ExemptNode(r *RawRequest, claimed bool) {
 	}
 }
 
-// handleTimed is handleAuthorized that charges the time it runs, unless timed is nil.
+// handleTimed calls handleAuthorized and, unless timed is nil, charges its running time to the
+// request quota.
 func (s *Server) handleTimed(t *task.Task, q *Request, handle Handler,
 	timed *quota.Limit) (response kmsg.Response) {
 	if timed == nil {

@@ -26,48 +26,48 @@ type acceptor struct {
 }
 
 // Opened implements env.Door.
-func (d *acceptor) Opened(c env.Conn) {
-	principal, ok := d.principalOf(c)
+func (a *acceptor) Opened(c env.Conn) {
+	principal, ok := a.principalOf(c)
 	if !ok { //sim:unreached it has no TLS
 		c.Close()
 		return
 	}
-	s := &Session{server: d.server, Conn: c, lastActive: d.server.World.Loop.Now(),
-		ControllerListener: d.controller,
+	s := &Session{server: a.server, Conn: c, lastActive: a.server.World.Loop.Now(),
+		ControllerListener: a.controller,
 		Broker:             kafka.NoBroker,
 		Caller: &kafka.Caller{Principal: principal, Host: hostOf(c.Remote()),
-			Listener: d.listener}}
-	if d.sasl != nil {
-		s.requireAuthentication(d.sasl)
+			Listener: a.listener}}
+	if a.sasl != nil {
+		s.requireAuthentication(a.sasl)
 	}
 	c.Attach(s)
-	d.server.sessions.add(s)
+	a.server.sessions.add(s)
 	s.limitConnectionRate()
-	if d.server.Counters != nil {
-		d.server.Counters.Opened[d.listener]++
+	if a.server.Counters != nil {
+		a.server.Counters.Opened[a.listener]++
 	}
-	if !d.server.Serving && !d.controller {
-		d.server.early = append(d.server.early, s)
+	if !a.server.Serving && !a.controller {
+		a.server.early = append(a.server.early, s)
 		s.updatePause()
 	}
 }
 
 // Closed implements env.Door.
-func (d *acceptor) Closed(c env.Conn, _ error) {
+func (a *acceptor) Closed(c env.Conn, _ error) {
 	if s, ok := c.Attached().(*Session); ok {
-		d.server.sessions.remove(s)
+		a.server.sessions.remove(s)
 		s.close()
 		if s.Broker != kafka.NoBroker {
-			d.server.dispatcher.Disconnected(s.Broker)
+			a.server.dispatcher.Disconnected(s.Broker)
 		}
 	}
 }
 
 // Received implements env.Door. It is the entry point of every request.
-func (d *acceptor) Received(c env.Conn, frame *env.Frame) {
+func (a *acceptor) Received(c env.Conn, frame *env.Frame) {
 	s := c.Attached().(*Session)
 	assert.That(!s.Closed && !s.closing, "a closing connection is paused")
-	s.lastActive = d.server.World.Loop.Now()
+	s.lastActive = a.server.World.Loop.Now()
 	s.receive(frame)
 }
 
@@ -123,7 +123,7 @@ func (s *Session) receive(frame *env.Frame) {
 	}
 }
 
-// IsWoken reports whether a follower has asked to end its long poll; see peer.Peer.Wake.
+// IsWoken reports whether a follower has requested the end of its long poll; see peer.Peer.Wake.
 func (s *Session) IsWoken() bool {
 	return s.Follower && s.holding && s.held.Header.Key == wire.KeyAPIVersions
 }
@@ -148,7 +148,7 @@ func hostOf(address env.Address) string {
 }
 
 // mayBegin reports whether a request can start without pausing the connection: a Produce if only
-// Produce requests are in flight, or a consumer's request if nothing is.
+// Produce requests are in flight, or a consumer's request if the connection is idle.
 func (s *Session) mayBegin(key int16) bool {
 	switch {
 	case s.holding || s.exclusive:

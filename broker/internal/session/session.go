@@ -41,7 +41,7 @@ type Session struct {
 	holding bool
 	// exclusive pauses the connection until no request is in flight.
 	exclusive bool
-	// produces is set if the request that was begun last is a Produce.
+	// produces is set if the most recently started request is a Produce.
 	produces bool
 	full     bool
 	Closed   bool
@@ -55,7 +55,7 @@ type Session struct {
 	// Follower is set once the connection has carried a follower's fetch.
 	Follower bool
 
-	// lastActive is when the last request came in.
+	// lastActive is when the last request arrived.
 	lastActive kafka.Instant
 	// previous and following link the shard's connections.
 	previous, following *Session
@@ -65,7 +65,7 @@ type Session struct {
 	// quota is nil until a quota is looked up; muted is set while one throttles the connection.
 	quota *sessionQuota
 	muted bool
-	// window holds back a producer that outruns replication.
+	// window slows a producer that outruns replication.
 	window produceWindow
 	// counting is moved to the slot of the next ticket.
 	counting countedRequest
@@ -229,9 +229,9 @@ func (s *Session) drain() {
 	s.proceed()
 }
 
-func (p *slot) release() {
-	if p.bytes = p.bytes[:0]; cap(p.bytes) > slotBufferBytesMax {
-		p.bytes = nil
+func (s *slot) release() {
+	if s.bytes = s.bytes[:0]; cap(s.bytes) > slotBufferBytesMax {
+		s.bytes = nil
 	}
 }
 
@@ -297,7 +297,7 @@ func (k Ticket) IsNewest() bool { return k.number+1 == k.Session.next }
 
 // Waiter is a long poll that is parked on a connection.
 type Waiter interface {
-	// Expire ends the wait, because the connection is closing or IsWoken.
+	// Expire ends the wait, because the connection is closing or IsWoken is true.
 	Expire()
 }
 

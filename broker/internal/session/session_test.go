@@ -14,7 +14,7 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// fakeConn is a connection that keeps what was sent.
+// fakeConn is a connection that records the data sent to it.
 type fakeConn struct {
 	sent     []string
 	paused   bool
@@ -67,7 +67,7 @@ func TestQueuedResponseIsCopied(t *testing.T) {
 	a, b := s.newTicket(), s.newTicket()
 	head := []byte("head")
 	b.Respond([]env.Chunk{{Bytes: head}, {Bytes: []byte("tail")}})
-	copy(head, "____") // the buffer is used again
+	copy(head, "____") // the caller reuses the buffer
 	a.Respond(text("first"))
 	if want := []string{"first", "headtail"}; !slices.Equal(c.sent, want) {
 		t.Fatalf("sent %q", c.sent)

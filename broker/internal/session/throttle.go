@@ -14,7 +14,7 @@ import (
 // A request that exceeds a quota is served, and its connection is then muted (not read) until the
 // debt is paid. The response carries the remaining throttle time (KIP-219).
 
-// ThrottleMin is the least debt that mutes a connection: the unit of throttle_time_ms.
+// ThrottleMin is the smallest debt that mutes a connection. It equals the unit of throttle_time_ms.
 const ThrottleMin = time.Millisecond
 
 // sessionQuota is the quota state of one connection. It is created on first use.
@@ -24,16 +24,16 @@ type sessionQuota struct {
 	// mutedUntil is the end of the mute for each kind of quota. unmute fires at the latest one.
 	mutedUntil [quota.Kinds]kafka.Instant
 	unmute     *task.Timer
-	// rejected: the connection is closed instead of unmuted.
+	// rejected is set if the connection is to be closed when the mute ends.
 	rejected bool
 	// fetchedBefore is set by the first Fetch under a quota.
 	fetchedBefore bool
-	// timing is set while the shard works on a request whose time counts, from timingSince on.
+	// timing is set while the shard works on a timed request, which started at timingSince.
 	timing      bool
 	timingSince kafka.Instant
 }
 
-// quotaBinding caches the limit that a version of the rules gives a caller, nil for none.
+// quotaBinding caches a caller's limit for one version of the rules. limit is nil if there is none.
 type quotaBinding struct {
 	caller  *kafka.Caller
 	version int
@@ -49,7 +49,7 @@ func (s *Session) quotaState() *sessionQuota {
 	return s.quota
 }
 
-// Bucket returns the bucket that a caller's use of a kind is charged to, or nil.
+// Bucket returns the caller's bucket for a kind of quota, or nil if the caller has no such quota.
 func (s *Session) Bucket(kind quota.Kind, caller *kafka.Caller) *quota.Bucket {
 	all := s.server.quotas
 	if !all.Rules.Has(kind) {
@@ -60,7 +60,7 @@ func (s *Session) Bucket(kind quota.Kind, caller *kafka.Caller) *quota.Bucket {
 		*b = quotaBinding{caller: caller, version: all.Version,
 			limit: all.Rules.Find(kind, caller.Principal.Name, caller.ClientID)}
 	}
-	// The rate differs after a report from a shard that has other rules for the moment.
+	// The rate can differ after a report from a shard that temporarily has different rules.
 	if b.limit != nil && (b.bucket == nil || b.bucket.Evicted || b.bucket.Rate != b.limit.Rate) {
 		b.bucket = s.server.quotas.BucketOf(b.limit)
 	}
@@ -72,12 +72,12 @@ func (s *Session) Charge(b *quota.Bucket, amount int64) {
 	s.server.quotas.Charge(b, amount)
 	debt := b.Debt(s.server.World.Loop.Now())
 	if b.Kind == quota.RequestTime {
-		debt = min(debt, s.server.quotas.Window.Sample()) // as Kafka: heartbeats must get through
+		debt = min(debt, s.server.quotas.Window.Sample()) // as in Kafka, so that heartbeats get through
 	}
 	s.mute(b, debt)
 }
 
-// mute stops reading the connection for a while, because of a bucket.
+// mute stops reading the connection for span, and attributes the delay to b.
 func (s *Session) mute(b *quota.Bucket, span time.Duration) {
 	if span < ThrottleMin || s.Closed {
 		return
@@ -107,7 +107,7 @@ func (q *sessionQuota) updateMute() {
 	s.updatePause()
 }
 
-// reevaluate shortens the mute after the rules have changed, where a quota was raised or removed.
+// reevaluate shortens the mute if a quota was raised or removed.
 func (q *sessionQuota) reevaluate() {
 	now := q.session.server.World.Loop.Now()
 	for i, old := range q.bindings {

@@ -16,7 +16,7 @@ const unmappedLogInterval = time.Minute
 // subjectMapper maps the certificate subjects of an SSL listener to principals.
 type subjectMapper struct {
 	rules config.PrincipalRules
-	// quietUntil is when a subject without a rule is logged again.
+	// quietUntil is the earliest time to log another unmatched subject.
 	quietUntil kafka.Instant
 }
 
@@ -31,21 +31,21 @@ func (s *Server) newSubjectMapper(listener string) (*subjectMapper, error) {
 }
 
 // principalOf returns a new connection's principal before SASL. ok is false if it must be closed.
-func (d *acceptor) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
-	if encrypted, ok := c.(env.TLSConn); ok && d.subjects != nil { //sim:unreached it has no TLS
+func (a *acceptor) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
+	if encrypted, ok := c.(env.TLSConn); ok && a.subjects != nil { //sim:unreached it has no TLS
 		if subject, shown := encrypted.PeerSubject(); shown {
-			return d.mapSubject(subject, c.Remote())
+			return a.mapSubject(subject, c.Remote())
 		}
 	}
 	return kafka.Anonymous(), true
 }
 
 //sim:unreached it has no TLS
-func (d *acceptor) mapSubject(subject string, from env.Address) (kafka.Principal, bool) {
-	name, ok := d.subjects.rules.Name(subject)
-	if now := d.server.World.Loop.Now(); !ok && now >= d.subjects.quietUntil {
-		d.subjects.quietUntil = now.Plus(unmappedLogInterval)
-		d.server.Notify(fmt.Errorf("listener %s: disconnected %s: no rule in %s matches %q", d.listener,
+func (a *acceptor) mapSubject(subject string, from env.Address) (kafka.Principal, bool) {
+	name, ok := a.subjects.rules.Name(subject)
+	if now := a.server.World.Loop.Now(); !ok && now >= a.subjects.quietUntil {
+		a.subjects.quietUntil = now.Plus(unmappedLogInterval)
+		a.server.Notify(fmt.Errorf("listener %s: disconnected %s: no rule in %s matches %q", a.listener,
 			from, config.SSLPrincipalRules, subject))
 	}
 	return kafka.Principal{Type: "User", Name: name}, ok

@@ -93,12 +93,12 @@ func (s *siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call
 func (c *call) await(t *task.Task) { _, _ = c.done.Await(t, kafka.Never, "shard work: "+c.name) }
 
 // Receive handles a message from another shard and reports whether it was for this package.
-func (s *Context) Receive(message any) bool {
+func (c *Context) Receive(message any) bool {
 	switch m := message.(type) {
 	case *call:
-		s.World.Loop.Spawn(m.name, func(t *task.Task) {
-			m.run(t, s.components)
-			s.World.Shards.Send(m.origin, callDone{m})
+		c.World.Loop.Spawn(m.name, func(t *task.Task) {
+			m.run(t, c.components)
+			c.World.Shards.Send(m.origin, callDone{m})
 		})
 	case callDone:
 		m.call.done.Resolve(struct{}{}, nil)

@@ -24,8 +24,8 @@ type Context struct {
 	DirectoryID kafka.TopicID
 	// Serving is set once the node is ready, and Stopping once it has stopped accepting connections.
 	Serving, Stopping bool
-	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set from when it is
-	// fenced for that reason until its image shows the fencing; it serves no clients meanwhile.
+	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set once the node is
+	// fenced for that reason, until its image shows the fencing. It serves no clients meanwhile.
 	MetadataStalled, Withdrawn bool
 	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
 	DiskError error
@@ -47,55 +47,55 @@ func NewContext(w *env.World, static *config.Static, notify func(error)) (*Conte
 	if err != nil {
 		return nil, err
 	}
-	s := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify,
+	c := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify,
 		Refuse: w.Halt}
 	if node.MetricsListener != "" {
-		s.Counters = &Counters{Opened: map[string]int64{}}
+		c.Counters = &Counters{Opened: map[string]int64{}}
 	}
-	return s, nil
+	return c, nil
 }
 
 // Index returns the number of this shard, starting at 0.
-func (s *Context) Index() int { return s.World.Shards.Self() }
+func (c *Context) Index() int { return c.World.Shards.Self() }
 
 // TLSOf returns env.Options.TLS for a listener's inbound and outbound connections.
-func (s *Context) TLSOf(listener string) string {
-	if s.Node.Listener(listener).Protocol.TLS() {
+func (c *Context) TLSOf(listener string) string {
+	if c.Node.Listener(listener).Protocol.TLS() {
 		return listener
 	}
 	return ""
 }
 
 // Notify reports a non-fatal problem to the operator.
-func (s *Context) Notify(what error) {
-	if s.notify != nil {
-		s.notify(what)
+func (c *Context) Notify(notice error) {
+	if c.notify != nil {
+		c.notify(notice)
 	}
 }
 
 // BrokerEpoch returns this broker's epoch in the shard's image, or -1.
-func (s *Context) BrokerEpoch() kafka.BrokerEpoch {
-	if b := s.Image.Broker(s.Node.NodeID); b != nil {
+func (c *Context) BrokerEpoch() kafka.BrokerEpoch {
+	if b := c.Image.Broker(c.Node.NodeID); b != nil {
 		return b.Epoch
 	}
 	return -1
 }
 
 // IsBroker reports whether the node has the broker role.
-func (s *Context) IsBroker() bool { return s.Node.Cluster == nil || s.Node.Cluster.Roles.Broker }
+func (c *Context) IsBroker() bool { return c.Node.Cluster == nil || c.Node.Cluster.Roles.Broker }
 
 // BrokerAddress returns a broker's inter-broker address. ok is false if the metadata has none.
-func (s *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool) {
-	b := s.Image.Broker(id)
-	if b == nil || s.Node.Cluster == nil {
+func (c *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool) {
+	b := c.Image.Broker(id)
+	if b == nil || c.Node.Cluster == nil {
 		return "", false
 	}
-	at, ok := b.Endpoint(s.Node.Cluster.Brokers)
+	at, ok := b.Endpoint(c.Node.Cluster.Brokers)
 	return env.Address(config.JoinHostPort(at.Host, at.Port)), ok
 }
 
 // View wraps an image for the functions of package controller.
-func (s *Context) View(now *image.Image) controller.View {
-	return controller.View{ClusterID: s.ClusterID, NodeID: s.Node.NodeID,
-		Static: s.Static, Image: now}
+func (c *Context) View(img *image.Image) controller.View {
+	return controller.View{ClusterID: c.ClusterID, NodeID: c.Node.NodeID,
+		Static: c.Static, Image: img}
 }

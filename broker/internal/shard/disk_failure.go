@@ -11,16 +11,16 @@ import (
 // DiskFailed handles a disk error. A full disk fails only the write. After any other error, memory
 // and disk may disagree, so the node halts without further acknowledgements and recovers at the
 // next startup.
-func (s *Context) DiskFailed(err error) {
-	if s.DiskError != nil || IsFullDisk(err) {
+func (c *Context) DiskFailed(err error) {
+	if c.DiskError != nil || IsFullDisk(err) {
 		return
 	}
-	if s.Stopping && errors.Is(err, log.ErrClosed) {
+	if c.Stopping && errors.Is(err, log.ErrClosed) {
 		return // shutdown closed the log during an operation
 	}
-	s.DiskError = err
-	s.World.Trace.Event("disk failed", err.Error(), int64(s.Index()), 0)
-	s.World.Halt(fmt.Errorf("%w: %w", ErrLogDirectory, err))
+	c.DiskError = err
+	c.World.Trace.Event("disk failed", err.Error(), int64(c.Index()), 0)
+	c.World.Halt(fmt.Errorf("%w: %w", ErrLogDirectory, err))
 }
 
 // ErrLogDirectory halts a node whose disk has failed.

@@ -10,11 +10,11 @@ const (
 // MemoryShare returns the size limit of a buffer that each shard has: usual, or less if the
 // buffers of all shards would otherwise exceed 1/divisor of the node's memory. The result is
 // positive, but may be smaller than one batch.
-func (s *Context) MemoryShare(divisor, usual int) int {
-	if s.MemoryBytes <= 0 {
+func (c *Context) MemoryShare(divisor, usual int) int {
+	if c.MemoryBytes <= 0 {
 		return usual
 	}
-	share := s.MemoryBytes / int64(divisor*s.World.Shards.Count())
-	s.World.Trace.Sometimes("the memory limit lowers a buffer limit", share < int64(usual))
+	share := c.MemoryBytes / int64(divisor*c.World.Shards.Count())
+	c.World.Trace.Sometimes("the memory limit lowers a buffer limit", share < int64(usual))
 	return int(max(1, min(share, int64(usual))))
 }

@@ -64,7 +64,7 @@ type fetch struct {
 	bytesLeft, bytesMin int64
 	hasRecords          bool
 	deadline            kafka.Instant
-	// waits is set if a leg that finds nothing should queue at its partitions.
+	// waits is set if a leg that finds no records should queue at its partitions.
 	waits bool
 }
 
@@ -93,15 +93,15 @@ func (r *request) enterSession(t *task.Task, body *kmsg.ShareFetchRequest) (code
 }
 
 // setLimits applies the fetch quota as Fetch does: a response is limited to one quota window, and a
-// new connection gets no records until the debt of earlier ones is paid.
+// new connection gets no records until the quota debt of the client's earlier connections is paid.
 func (r *request) setLimits(body *kmsg.ShareFetchRequest) {
-	s, client := r.handler, r.ticket.Session
+	h, client := r.handler, r.ticket.Session
 	r.limits = sharepartition.Fetch{Holder: r.session.holder, RecordsMax: int64(body.MaxRecords),
 		Strict: body.ShareAcquireMode == recordLimit, BatchSize: int64(body.BatchSize)}
-	r.bytesLeft = min(int64(body.MaxBytes), int64(s.Node.FetchMaxBytes))
+	r.bytesLeft = min(int64(body.MaxBytes), int64(h.Node.FetchMaxBytes))
 	if b := client.Bucket(quota.Fetch, r.raw.Caller); b != nil {
-		r.bytesLeft = min(r.bytesLeft, max(1, b.Rate.In(s.Quotas.Window.Sample())))
-		if !client.NoteFetch() && b.Debt(s.World.Loop.Now()) >= session.ThrottleMin {
+		r.bytesLeft = min(r.bytesLeft, max(1, b.Rate.In(h.Quotas.Window.Sample())))
+		if !client.NoteFetch() && b.Debt(h.World.Loop.Now()) >= session.ThrottleMin {
 			r.bytesLeft = 0
 		}
 	}

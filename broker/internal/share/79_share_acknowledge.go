@@ -47,7 +47,7 @@ type ack struct {
 	// shard owns the partition and the remaining fields. It is -1 if there is nothing to apply.
 	shard  int
 	result sharepartition.Result
-	// write is the number of the state write of partition that confirms the acknowledgements.
+	// The acknowledgements are durable once state write number write of partition completes.
 	partition *partition
 	write     uint64
 }
@@ -104,14 +104,14 @@ func (r *request) mergeAcks() {
 	r.acks = merged
 }
 
-func (r *request) acknowledgeOn(t *task.Task, s *Handler) {
-	self := s.Index()
+func (r *request) acknowledgeOn(t *task.Task, h *Handler) {
+	self := h.Index()
 	for i := range r.acks {
 		if a := &r.acks[i]; a.shard == self {
-			s.apply(r.key, a)
+			h.apply(r.key, a)
 		}
 	}
-	deadline := t.Now().Plus(kafka.Milliseconds(s.Node.Share.WriteTimeoutMs))
+	deadline := t.Now().Plus(kafka.Milliseconds(h.Node.Share.WriteTimeoutMs))
 	for i := range r.acks {
 		if a := &r.acks[i]; a.shard == self && a.partition != nil {
 			a.result.Code = a.partition.awaitWrite(t, a.write, deadline)
@@ -119,22 +119,22 @@ func (r *request) acknowledgeOn(t *task.Task, s *Handler) {
 	}
 }
 
-func (s *Handler) apply(by sessionKey, a *ack) {
-	p, _ := s.loaded.Get(persister.Key{Group: by.group, Partition: a.id})
+func (h *Handler) apply(key sessionKey, a *ack) {
+	p, _ := h.loaded.Get(persister.Key{Group: key.group, Partition: a.id})
 	if p == nil || p.state == nil || p.isClosed() {
-		if _, a.result.Code = s.leading(a.id); a.result.Code == kafka.None {
+		if _, a.result.Code = h.leading(a.id); a.result.Code == kafka.None {
 			a.result = sharepartition.Result{Code: kafka.ErrUnknownTopicOrPartition,
 				Message: session.NotHosted}
 		}
 		return
 	}
 	p.refresh()
-	p.used = s.World.Loop.Now()
+	p.used = h.World.Loop.Now()
 	var tally sharepartition.Tally
-	tally, a.result = p.state.Acknowledge(p.used, by.member, a.batches)
-	s.World.Trace.Sometimes("an acknowledgement is rejected", a.result.Code != kafka.None)
+	tally, a.result = p.state.Acknowledge(p.used, key.member, a.batches)
+	h.World.Trace.Sometimes("an acknowledgement is rejected", a.result.Code != kafka.None)
 	for kind, records := range tally {
-		s.counters.acknowledged[kind] += records
+		h.counters.acknowledged[kind] += records
 	}
 	if tally.Stores() {
 		a.partition, a.write = p, p.writes.begun+1

@@ -16,7 +16,7 @@ const (
 	// partitionBytesMax limits the records of one partition in a response, and so the work of one
 	// acquisition. It is the default of max.partition.fetch.bytes, which ShareFetch lacks.
 	partitionBytesMax = 1 << 20
-	// copiedBytesMax ends a response whose records are copied; see log.Range.Lend.
+	// copiedBytesMax limits the size of a response whose records are copied; see log.Range.Lend.
 	copiedBytesMax = 1 << 20
 	// tailBytes is the size of a segment's tail that is assumed to be in the page cache.
 	tailBytes = 1 << 20
@@ -42,9 +42,9 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 		p.settle()
 		return
 	}
-	s, found := p.handler, &p.handler.scan
+	h, found := p.handler, &p.handler.scan
 	cached := p.readCached(found, &q)
-	if s.World.Trace.Sometimes("a share fetch reads from disk or verifies", !cached); !cached {
+	if h.World.Trace.Sometimes("a share fetch reads from disk or verifies", !cached); !cached {
 		found = new(scan)
 		defer found.unpin()
 		err := p.readCold(t, found, &q)
@@ -54,7 +54,7 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 		if err != nil {
 			// The next refresh skips records that were deleted or compacted during the read.
 			if !errors.Is(err, log.ErrOutOfRange) && !errors.Is(err, log.ErrInterrupted) {
-				s.Replication.ReportVerified(p.hosted, q.First, q.First+1, err)
+				h.Replication.ReportVerified(p.hosted, q.First, q.First+1, err)
 				o.code = kafka.ErrKafkaStorageError
 			}
 			p.settle()
@@ -75,8 +75,8 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 	}
 	for _, r := range o.acquired {
 		f.limits.RecordsMax -= r.Len()
-		if s.counters.delivered += r.Len(); r.Deliveries > 1 {
-			s.counters.redelivered += r.Len()
+		if h.counters.delivered += r.Len(); r.Deliveries > 1 {
+			h.counters.redelivered += r.Len()
 		}
 	}
 	p.settle()
@@ -100,9 +100,8 @@ func isResident(c env.Chunk) bool {
 	return int64(c.Position) >= c.File.Size()-tailBytes || c.File.Resident(c.Position, c.Length)
 }
 
-// mustVerify reports whether to check the batches for corruption first. Besides old segments, as in
-// Fetch, that covers redeliveries, which a corrupt batch causes, and missing records, which a
-// corrupt header could feign.
+// mustVerify reports whether to check the batches for corruption first. As in Fetch, it checks old
+// segments. It also checks redeliveries and gaps in the offsets, because corruption can cause both.
 func (p *partition) mustVerify(found *scan, q *query, end kafka.Offset) bool {
 	if !p.handler.Scrubber.VerifiesReads() {
 		return false
@@ -144,8 +143,8 @@ func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
 	return err
 }
 
-// availableBytes returns the size of the log from the next record on. It returns enough if there is
-// more than that, or if waiting would not help.
+// availableBytes returns the number of log bytes from the next deliverable record onwards. It
+// returns enough if more is available, or if waiting would not help.
 func (p *partition) availableBytes(enough int64) int64 {
 	next, ok := p.state.Next(1)
 	if !ok || next.First >= p.fetchLimit() {

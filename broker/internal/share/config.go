@@ -27,22 +27,22 @@ type configCache struct {
 	groups map[string]*groupConfig
 }
 
-func (s *Handler) configOf(group string) *groupConfig {
-	cache := &s.configs
-	if cache.image == nil || !cache.image.SharesSettings(s.Image) ||
+func (h *Handler) configOf(group string) *groupConfig {
+	cache := &h.configs
+	if cache.image == nil || !cache.image.SharesSettings(h.Image) ||
 		len(cache.groups) > cachedConfigsMax {
 		cache.groups = map[string]*groupConfig{}
 	}
-	cache.image = s.Image
+	cache.image = h.Image
 	if known := cache.groups[group]; known != nil {
 		return known
 	}
-	c := s.View(s.Image).ShareGroupConfig(group)
+	c := h.View(h.Image).ShareGroupConfig(group)
 	cache.groups[group] = &groupConfig{c, sharepartition.Config{
 		LockDuration:      kafka.Milliseconds(c.RecordLockDurationMs),
 		DeliveryLimit:     c.DeliveryCountLimit,
 		LocksMax:          int64(c.MaxRecordLocks),
-		RangesMax:         int64(s.World.Limit("ranges of a share partition", 32, rangesMax)),
+		RangesMax:         int64(h.World.Limit("ranges of a share partition", 32, rangesMax)),
 		Renew:             c.RenewEnabled,
 		DeadLetters:       c.DeadLetterTopic != "",
 		Backoff:           kafka.Milliseconds(c.BackoffMs),

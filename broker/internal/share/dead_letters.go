@@ -23,8 +23,8 @@ func (p *partition) startArchiving() {
 	}
 }
 
-// runArchiving writes the dead letters that are due. It retries indefinitely: a record is archived
-// without one only if the group no longer has a dead-letter topic.
+// runArchiving writes the pending dead letters. It retries indefinitely: a record is archived
+// without a dead letter only if the group no longer has a dead-letter topic.
 func (p *partition) runArchiving(t *task.Task) {
 	world := p.handler.World
 	for pause := retryInterval; !p.isClosed(); {

@@ -9,8 +9,8 @@ import (
 	"odradek/core/wire"
 )
 
-// response is a ShareFetch or ShareAcknowledge response. The second is the first without the fields
-// for records. kmsg cannot encode it, because the records stay in their files.
+// response is a ShareFetch or ShareAcknowledge response, which differ only in the record fields.
+// kmsg cannot encode it, because the records stay in their files.
 type response struct {
 	header     *wire.RequestHeader
 	code       kafka.ErrorCode
@@ -37,55 +37,55 @@ type row struct {
 }
 
 // encode writes the frame, without the records, to an empty buffer.
-func (p *response) encode(buffer []byte) []byte {
-	h := p.header
+func (resp *response) encode(buffer []byte) []byte {
+	h := resp.header
 	e := encoder(wire.AppendResponseHeader(wire.BeginFrame(buffer), h.Key, h.Version, h.CorrelationID))
-	p.throttleAt = len(e)
-	e = e.int32(0).int16(int16(p.code)).nullable("")
-	if p.isFetch() || h.Version >= 2 {
-		e = e.int32(p.lockMillis)
+	resp.throttleAt = len(e)
+	e = e.int32(0).int16(int16(resp.code)).nullable("")
+	if resp.isFetch() || h.Version >= 2 {
+		e = e.int32(resp.lockMillis)
 	}
 	topics := 0
-	for i := 0; i < len(p.rows); i = p.topicEnd(i) {
+	for i := 0; i < len(resp.rows); i = resp.topicEnd(i) {
 		topics++
 	}
 	e = e.length(topics)
-	for i := 0; i < len(p.rows); {
-		end := p.topicEnd(i)
-		for e = append(e, p.rows[i].id.Topic[:]...).length(end - i); i < end; i++ {
-			e = p.encodeRow(e, &p.rows[i])
+	for i := 0; i < len(resp.rows); {
+		end := resp.topicEnd(i)
+		for e = append(e, resp.rows[i].id.Topic[:]...).length(end - i); i < end; i++ {
+			e = resp.encodeRow(e, &resp.rows[i])
 		}
 		e = e.noTags()
 	}
-	e = e.length(len(p.endpoints))
-	for _, node := range p.endpoints {
+	e = e.length(len(resp.endpoints))
+	for _, node := range resp.endpoints {
 		e = e.int32(int32(node.NodeID)).text(node.Host).int32(node.Port).nullable(node.Rack).noTags()
 	}
 	e = e.noTags()
-	wire.EndFrame(e, 0, p.recordBytes)
+	wire.EndFrame(e, 0, resp.recordBytes)
 	return e
 }
 
 // topicEnd returns the index of the first row after first that has another topic.
-func (p *response) topicEnd(first int) int {
+func (resp *response) topicEnd(first int) int {
 	end := first + 1
-	for end < len(p.rows) && p.rows[end].id.Topic == p.rows[first].id.Topic {
+	for end < len(resp.rows) && resp.rows[end].id.Topic == resp.rows[first].id.Topic {
 		end++
 	}
 	return end
 }
 
-func (p *response) encodeRow(e encoder, w *row) encoder {
+func (resp *response) encodeRow(e encoder, w *row) encoder {
 	e = e.int32(int32(w.id.Partition))
-	if p.isFetch() {
+	if resp.isFetch() {
 		e = e.int16(int16(w.code)).nullable("")
 	}
 	e = e.int16(int16(w.ack.Code)).nullable(w.ack.Message)
 	e = e.int32(int32(w.leader.LeaderID)).int32(int32(w.leader.LeaderEpoch)).noTags()
-	if p.isFetch() {
+	if resp.isFetch() {
 		e = e.length(int(w.records.Length))
 		w.recordsAt = len(e)
-		p.recordBytes += w.records.Length
+		resp.recordBytes += w.records.Length
 		e = e.length(len(w.acquired))
 		for _, r := range w.acquired {
 			e = e.offset(r.First).offset(r.End - 1).int16(r.Deliveries).noTags()
@@ -94,15 +94,15 @@ func (p *response) encodeRow(e encoder, w *row) encoder {
 	return e.noTags()
 }
 
-func (p *response) setThrottle(frame []byte, millis int32) {
-	binary.BigEndian.PutUint32(frame[p.throttleAt:], uint32(millis))
+func (resp *response) setThrottle(frame []byte, millis int32) {
+	binary.BigEndian.PutUint32(frame[resp.throttleAt:], uint32(millis))
 }
 
 // appendChunks interleaves an encoded frame with its records.
-func (p *response) appendChunks(chunks []env.Chunk, frame []byte) []env.Chunk {
+func (resp *response) appendChunks(chunks []env.Chunk, frame []byte) []env.Chunk {
 	at := 0
-	for i := range p.rows {
-		if w := &p.rows[i]; w.records.Length > 0 {
+	for i := range resp.rows {
+		if w := &resp.rows[i]; w.records.Length > 0 {
 			chunks = append(chunks, env.Chunk{Bytes: frame[at:w.recordsAt]}, w.records)
 			at = w.recordsAt
 		}

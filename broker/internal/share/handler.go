@@ -65,11 +65,11 @@ type Handler struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, Dependencies: d,
+	h := &Handler{Context: ctx, Dependencies: d,
 		loaded: order.NewMap[persister.Key, *partition](compareKeys)}
-	s.registry.sessions = map[sessionKey]*shareSession{}
-	s.shards = shard.Register(ctx, s)
-	return s
+	h.registry.sessions = map[sessionKey]*shareSession{}
+	h.shards = shard.Register(ctx, h)
+	return h
 }
 
 func compareKeys(a, b persister.Key) int {
@@ -77,7 +77,7 @@ func compareKeys(a, b persister.Key) int {
 }
 
 // Receive handles a message from another shard and reports whether it was for this package.
-func (s *Handler) Receive(message any) bool {
+func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case legWoken:
 		m.leg.resume()
@@ -90,10 +90,10 @@ func (s *Handler) Receive(message any) bool {
 }
 
 // send delivers a message to a shard, immediately if it is this one.
-func (s *Handler) send(to int, message any) {
-	if to == s.Index() {
-		s.Receive(message)
+func (h *Handler) send(to int, message any) {
+	if to == h.Index() {
+		h.Receive(message)
 	} else {
-		s.World.Shards.Send(to, message)
+		h.World.Shards.Send(to, message)
 	}
 }

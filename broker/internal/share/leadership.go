@@ -10,7 +10,7 @@ import (
 // Locks are not stored, so a deposed leader could deliver records that its successor has finished.
 // In a cluster, a fetch therefore acquires only after a state write that began after the request
 // arrived. The successor's first read fences that write, and a deposed coordinator cannot commit
-// it. The write of the request's own acknowledgements counts, as does that of any other request.
+// it. Any write qualifies, whether for the request's own acknowledgements or for another request.
 
 // confirmation is the state write that an entry needs in the current fetch.
 type confirmation struct {

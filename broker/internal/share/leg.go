@@ -13,8 +13,8 @@ type entry struct {
 	id kafka.TopicPartition
 	// unreported is set if the entry is new or has failed, so that a response must include it.
 	unreported bool
-	// partition is used only on its shard. The entry acquires nothing until the state read with the
-	// number in read has succeeded.
+	// partition is used only on its shard. The entry acquires no records until state read number read
+	// has succeeded.
 	partition *partition
 	read      uint64
 	outcome
@@ -26,8 +26,8 @@ type outcome struct {
 	// records is pinned, if it has a file.
 	records  env.Chunk
 	acquired []sharepartition.Range
-	// bound is set once the fetch has reached the share partition, served once it could acquire
-	// from it, and queued while it waits there.
+	// bound is set once the fetch has reached the share partition, served once it was allowed to
+	// acquire records, and queued while it waits in the partition's queue.
 	bound, served, queued bool
 	confirmation          confirmation
 }
@@ -37,19 +37,19 @@ type leg struct {
 	request       *request
 	shard, origin int
 	entries       []*entry
-	// due belongs to the origin. It is set if a visit may find records.
+	// due is used only on the origin shard. It is set if a visit may find records.
 	due bool
-	// queues and woken belong to the leg's shard.
+	// queues and woken are used only on the leg's shard.
 	queues []*partition
 	woken  bool
 }
 
 // visit acquires records on the leg's shard, or queues for them.
-func (l *leg) visit(t *task.Task, s *Handler) {
+func (l *leg) visit(t *task.Task, h *Handler) {
 	r := l.request
-	l.woken = true // until the end of the visit
-	l.bind(t, s)
-	for _, e := range l.entries { // so that the writes overlap
+	l.woken = true // suppresses wake-ups during the visit
+	l.bind(t, h)
+	for _, e := range l.entries { // start all writes first, so that they overlap
 		if e.isUsable() {
 			r.requestConfirmation(e)
 		}
@@ -63,27 +63,27 @@ func (l *leg) visit(t *task.Task, s *Handler) {
 		}
 	}
 	if r.waits && !r.hasRecords {
-		l.enqueue(s)
+		l.enqueue(h)
 	} else {
 		l.dequeue()
 	}
 }
 
 // bind finds the share partitions of the entries, and briefly waits for their state.
-func (l *leg) bind(t *task.Task, s *Handler) {
+func (l *leg) bind(t *task.Task, h *Handler) {
 	group := l.request.key.group
 	for _, e := range l.entries {
-		e.bind(s, group)
+		e.bind(h, group)
 	}
 	for _, e := range l.entries {
 		for e.code == kafka.None && !e.isUsable() && e.partition.awaitRead(t) {
-			e.bind(s, group)
+			e.bind(h, group)
 		}
 	}
 }
 
 // bind attaches an entry to its share partition, or sets its error.
-func (e *entry) bind(s *Handler, group string) {
+func (e *entry) bind(h *Handler, group string) {
 	switch p := e.partition; {
 	case e.code != kafka.None:
 		return
@@ -97,15 +97,16 @@ func (e *entry) bind(s *Handler, group string) {
 		return
 	default:
 		e.queued = false
-		e.partition, e.code = s.open(persister.Key{Group: group, Partition: e.id})
+		e.partition, e.code = h.open(persister.Key{Group: group, Partition: e.id})
 		if e.code != kafka.None {
 			return
 		}
-		// Offsets are reset only while a group is empty, so a new entry follows every reset.
+		// Offsets are reset only while a group is empty, so a fresh read for each new entry detects every
+		// reset.
 		e.read = e.partition.reads.begun + 1
 		e.partition.requestRead(e.read)
 	}
-	e.bound, e.partition.used = true, s.World.Loop.Now()
+	e.bound, e.partition.used = true, h.World.Loop.Now()
 }
 
 func (e *entry) isUsable() bool {

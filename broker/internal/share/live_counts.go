@@ -20,22 +20,22 @@ import (
 const liveCountsTag = 10002
 
 // AddRoutes intercepts the requests with liveCountsTag. It wraps the route of package groups.
-func (s *Handler) AddRoutes(routes session.Routes) {
+func (h *Handler) AddRoutes(routes session.Routes) {
 	stored := routes[wire.KeyDescribeShareGroupOffsets]
 	session.Route(routes, func(t *task.Task, q *session.Request,
 		body *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 		live := false
 		body.UnknownTags.Each(func(tag uint32, _ []byte) { live = live || tag == liveCountsTag })
-		if !live || !s.View(s.Image).ShareGroupsEnabled() {
+		if !live || !h.View(h.Image).ShareGroupsEnabled() {
 			return stored(t, q)
 		}
-		return s.liveCounts(t, body)
+		return h.liveCounts(t, body)
 	})
 }
 
 type describedPartition = kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition
 
-func (s *Handler) liveCounts(t *task.Task,
+func (h *Handler) liveCounts(t *task.Task,
 	body *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
 	var keys []persister.Key
@@ -48,7 +48,7 @@ func (s *Handler) liveCounts(t *task.Task,
 			for i, index := range requested.Partitions {
 				topic.Partitions[i] = describedPartition{Partition: index, StartOffset: -1, Lag: -1,
 					LeaderEpoch: -1, ErrorCode: int16(kafka.ErrUnknownTopicOrPartition)}
-				if id, ok := s.Partitions.PartitionNamed(topic.Topic, kafka.Partition(index)); ok {
+				if id, ok := h.Partitions.PartitionNamed(topic.Topic, kafka.Partition(index)); ok {
 					topic.TopicID = id.Topic
 					keys = append(keys, persister.Key{Group: g.GroupID, Partition: id})
 					results = append(results, &topic.Partitions[i])
@@ -58,7 +58,7 @@ func (s *Handler) liveCounts(t *task.Task,
 		}
 		response.Groups = append(response.Groups, group)
 	}
-	s.shards.OnAll(t, "share counts", func(_ *task.Task, owner *Handler) {
+	h.shards.OnAll(t, "share counts", func(_ *task.Task, owner *Handler) {
 		for i, key := range keys {
 			if owner.Partitions.Owns(key.Partition) {
 				owner.describe(key, results[i])
@@ -68,13 +68,13 @@ func (s *Handler) liveCounts(t *task.Task,
 	return response
 }
 
-func (s *Handler) describe(key persister.Key, result *describedPartition) {
-	_, code := s.leading(key.Partition)
+func (h *Handler) describe(key persister.Key, result *describedPartition) {
+	_, code := h.leading(key.Partition)
 	if result.ErrorCode = int16(code); code != kafka.None {
 		return
 	}
 	var c sharepartition.Counts
-	if p, ok := s.loaded.Get(key); ok && p.state != nil {
+	if p, ok := h.loaded.Get(key); ok && p.state != nil {
 		c, result.StartOffset = p.state.Counts(), int64(p.state.InFlight().First)
 	}
 	var value []byte

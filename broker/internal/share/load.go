@@ -7,13 +7,13 @@ import (
 	"odradek/core/task"
 )
 
-// readState loads the partition, or checks that its state is still the stored one. It retries until
-// it succeeds or the partition closes.
+// readState loads the partition, or checks that its state still matches the stored state. It
+// retries until it succeeds or the partition closes.
 func (p *partition) readState(t *task.Task) {
 	p.reads.begun++
-	for s := p.handler; !p.isClosed(); {
+	for h := p.handler; !p.isClosed(); {
 		began := t.Now()
-		stored, code := s.Persister.Read(t, p.key, p.leaderEpoch)
+		stored, code := h.Persister.Read(t, p.key, p.leaderEpoch)
 		if code != kafka.None || p.isClosed() {
 			p.fail(t, code)
 			continue
@@ -23,7 +23,7 @@ func (p *partition) readState(t *task.Task) {
 			p.load(t, stored)
 		} else if stored.StateEpoch != p.stateEpoch ||
 			!p.state.Matches(stored.StartOffset, rangesOf(stored)) {
-			s.World.Log.Info("share partition was reset", p.logAttrs("offset", stored.StartOffset)...)
+			h.World.Log.Info("share partition was reset", p.logAttrs("offset", stored.StartOffset)...)
 			p.reset()
 		}
 		if !p.isClosed() {
@@ -36,8 +36,8 @@ func (p *partition) readState(t *task.Task) {
 
 // load builds the partition's state, or closes the partition.
 func (p *partition) load(t *task.Task, stored persister.State) {
-	s := p.handler
-	p.stateEpoch, p.config = stored.StateEpoch, s.configOf(p.key.Group)
+	h := p.handler
+	p.stateEpoch, p.config = stored.StateEpoch, h.configOf(p.key.Group)
 	if stored.StartOffset < 0 {
 		// The choice is stored before any delivery. The next leader could otherwise choose a later
 		// offset and skip records.
@@ -47,14 +47,14 @@ func (p *partition) load(t *task.Task, stored persister.State) {
 		}
 	}
 	if end := p.hosted.Log.LogEndOffset(); stored.StartOffset > end {
-		s.World.Log.Warn("share group starts after the end of the log", p.logAttrs("offset",
+		h.World.Log.Warn("share group starts after the end of the log", p.logAttrs("offset",
 			stored.StartOffset, "log_end_offset", end, "remedy", "reset the group's offsets")...)
 	}
 	p.state = sharepartition.Load(&p.config.delivery, t.Now(), stored.StartOffset, rangesOf(stored))
-	s.counters.loads++
-	s.World.Trace.Sometimes("a share partition loads records in flight", len(stored.Ranges) > 0)
+	h.counters.loads++
+	h.World.Trace.Sometimes("a share partition loads records in flight", len(stored.Ranges) > 0)
 	p.trace("share partition loaded", int64(p.stateEpoch))
-	s.World.Log.Debug("share partition loaded", p.logAttrs("offset", stored.StartOffset)...)
+	h.World.Log.Debug("share partition loaded", p.logAttrs("offset", stored.StartOffset)...)
 	p.used = t.Now()
 	p.startArchiving()
 	p.onTimer()

@@ -10,14 +10,15 @@ import (
 )
 
 // A fetch without records joins a queue at each of its share partitions. A partition that has
-// records wakes only the first in its queue, and the next when that one leaves. The cost of a
-// record therefore does not depend on the number of idle consumers, and they are served in turn.
+// records wakes only the first fetch in its queue, and wakes the next when the first leaves. The
+// cost of a record therefore does not depend on the number of idle consumers, and they are served
+// in turn.
 
-// minBytesInterval is how often a fetch checks a min_bytes above 1. Such a fetch does not queue
-// until then, because it would hold up the others.
+// minBytesInterval is the polling interval of a fetch with min_bytes above 1. Such a fetch does not
+// queue until min_bytes is reached, because it would block the others.
 const minBytesInterval = 20 * time.Millisecond
 
-// waiter is a position in the queue of a share partition. read is that of the entry.
+// waiter is a position in the queue of a share partition. read is a copy of entry.read.
 type waiter struct {
 	leg  *leg
 	read uint64
@@ -31,18 +32,18 @@ type (
 
 // poll visits the legs until one has records or the deadline passes.
 func (r *request) poll(t *task.Task) {
-	s, authorized := r.handler, r.handler.Image
+	h, authorized := r.handler, r.handler.Image
 	r.awaitMinBytes(t)
 	for {
-		if authorized != s.Image {
-			authorized = s.Image
+		if authorized != h.Image {
+			authorized = h.Image
 			r.reauthorize()
 		}
 		r.waits = t.Now() < r.deadline && r.bytesMin > 0 && !r.isFull()
 		for i := range r.legs {
 			if l := &r.legs[i]; l.due && !r.isFull() && !r.isAbandoned() {
 				l.due = false
-				s.shards.On(t, l.shard, "share fetch", r.charged(l.visit))
+				h.shards.On(t, l.shard, "share fetch", r.charged(l.visit))
 			}
 		}
 		if r.hasRecords || !r.waits || !r.mayFindRecords() || !r.wait(t) {
@@ -51,7 +52,7 @@ func (r *request) poll(t *task.Task) {
 	}
 	for i := range r.legs {
 		if l := &r.legs[i]; len(l.queues) > 0 { // only visits change the list
-			s.send(l.shard, legEnded{l})
+			h.send(l.shard, legEnded{l})
 		}
 	}
 }
@@ -89,14 +90,14 @@ func (r *request) reauthorize() {
 	}
 }
 
-// awaitMinBytes waits until the partitions together have min_bytes from their next records on.
+// awaitMinBytes waits until the partitions together have min_bytes of deliverable records.
 func (r *request) awaitMinBytes(t *task.Task) {
 	for r.bytesMin > 1 && t.Now() < r.deadline && !r.isFull() {
 		missing := r.bytesMin
 		for i := range r.legs {
 			l := &r.legs[i]
-			r.handler.shards.On(t, l.shard, "share fetch", r.charged(func(t *task.Task, s *Handler) {
-				l.bind(t, s)
+			r.handler.shards.On(t, l.shard, "share fetch", r.charged(func(t *task.Task, h *Handler) {
+				l.bind(t, h)
 				for _, e := range l.entries {
 					if missing > 0 && e.isUsable() {
 						missing -= e.partition.availableBytes(missing)
@@ -112,7 +113,7 @@ func (r *request) awaitMinBytes(t *task.Task) {
 }
 
 // enqueue joins the queues of the leg's partitions, and keeps the positions that it already has.
-func (l *leg) enqueue(s *Handler) {
+func (l *leg) enqueue(h *Handler) {
 	l.woken = false
 	for _, e := range l.entries {
 		p := e.partition
@@ -124,7 +125,7 @@ func (l *leg) enqueue(s *Handler) {
 		switch {
 		case e.code != kafka.None:
 		case p.isClosed():
-			l.wake(s)
+			l.wake(h)
 		default:
 			if !e.queued {
 				e.queued = true
@@ -142,10 +143,10 @@ func (l *leg) dequeue() {
 	l.queues = nil
 }
 
-func (l *leg) wake(s *Handler) {
+func (l *leg) wake(h *Handler) {
 	if !l.woken {
 		l.woken = true
-		s.send(l.origin, legWoken{l})
+		h.send(l.origin, legWoken{l})
 	}
 }
 

@@ -16,27 +16,27 @@ type counters struct {
 }
 
 // count records the errors and the traffic of a response.
-func (r *request) count(p *response) {
-	s := r.handler
-	if s.Counters == nil {
+func (r *request) count(resp *response) {
+	h := r.handler
+	if h.Counters == nil {
 		return
 	}
-	api := s.Counters.Requests.Of(p.header.Key)
-	api.CountError(p.code)
-	for i := range p.rows {
-		w := &p.rows[i]
+	api := h.Counters.Requests.Of(resp.header.Key)
+	api.CountError(resp.code)
+	for i := range resp.rows {
+		w := &resp.rows[i]
 		api.CountError(w.code)
 		api.CountError(w.ack.Code)
-		s.Partitions.CountTraffic(w.id.Topic, stats.BytesOut, w.records.Length)
+		h.Partitions.CountTraffic(w.id.Topic, stats.BytesOut, w.records.Length)
 	}
 }
 
 // AddMetrics adds the share group metrics to a snapshot.
-func (s *Handler) AddMetrics(into *stats.Snapshot) {
-	c := &s.counters
-	into.Add(int64(len(s.registry.sessions)), "odradek_share_sessions")
+func (h *Handler) AddMetrics(into *stats.Snapshot) {
+	c := &h.counters
+	into.Add(int64(len(h.registry.sessions)), "odradek_share_sessions")
 	into.Add(c.sessionsLost, "odradek_share_sessions_lost_total")
-	into.Add(int64(s.loaded.Len()), "odradek_share_partitions")
+	into.Add(int64(h.loaded.Len()), "odradek_share_partitions")
 	into.Add(c.loads, "odradek_share_partition_loads_total")
 	into.Add(c.delivered, "odradek_share_deliveries_total")
 	into.Add(c.redelivered, "odradek_share_redeliveries_total")
@@ -44,7 +44,7 @@ func (s *Handler) AddMetrics(into *stats.Snapshot) {
 	for kind, name := range [...]string{"gap", "accept", "release", "reject", "renew"} {
 		into.Add(c.acknowledged[kind], "odradek_share_acknowledgements_total", "type", name)
 	}
-	for _, g := range s.groupTotals() {
+	for _, g := range h.groupTotals() {
 		into.Add(g.backlog, "odradek_share_backlog_records", "group", g.name)
 		into.Add(g.Acquired, "odradek_share_acquired_records", "group", g.name)
 		into.Add(g.Delayed, "odradek_share_delayed_records", "group", g.name)
@@ -60,8 +60,8 @@ type groupTotal struct {
 	sharepartition.Counts
 }
 
-func (s *Handler) groupTotals() (totals []groupTotal) {
-	for key, p := range s.loaded.Entries() {
+func (h *Handler) groupTotals() (totals []groupTotal) {
+	for key, p := range h.loaded.Entries() {
 		if p.state == nil {
 			continue
 		}

@@ -45,10 +45,10 @@ type partition struct {
 }
 
 // leading returns a partition if this shard leads it.
-func (s *Handler) leading(id kafka.TopicPartition) (*partitions.Hosted, kafka.ErrorCode) {
-	switch hosted := s.Partitions.Get(id); {
+func (h *Handler) leading(id kafka.TopicPartition) (*partitions.Hosted, kafka.ErrorCode) {
+	switch hosted := h.Partitions.Get(id); {
 	case hosted == nil || hosted.Retired:
-		return nil, s.Partitions.AbsentCode(id)
+		return nil, h.Partitions.AbsentCode(id)
 	case hosted.Log.Failed() != nil:
 		return nil, kafka.ErrKafkaStorageError
 	case !hosted.Leads():
@@ -59,24 +59,24 @@ func (s *Handler) leading(id kafka.TopicPartition) (*partitions.Hosted, kafka.Er
 }
 
 // open returns a share partition, which is loaded by its first state read.
-func (s *Handler) open(key persister.Key) (*partition, kafka.ErrorCode) {
-	if p, ok := s.loaded.Get(key); ok && !p.isClosed() {
+func (h *Handler) open(key persister.Key) (*partition, kafka.ErrorCode) {
+	if p, ok := h.loaded.Get(key); ok && !p.isClosed() {
 		return p, kafka.None
 	}
-	hosted, code := s.leading(key.Partition)
+	hosted, code := h.leading(key.Partition)
 	if code != kafka.None {
 		return nil, code
 	}
-	if s.loaded.Len() >= partitionsMax {
-		s.World.Log.Warn("share partition limit reached", "limit", partitionsMax,
+	if h.loaded.Len() >= partitionsMax {
+		h.World.Log.Warn("share partition limit reached", "limit", partitionsMax,
 			"group", key.Group, "remedy", "add brokers, or use fewer share groups or partitions")
 		return nil, kafka.ErrKafkaStorageError // clients retry it
 	}
-	p := &partition{handler: s, key: key, hosted: hosted, timerAt: kafka.Never}
+	p := &partition{handler: h, key: key, hosted: hosted, timerAt: kafka.Never}
 	p.leaderEpoch, p.watch.Owner = hosted.Epoch(), p
-	p.timer = s.World.Loop.NewTimer(p.onTimer)
+	p.timer = h.World.Loop.NewTimer(p.onTimer)
 	hosted.Watch(&p.watch)
-	s.loaded.Put(key, p)
+	h.loaded.Put(key, p)
 	return p, kafka.None
 }
 
@@ -126,7 +126,8 @@ func (p *partition) refresh() {
 	p.state.SetLogStart(p.hosted.Log.FlushedStartOffset())
 }
 
-// settle starts the work that a change of the state calls for.
+// settle starts the work that a state change requires: it stores the state, sets the timer and
+// wakes a waiting fetch.
 func (p *partition) settle() {
 	if p.state.Dirty() {
 		p.startStoring()
@@ -143,8 +144,8 @@ func (p *partition) onTimer() {
 	if p.isClosed() {
 		return
 	}
-	s, now := p.handler, p.handler.World.Loop.Now()
-	idle := time.Duration(s.World.Limit("idle seconds of a share partition", 2, idleSeconds)) *
+	h, now := p.handler, p.handler.World.Loop.Now()
+	idle := time.Duration(h.World.Limit("idle seconds of a share partition", 2, idleSeconds)) *
 		time.Second
 	if now.Since(p.used) >= idle && len(p.queue) == 0 && p.state.Idle() {
 		p.reset()
@@ -152,8 +153,8 @@ func (p *partition) onTimer() {
 	}
 	p.refresh()
 	expired := p.state.Expire(now)
-	if s.World.Trace.Sometimes("record locks expire", expired > 0); expired > 0 {
-		s.counters.expired += expired
+	if h.World.Trace.Sometimes("record locks expire", expired > 0); expired > 0 {
+		h.counters.expired += expired
 		p.trace("share locks expired", expired)
 	}
 	p.timerAt, p.stalled = now.Plus(idle), false

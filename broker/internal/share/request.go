@@ -32,20 +32,20 @@ type request struct {
 }
 
 // Begin starts a ShareFetch or ShareAcknowledge request.
-func (s *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
+func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	body, err := wire.ParseKmsg(raw.Header.Key, raw.Header.Version, raw.Body)
 	raw.Frame.Release() // neither request has a field that refers to the frame
 	if err != nil {
 		k.Disconnect()
 		return
 	}
-	r := &request{handler: s, ticket: k, raw: *raw, connection: s.connectionOf(k.Session)}
+	r := &request{handler: h, ticket: k, raw: *raw, connection: h.connectionOf(k.Session)}
 	r.connection.busy = true
-	s.World.Loop.Spawn("share request", func(t *task.Task) {
+	h.World.Loop.Spawn("share request", func(t *task.Task) {
 		if r.raw.TimeQuota == nil {
 			r.handle(t, body)
 		} else {
-			spent := t.Timed(s.World.Precise, func() { r.handle(t, body) })
+			spent := t.Timed(h.World.Precise, func() { r.handle(t, body) })
 			if b := k.Session.Bucket(quota.RequestTime, r.raw.Caller); b != nil {
 				k.Session.Charge(b, int64(spent))
 			}
@@ -69,8 +69,8 @@ func (r *request) handle(t *task.Task, body kmsg.Request) {
 
 // identify validates and authorizes the group and the member, in Kafka's order.
 func (r *request) identify(group, member *string) kafka.ErrorCode {
-	switch s := r.handler; {
-	case !s.View(s.Image).ShareGroupsEnabled():
+	switch h := r.handler; {
+	case !h.View(h.Image).ShareGroupsEnabled():
 		return kafka.ErrUnsupportedVersion
 	case group == nil:
 		return kafka.ErrInvalidRequest
@@ -107,13 +107,13 @@ func (r *request) charged(work func(*task.Task, *Handler)) func(*task.Task, *Han
 	if r.raw.TimeQuota == nil {
 		return work
 	}
-	return func(t *task.Task, s *Handler) {
-		if s == r.handler {
-			work(t, s)
+	return func(t *task.Task, h *Handler) {
+		if h == r.handler {
+			work(t, h)
 			return
 		}
-		spent := t.Timed(s.World.Precise, func() { work(t, s) })
-		s.Quotas.Charge(s.Quotas.BucketOf(r.raw.TimeQuota), int64(spent))
+		spent := t.Timed(h.World.Precise, func() { work(t, h) })
+		h.Quotas.Charge(h.Quotas.BucketOf(r.raw.TimeQuota), int64(spent))
 	}
 }
 

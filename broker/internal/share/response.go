@@ -12,37 +12,37 @@ import (
 
 // respond sends the response and unpins its records.
 func (r *request) respond() {
-	s, client := r.handler, r.ticket.Session
-	p := response{header: &r.raw.Header, code: r.code, rows: s.rows[:0]}
+	h, client := r.handler, r.ticket.Session
+	resp := response{header: &r.raw.Header, code: r.code, rows: h.rows[:0]}
 	if r.code == kafka.None {
-		p.lockMillis = int32(s.configOf(r.key.group).RecordLockDurationMs)
-		r.addRows(&p)
+		resp.lockMillis = int32(h.configOf(r.key.group).RecordLockDurationMs)
+		r.addRows(&resp)
 	}
-	if !client.Closed && !s.Stopping {
-		r.addLeaders(&p)
-		r.count(&p)
-		frame := p.encode(s.Sessions.Scratch[:0])
-		if b := client.Bucket(quota.Fetch, r.raw.Caller); b != nil && p.isFetch() {
-			client.Charge(b, int64(len(frame))+p.recordBytes)
+	if !client.Closed && !h.Stopping {
+		r.addLeaders(&resp)
+		r.count(&resp)
+		frame := resp.encode(h.Sessions.Scratch[:0])
+		if b := client.Bucket(quota.Fetch, r.raw.Caller); b != nil && resp.isFetch() {
+			client.Charge(b, int64(len(frame))+resp.recordBytes)
 		}
-		p.setThrottle(frame, client.ThrottleMillis())
-		s.Sessions.Scratch, s.chunks = frame, p.appendChunks(s.chunks[:0], frame)
-		r.ticket.Respond(s.chunks)
-		s.Sessions.TrimScratch()
-		clear(s.chunks)
+		resp.setThrottle(frame, client.ThrottleMillis())
+		h.Sessions.Scratch, h.chunks = frame, resp.appendChunks(h.chunks[:0], frame)
+		r.ticket.Respond(h.chunks)
+		h.Sessions.TrimScratch()
+		clear(h.chunks)
 	}
-	for i := range p.rows {
-		if file := p.rows[i].records.File; file != nil {
+	for i := range resp.rows {
+		if file := resp.rows[i].records.File; file != nil {
 			file.Unpin()
 		}
 	}
-	clear(p.rows)
-	s.rows = p.rows
+	clear(resp.rows)
+	h.rows = resp.rows
 }
 
 // addRows adds one row for each partition with a result, in order of topic and partition.
-func (r *request) addRows(p *response) {
-	rows := p.rows
+func (r *request) addRows(resp *response) {
+	rows := resp.rows
 	for _, e := range r.entries {
 		if failed := e.code != kafka.None; failed || len(e.acquired) > 0 || e.unreported && e.served {
 			rows = append(rows, row{id: e.id, code: e.code, records: e.records, acquired: e.acquired})
@@ -53,25 +53,25 @@ func (r *request) addRows(p *response) {
 		rows = append(rows, row{id: r.acks[i].id, ack: r.acks[i].result})
 	}
 	slices.SortStableFunc(rows, func(a, b row) int { return a.id.Compare(b.id) })
-	p.rows = rows[:0]
+	resp.rows = rows[:0]
 	for i := range rows {
-		if n := len(p.rows); n == 0 || p.rows[n-1].id != rows[i].id {
-			p.rows = append(p.rows, rows[i])
+		if n := len(resp.rows); n == 0 || resp.rows[n-1].id != rows[i].id {
+			resp.rows = append(resp.rows, rows[i])
 		} else {
-			p.rows[n-1].ack = rows[i].ack
+			resp.rows[n-1].ack = rows[i].ack
 		}
 	}
 }
 
 // addLeaders directs the client to the leaders of the partitions that this node does not lead.
-func (r *request) addLeaders(p *response) {
-	for i := range p.rows {
-		if w := &p.rows[i]; w.code == kafka.ErrNotLeaderOrFollower ||
+func (r *request) addLeaders(resp *response) {
+	for i := range resp.rows {
+		if w := &resp.rows[i]; w.code == kafka.ErrNotLeaderOrFollower ||
 			w.ack.Code == kafka.ErrNotLeaderOrFollower {
-			endpoints := p.endpoints
+			endpoints := resp.endpoints
 			hints := session.LeaderHints{Session: r.ticket.Session, Endpoints: &endpoints}
 			w.leader = hints.LeaderOf(w.id)
-			p.endpoints = endpoints
+			resp.endpoints = endpoints
 		} else if w.code != kafka.None {
 			// Kafka sends zeros, which franz-go follows to broker 0 even if there is none.
 			w.leader = wire.CurrentLeader{LeaderID: kafka.NoBroker, LeaderEpoch: kafka.NoLeaderEpoch}
@@ -79,4 +79,4 @@ func (r *request) addLeaders(p *response) {
 	}
 }
 
-func (p *response) isFetch() bool { return p.header.Key == wire.KeyShareFetch }
+func (resp *response) isFetch() bool { return resp.header.Key == wire.KeyShareFetch }

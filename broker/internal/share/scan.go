@@ -26,7 +26,8 @@ type scan struct {
 	batches []sharepartition.Batch
 	// positions has the position of each batch, followed by the end of the last.
 	positions []kafka.Position
-	// producers has the producer of each batch of transactional records, and else NoProducerID.
+	// producers has the producer ID of each transactional data batch, and NoProducerID for other
+	// batches.
 	producers []kafka.ProducerID
 	// hasGaps is set if offsets are missing between the batches, or one of them is empty.
 	hasGaps bool
@@ -37,9 +38,9 @@ type scan struct {
 
 // read scans the headers in records until it has the wanted offsets. With a nil task it fails
 // instead of blocking.
-func (c *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err error) {
-	*c = scan{file: records.File, batches: c.batches[:0], producers: c.producers[:0],
-		positions: append(c.positions[:0], records.Position), buffer: c.buffer}
+func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err error) {
+	*s = scan{file: records.File, batches: s.batches[:0], producers: s.producers[:0],
+		positions: append(s.positions[:0], records.Position), buffer: s.buffer}
 	var b batch.Batch
 	at, left, next := records.Position, records.Length, q.First
 	for size := int64(smallBatchBytes); left > 0 && next < q.End; left -= size {
@@ -48,22 +49,22 @@ func (c *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err 
 			if size < smallBatchBytes {
 				length = min(scanBytes, left, int64(q.End-next)*size)
 			}
-			if b, err = c.fill(t, at, length); err != nil {
+			if b, err = s.fill(t, at, length); err != nil {
 				return err
 			}
 		}
 		if len(b) < batch.HeaderSize || !fits(b, left, next, records.NextOffset) ||
-			len(c.batches) > 0 && b.BaseOffset() < next {
-			return fmt.Errorf("%w: %s at %d: invalid batch header", log.ErrCorrupt, c.file.Name(), at)
+			len(s.batches) > 0 && b.BaseOffset() < next {
+			return fmt.Errorf("%w: %s at %d: invalid batch header", log.ErrCorrupt, s.file.Name(), at)
 		}
-		c.hasGaps = c.hasGaps || b.BaseOffset() > next || b.RecordCount() == 0
+		s.hasGaps = s.hasGaps || b.BaseOffset() > next || b.RecordCount() == 0
 		size, next = b.SizeInHeader(), b.NextOffset()
 		at += kafka.Position(size)
-		c.add(b, at)
+		s.add(b, at)
 		b = b[min(size, int64(len(b))):]
 	}
 	if q.committed {
-		return c.hideAborted(t, l, q.First, next)
+		return s.hideAborted(t, l, q.First, next)
 	}
 	return nil
 }
@@ -74,37 +75,37 @@ func fits(b batch.Batch, bytes int64, from, end kafka.Offset) bool {
 		b.SizeInHeader() <= bytes && b.NextOffset() > max(from, b.BaseOffset()) && b.NextOffset() <= end
 }
 
-func (c *scan) fill(t *task.Task, at kafka.Position, length int64) (read []byte, err error) {
-	c.buffer = slices.Grow(c.buffer[:0], int(length))[:length]
+func (s *scan) fill(t *task.Task, at kafka.Position, length int64) (read []byte, err error) {
+	s.buffer = slices.Grow(s.buffer[:0], int(length))[:length]
 	var n int
 	if t == nil {
-		n, err = c.file.ReadNow(c.buffer, at)
+		n, err = s.file.ReadNow(s.buffer, at)
 	} else {
-		n, err = c.file.ReadAt(t, c.buffer, at)
+		n, err = s.file.ReadAt(t, s.buffer, at)
 	}
-	return c.buffer[:n], err
+	return s.buffer[:n], err
 }
 
-func (c *scan) add(b batch.Batch, end kafka.Position) {
+func (s *scan) add(b batch.Batch, end kafka.Position) {
 	producer := kafka.NoProducerID
 	if b.IsTransactional() && !b.IsControl() {
 		producer = b.ProducerID()
 	}
-	c.batches = append(c.batches, sharepartition.Batch{Hidden: b.RecordCount() == 0,
+	s.batches = append(s.batches, sharepartition.Batch{Hidden: b.RecordCount() == 0,
 		Offsets: sharepartition.Offsets{First: b.BaseOffset(), End: b.NextOffset()}})
-	c.positions, c.producers = append(c.positions, end), append(c.producers, producer)
+	s.positions, s.producers = append(s.positions, end), append(s.producers, producer)
 }
 
 // hideAborted marks the batches of aborted transactions.
-func (c *scan) hideAborted(t *task.Task, l *log.Log, from, end kafka.Offset) error {
+func (s *scan) hideAborted(t *task.Task, l *log.Log, from, end kafka.Offset) error {
 	aborted, err := l.AbortedTransactions(t, nil, from, end)
 	if err == nil && from < l.LogStartOffset() && from < end {
 		return log.ErrOutOfRange // the index may have been deleted during a wait
 	}
 	for _, a := range aborted {
-		for i := c.find(a.FirstOffset); i < len(c.batches) && c.batches[i].First < a.LastOffset; i++ {
-			if c.producers[i] == a.ProducerID {
-				c.batches[i].Hidden = true
+		for i := s.find(a.FirstOffset); i < len(s.batches) && s.batches[i].First < a.LastOffset; i++ {
+			if s.producers[i] == a.ProducerID {
+				s.batches[i].Hidden = true
 			}
 		}
 	}
@@ -112,22 +113,22 @@ func (c *scan) hideAborted(t *task.Task, l *log.Log, from, end kafka.Offset) err
 }
 
 // find returns the index of the first batch that ends after offset.
-func (c *scan) find(offset kafka.Offset) int {
-	return sort.Search(len(c.batches), func(i int) bool { return c.batches[i].End > offset })
+func (s *scan) find(offset kafka.Offset) int {
+	return sort.Search(len(s.batches), func(i int) bool { return s.batches[i].End > offset })
 }
 
 // chunk returns the batches with the offsets in [first, end).
-func (c *scan) chunk(first, end kafka.Offset) env.Chunk {
-	from, to := c.positions[c.find(first)], c.positions[c.find(end-1)+1]
-	if c.copied != nil {
-		records := c.copied[from-c.positions[0] : to-c.positions[0]]
+func (s *scan) chunk(first, end kafka.Offset) env.Chunk {
+	from, to := s.positions[s.find(first)], s.positions[s.find(end-1)+1]
+	if s.copied != nil {
+		records := s.copied[from-s.positions[0] : to-s.positions[0]]
 		return env.Chunk{Bytes: records, Length: int64(to - from)}
 	}
-	return env.Chunk{File: c.file, Position: from, Length: int64(to - from)}
+	return env.Chunk{File: s.file, Position: from, Length: int64(to - from)}
 }
 
-func (c *scan) unpin() {
-	if c.file != nil {
-		c.file.Unpin()
+func (s *scan) unpin() {
+	if s.file != nil {
+		s.file.Unpin()
 	}
 }

@@ -24,7 +24,7 @@ const (
 const (
 	// sessionPartitionsMax bounds the partitions of a session.
 	sessionPartitionsMax = 10_000
-	// unknownPartitionsMax bounds those that do not exist, which any client can invent.
+	// unknownPartitionsMax bounds a session's nonexistent partitions, which any client can request.
 	unknownPartitionsMax = 256
 )
 
@@ -64,10 +64,10 @@ type connection struct {
 	busy, closed bool
 }
 
-func (s *Handler) connectionOf(client *session.Session) *connection {
+func (h *Handler) connectionOf(client *session.Session) *connection {
 	c := shard.Attached[connection](&client.Share)
 	if c.handler == nil {
-		c.handler, client.OnClose = s, c.onClose
+		c.handler, client.OnClose = h, c.onClose
 	}
 	return c
 }
@@ -90,12 +90,12 @@ func (c *connection) onClose() {
 
 // openSession opens a session, or replaces the member's previous one without releasing its locks.
 func (r *request) openSession(t *task.Task) kafka.ErrorCode {
-	s := r.handler
-	opened := &shareSession{key: r.key, shard: s.Index(), connection: r.connection, epoch: 1,
+	h := r.handler
+	opened := &shareSession{key: r.key, shard: h.Index(), connection: r.connection, epoch: 1,
 		byID: map[kafka.TopicPartition]*entry{}}
 	r.connection.sessions = append(r.connection.sessions, opened)
 	var replaced *shareSession
-	s.shards.On(t, 0, "open a share session", func(_ *task.Task, first *Handler) {
+	h.shards.On(t, 0, "open a share session", func(_ *task.Task, first *Handler) {
 		all := &first.registry
 		replaced = all.sessions[opened.key]
 		if replaced != nil || len(all.sessions) < first.Node.Share.MaxSessions {
@@ -106,13 +106,13 @@ func (r *request) openSession(t *task.Task) kafka.ErrorCode {
 	})
 	if opened.holder == nil {
 		opened.detach()
-		s.World.Log.Warn("share session limit reached", "limit", s.Node.Share.MaxSessions,
+		h.World.Log.Warn("share session limit reached", "limit", h.Node.Share.MaxSessions,
 			"group", r.key.group, "remedy", "raise group.share.max.share.sessions")
 		return kafka.ErrShareSessionLimitReached
 	}
-	s.World.Trace.Sometimes("a share session replaces another", replaced != nil)
+	h.World.Trace.Sometimes("a share session replaces another", replaced != nil)
 	if replaced != nil {
-		s.shards.On(t, replaced.shard, "replace a share session",
+		h.shards.On(t, replaced.shard, "replace a share session",
 			func(*task.Task, *Handler) { replaced.detach() })
 	}
 	r.session, opened.fetches = opened, opened.holder.Session
@@ -135,10 +135,10 @@ func (r *request) findSession(epoch int32) kafka.ErrorCode {
 }
 
 // closeSession ends a session, and releases the member's locks unless it has a newer session.
-func (s *Handler) closeSession(t *task.Task, closed *shareSession, lost bool) {
+func (h *Handler) closeSession(t *task.Task, closed *shareSession, lost bool) {
 	closed.detach()
 	current := false
-	s.shards.On(t, 0, "close a share session", func(_ *task.Task, first *Handler) {
+	h.shards.On(t, 0, "close a share session", func(_ *task.Task, first *Handler) {
 		if current = first.registry.sessions[closed.key] == closed; current {
 			delete(first.registry.sessions, closed.key)
 		}
@@ -146,7 +146,7 @@ func (s *Handler) closeSession(t *task.Task, closed *shareSession, lost bool) {
 	if !current {
 		return
 	}
-	s.shards.OnAll(t, "release share locks", func(t *task.Task, owner *Handler) {
+	h.shards.OnAll(t, "release share locks", func(t *task.Task, owner *Handler) {
 		for key, p := range owner.loaded.From(persister.Key{Group: closed.key.group}) {
 			if key.Group != closed.key.group {
 				break

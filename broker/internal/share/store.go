@@ -13,8 +13,8 @@ const (
 	// staleAfter is how long a share partition is used without a response from its coordinator. It
 	// then reads its state again, to notice a reset, a deleted group or a newer leader.
 	staleAfter = 5 * time.Second
-	// readGrace is how long a state read holds up the fetches that need it, whatever their max_wait.
-	// After that they continue with their other partitions.
+	// readGrace is how long fetches wait for a state read, regardless of their max_wait. They then
+	// continue with their other partitions.
 	readGrace = 250 * time.Millisecond
 	// retryInterval separates the attempts of a state read or write.
 	retryInterval = 100 * time.Millisecond
@@ -23,7 +23,7 @@ const (
 // store is a share partition's link to its coordinator. One task performs the reads and writes, one
 // at a time.
 type store struct {
-	// leaderEpoch and stateEpoch are those with which the state was loaded.
+	// leaderEpoch and stateEpoch are the epochs at which the state was loaded.
 	leaderEpoch kafka.LeaderEpoch
 	stateEpoch  int32
 	// contacted is when the last successful read or write began.
@@ -42,14 +42,14 @@ type sequence struct {
 	signals [2]task.Signal
 }
 
-func (q *sequence) complete() {
-	q.done = q.begun
-	q.signals[q.done%2].Broadcast()
+func (s *sequence) complete() {
+	s.done = s.begun
+	s.signals[s.done%2].Broadcast()
 }
 
-func (q *sequence) abandon() {
-	q.signals[0].Broadcast()
-	q.signals[1].Broadcast()
+func (s *sequence) abandon() {
+	s.signals[0].Broadcast()
+	s.signals[1].Broadcast()
 }
 
 func (p *partition) isStale() bool {
@@ -130,10 +130,10 @@ func (p *partition) writeChanges(t *task.Task) {
 // write retries an update until it is durable. It returns false if the partition has closed.
 func (p *partition) write(t *task.Task, u persister.Update) bool {
 	u.StateEpoch, u.LeaderEpoch = p.stateEpoch, p.leaderEpoch
-	for s := p.handler; !p.isClosed(); {
+	for h := p.handler; !p.isClosed(); {
 		began := t.Now()
-		code := s.Persister.Write(t, p.key, u)
-		if s.World.Trace.Sometimes("a share state write fails", code != kafka.None); code == kafka.None {
+		code := h.Persister.Write(t, p.key, u)
+		if h.World.Trace.Sometimes("a share state write fails", code != kafka.None); code == kafka.None {
 			p.contacted = began
 			p.trace("share state stored", int64(u.StartOffset))
 			return !p.isClosed()

@@ -114,7 +114,7 @@ type Corruption struct {
 func (c Corruption) Error() string { return fmt.Sprintf("snapshot %s: %v", c.File, c.Cause) }
 
 // Load reads the newest intact snapshot, or returns the empty image if there is none. It also
-// returns the corrupt ones that are newer.
+// returns any newer snapshots that are corrupt.
 func Load(t *task.Task, disk env.Disk, dir string) (_ *image.Image, corrupt []Corruption, _ error) {
 	found, err := List(disk, dir)
 	if err != nil {

@@ -12,15 +12,18 @@ import (
 )
 
 // Applying metadata, fetching from a leader and compaction each serve all directories of a shard in
-// one task. They pass their steps to Attempt or Change, which detach a step that a directory keeps
-// waiting: it continues in a task of its own, and the caller goes on with the other directories.
+// one task. They run their disk steps through Attempt or Change, which detach a step that is stuck
+// on an unresponsive directory. The step finishes in its own task while the caller serves the other
+// directories.
 
-// IsUnresponsive reports whether the directory is blocked or hung while the node has others.
+// IsUnresponsive reports whether the directory is blocked or hung. It is always false on a node
+// with only one directory.
 func (d *Dir) IsUnresponsive() bool {
 	return len(d.store.All) > 1 && d.failed == nil && (d.isHung() || d.IsBlocked())
 }
 
-// acceptsLogs reports whether a log can be created. A detached change may concern the same name.
+// acceptsLogs reports whether a log can be created. It cannot while a change is detached, because
+// that change may affect the same name.
 func (d *Dir) acceptsLogs() bool { return d.changes == 0 && !d.IsUnresponsive() }
 
 // AcceptsLogs reports whether a log can be created in any online directory.
@@ -37,7 +40,7 @@ type Step struct {
 	// Dirs are the directories that Work may wait for.
 	Dirs []*Dir
 	Work func(t *task.Task)
-	// Late, if set, follows Work if the step was detached.
+	// Late, if set, runs after Work if the step was detached.
 	Late func(t *task.Task)
 }
 
@@ -73,7 +76,8 @@ func (s *Store) Attempt(t *task.Task, step Step) (finished bool) {
 	return true
 }
 
-// probe gives an idle journal an entry, because only its commits show that a device is stalled.
+// probe appends an empty entry to an idle journal, because stalls are detected only through
+// commits.
 func (d *Dir) probe() {
 	if j := d.Journal; d.failed == nil && j.Committed() == j.Appended() {
 		j.Append(journal.Entry{Kind: journal.Nothing})
@@ -104,10 +108,11 @@ func (s *Store) Change(t *task.Task, step Step) (finished bool) {
 	return finished
 }
 
-// ErrDetached means that the creation of a log continues, and ends with Store.Adopt.
+// ErrDetached means that the log is still being created in the background. Store.Adopt receives the
+// result.
 var ErrDetached = errors.New("the log directory does not respond")
 
-// tryCreate is create as a Change. It returns env.ErrHung if another directory may be tried.
+// tryCreate runs create through Change. It returns env.ErrHung if another directory may be tried.
 func (d *Dir) tryCreate(t *task.Task, topic string, id kafka.TopicPartition, settings log.Config) (
 	*log.Log, error) {
 	if !d.acceptsLogs() {

@@ -24,11 +24,11 @@ type Dir struct {
 	// Disk is nil if the directory could not be opened.
 	Disk env.Disk
 	// Recovered is the result of recovery, which all shards share. Like Journal and Logs, it stays nil
-	// in a directory that fails early enough.
+	// if the directory fails before it is set.
 	Recovered *log.Recovered
 	Journal   *journal.Journal
 	Logs      *log.Home
-	// Returned is set if the node has last run without the directory.
+	// Returned is set if the directory was absent during the node's previous run.
 	Returned bool
 
 	store  *Store
@@ -134,7 +134,7 @@ func (s *Store) DirByID(id record.UUID) *Dir {
 // OnlineIDs returns the IDs of the online entries of log.dirs.
 func (s *Store) OnlineIDs() []record.UUID { return s.ids(false) }
 
-// FailedIDs returns the IDs of the failed directories, as far as they are known.
+// FailedIDs returns the known IDs of the failed directories.
 func (s *Store) FailedIDs() []record.UUID { return s.ids(true) }
 
 func (s *Store) ids(failed bool) (ids []record.UUID) {
@@ -161,10 +161,10 @@ func (s *Store) eachOnline(t *task.Task, name string, fn func(*task.Task, *Dir) 
 	return errors.Join(errs...)
 }
 
-// probeInterval bounds how long a directory without writes can be unusable before that is noticed.
+// probeInterval bounds the time to detect the failure of a directory that receives no writes.
 const probeInterval = 5 * time.Second
 
-// StartProbes periodically opens and syncs meta.properties in each of several directories.
+// StartProbes periodically opens and syncs meta.properties in each directory, if there are several.
 func (s *Store) StartProbes() {
 	if len(s.All) == 1 {
 		return

@@ -19,7 +19,7 @@ import (
 // lists them next to the metadata log, one "ID state" per line, before it opens any partition.
 const (
 	inventoryName = "odradek.log-dirs"
-	// inventoryEntriesMax is the length from which retired directories are no longer listed.
+	// inventoryEntriesMax is the inventory length at which retired directories are no longer listed.
 	inventoryEntriesMax = 1024
 	inventoryBytesMax   = 1 << 20
 	// inventoryChecksum is the first line. Earlier releases read it as a retired directory.
@@ -28,13 +28,14 @@ const (
 
 // States of a directory in the inventory.
 const (
-	// dirPresent: the last startup recovered it.
+	// dirPresent means that the last startup recovered the directory.
 	dirPresent = "present"
-	// dirAbsent: it may hold replicas that the metadata does not assign to it.
+	// dirAbsent means that the directory is missing, and may hold replicas that the metadata does not
+	// assign to it.
 	dirAbsent = "absent"
-	// dirRemoved: like dirAbsent, and the broker has since registered as having lost records.
+	// dirRemoved is like dirAbsent, but the broker has since registered as having lost records.
 	dirRemoved = "removed"
-	// dirRetired: it is gone, and all its replicas are accounted for.
+	// dirRetired means that the directory is gone and all its replicas are accounted for.
 	dirRetired = "retired"
 )
 
@@ -43,7 +44,7 @@ type inventoryEntry struct {
 	state string
 }
 
-// inventory is the list that startup has found, and the current text of the file.
+// inventory holds the entries read at startup and the current text of the file.
 type inventory struct {
 	entries []inventoryEntry
 	text    string
@@ -86,7 +87,8 @@ func (s *Store) inventoryFile() *nodefile.File {
 	return s.inventory.file
 }
 
-// unknownEntry stands for any directory that a lost or corrupt inventory may have listed.
+// unknownEntry returns a placeholder for any directory that a lost or corrupt inventory may have
+// listed.
 func unknownEntry() inventoryEntry { return inventoryEntry{state: dirAbsent} }
 
 // MarkInventoryLost records that the metadata directory is new while other directories are not.
@@ -101,7 +103,8 @@ func (s *Store) IsInventoryLost() bool {
 		func(e inventoryEntry) bool { return !e.id.IsAssigned() && e.state != dirRetired })
 }
 
-// updateInventory lists the current directories. settled retires the absent ones.
+// updateInventory writes the current directories to the inventory. If settled is set, it retires
+// the absent ones.
 func (s *Store) updateInventory(t *task.Task, settled bool) error {
 	if len(s.All) == 1 && s.inventory.text == "" {
 		return nil
@@ -164,14 +167,14 @@ func (s *Store) isRecovered(id record.UUID) bool {
 	return d != nil && d.Recovered != nil
 }
 
-// hasReturned reports whether the node has last run without the directory.
+// hasReturned reports whether the directory was absent during the node's previous run.
 func (d *Dir) hasReturned() bool {
 	return slices.ContainsFunc(d.store.inventory.entries,
 		func(e inventoryEntry) bool { return e.id == d.ID && e.state != dirPresent })
 }
 
 // knowsEveryDir reports whether the previous process has maintained the inventory. A directory with
-// only the metadata log cannot show that, because it has no clean shutdown marker.
+// only the metadata log cannot prove that, because it has no clean shutdown marker.
 func (s *Store) knowsEveryDir() bool {
 	return s.inventory.text != "" && !slices.ContainsFunc(s.Dirs,
 		func(d *Dir) bool { return d.Recovered != nil && d.Recovered.FromKafka })

@@ -12,7 +12,7 @@ import (
 	"odradek/core/task"
 )
 
-// Runs is what shard 0 passes to every shard's OpenJournals.
+// Runs is the startup state that shard 0 passes to every shard's OpenJournals.
 type Runs struct {
 	dirs []Dir
 	lost map[kafka.TopicPartition]error
@@ -79,7 +79,8 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 	})
 }
 
-// filesPerDir is the number of files that a shard keeps open in each directory, or 0 for any.
+// filesPerDir returns the number of files that a shard keeps open in each directory, or 0 for no
+// limit.
 func (s *Store) filesPerDir() int { return (s.segmentsOpen + len(s.Dirs) - 1) / len(s.Dirs) }
 
 // AwaitJournals waits until everything that this shard has journaled is durable. It returns
@@ -94,8 +95,8 @@ func (s *Store) AwaitJournals(t *task.Task) error {
 	})
 }
 
-// RequireJournals notes that the journals of all shards are needed from now on. Startup calls it
-// again with serving set, because a directory counts as Kafka's until then.
+// RequireJournals records that recovery needs the journals of all shards from now on. Startup calls
+// it again with serving set, because a directory written by Kafka counts as Kafka's until then.
 func (s *Store) RequireJournals(t *task.Task, serving bool) error {
 	return s.eachOnline(t, "require the journals", func(t *task.Task, d *Dir) error {
 		if serving && !d.Recovered.FromKafka {

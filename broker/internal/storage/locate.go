@@ -20,9 +20,9 @@ type assignedReplica struct {
 	dir record.UUID
 }
 
-func (s *Store) replicas(now *image.Image) iter.Seq[assignedReplica] {
+func (s *Store) replicas(img *image.Image) iter.Seq[assignedReplica] {
 	return func(yield func(assignedReplica) bool) {
-		for topic := range now.Topics() {
+		for topic := range img.Topics() {
 			for i, p := range topic.Partitions() {
 				id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 				if slices.Contains(p.Replicas, s.Node.NodeID) &&
@@ -59,7 +59,8 @@ func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *
 	}
 	if best != nil && newest.Err == nil && newest.LogEndOffset() == 0 &&
 		best.isUnconfirmed(newest, p) {
-		return nil // an empty log may have no directory in which an operator could release it
+		// an empty log may have no directory in which an operator could create the release file
+		return nil
 	}
 	return best
 }
@@ -70,13 +71,13 @@ func (s *Store) isCandidate(p *image.Partition) bool {
 		slices.Contains(slices.Concat(p.ISR, p.ELR, p.LastKnownELR), s.Node.NodeID)
 }
 
-// findLost keeps the replicas offline whose records may be in a failed, removed or replaced
-// directory, and then updates the inventory.
-func (s *Store) findLost(t *task.Task, now *image.Image) error {
+// findLost keeps a replica offline if its records may be in a failed, removed or replaced
+// directory. It then updates the inventory.
+func (s *Store) findLost(t *task.Task, img *image.Image) error {
 	unread := s.unreadDir()
 	absent, anyAbsent := s.absentDir()
 	clear(s.lost)
-	for r := range s.replicas(now) {
+	for r := range s.replicas(img) {
 		d, known := s.find(r.id)
 		if known != nil {
 			if err := d.checkConfirmed(known, r); err != nil {
@@ -97,7 +98,7 @@ func (s *Store) findLost(t *task.Task, now *image.Image) error {
 			s.lost[r.id] = log.Missing("it is in another log directory, the one with directory.id=%s; "+
 				"mount that disk and add it to log.dirs", kafka.TopicID(r.dir))
 		case elsewhere && s.hasEveryDir():
-			// It was reported as lost while a directory was offline, but had never been created.
+			// The replica was reported as lost while a directory was offline, but had never been created.
 		case elsewhere:
 			s.lost[r.id] = log.Missing("its log directory is gone; restore it and add it to log.dirs")
 		case unread != nil:

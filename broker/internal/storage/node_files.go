@@ -19,7 +19,7 @@ const (
 // nodeFiles lists the files outside the logs that the scrub verifies, on shard 0.
 type nodeFiles struct {
 	all []guardedFile
-	// outdated is set if startup has read one without a matching checksum.
+	// outdated is set if startup has read a file without a matching checksum.
 	outdated bool
 	repaired int64
 }
@@ -31,7 +31,8 @@ type guardedFile struct {
 	scrub func(*task.Task) (corrupt bool, err error)
 }
 
-// Guard has the scrub verify a file of the directory with a function like nodefile.File.Scrub.
+// Guard registers a file of the directory with the scrub. The function has the contract of
+// nodefile.File.Scrub.
 func (d *Dir) Guard(name string, scrub func(*task.Task) (corrupt bool, err error)) {
 	d.store.files.all = append(d.store.files.all, guardedFile{d, name, scrub})
 }
@@ -43,8 +44,8 @@ func (d *Dir) NodeFile(name, suffix string) *nodefile.File {
 	return f
 }
 
-// NoteChecksum reports a file that startup has read and that does not match its checksum. A node
-// that starts to serve rewrites such files, and those without a checksum.
+// NoteChecksum logs a warning if a file read at startup does not match its checksum. When the node
+// starts serving, it rewrites such files and files without a checksum.
 func (d *Dir) NoteChecksum(name string, found []byte) {
 	s := d.store
 	_, status := textsum.Verify(found)
@@ -59,7 +60,7 @@ func (d *Dir) NoteChecksum(name string, found []byte) {
 	}
 }
 
-// RewriteOutdatedFiles starts ScrubFiles if startup has found a reason to.
+// RewriteOutdatedFiles starts ScrubFiles if startup found a missing or mismatched checksum.
 func (s *Store) RewriteOutdatedFiles() {
 	if s.files.outdated {
 		s.World.Loop.Spawn("rewrite node files", s.ScrubFiles)
@@ -82,7 +83,7 @@ func (f guardedFile) check(t *task.Task) {
 	if d.failed != nil {
 		return
 	}
-	// With its identity restored, an emptied directory would pass for the original.
+	// Restoring the files of an emptied directory would make it look like the original.
 	if entries, _ := d.Disk.List(journalDirName); len(entries) == 0 {
 		return
 	}
@@ -102,7 +103,7 @@ func (f guardedFile) check(t *task.Task) {
 // RepairedFiles returns the number of guarded files that were restored.
 func (s *Store) RepairedFiles() int64 { return s.files.repaired }
 
-// guardJournalNote has the scrub verify the note of a node that serves.
+// guardJournalNote registers the journal note of a serving node with the scrub.
 func (d *Dir) guardJournalNote() {
 	d.Guard(journalNoteName, func(t *task.Task) (bool, error) {
 		text, err := nodefile.Read(t, d.Disk, journalNoteName, env.BlockSize)

@@ -25,7 +25,7 @@ func (s *Store) choose(topic string, id kafka.TopicPartition, assigned record.UU
 	weights := make([]uint64, len(s.Dirs))
 	for i, d := range s.Dirs {
 		if d.failed == nil && (d.acceptsLogs() || !s.AcceptsLogs()) {
-			weights[i] = 1 // counts only if all are impaired
+			weights[i] = 1 // matters only if all directories are impaired
 		}
 		if d.isPreferred() {
 			free, _ := d.Disk.Space()

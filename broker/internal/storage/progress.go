@@ -13,7 +13,8 @@ import (
 
 // A directory is impaired while it is full or stalled. Shard 0 checks the journals of all shards
 // periodically, decides which directories are stalled (stall.go), and passes the result to the
-// other shards with the next check. A shard that does not answer is blocked, as in a system call.
+// other shards with the next check. A shard that does not respond counts as blocked, for example in
+// a system call.
 
 const (
 	// checksPerTimeoutMin and checkIntervalMax set the resolution of log.dir.stall.timeout.ms.
@@ -30,10 +31,10 @@ type stalls struct {
 // progressWatch is the state of the checks, on shard 0.
 type progressWatch struct {
 	dirs, shards []stallDetector
-	// samples combines what the shards have reported of each directory since the last check.
+	// samples aggregates the shards' samples of each directory since the last check.
 	samples []sample
-	// unanswered is the age in checks of each shard's outstanding request, or 0.
-	unanswered []int
+	// pendingFor is the age, in checks, of each shard's outstanding request, or 0.
+	pendingFor []int
 }
 
 // State returns why the directory is impaired. It is zero for a failed directory.
@@ -72,11 +73,11 @@ func (s *Store) IsShardBlocked(shard int) bool {
 // HasBlockedShard reports whether IsShardBlocked holds for any shard.
 func (s *Store) HasBlockedShard() bool { return slices.Contains(s.stalls.shards, true) }
 
-// ErrBlocked ends a wait for a directory that IsBlocked.
+// ErrBlocked is returned by a wait for a directory that is blocked; see IsBlocked.
 var ErrBlocked = errors.New("the log directory is stalled")
 
 // Await calls wait, repeatedly if it returns task.ErrDeadline. It returns ErrBlocked once the
-// directory is blocked, so that the caller can attend to other directories.
+// directory is blocked, so that the caller can serve other directories.
 func (d *Dir) Await(t *task.Task, wait func(deadline kafka.Instant) error) error {
 	if len(d.store.Dirs) == 1 {
 		return wait(kafka.Never)
@@ -106,14 +107,14 @@ func (s *Store) StallChecks() int {
 func (s *Store) WatchProgress(t *task.Task, checked func()) {
 	dirs, shards := len(s.All), s.World.Shards.Count()
 	w := &progressWatch{dirs: make([]stallDetector, dirs), samples: make([]sample, dirs),
-		shards: make([]stallDetector, shards), unanswered: make([]int, shards)}
+		shards: make([]stallDetector, shards), pendingFor: make([]int, shards)}
 	for t.Sleep(s.checkInterval()); !s.Stopping; t.Sleep(s.checkInterval()) {
 		for i, d := range s.All {
 			w.add(i, d.check(d.probeAfter()))
 		}
 		s.decide(w)
 		for shard := 1; shard < shards; shard++ {
-			if w.unanswered[shard]++; w.unanswered[shard] == 1 {
+			if w.pendingFor[shard]++; w.pendingFor[shard] == 1 {
 				s.World.Loop.Spawn("check a shard", func(t *task.Task) { s.checkShard(t, w, shard) })
 			}
 		}
@@ -152,7 +153,7 @@ func (s *Store) checkShard(t *task.Task, w *progressWatch, shard int) {
 	for i := range samples {
 		w.add(i, samples[i])
 	}
-	w.unanswered[shard] = 0
+	w.pendingFor[shard] = 0
 }
 
 // decide updates s.stalls from the samples, and logs the changes.
@@ -173,7 +174,7 @@ func (s *Store) decide(w *progressWatch) {
 		}
 	}
 	clear(w.samples)
-	for shard, age := range w.unanswered {
+	for shard, age := range w.pendingFor {
 		if w.shards[shard].observe(sample{waited: age, advanced: age == 0}, s.StallChecks()) {
 			changed = true
 			s.World.Trace.Event("shard blocked", "", int64(shard), stats.One(w.shards[shard].stalled))

@@ -18,7 +18,7 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 	if err != nil {
 		return nil, err
 	}
-	namesakes := make([]bool, len(s.All))
+	reusedNames := make([]bool, len(s.All))
 	for r := range s.replicas(s.Image) {
 		if _, known := s.find(r.id); known != nil {
 			continue
@@ -26,12 +26,12 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 		for d := range s.recovered() {
 			checkMissingLog(d.Recovered, r)
 			if s.RecoveryError(r.id) == nil && d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
-				namesakes[d.Index] = true
+				reusedNames[d.Index] = true
 			}
 		}
 	}
 	return aside, s.eachOnline(t, "rewrite recovery points", func(t *task.Task, d *Dir) error {
-		if !namesakes[d.Index] {
+		if !reusedNames[d.Index] {
 			return nil
 		}
 		return d.Recovered.RewriteRecoveryPoints(t, d.Disk)
@@ -40,31 +40,31 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 
 // ReconcileInCluster is like Reconcile for a cluster node, which re-replicates missing logs from
 // other brokers.
-func (s *Store) ReconcileInCluster(t *task.Task, now *image.Image, removed []kafka.TopicID) (
+func (s *Store) ReconcileInCluster(t *task.Task, img *image.Image, removed []kafka.TopicID) (
 	aside []string, err error) {
-	return s.reconcile(t, now, removed, func(p *image.Partition) bool {
+	return s.reconcile(t, img, removed, func(p *image.Partition) bool {
 		return p != nil && slices.Contains(p.Replicas, s.Node.NodeID)
 	})
 }
 
 // reconcile leaves at most one recovered log for each partition that the node has.
-func (s *Store) reconcile(t *task.Task, now *image.Image, removed []kafka.TopicID,
+func (s *Store) reconcile(t *task.Task, img *image.Image, removed []kafka.TopicID,
 	has func(*image.Partition) bool) (aside []string, err error) {
 	err = s.Setup(func() error {
-		if err := s.correctTopicIDs(t, now); err != nil {
+		if err := s.correctTopicIDs(t, img); err != nil {
 			return err
 		}
 		current := map[kafka.TopicPartition]*Dir{{Topic: kafka.MetadataTopicID()}: s.Metadata}
 		for d := range s.recovered() {
 			for _, known := range d.Recovered.Logs {
-				if p := now.Partition(known.Partition); has(p) {
+				if p := img.Partition(known.Partition); has(p) {
 					current[known.Partition] = s.currentCopy(known.Partition, p)
 				}
 			}
 		}
 		for d := range s.recovered() {
 			d.Recovered.ForgetMissing(func(id kafka.TopicPartition) bool {
-				return has(now.Partition(id)) && current[id] == nil
+				return has(img.Partition(id)) && current[id] == nil
 			})
 			more, err := d.dropOthers(t, current, removed)
 			if err != nil {
@@ -72,7 +72,7 @@ func (s *Store) reconcile(t *task.Task, now *image.Image, removed []kafka.TopicI
 			}
 			aside = append(aside, more...)
 		}
-		return s.findLost(t, now)
+		return s.findLost(t, img)
 	})
 	return aside, err
 }
@@ -131,8 +131,9 @@ func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 	return aside, nil
 }
 
-// checkMissingLog keeps a partition without a log offline if there is evidence that it had records,
-// which an empty log would hide. Without evidence, the partition was about to be created.
+// checkMissingLog keeps a partition offline if its log is missing and there is evidence that it had
+// records. An empty log would hide that loss. Without evidence, the partition was about to be
+// created.
 func checkMissingLog(found *log.Recovered, r assignedReplica) {
 	topic, id := r.topic, r.id
 	switch dir := log.DirName(topic.Name, id.Partition); {
@@ -182,7 +183,8 @@ func (s *Store) RemoveLeftovers() {
 	}
 }
 
-// removeLeftover deletes a directory, unless it is the copy of a move and may be all that is left.
+// removeLeftover deletes a directory, unless it is a move's partial copy that may hold the only
+// remaining records.
 func (d *Dir) removeLeftover(t *task.Task, name string) error {
 	s := d.store
 	topic, partition, _, moved := log.ParseMoveDir(name)

@@ -12,13 +12,13 @@ import (
 	"odradek/core/task"
 )
 
-// FailUnopened takes the directories offline that the environment could not open.
+// FailUnopened marks the directories that the environment could not open as failed.
 func (s *Store) FailUnopened() error {
 	for i, entry := range s.World.LogDirs {
 		if d := s.Dirs[i]; entry.Err != nil && d.isEssential() {
 			return fmt.Errorf("%w: no entry of log.dirs is usable: %w", shard.ErrLogDirectory, entry.Err)
 		} else if entry.Err != nil {
-			d.Fail(errors.New(entry.Err.Error())) // even if it is only full
+			d.Fail(errors.New(entry.Err.Error())) // unwrapped, so that even a full disk goes offline
 		}
 	}
 	return nil

@@ -81,7 +81,7 @@ func EachBatchRead(t *task.Task, l *log.Log,
 	}
 }
 
-// IsUnlocated reports whether a read has met corruption whose extent is not yet known.
+// IsUnlocated reports whether a read has found corruption whose extent is not yet known.
 func IsUnlocated(err error) bool {
 	if !errors.Is(err, log.ErrCorrupt) {
 		return false

@@ -36,7 +36,7 @@ func (s *Store) AwaitSetup(t *task.Task) {
 // Closed is the result of closing one shard's logs in one directory.
 type Closed struct {
 	logs []log.Left
-	// clean is set if nothing has failed, and unopened if the shard never had its journal.
+	// clean is set if nothing failed, and unopened if the shard never opened its journal.
 	clean, unopened bool
 }
 
@@ -102,12 +102,12 @@ func (d *Dir) closeLogs(t *task.Task, logs []*log.Log) Closed {
 }
 
 // Finalize records a clean shutdown and removes the journals, in each directory that all shards
-// have closed. It reports whether those are all directories. epoch is the broker epoch of this
+// have closed. It reports whether it finalized every directory. epoch is the broker epoch of this
 // process, or -1 if it has not registered.
 func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoch) bool {
 	dirs, logs := 0, 0
 	err := s.eachOnline(t, "finalize a log directory", func(t *task.Task, d *Dir) error {
-		left, ok := d.left(shards)
+		left, ok := d.finalState(shards)
 		if !ok {
 			return nil
 		}
@@ -132,9 +132,9 @@ func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoc
 	return dirs == len(s.All)
 }
 
-// left returns the final state of the directory's logs, or false if its files must stay as they
-// are.
-func (d *Dir) left(shards [][]Closed) (logs []log.Left, ok bool) {
+// finalState returns the final state of the directory's logs, or false if its files must not be
+// changed.
+func (d *Dir) finalState(shards [][]Closed) (logs []log.Left, ok bool) {
 	found, unrepaired := d.Recovered, false
 	for _, closed := range shards {
 		if d.run.Number == 0 || closed == nil || !closed[d.Index].clean {
@@ -152,7 +152,7 @@ func (d *Dir) left(shards [][]Closed) (logs []log.Left, ok bool) {
 		logs = found.LeftWith(logs)
 	}
 	// Kafka removes the marker only from a broker's log.dirs. Anywhere else it would outlive a run of
-	// Kafka, and vouch for a stale state.
+	// Kafka, and mark a stale state as clean.
 	if unrepaired || !d.holdsPartitions() || !d.store.IsBroker() {
 		log.RequireRecovery(logs)
 	}

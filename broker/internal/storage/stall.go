@@ -7,12 +7,13 @@ import (
 	"odradek/core/journal"
 )
 
-// Stalls are counted in checks, not in time, so that a process that was paused as a whole does not
-// blame its disks.
+// Stalls are measured in checks rather than time, so that a pause of the whole process is not
+// mistaken for a disk stall.
 
 // sample is the result of one check of a directory or a shard.
 type sample struct {
-	// waited is for how many checks work was pending without progress, even if it has completed now.
+	// waited is the number of checks during which work was pending without progress. The work may have
+	// completed since.
 	waited int
 	// advanced is set if I/O has completed since the previous check.
 	advanced bool
@@ -23,12 +24,13 @@ type journalWatch struct {
 	// steps and pending are from the previous check.
 	steps   int64
 	pending bool
-	// waited counts the checks since the last progress with work pending, and idle those without.
+	// waited counts the checks with pending work since the last progress. idle counts the checks
+	// without pending work.
 	waited, idle int
 }
 
-// check samples the directory on this shard. With probeAfter > 0, it gives a journal that has been
-// idle for that many checks an empty entry to commit.
+// check samples the directory on this shard. If probeAfter > 0 and the journal has been idle for
+// that many checks, it appends an empty entry as a probe.
 func (d *Dir) check(probeAfter int) (result sample) {
 	w, j := &d.watch, d.Journal
 	if j == nil || d.failed != nil {
@@ -66,25 +68,26 @@ func (d *Dir) isHung() bool {
 }
 
 const (
-	// promptChecksMin is how many checks must see prompt progress before a stall ends. The number
+	// promptChecksMin is the number of checks with timely progress that ends a stall. The number
 	// doubles with each relapse, up to promptChecksMax.
 	promptChecksMin, promptChecksMax = 2, 64
-	// relapseChecks is for how long after its end another stall counts as a relapse.
+	// relapseChecks is the number of checks after a stall during which a new stall counts as a
+	// relapse.
 	relapseChecks = 600
 )
 
-// stallDetector decides from samples whether something is stalled. A stall begins when a wait
-// reaches the timeout, and ends only after waits of less than half of it, so that a disk whose
-// latency is near the timeout does not gain and lose its roles all the time.
+// stallDetector decides from samples whether a directory or shard is stalled. A stall begins when a
+// wait reaches the timeout, and ends only after waits of less than half the timeout. This
+// hysteresis keeps a disk whose latency is near the timeout from flapping.
 type stallDetector struct {
 	stalled bool
-	// prompt counts the checks with prompt progress, of which needed end the stall.
+	// prompt counts the checks with timely progress. The stall ends when it reaches needed.
 	prompt, needed int
 	// probation counts down the checks in which a stall is a relapse.
 	probation int
 }
 
-// observe takes the sample of a check, and reports whether stalled has changed. timeout is in
+// observe processes the sample of a check, and reports whether stalled has changed. timeout is in
 // checks.
 func (d *stallDetector) observe(s sample, timeout int) (changed bool) {
 	switch {

@@ -6,7 +6,8 @@ import (
 )
 
 func TestStallDetector(t *testing.T) {
-	// A digit is a check with that wait, + is prompt progress and . is idleness. S is stalled.
+	// In checks, a digit is a sample with that wait, + is progress and . is idle. In want, S is
+	// stalled.
 	for _, c := range []struct{ name, checks, want string }{
 		{"slow", "1234567+1234567+", "................"},
 		{"stall", "789+.+.", ".SSSS.."},

@@ -15,12 +15,12 @@ import (
 	"odradek/core/task"
 )
 
-// Store is a shard's share of the log directories.
+// Store is a shard's view of the log directories.
 type Store struct {
 	*shard.Context
 	shards shard.Siblings[*Store]
-	// Dirs are the entries of log.dirs. Metadata has the metadata log, and may be one of them; if not,
-	// it follows them in All.
+	// Dirs are the entries of log.dirs. Metadata holds the metadata log. All is Dirs, followed by
+	// Metadata unless that is one of them.
 	Dirs, All []*Dir
 	Metadata  *Dir
 	// Prefer, if set, returns the directory that an operator has requested for a new replica, or nil.
@@ -46,7 +46,7 @@ type Store struct {
 	// nil after an error.
 	Adopt func(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log, d *Dir)
 
-	// The rest is used on shard 0.
+	// The remaining fields are used only on shard 0.
 	metadataLog *log.Log
 	inventory   inventory
 	files       nodeFiles
@@ -90,7 +90,7 @@ func (s *Store) OpenMetadataLog(t *task.Task, settings log.Config) (_ *log.Log, 
 }
 
 // OpenLog opens a partition's recovered log, or creates a new one. assigned is the replica's
-// directory in the metadata. An error of the disk has been passed to Dir.Fail.
+// directory in the metadata. OpenLog passes disk errors to Dir.Fail before it returns them.
 func (s *Store) OpenLog(t *task.Task, topic string, id kafka.TopicPartition, assigned record.UUID,
 	settings log.Config) (l *log.Log, d *Dir, err error) {
 	s.opened++
@@ -129,8 +129,8 @@ func (d *Dir) openRecovered(t *task.Task, known *log.RecoveredLog, settings log.
 	return l, nil
 }
 
-// eagerLogsMax is the number of logs that a shard opens before it defers the directories of new
-// ones. Below it, creation is fast enough and spares the first append that work.
+// eagerLogsMax is the number of logs that a shard opens before it defers creating the directories
+// of new logs. Below that, eager creation is fast enough and saves the first append the work.
 const eagerLogsMax = 256
 
 func (d *Dir) create(t *task.Task, topic string, id kafka.TopicPartition, settings log.Config) (

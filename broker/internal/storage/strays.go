@@ -21,7 +21,7 @@ const (
 	straySuffix = "-stray"
 	// StrayRemedy is the advice for a new stray.
 	StrayRemedy = "inspect it with odradek dump-log, and delete it if its records are not needed"
-	// strayCountInterval is how long the metric may miss that an operator has deleted a stray.
+	// strayCountInterval bounds how long the metric lags after an operator deletes a stray.
 	strayCountInterval = 30 * time.Second
 	topicIDFile        = "/partition.metadata"
 )
@@ -60,7 +60,7 @@ func (d *Dir) strays() (names []string, _ error) {
 	return names, err
 }
 
-// straysChanged makes the next metrics count the directory's strays.
+// straysChanged invalidates the directory's cached stray count.
 func (d *Dir) straysChanged(t *task.Task) {
 	d.store.shards.On(t, 0, "count strays", func(_ *task.Task, first *Store) {
 		first.All[d.Index].strayCount.due = 0
@@ -105,8 +105,8 @@ func (d *Dir) RemoveStray(t *task.Task, name string) error {
 	return err
 }
 
-// makeStray calls create with new names until one is free. Names repeat after the journal and the
-// states were lost.
+// makeStray calls create with new names until one is free. Names can repeat if the journal and the
+// saved states were lost.
 func (d *Dir) makeStray(topic string, partition kafka.Partition, create func(name string) error) (
 	string, error) {
 	for {
@@ -157,8 +157,8 @@ func (s *Store) IsOnlyISRMember(p *image.Partition) bool {
 		!slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return id != s.Node.NodeID }))
 }
 
-// KeepIncompleteCopy turns the copy that a move has left in this directory into a stray, if it has
-// records. Its source is unavailable.
+// KeepIncompleteCopy turns a move's partial copy in this directory into a stray, if it has records.
+// It is called when the move's source is unavailable.
 func (d *Dir) KeepIncompleteCopy(t *task.Task, name string, id kafka.TopicPartition) (
 	kept bool, _ error) {
 	topic, _, _, _ := log.ParseMoveDir(name)

@@ -7,9 +7,9 @@ import (
 )
 
 // correctTopicIDs keeps a log with a corrupt partition.metadata from being moved aside as unknown.
-func (s *Store) correctTopicIDs(t *task.Task, now *image.Image) error {
+func (s *Store) correctTopicIDs(t *task.Task, img *image.Image) error {
 	idOf := func(name string) kafka.TopicID {
-		if topic := now.Topic(name); topic != nil {
+		if topic := img.Topic(name); topic != nil {
 			return topic.ID
 		}
 		return kafka.TopicID{}

@@ -9,16 +9,16 @@ import (
 )
 
 // Startup may find a log that the metadata assigns to another directory, which is absent. The log
-// is outdated if its disk was restored, or was away while the replica was recreated. It is the only
-// copy if the replica had just moved. Only the absent directory can tell, so the log is
-// unconfirmed: it stays in place and offline.
+// is outdated if its disk was restored from a backup, or was absent while the replica was
+// recreated. It is the only copy if the replica had just moved. These cases cannot be distinguished
+// without the absent directory, so the log is unconfirmed: it stays in place and offline.
 //
-// An operator releases it with a file in its directory. The name ends in the ID of the absent
-// directory, so that the file cannot apply to a later loss.
+// An operator releases it by creating a file in the log's directory. The name ends in the ID of the
+// absent directory, so that the file cannot apply to a later loss.
 const lostDirPrefix = "odradek.lost-"
 
 // isUnconfirmed reports whether an election could mistake a log for a newer copy that is absent. A
-// log that an operator has put here, or whose directory has a new ID, is meant to replace that.
+// log that an operator has put here, or whose directory has a new ID, is a deliberate replacement.
 func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
 	s := d.store
 	assigned := p.Directory(s.Node.NodeID)
@@ -26,7 +26,8 @@ func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
 		!known.Adopted() && d.mayHaveKeptID()
 }
 
-// mayHaveKeptID reports whether the inventory lists the directory, or is lost and cannot tell.
+// mayHaveKeptID reports whether the inventory lists the directory, or may have listed it before it
+// was lost.
 func (d *Dir) mayHaveKeptID() bool {
 	s := d.store
 	return s.IsInventoryLost() || s.inventory.text == "" && len(s.All) > 1 ||
@@ -41,7 +42,7 @@ func (d *Dir) checkConfirmed(known *log.RecoveredLog, r assignedReplica) error {
 	absent := kafka.TopicID(r.dir).String()
 	name := known.Dir + "/" + lostDirPrefix + absent
 	if file, err := d.Disk.Open(name); err == nil {
-		_ = file.Close() // it was not written
+		_ = file.Close() // nothing was written
 		return nil
 	}
 	d.store.World.Trace.Sometimes("a log is unconfirmed while its directory is absent", true)

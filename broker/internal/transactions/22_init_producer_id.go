@@ -17,7 +17,7 @@ import (
 //
 // Versions: 3 current producer ID and epoch, used only with a transactional ID (KIP-360); 4
 // PRODUCER_FENCED.
-func (s *Handler) initProducerID(t *task.Task, q *session.Request,
+func (h *Handler) initProducerID(t *task.Task, q *session.Request,
 	body *kmsg.InitProducerIDRequest) kmsg.Response {
 	response := kmsg.NewPtrInitProducerIDResponse()
 	response.ProducerID = int64(kafka.NoProducerID)
@@ -28,14 +28,14 @@ func (s *Handler) initProducerID(t *task.Task, q *session.Request,
 		return response
 	}
 	if body.TransactionalID != nil {
-		result := s.sendToCoordinator(t, q.Client(), *body.TransactionalID, body,
+		result := h.sendToCoordinator(t, q.Client(), *body.TransactionalID, body,
 			completionTimeout).(*kmsg.InitProducerIDResponse)
 		if body.Version < 4 {
 			result.ErrorCode = legacyErrorCode(result.ErrorCode)
 		}
 		return result
 	}
-	id, code := s.takeProducerID(t)
+	id, code := h.takeProducerID(t)
 	if code != kafka.None {
 		response.ErrorCode = int16(kafka.ErrCoordinatorNotAvailable)
 		return response
@@ -44,38 +44,38 @@ func (s *Handler) initProducerID(t *task.Task, q *session.Request,
 	return response
 }
 
-// producerIDs are ids that belong to a shard: [next, end).
+// producerIDs is a shard's range of unused producer IDs, [next, end).
 type producerIDs struct{ next, end kafka.ProducerID }
 
 // takeProducerID returns an unused producer ID.
-func (s *Handler) takeProducerID(t *task.Task) (kafka.ProducerID, kafka.ErrorCode) {
-	for s.producerIDs.next == s.producerIDs.end {
-		if code := s.refillProducerIDs(t); code != kafka.None {
+func (h *Handler) takeProducerID(t *task.Task) (kafka.ProducerID, kafka.ErrorCode) {
+	for h.producerIDs.next == h.producerIDs.end {
+		if code := h.refillProducerIDs(t); code != kafka.None {
 			return kafka.NoProducerID, code
 		}
 	}
-	s.producerIDs.next++
-	return s.producerIDs.next - 1, kafka.None
+	h.producerIDs.next++
+	return h.producerIDs.next - 1, kafka.None
 }
 
-// refillProducerIDs gets a block of ids for a shard that has none left.
-func (s *Handler) refillProducerIDs(t *task.Task) kafka.ErrorCode {
-	block, code := s.allocateProducerIDs(t)
+// refillProducerIDs allocates a new block of IDs when the shard has none left.
+func (h *Handler) refillProducerIDs(t *task.Task) kafka.ErrorCode {
+	block, code := h.allocateProducerIDs(t)
 	// If another task has refilled in the meantime, this block is discarded, which is harmless.
-	if code == kafka.None && s.producerIDs.next == s.producerIDs.end {
-		s.producerIDs = block
+	if code == kafka.None && h.producerIDs.next == h.producerIDs.end {
+		h.producerIDs = block
 	}
 	return code
 }
 
 // allocateProducerIDs requests a block of producer IDs from the controller.
-func (s *Handler) allocateProducerIDs(t *task.Task) (producerIDs, kafka.ErrorCode) {
+func (h *Handler) allocateProducerIDs(t *task.Task) (producerIDs, kafka.ErrorCode) {
 	q := kmsg.NewPtrAllocateProducerIDsRequest()
-	q.BrokerID = int32(s.Node.NodeID)
-	if self := s.Image.Broker(s.Node.NodeID); self != nil {
+	q.BrokerID = int32(h.Node.NodeID)
+	if self := h.Image.Broker(h.Node.NodeID); self != nil {
 		q.BrokerEpoch = int64(self.Epoch)
 	}
-	response, ok := s.cluster.SendToController(t, access.Self(), q).(*kmsg.AllocateProducerIDsResponse)
+	response, ok := h.cluster.SendToController(t, access.Self(), q).(*kmsg.AllocateProducerIDsResponse)
 	if !ok {
 		return producerIDs{}, kafka.ErrCoordinatorNotAvailable // the node is stopping
 	}

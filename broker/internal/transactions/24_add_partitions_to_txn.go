@@ -15,7 +15,7 @@ import (
 // one partition is invalid, the others fail with OPERATION_NOT_ATTEMPTED.
 //
 // Versions: 2 PRODUCER_FENCED; 4 batched transactions and verify-only mode, for brokers (KIP-890).
-func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
+func (h *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 	body *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
 	if body.Version >= 4 {
@@ -25,11 +25,11 @@ func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 		task.Each(t, "enter a transaction", len(body.Transactions), concurrentTransactionsMax,
 			func(t *task.Task, i int) {
 				item := &body.Transactions[i]
-				if rejected := s.validatePartitions(item, false); rejected != nil {
+				if rejected := h.validatePartitions(item, false); rejected != nil {
 					response.Transactions[i] = *rejected
 					return
 				}
-				response.Transactions[i] = s.addPartitions(t, from, item, false)
+				response.Transactions[i] = h.addPartitions(t, from, item, false)
 			})
 		return response
 	}
@@ -39,9 +39,9 @@ func (s *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 	for _, topic := range body.Topics {
 		item.Topics = append(item.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic(topic))
 	}
-	result := s.validatePartitions(&item, true)
+	result := h.validatePartitions(&item, true)
 	if result == nil {
-		added := s.addPartitions(t, q.Client(), &item, true)
+		added := h.addPartitions(t, q.Client(), &item, true)
 		result = &added
 	}
 	for _, topic := range result.Topics {
@@ -65,7 +65,7 @@ const concurrentTransactionsMax = 100
 
 // addPartitions calls the coordinator. A client's request waits for its previous transaction to
 // complete. A broker retries instead, so that it does not block its other requests.
-func (s *Handler) addPartitions(t *task.Task, from coordinator.Client,
+func (h *Handler) addPartitions(t *task.Task, from coordinator.Client,
 	item *kmsg.AddPartitionsToTxnRequestTransaction,
 	waits bool) kmsg.AddPartitionsToTxnResponseTransaction {
 	q := kmsg.NewPtrAddPartitionsToTxnRequest()
@@ -74,17 +74,17 @@ func (s *Handler) addPartitions(t *task.Task, from coordinator.Client,
 	if !waits {
 		timeout = 0
 	}
-	response := s.sendToCoordinator(t, from, item.TransactionalID, q, timeout)
+	response := h.sendToCoordinator(t, from, item.TransactionalID, q, timeout)
 	return response.(*kmsg.AddPartitionsToTxnResponse).Transactions[0]
 }
 
 // validatePartitions returns an error result if any partition cannot be added, and nil otherwise.
 // Clients may not add internal topics.
-func (s *Handler) validatePartitions(item *kmsg.AddPartitionsToTxnRequestTransaction,
+func (h *Handler) validatePartitions(item *kmsg.AddPartitionsToTxnRequestTransaction,
 	fromClient bool) *kmsg.AddPartitionsToTxnResponseTransaction {
 	rejected := false
 	code := func(topic string, p int32) kafka.ErrorCode {
-		_, known := s.partitions.PartitionNamed(topic, kafka.Partition(p))
+		_, known := h.partitions.PartitionNamed(topic, kafka.Partition(p))
 		switch {
 		case fromClient && controller.IsInternal(topic):
 			rejected = true

@@ -12,10 +12,10 @@ import (
 // transaction commits offsets.
 //
 // Versions: 2 PRODUCER_FENCED.
-func (s *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,
+func (h *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,
 	body *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddOffsetsToTxnResponse()
-	location, ok := s.router.LocateOrCreate(t, q, &s.router.Kinds.Group, body.Group)
+	location, ok := h.router.LocateOrCreate(t, q, &h.router.Kinds.Group, body.Group)
 	if !ok {
 		response.ErrorCode = int16(kafka.ErrCoordinatorNotAvailable)
 		return response
@@ -25,7 +25,7 @@ func (s *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,
 		body.ProducerEpoch
 	item.Topics = []kmsg.AddPartitionsToTxnRequestTransactionTopic{{Topic: kafka.ConsumerOffsetsTopic,
 		Partitions: []int32{int32(location.Partition.Partition)}}}
-	added := s.addPartitions(t, q.Client(), &item, true)
+	added := h.addPartitions(t, q.Client(), &item, true)
 	response.ErrorCode = added.Topics[0].Partitions[0].ErrorCode
 	if body.Version < 2 {
 		response.ErrorCode = legacyErrorCode(response.ErrorCode)

@@ -12,13 +12,13 @@ import (
 // markers are written afterwards.
 //
 // Versions: 2 PRODUCER_FENCED; 5 returns the producer's next epoch (KIP-890).
-func (s *Handler) endTxn(t *task.Task, q *session.Request, body *kmsg.EndTxnRequest) kmsg.Response {
+func (h *Handler) endTxn(t *task.Task, q *session.Request, body *kmsg.EndTxnRequest) kmsg.Response {
 	if body.TransactionalID == "" {
 		response := kmsg.NewPtrEndTxnResponse()
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		return response
 	}
-	response := s.sendToCoordinator(t, q.Client(), body.TransactionalID, body,
+	response := h.sendToCoordinator(t, q.Client(), body.TransactionalID, body,
 		completionTimeout).(*kmsg.EndTxnResponse)
 	if body.Version < 2 {
 		response.ErrorCode = legacyErrorCode(response.ErrorCode)

@@ -23,16 +23,16 @@ const MarkerEvent = "transaction ends"
 // In __consumer_offsets, a commit marker makes the transaction's offsets visible.
 //
 // Versions: 2 transaction version (KIP-1228). Source: KIP-98, KIP-664.
-func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
+func (h *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 	body *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	response := kmsg.NewPtrWriteTxnMarkersResponse()
-	var ends []markerWrite
+	var writes []markerWrite
 	for i := range body.Markers {
 		marker, result := &body.Markers[i], kmsg.NewWriteTxnMarkersResponseMarker()
 		result.ProducerID = marker.ProducerID
 		for _, topic := range marker.Topics {
 			if len(topic.Partitions) == 0 {
-				continue // Kafka leaves it out, too
+				continue // Kafka also omits it
 			}
 			named := kmsg.NewWriteTxnMarkersResponseMarkerTopic()
 			named.Topic = topic.Topic
@@ -42,8 +42,8 @@ func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 				entry := &named.Partitions[j]
 				entry.Partition = partition
 				entry.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
-				if id, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition)); known {
-					ends = append(ends, markerWrite{id: id, marker: marker, result: entry,
+				if id, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(partition)); known {
+					writes = append(writes, markerWrite{id: id, marker: marker, result: entry,
 						unversioned: body.Version < 2})
 				}
 			}
@@ -53,15 +53,15 @@ func (s *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 			response.Markers = append(response.Markers, result)
 		}
 	}
-	s.shards.OnEach(t, s.ownersOf(ends), "WriteTxnMarkers", func(t *task.Task, owner *Handler) {
-		for i := range ends {
-			if owner.partitions.Owns(ends[i].id) {
-				ends[i].code = owner.writeMarker(t, &ends[i])
+	h.shards.OnEach(t, h.ownersOf(writes), "WriteTxnMarkers", func(t *task.Task, owner *Handler) {
+		for i := range writes {
+			if owner.partitions.Owns(writes[i].id) {
+				writes[i].code = owner.writeMarker(t, &writes[i])
 			}
 		}
-		for i := range ends {
-			if owner.partitions.Owns(ends[i].id) {
-				ends[i].await(t)
+		for i := range writes {
+			if owner.partitions.Owns(writes[i].id) {
+				writes[i].await(t)
 			}
 		}
 	})
@@ -129,11 +129,11 @@ type markerWrite struct {
 }
 
 // ownersOf lists the shards that own the partitions.
-func (s *Handler) ownersOf(ends []markerWrite) (shards []int) {
-	count := s.World.Shards.Count()
+func (h *Handler) ownersOf(writes []markerWrite) (shards []int) {
+	count := h.World.Shards.Count()
 	for shard := range count {
-		for i := range ends {
-			if partitions.OwnerOf(ends[i].id, count) == shard {
+		for i := range writes {
+			if partitions.OwnerOf(writes[i].id, count) == shard {
 				shards = append(shards, shard)
 				break
 			}
@@ -144,19 +144,19 @@ func (s *Handler) ownersOf(ends []markerWrite) (shards []int) {
 
 // writeMarker appends the marker. If the partition has a coordinator, the marker is appended and
 // applied between two of its steps.
-func (s *Handler) writeMarker(t *task.Task, e *markerWrite) (code kafka.ErrorCode) {
-	if e.hosted = s.partitions.Get(e.id); e.hosted == nil {
+func (h *Handler) writeMarker(t *task.Task, w *markerWrite) (code kafka.ErrorCode) {
+	if w.hosted = h.partitions.Get(w.id); w.hosted == nil {
 		return kafka.ErrUnknownTopicOrPartition // as in Kafka, whether offline or not assigned here
 	}
-	c := s.router.CoordinatorAt(e.id)
+	c := h.router.CoordinatorAt(w.id)
 	if c == nil {
-		return s.appendMarker(t, e)
+		return h.appendMarker(t, w)
 	}
 	rejected := c.Between(t, func(t *task.Task) {
-		code = s.appendMarker(t, e)
+		code = h.appendMarker(t, w)
 		machine, transactional := c.Machine().(coordinator.Transactional)
 		if code == kafka.None && transactional {
-			machine.ApplyEnd(kafka.ProducerID(e.marker.ProducerID), e.marker.Committed)
+			machine.ApplyEnd(kafka.ProducerID(w.marker.ProducerID), w.marker.Committed)
 		}
 	})
 	if rejected != kafka.None {
@@ -166,8 +166,8 @@ func (s *Handler) writeMarker(t *task.Task, e *markerWrite) (code kafka.ErrorCod
 }
 
 // appendMarker appends the marker, waiting for journal space if needed.
-func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
-	m, kind := e.marker, batch.Abort
+func (h *Handler) appendMarker(t *task.Task, w *markerWrite) kafka.ErrorCode {
+	m, kind := w.marker, batch.Abort
 	if m.Committed {
 		kind = batch.Commit
 	}
@@ -175,33 +175,33 @@ func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
 		return kafka.ErrInvalidProducerIDMapping
 	}
 	for {
-		if e.hosted.Retired {
-			return s.partitions.AbsentCode(e.id)
+		if w.hosted.Retired {
+			return h.partitions.AbsentCode(w.id)
 		}
-		if !e.hosted.Leads() {
+		if !w.hosted.Leads() {
 			return kafka.ErrNotLeaderOrFollower
 		}
 		b := batch.BuildEndMarker(kind,
 			batch.EndMarker{CoordinatorEpoch: kafka.LeaderEpoch(m.CoordinatorEpoch)},
-			kafka.ProducerID(m.ProducerID), kafka.ProducerEpoch(m.ProducerEpoch), s.World.Clock.Wall())
+			kafka.ProducerID(m.ProducerID), kafka.ProducerEpoch(m.ProducerEpoch), h.World.Clock.Wall())
 		bumped := m.TransactionVersion >= epochBumpVersion
-		if code := e.hosted.Log.MayEnd(b, bumped); code != kafka.None {
+		if code := w.hosted.Log.MayEnd(b, bumped); code != kafka.None {
 			return code
 		}
-		appended, code, err := e.hosted.Append(b)
+		appended, code, err := w.hosted.Append(b)
 		switch {
 		case err == nil:
-			e.hosted.CancelVerification(b, bumped || e.unversioned && e.hosted.IsAdding(b.ProducerID()))
-			e.end = appended.LastOffset + 1
-			s.World.Trace.Event(MarkerEvent, e.hosted.Topic, int64(e.id.Partition),
+			w.hosted.CancelVerification(b, bumped || w.unversioned && w.hosted.IsAdding(b.ProducerID()))
+			w.end = appended.LastOffset + 1
+			h.World.Trace.Event(MarkerEvent, w.hosted.Topic, int64(w.id.Partition),
 				int64(appended.LastOffset))
 			return code
 		case !errors.Is(err, journal.ErrCongested):
-			e.hosted.Dir.Fail(err)
+			w.hosted.Dir.Fail(err)
 			return kafka.ErrKafkaStorageError
 		}
 		// If the journal has failed, the append reports the error.
-		_ = e.hosted.Log.AwaitReady(t, len(b), kafka.Never)
+		_ = w.hosted.Log.AwaitReady(t, len(b), kafka.Never)
 	}
 }
 
@@ -210,9 +210,9 @@ func (s *Handler) appendMarker(t *task.Task, e *markerWrite) kafka.ErrorCode {
 const epochBumpVersion = 2
 
 // await waits until the marker is committed, and sets the result.
-func (e *markerWrite) await(t *task.Task) {
-	if e.code == kafka.None && e.hosted.AwaitAcknowledged(t, e.end, kafka.Never) != nil {
-		e.code = kafka.ErrNotLeaderOrFollower // the sender retries with the new leader
+func (w *markerWrite) await(t *task.Task) {
+	if w.code == kafka.None && w.hosted.AwaitAcknowledged(t, w.end, kafka.Never) != nil {
+		w.code = kafka.ErrNotLeaderOrFollower // the sender retries with the new leader
 	}
-	e.result.ErrorCode = int16(e.code)
+	w.result.ErrorCode = int16(w.code)
 }

@@ -15,29 +15,29 @@ import (
 //
 // Versions: 2 leader epoch (KIP-320); 3 member and generation validation (KIP-447); 5
 // AddOffsetsToTxn is not required (KIP-890).
-func (s *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
+func (h *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	body *kmsg.TxnOffsetCommitRequest) (response kmsg.Response) {
-	kind := &s.router.Kinds.Group
-	location, ok := s.router.Locate(kind, body.Group)
+	kind := &h.router.Kinds.Group
+	location, ok := h.router.Locate(kind, body.Group)
 	if !ok {
 		return group.Refuse(body, kafka.ErrNotCoordinator)
 	}
 	from := q.Client()
-	s.shards.On(t, location.Shard, "TxnOffsetCommit at the coordinator",
+	h.shards.On(t, location.Shard, "TxnOffsetCommit at the coordinator",
 		func(t *task.Task, owner *Handler) {
 			response = owner.commitInTransaction(t, location.Partition, from, body)
 		})
-	s.markUnknown(response.(*kmsg.TxnOffsetCommitResponse))
+	h.markUnknown(response.(*kmsg.TxnOffsetCommitResponse))
 	return response
 }
 
-// knowsAny reports whether any listed partition exists, or none is listed. A commit of only unknown
-// partitions writes nothing and needs no verification.
-func (s *Handler) knowsAny(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
+// anyPartitionExists reports whether any listed partition exists, or none is listed. A commit of
+// only unknown partitions writes nothing and needs no verification.
+func (h *Handler) anyPartitionExists(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
 	named := false
 	for _, topic := range topics {
 		for _, p := range topic.Partitions {
-			if _, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); known {
+			if _, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); known {
 				return true
 			}
 			named = true
@@ -48,11 +48,11 @@ func (s *Handler) knowsAny(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
 
 // markUnknown sets UNKNOWN_TOPIC_OR_PARTITION on unknown partitions, even if the whole request
 // failed.
-func (s *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
+func (h *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
 	for _, topic := range result.Topics {
 		for i := range topic.Partitions {
 			p := &topic.Partitions[i]
-			if _, known := s.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); !known {
+			if _, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); !known {
 				p.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 			}
 		}
@@ -60,21 +60,21 @@ func (s *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
 }
 
 // commitInTransaction verifies the transaction and commits, on the group coordinator's shard.
-func (s *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
+func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	from coordinator.Client, body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
-	hosted := s.partitions.Get(id)
-	if c := s.router.CoordinatorAt(id); c == nil || hosted == nil || c.Refusal() != kafka.None ||
-		!s.knowsAny(body.Topics) {
-		return s.router.Call(t, &s.router.Kinds.Group, id, from, body)
+	hosted := h.partitions.Get(id)
+	if c := h.router.CoordinatorAt(id); c == nil || hosted == nil || c.Refusal() != kafka.None ||
+		!h.anyPartitionExists(body.Topics) {
+		return h.router.Call(t, &h.router.Kinds.Group, id, from, body)
 	}
 	producer := coordinator.Producer{ID: kafka.ProducerID(body.ProducerID),
 		Epoch: kafka.ProducerEpoch(body.ProducerEpoch)}
-	code := s.VerifyPartition(t, hosted, body.TransactionalID, producer, body.Version >= 5)
+	code := h.VerifyPartition(t, hosted, body.TransactionalID, producer, body.Version >= 5)
 	if code != kafka.None {
 		return group.Refuse(body, offsetCommitCode(code, body.Version))
 	}
 	defer hosted.ClearVerification(producer.ID) // a rejected commit starts no transaction
-	return s.router.Call(t, &s.router.Kinds.Group, id, from, body)
+	return h.router.Call(t, &h.router.Kinds.Group, id, from, body)
 }
 
 // offsetCommitCode maps a transaction coordinator error to one that clients expect from the group

@@ -14,12 +14,12 @@ import (
 const repeatedStatesMax = 1 << 19
 
 // DescribeTransactions (key 65) returns the state of transactional IDs. Source: KIP-664.
-func (s *Handler) describeTransactions(t *task.Task, q *session.Request,
+func (h *Handler) describeTransactions(t *task.Task, q *session.Request,
 	body *kmsg.DescribeTransactionsRequest) kmsg.Response {
 	ids, _ := coordination.Distinct(body.TransactionalIDs)
 	response := kmsg.NewPtrDescribeTransactionsResponse()
 	states := make([]kmsg.DescribeTransactionsResponseTransactionState, len(ids))
-	s.router.SendEach(t, q, &s.router.Kinds.Transaction, ids, func(indexes []int) kmsg.Request {
+	h.router.SendEach(t, q, &h.router.Kinds.Transaction, ids, func(indexes []int) kmsg.Request {
 		part := *body
 		part.TransactionalIDs = coordination.Pick(ids, indexes)
 		return &part
@@ -31,12 +31,12 @@ func (s *Handler) describeTransactions(t *task.Task, q *session.Request,
 			}
 		}
 	})
-	response.TransactionStates = repeated(body.TransactionalIDs, states)
+	response.TransactionStates = withDuplicates(body.TransactionalIDs, states)
 	return response
 }
 
-// repeated returns the states in request order, including duplicates.
-func repeated(ids []string, states []kmsg.DescribeTransactionsResponseTransactionState) (
+// withDuplicates returns the states in request order, including duplicates.
+func withDuplicates(ids []string, states []kmsg.DescribeTransactionsResponseTransactionState) (
 	all []kmsg.DescribeTransactionsResponseTransactionState) {
 	if len(ids) == len(states) {
 		return states

@@ -17,7 +17,7 @@ import (
 // loads. Source: KIP-664.
 //
 // Versions: 1 duration filter (KIP-994); 2 transactional ID pattern (KIP-1152).
-func (s *Handler) listTransactions(t *task.Task, q *session.Request,
+func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 	body *kmsg.ListTransactionsRequest) kmsg.Response {
 	response := kmsg.NewPtrListTransactionsResponse()
 	var wanted pattern.Pattern
@@ -36,8 +36,8 @@ func (s *Handler) listTransactions(t *task.Task, q *session.Request,
 		}
 	}
 	from := q.Client()
-	results := make([]kmsg.ListTransactionsResponse, s.World.Shards.Count())
-	s.shards.OnAll(t, "ListTransactions at the coordinators",
+	results := make([]kmsg.ListTransactionsResponse, h.World.Shards.Count())
+	h.shards.OnAll(t, "ListTransactions at the coordinators",
 		func(t *task.Task, owner *Handler) {
 			all := &results[owner.Index()]
 			for _, c := range owner.router.CoordinatorsOf(&owner.router.Kinds.Transaction) {
@@ -60,7 +60,7 @@ func (s *Handler) listTransactions(t *task.Task, q *session.Request,
 		response.TransactionStates = append(response.TransactionStates, results[i].TransactionStates...)
 	}
 	if patterned {
-		s.World.Beside(t, func() { // matching may be slow
+		h.World.Beside(t, func() { // matching may be slow
 			response.TransactionStates = slices.DeleteFunc(response.TransactionStates,
 				func(item kmsg.ListTransactionsResponseTransactionState) bool {
 					return !wanted.Matches(item.TransactionalID)

@@ -20,7 +20,7 @@ type (
 )
 
 // markerProtocol batches WriteTxnMarkers by producer ID.
-func (s *Handler) markerProtocol() dial.Protocol[markerItem, int64, markerResult] {
+func (h *Handler) markerProtocol() dial.Protocol[markerItem, int64, markerResult] {
 	return dial.Protocol[markerItem, int64, markerResult]{
 		Name: "transactions", Timeout: brokerRequestTimeout, ConnectionsMax: 1,
 		Key: func(m *markerItem) int64 { return m.ProducerID },
@@ -38,7 +38,7 @@ func (s *Handler) markerProtocol() dial.Protocol[markerItem, int64, markerResult
 			return results
 		},
 		Local: func(t *task.Task, request kmsg.Request) kmsg.Response {
-			return s.writeTxnMarkers(t, nil, request.(*kmsg.WriteTxnMarkersRequest))
+			return h.writeTxnMarkers(t, nil, request.(*kmsg.WriteTxnMarkersRequest))
 		}}
 }
 

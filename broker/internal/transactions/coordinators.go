@@ -25,42 +25,42 @@ const (
 )
 
 // transactionCoordinatorOptions returns the runtime options of transaction coordinators.
-func (s *Handler) transactionCoordinatorOptions() coordinators.Options {
-	return coordinators.Options{NewMachine: s.newTransactionMachine, Compression: batch.Uncompressed,
+func (h *Handler) transactionCoordinatorOptions() coordinators.Options {
+	return coordinators.Options{NewMachine: h.newTransactionMachine, Compression: batch.Uncompressed,
 		WriteTimeout: transactionWriteTimeout}
 }
 
 // newTransactionMachine creates the state machine of a transaction coordinator.
-func (s *Handler) newTransactionMachine(c *coordinators.Coordinator) coordinator.Machine {
+func (h *Handler) newTransactionMachine(c *coordinators.Coordinator) coordinator.Machine {
 	return txn.New(txn.Options{
 		Settings: func() txn.Settings {
-			settings := &s.Node.Transactions
+			settings := &h.Node.Transactions
 			return txn.Settings{TimeoutMaxMs: settings.MaxTimeoutMs,
-				ExpirationMs: settings.IDExpirationMs, Version: s.transactionVersion()}
+				ExpirationMs: settings.IDExpirationMs, Version: h.transactionVersion()}
 		},
 		ProducerID: func() (kafka.ProducerID, bool) {
-			if s.producerIDs.next == s.producerIDs.end {
+			if h.producerIDs.next == h.producerIDs.end {
 				return kafka.NoProducerID, false
 			}
-			s.producerIDs.next++
-			return s.producerIDs.next - 1, true
+			h.producerIDs.next++
+			return h.producerIDs.next - 1, true
 		},
-		Decided:       func(end txn.End) { s.startCompletion(c, end) },
+		Decided:       func(end txn.End) { h.startCompletion(c, end) },
 		BatchBytesMax: c.Log.BatchBytesMax,
 	})
 }
 
 // transactionVersion returns the finalized level of transaction.version.
-func (s *Handler) transactionVersion() int16 {
-	level, _ := s.Image.Feature(controller.TransactionVersionFeature)
+func (h *Handler) transactionVersion() int16 {
+	level, _ := h.Image.Feature(controller.TransactionVersionFeature)
 	return level
 }
 
 // CleanupLoop periodically expires unused transactional IDs. Failures are retried in the next pass.
-func (s *Handler) CleanupLoop(t *task.Task) {
+func (h *Handler) CleanupLoop(t *task.Task) {
 	for {
-		t.Sleep(kafka.Milliseconds(s.Node.Transactions.CleanupIntervalMs))
-		for _, c := range s.router.CoordinatorsOf(&s.router.Kinds.Transaction) {
+		t.Sleep(kafka.Milliseconds(h.Node.Transactions.CleanupIntervalMs))
+		for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Transaction) {
 			_ = c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 				return machine.(*txn.Coordinator).CleanUp(m)
 			})
@@ -69,14 +69,14 @@ func (s *Handler) CleanupLoop(t *task.Task) {
 }
 
 // sendToCoordinator passes a request to a transactional ID's coordinator, if it is on this broker.
-func (s *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id string,
+func (h *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id string,
 	q kmsg.Request, timeout time.Duration) (response kmsg.Response) {
-	kind := &s.router.Kinds.Transaction
-	location, ok := s.router.Locate(kind, id)
+	kind := &h.router.Kinds.Transaction
+	location, ok := h.router.Locate(kind, id)
 	if !ok {
 		return kind.Reject(q, kafka.ErrNotCoordinator)
 	}
-	s.shards.On(t, location.Shard, kmsg.NameForKey(q.Key())+" at the coordinator",
+	h.shards.On(t, location.Shard, kmsg.NameForKey(q.Key())+" at the coordinator",
 		func(t *task.Task, owner *Handler) {
 			response = owner.callCoordinator(t, location.Partition, from, q, timeout)
 		})
@@ -85,20 +85,20 @@ func (s *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id st
 
 // callCoordinator runs on the coordinator's shard. It retries until the timeout while the previous
 // transaction with this transactional ID is completing.
-func (s *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
+func (h *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
 	q kmsg.Request, timeout time.Duration) kmsg.Response {
 	for until := t.Now().Plus(timeout); ; {
-		if s.producerIDs.next == s.producerIDs.end && s.router.CoordinatorAt(id) != nil {
-			s.refillProducerIDs(t)
+		if h.producerIDs.next == h.producerIDs.end && h.router.CoordinatorAt(id) != nil {
+			h.refillProducerIDs(t)
 		}
-		ended := s.transactionsEnded
-		response := s.router.Call(t, &s.router.Kinds.Transaction, id, from, q)
+		ended := h.transactionsEnded
+		response := h.router.Call(t, &h.router.Kinds.Transaction, id, from, q)
 		if !isConcurrent(response) || t.Now() >= until {
 			return response
 		}
-		if ended == s.transactionsEnded {
+		if ended == h.transactionsEnded {
 			// The next iteration handles a timeout.
-			_ = s.transactionEnded.Wait(t, until, "the end of a transaction")
+			_ = h.transactionEnded.Wait(t, until, "the end of a transaction")
 		}
 	}
 }

@@ -48,30 +48,30 @@ type Dependencies struct {
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
-	s := &Handler{Context: ctx, partitions: d.Partitions, router: d.Router,
+	h := &Handler{Context: ctx, partitions: d.Partitions, router: d.Router,
 		cluster: d.Cluster}
-	s.markers = dial.NewChannel(ctx, d.Dialer, s.markerProtocol())
-	s.verifications = dial.NewChannel(ctx, d.Dialer, verificationProtocol())
-	s.shards = shard.Register(ctx, s)
-	s.router.Kinds.Transaction = coordination.Kind{
+	h.markers = dial.NewChannel(ctx, d.Dialer, h.markerProtocol())
+	h.verifications = dial.NewChannel(ctx, d.Dialer, verificationProtocol())
+	h.shards = shard.Register(ctx, h)
+	h.router.Kinds.Transaction = coordination.Kind{
 		Topic:    kafka.TransactionStateTopic,
 		Creation: controller.TransactionTopicRequest,
-		Options:  s.transactionCoordinatorOptions,
+		Options:  h.transactionCoordinatorOptions,
 		Reject: func(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 			return txn.Refuse(q, group.WriteError(q, code))
 		},
 	}
-	return s
+	return h
 }
 
 // AddRoutes registers the handlers of this package.
-func (s *Handler) AddRoutes(routes session.Routes) {
-	session.Route(routes, s.initProducerID)
-	session.Route(routes, s.addPartitionsToTxn)
-	session.Route(routes, s.addOffsetsToTxn)
-	session.Route(routes, s.endTxn)
-	session.Route(routes, s.writeTxnMarkers)
-	session.Route(routes, s.txnOffsetCommit)
-	session.Route(routes, s.describeTransactions)
-	session.Route(routes, s.listTransactions)
+func (h *Handler) AddRoutes(routes session.Routes) {
+	session.Route(routes, h.initProducerID)
+	session.Route(routes, h.addPartitionsToTxn)
+	session.Route(routes, h.addOffsetsToTxn)
+	session.Route(routes, h.endTxn)
+	session.Route(routes, h.writeTxnMarkers)
+	session.Route(routes, h.txnOffsetCommit)
+	session.Route(routes, h.describeTransactions)
+	session.Route(routes, h.listTransactions)
 }

@@ -27,33 +27,33 @@ import (
 const retryBackoff = 20 * time.Millisecond
 
 // startCompletion starts the second phase of a transaction whose prepare record has been appended.
-func (s *Handler) startCompletion(c *coordinators.Coordinator, end txn.End) {
+func (h *Handler) startCompletion(c *coordinators.Coordinator, end txn.End) {
 	decided := c.Log.LogEndOffset()
-	s.World.Loop.Spawn("end a transaction", func(t *task.Task) {
-		hosted := s.partitions.Get(s.partitionOf(c))
+	h.World.Loop.Spawn("end a transaction", func(t *task.Task) {
+		hosted := h.partitions.Get(h.partitionOf(c))
 		if hosted == nil || hosted.AwaitAcknowledged(t, decided, kafka.Never) != nil {
 			return // leadership has moved
 		}
-		for left := end.Partitions; len(left) > 0 && s.router.CoordinatorAt(hosted.Partition) == c; {
-			if left = s.sendMarkers(t, hosted, &end, left); len(left) > 0 {
+		for left := end.Partitions; len(left) > 0 && h.router.CoordinatorAt(hosted.Partition) == c; {
+			if left = h.sendMarkers(t, hosted, &end, left); len(left) > 0 {
 				t.Sleep(retryBackoff)
 			}
 		}
-		for s.router.CoordinatorAt(hosted.Partition) == c && !s.writeCompletion(t, c, &end) {
+		for h.router.CoordinatorAt(hosted.Partition) == c && !h.writeCompletion(t, c, &end) {
 			t.Sleep(retryBackoff)
 		}
-		s.transactionsEnded++
-		s.transactionEnded.Broadcast()
+		h.transactionsEnded++
+		h.transactionEnded.Broadcast()
 	})
 }
 
-func (s *Handler) partitionOf(c *coordinators.Coordinator) kafka.TopicPartition {
-	id, _ := s.partitions.PartitionNamed(c.Topic, c.Partition)
+func (h *Handler) partitionOf(c *coordinators.Coordinator) kafka.TopicPartition {
+	id, _ := h.partitions.PartitionNamed(c.Topic, c.Partition)
 	return id
 }
 
 // writeCompletion writes CompleteCommit or CompleteAbort. It returns false if it must be retried.
-func (s *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
+func (h *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end *txn.End) bool {
 	code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.(*txn.Coordinator).Complete(m, end)
 	})
@@ -62,19 +62,19 @@ func (s *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end
 }
 
 // sendMarkers sends markers to the partitions' leaders and returns the partitions to retry.
-func (s *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.End,
-	partitions []record.Partition) (left []record.Partition) {
+func (h *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.End,
+	partitions []record.Partition) (remaining []record.Partition) {
 	byLeader := map[kafka.BrokerID][]record.Partition{}
 	var leaders []kafka.BrokerID
 	var unknown []record.Partition
 	for _, p := range partitions {
-		if !s.knows(p) {
+		if !h.partitionExists(p) {
 			unknown = append(unknown, p)
 			continue
 		}
-		leader := s.Image.Topic(p.Topic).Partition(p.Partition).Leader
+		leader := h.Image.Topic(p.Topic).Partition(p.Partition).Leader
 		if leader == kafka.NoBroker {
-			left = append(left, p)
+			remaining = append(remaining, p)
 			continue
 		}
 		if byLeader[leader] == nil {
@@ -85,40 +85,40 @@ func (s *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.
 	results := make([]*kmsg.WriteTxnMarkersResponseMarker, len(leaders))
 	task.Each(t, "tell a broker of an end", len(leaders), len(leaders), func(t *task.Task, i int) {
 		marker := markerOf(end, hosted.Epoch(), byLeader[leaders[i]])
-		results[i] = s.markers.Call(t, leaders[i], marker, kafka.Never)
+		results[i] = h.markers.Call(t, leaders[i], marker, kafka.Never)
 	})
 	for i, result := range results {
 		codes := markerCodes(result)
 		for _, p := range byLeader[leaders[i]] {
 			if code, ok := codes[p]; ok && isMarkerDone(code) {
-				s.markerDone(hosted, end, p)
+				h.markerDone(hosted, end, p)
 			} else {
-				left = append(left, p)
+				remaining = append(remaining, p)
 			}
 		}
 	}
-	return append(left, s.resolveUnknown(t, hosted, end, unknown)...)
+	return append(remaining, h.resolveUnknown(t, hosted, end, unknown)...)
 }
 
 // resolveUnknown waits for pending metadata to distinguish new partitions from deleted ones. It
 // returns the new ones; deleted ones need no marker.
-func (s *Handler) resolveUnknown(t *task.Task, hosted *partitions.Hosted, end *txn.End,
-	unknown []record.Partition) (left []record.Partition) {
+func (h *Handler) resolveUnknown(t *task.Task, hosted *partitions.Hosted, end *txn.End,
+	unknown []record.Partition) (remaining []record.Partition) {
 	if len(unknown) > 0 {
-		s.cluster.AwaitMetadataApplied(t)
+		h.cluster.AwaitMetadataApplied(t)
 	}
 	for _, p := range unknown {
-		if s.knows(p) {
-			left = append(left, p)
+		if h.partitionExists(p) {
+			remaining = append(remaining, p)
 		} else {
-			s.markerDone(hosted, end, p)
+			h.markerDone(hosted, end, p)
 		}
 	}
-	return left
+	return remaining
 }
 
-func (s *Handler) knows(p record.Partition) bool {
-	topic := s.Image.Topic(p.Topic)
+func (h *Handler) partitionExists(p record.Partition) bool {
+	topic := h.Image.Topic(p.Topic)
 	return topic != nil && int(p.Partition) < topic.PartitionCount()
 }
 
@@ -128,8 +128,8 @@ func isMarkerDone(code kafka.ErrorCode) bool {
 	return code == kafka.None || code == kafka.ErrInvalidProducerEpoch
 }
 
-func (s *Handler) markerDone(hosted *partitions.Hosted, end *txn.End, p record.Partition) {
-	if c := s.router.CoordinatorAt(hosted.Partition); c != nil && c.Machine() != nil {
+func (h *Handler) markerDone(hosted *partitions.Hosted, end *txn.End, p record.Partition) {
+	if c := h.router.CoordinatorAt(hosted.Partition); c != nil && c.Machine() != nil {
 		c.Machine().(*txn.Coordinator).Told(end, p)
 	}
 }

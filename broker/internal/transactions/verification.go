@@ -16,7 +16,7 @@ import (
 const verifyBackoffMin = 500 * time.Microsecond
 
 // verifyWithRetries calls the local or remote coordinator, and retries on CONCURRENT_TRANSACTIONS.
-func (s *Handler) verifyWithRetries(t *task.Task, hosted *partitions.Hosted, id string,
+func (h *Handler) verifyWithRetries(t *task.Task, hosted *partitions.Hosted, id string,
 	producer coordinator.Producer, add bool) kafka.ErrorCode {
 	item := kmsg.NewAddPartitionsToTxnRequestTransaction()
 	item.TransactionalID, item.VerifyOnly = id, !add
@@ -25,7 +25,7 @@ func (s *Handler) verifyWithRetries(t *task.Task, hosted *partitions.Hosted, id 
 		Partitions: []int32{int32(hosted.Partition.Partition)}}}
 	until := t.Now().Plus(completionTimeout)
 	for pause := verifyBackoffMin; ; pause = min(2*pause, retryBackoff) {
-		result := s.sendVerification(t, &item)
+		result := h.sendVerification(t, &item)
 		if result == nil {
 			return kafka.ErrNetworkException
 		}
@@ -37,21 +37,21 @@ func (s *Handler) verifyWithRetries(t *task.Task, hosted *partitions.Hosted, id 
 	}
 }
 
-func (s *Handler) sendVerification(t *task.Task,
+func (h *Handler) sendVerification(t *task.Task,
 	item *kmsg.AddPartitionsToTxnRequestTransaction) *kmsg.AddPartitionsToTxnResponseTransaction {
-	location, ok := s.router.Locate(&s.router.Kinds.Transaction, item.TransactionalID)
+	location, ok := h.router.Locate(&h.router.Kinds.Transaction, item.TransactionalID)
 	if !ok {
 		return nil
 	}
-	leader := s.Image.Partition(location.Partition).Leader
-	if leader != s.Node.NodeID {
-		result := s.verifications.Call(t, leader, *item, kafka.Never)
+	leader := h.Image.Partition(location.Partition).Leader
+	if leader != h.Node.NodeID {
+		result := h.verifications.Call(t, leader, *item, kafka.Never)
 		if result == nil || len(result.Topics) != 1 || len(result.Topics[0].Partitions) != 1 {
 			return nil
 		}
 		return result
 	}
-	added := s.addPartitions(t, coordinator.Client{}, item, true)
+	added := h.addPartitions(t, coordinator.Client{}, item, true)
 	return &added
 }
 
@@ -59,12 +59,12 @@ func (s *Handler) sendVerification(t *task.Task,
 // set, it adds the partition. Otherwise the partition must have been added, unless
 // transaction.partition.verification.enable is false. It returns the coordinator's error, or
 // NOT_LEADER_OR_FOLLOWER if leadership was lost in the meantime.
-func (s *Handler) VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string,
+func (h *Handler) VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string,
 	producer coordinator.Producer, add bool) kafka.ErrorCode {
 	return hosted.Verify(producer, add, func() kafka.ErrorCode {
-		if !add && !s.Node.Transactions.Verification {
+		if !add && !h.Node.Transactions.Verification {
 			return kafka.None
 		}
-		return s.verifyWithRetries(t, hosted, id, producer, add)
+		return h.verifyWithRetries(t, hosted, id, producer, add)
 	})
 }
