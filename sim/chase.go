@@ -10,18 +10,19 @@ import (
 )
 
 const (
-	// chasedWithin is how soon a node goes down after it was given something: others may have it by
-	// then, or some of them, or nobody.
+	// chasedWithin bounds the delay from HasNews to the crash. By then all, some or none of the peers
+	// have the new data.
 	chasedWithin = 2 * time.Millisecond
-	// chasedNewsMax is after how much of that, at most: followers hear late what the others have.
+	// chasedNewsMax bounds the HasNews calls skipped before the crash, because followers learn their
+	// peers' progress late.
 	chasedNewsMax = 6
-	// chasedAnyhow is how long it may live without.
-	chasedAnyhow = 300 * time.Millisecond
+	// chaseTimeout schedules the crash if too few HasNews calls occur.
+	chaseTimeout = 300 * time.Millisecond
 )
 
-// chase crashes the node that leads most when it has something that others lack, and soon after
-// that the one that leads then: so leaders follow each other quickly, and come back. It reports
-// whether anybody leads.
+// chase crashes the busiest leader when it has unreplicated data, and then does the same to its
+// successor, so that leadership changes quickly and old leaders return. It reports whether it found
+// a leader.
 func (m *nemesis) chase(times int, pick chance.Stream) bool {
 	first := m.leader()
 	if first == nil || len(m.targets) < 2 {
@@ -34,11 +35,11 @@ func (m *nemesis) chase(times int, pick chance.Stream) bool {
 			return
 		}
 		led := fmt.Sprintf("(leaderships: %d)", first.Leading())
-		m.world.tell(first.name, fault.NodeChase.String(), led, 0, 0)
+		m.world.alarm(first.name, fault.NodeChase.String(), led, 0, 0)
 		m.world.reshard(first)
 		first.crash(power)
 		if times > 1 {
-			m.later(next, times-1, pick)
+			m.resumeChase(next, times-1, pick)
 		}
 	}
 	news, waits := int(pick.Below(chasedNewsMax)), true
@@ -53,20 +54,20 @@ func (m *nemesis) chase(times int, pick chance.Stream) bool {
 			doom()
 		}
 	}
-	m.world.later(chasedAnyhow, schedule.Fault, doom)
+	m.world.later(chaseTimeout, schedule.Fault, doom)
 	return true
 }
 
-// later goes on with a chase when somebody leads again.
-func (m *nemesis) later(d time.Duration, times int, pick chance.Stream) {
+// resumeChase continues a chase after d, retrying until there is a leader.
+func (m *nemesis) resumeChase(d time.Duration, times int, pick chance.Stream) {
 	m.world.later(d, schedule.Fault, func() {
 		if !m.stopped && !m.chase(times, pick) {
-			m.later(chasedAnyhow, times, pick)
+			m.resumeChase(chaseTimeout, times, pick)
 		}
 	})
 }
 
-// leader is the node that leads most; nil if nobody leads.
+// leader returns the node with the most leaderships, or nil if no node has any.
 func (m *nemesis) leader() (first *Node) {
 	most := 0
 	for _, n := range m.targets {
@@ -80,8 +81,8 @@ func (m *nemesis) leader() (first *Node) {
 	return first
 }
 
-// HasNews is for the node's program to say that it was just given something that others do not
-// have: the worst moment to go down.
+// HasNews is called by the node's program when it has just received data that its peers lack, which
+// is the worst moment for a crash.
 func (n *Node) HasNews() {
 	if n.hasNews != nil {
 		n.hasNews()

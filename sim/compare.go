@@ -6,19 +6,18 @@ import (
 	"odradek/sim/trace"
 )
 
-// Runner makes a run from a config: it builds the world, lets it run and closes
-// it. A Runner that is given the same config twice must do the same twice.
+// Runner builds a world from a config, runs it and closes it. It must be deterministic.
 type Runner func(c Config) *Report
 
-// Difference is where two runs of one config part.
+// Difference describes where two runs of the same config diverge.
 type Difference struct {
 	// Window is the number of the first window of events that differ.
 	Window int
-	// One and Two are the first lines that differ, with what came just before.
+	// One and Two hold each run's first differing line, preceded by some context.
 	One, Two []string
 }
 
-// Error tells the difference.
+// Error implements error.
 func (d *Difference) Error() string {
 	text := fmt.Sprintf("two runs of the same seed diverge in window %d (events %d to %d)",
 		d.Window, d.Window*trace.Window, (d.Window+1)*trace.Window)
@@ -35,13 +34,12 @@ func lineAt(lines []string, i int) string {
 	return lines[i]
 }
 
-// differenceTries is how often two runs are repeated to see their difference
-// in full: what is not deterministic need not show in the same place again.
+// differenceTries limits the reruns used to capture a divergence in detail. Nondeterminism need not
+// recur at the same event.
 const differenceTries = 8
 
-// RunTwice runs a config twice and compares. It returns the first run and nil,
-// or the difference, down to the first event of which the runs tell another
-// story.
+// RunTwice runs a config twice. It returns the first run's report and, if the runs diverge, the
+// first event at which they do.
 func RunTwice(run Runner, c Config) (*Report, *Difference) {
 	one, two := run(c), run(c)
 	if one.Hash == two.Hash {
@@ -61,7 +59,7 @@ func RunTwice(run Runner, c Config) (*Report, *Difference) {
 	return one, best
 }
 
-// FirstWindow is the number of the first window in which two runs differ.
+// FirstWindow returns the index of the first window in which two runs differ.
 func FirstWindow(one, two []uint64) int {
 	same := 0
 	for same < len(one) && same < len(two) && one[same] == two[same] {

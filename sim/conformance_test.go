@@ -34,8 +34,8 @@ func (h *harness) Directory(t testing.TB) envtest.Directory {
 	return s
 }
 
-// patience is simulated time that no case needs.
-const patience = time.Hour
+// caseTimeout is more simulated time than any case needs.
+const caseTimeout = time.Hour
 
 func (h *harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
 	s := on.(*simulated)
@@ -55,7 +55,7 @@ func (h *harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body
 		s.node.StartWith(len(bodies))
 		s.node.Start()
 	}
-	until := s.world.Now().Plus(patience)
+	until := s.world.Now().Plus(caseTimeout)
 	s.world.RunWhile(until, func() bool { return returned < len(bodies) })
 	if s.world.Failure() != nil {
 		t.Errorf("%s", s.world.Close())
@@ -68,7 +68,7 @@ func (h *harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body
 	s.node.Kill()
 }
 
-// settleNode lets late events happen, then looks for what the case leaked.
+// settleNode runs the remaining events and then checks for leaks.
 func settleNode(t testing.TB, s *simulated) {
 	s.world.RunFor(time.Minute)
 	if t.Failed() {
@@ -85,8 +85,7 @@ func settleNode(t testing.TB, s *simulated) {
 	}
 }
 
-// benign are the faults that core/env's promises allow: programs must not
-// notice them but for time.
+// benign returns the faults that the core/env contract allows. They affect only timing.
 func benign() fault.Set {
 	return fault.Set(0).With(fault.NetworkSplit, fault.NetworkSlowSend, fault.NetworkSpike,
 		fault.DiskSlowOperation, fault.DiskEvict)

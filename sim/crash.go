@@ -11,23 +11,22 @@ import (
 	"odradek/sim/schedule"
 )
 
-// aim is a crash that waits for a disk operation.
+// aim is a pending crash, usually waiting for a disk operation.
 type aim struct {
 	kind fault.Kind
-	// where is the place that it is aimed at, if it is.
+	// where describes the targeted place, if any.
 	where string
 	over  bool
 }
 
-// A crash is aimed at one of the next few operations after a while. Time says
-// which, as far as it can, so that the crash finds its place again when much
-// else was left out of a run.
+// A crash targets one of the first few disk operations after a delay. Selecting mainly by time lets
+// the crash hit the same operation after shrinking has removed much of the run.
 const (
 	aimedWithinOperations = 8
 	aimedWithinTime       = 20 * time.Millisecond
 )
 
-// aim has the node crash at one of its next disk operations.
+// aim schedules a crash at one of the node's next disk operations.
 func (n *Node) aim(k fault.Kind, value uint64) {
 	w := n.world
 	if n.diskOf(value).Aimed() || !n.Up() && k != fault.NodeCrashInRecovery {
@@ -54,13 +53,13 @@ func (n *Node) crashInIO(d *disk.Disk, a *aim, after kafka.Instant, count int, p
 	})
 }
 
-// aimAtPlace has the node crash when it next comes to a place.
+// aimAtPlace schedules a crash for the next time the node reaches a random place.
 func (n *Node) aimAtPlace(value uint64) {
 	n.aimAtOneOf(n.places(), value)
 }
 
-// AimAtOneOf has a crash wait for one of some places, also when the faults are over. It reports
-// false when node.crash-at-place is off.
+// AimAtOneOf schedules a crash at one of the given places, even after faults have ended. It returns
+// false if node.crash-at-place is disabled.
 func (n *Node) AimAtOneOf(places []disk.Place) bool {
 	w := n.world
 	w.plan.During(func() {
@@ -71,7 +70,7 @@ func (n *Node) AimAtOneOf(places []disk.Place) bool {
 	return w.plan.On(fault.NodeCrashAtPlace)
 }
 
-// DropAims gives up the crashes that still wait.
+// DropAims cancels all pending crashes.
 func (w *World) DropAims() {
 	for _, n := range w.nodes {
 		n.eachDisk((*disk.Disk).DropAims)
@@ -81,8 +80,8 @@ func (w *World) DropAims() {
 
 func (n *Node) aimAtOneOf(places []disk.Place, value uint64) {
 	w := n.world
-	place, there := drawPlace(places, value)
-	if !there {
+	place, ok := drawPlace(places, value)
+	if !ok {
 		w.plan.Void(fault.NodeCrashAtPlace)
 		return
 	}
@@ -100,22 +99,22 @@ func (n *Node) aimAtOneOf(places []disk.Place, value uint64) {
 	n.diskOf(value).AimAt(place, moment, func() { n.hit(a, power) })
 }
 
-// failAtPlace has an operation fail when the node next comes to a place.
+// failAtPlace schedules a disk error for the next time the node reaches a random place.
 func (n *Node) failAtPlace(value uint64) {
-	place, there := drawPlace(n.places(), value)
-	if !there {
+	place, ok := drawPlace(n.places(), value)
+	if !ok {
 		n.world.plan.Void(fault.DiskErrorAtPlace)
 		return
 	}
 	n.diskOf(value).FailAt(place, value)
 }
 
-// FailAtOneOf has an operation fail at one of some places, also when the faults are over.
+// FailAtOneOf schedules a disk error at one of the given places, even after faults have ended.
 func (n *Node) FailAtOneOf(places []disk.Place) {
 	w := n.world
 	w.plan.During(func() {
 		if v, fails := w.plan.Draw(fault.DiskErrorAtPlace, n.index); fails {
-			if place, there := drawPlace(places, v); there {
+			if place, ok := drawPlace(places, v); ok {
 				n.diskOf(v).FailAt(place, v)
 				return
 			}
@@ -124,8 +123,7 @@ func (n *Node) FailAtOneOf(places []disk.Place) {
 	})
 }
 
-// FailNextRead may have the next attempt to open or read a file in a directory fail, also when the
-// faults are over.
+// FailNextRead may fail the next open or read of a file in dir, even after faults have ended.
 func (n *Node) FailNextRead(dir string) {
 	n.world.plan.During(func() {
 		if v, fails := n.world.plan.Draw(fault.DiskErrorAtPlace, n.index); fails {
@@ -134,18 +132,18 @@ func (n *Node) FailNextRead(dir string) {
 	})
 }
 
-// FailNextStart has one of the first disk operations of the next start fail, also when the faults
-// are over. It reports false when disk.start-error is off.
+// FailNextStart fails one of the first disk operations of the next startup, even after faults have
+// ended. It returns false if disk.start-error is disabled.
 func (n *Node) FailNextStart() bool {
 	n.failsStart = n.world.plan.On(fault.DiskStartError)
 	return n.failsStart
 }
 
-// aimsAtFirstStart is how many crashes the first start may be given to wait for: much is made
-// then, and only then.
+// aimsAtFirstStart limits the crashes scheduled for the first startup, which creates many files
+// that later startups do not.
 const aimsAtFirstStart = 5
 
-// aimAtFirstStart draws which crashes wait for the node from the beginning.
+// aimAtFirstStart schedules random crashes for the node's first startup.
 func (n *Node) aimAtFirstStart() {
 	for range aimsAtFirstStart {
 		if v, aims := n.world.plan.Draw(fault.NodeCrashAtPlace, n.index); aims {
@@ -154,8 +152,8 @@ func (n *Node) aimAtFirstStart() {
 	}
 }
 
-// places are those that a crash can be aimed at: the ones that the node's program is known to
-// come to, or else those that it has come to.
+// places returns the places that a crash can target: Node.Places if set, and otherwise the places
+// reached so far.
 func (n *Node) places() []disk.Place {
 	if n.Places != nil {
 		return n.Places
@@ -167,19 +165,19 @@ func (n *Node) places() []disk.Place {
 	return places
 }
 
-// drawPlace picks one of some places, each as likely as the others, be it common or rare. The
-// same value picks the same place when there are more, unless it picks a new one.
-func drawPlace(places []disk.Place, value uint64) (picked disk.Place, there bool) {
+// drawPlace picks a place uniformly, however often each is reached. It uses rendezvous hashing, so
+// adding places changes the result only if a new place wins.
+func drawPlace(places []disk.Place, value uint64) (picked disk.Place, ok bool) {
 	most := uint64(0)
 	for _, p := range places {
 		if lot := chance.Combine(value, chance.Text(p.String())); lot >= most {
-			most, picked, there = lot, p, true
+			most, picked, ok = lot, p, true
 		}
 	}
-	return picked, there
+	return picked, ok
 }
 
-// hit is the crash that was aimed.
+// hit carries out a pending crash.
 func (n *Node) hit(a *aim, power bool) {
 	w := n.world
 	if a.over {
@@ -194,12 +192,12 @@ func (n *Node) hit(a *aim, power bool) {
 	if power {
 		how = "power loss"
 	}
-	w.tell(n.name, a.kind.String(), how+a.where, 0, 0)
+	w.alarm(n.name, a.kind.String(), how+a.where, 0, 0)
 	w.reshard(n)
 	n.Doom(power)
 }
 
-// aimAtRecovery draws whether the start that begins now is cut short, or the disk fails it.
+// aimAtRecovery decides whether a crash or a disk error interrupts the startup that begins now.
 func (n *Node) aimAtRecovery() {
 	if v, aims := n.world.plan.Draw(fault.NodeCrashInRecovery, n.index); aims {
 		n.aim(fault.NodeCrashInRecovery, v)
@@ -218,7 +216,7 @@ func (n *Node) aimAtRecovery() {
 	fail()
 }
 
-// void settles the aims that never found an operation.
+// void cancels the pending faults and records them as void.
 func (w *World) void() {
 	for _, n := range w.nodes {
 		n.dropFailing(fault.DiskStartError)

@@ -59,8 +59,8 @@ func (n *Node) mount(d *disk.Disk, lane *schedule.Lane) env.Disk {
 	return diskguard.New(m, lane.Loop, m)
 }
 
-// mountLogDirs returns a shard's view of LogDirs. For every other process a broken disk cannot be
-// opened; for the rest it fails on first use.
+// mountLogDirs returns a shard's view of LogDirs. A broken disk alternates between failing to open
+// and failing on first use, from one process to the next.
 func (n *Node) mountLogDirs(lane *schedule.Lane, metadata env.Disk) (dirs []env.LogDir) {
 	for _, d := range n.LogDirs {
 		dir := env.LogDir{Path: d.Path}

@@ -12,25 +12,25 @@ import (
 	"odradek/core/task"
 )
 
-// Failure is why a run failed.
+// Failure describes why a run failed.
 type Failure struct {
 	At kafka.Instant
 	// Who is the shard that failed, or "world".
 	Who string
 	// Reason is one line.
 	Reason string
-	// Detail is what a programmer needs: the stack of the panic.
+	// Detail holds debugging information, such as the stack of a panic.
 	Detail string
-	// Rule names what was broken. Expected says what it promises, and Came what was seen instead,
-	// for somebody who does not know the code that found it.
+	// Rule names the violated rule. Expected states its guarantee and Came the observed behaviour,
+	// both for a reader who does not know the checker.
 	Rule, Expected, Came string
-	// About names the partition, topic or group concerned, "" if that is not known.
+	// About names the affected partition, topic or group, or is empty if unknown.
 	About string
-	// Calls are the operations of clients concerned, if the run was recorded.
+	// Calls are the client operations involved, if the run was recorded.
 	Calls []Call
 }
 
-// Call is an operation of a client, by the numbers that Reason and Came use.
+// Call identifies a client operation by the numbers used in Reason and Came.
 type Call struct {
 	Operation int
 	Process   int
@@ -39,10 +39,9 @@ type Call struct {
 	Called int64
 }
 
-// rule is what a failure broke that no checker named.
+// rule is a built-in rule, used for failures that do not come with a checker's rule.
 type rule struct{ name, expected string }
 
-// The rules that the world itself knows.
 var (
 	ruleAssertion = rule{"assertion-holds", ""}
 	rulePanic     = rule{"no-panic", "No process panics under any fault."}
@@ -50,15 +49,15 @@ var (
 		"connection remains open."}
 	ruleWorld = rule{"world-heals", "After faults end, the system recovers within " +
 		"minutes."}
-	ruleAnswer = rule{"sound-answer", "A broker's responses follow the Kafka protocol and are " +
+	ruleResponse = rule{"sound-answer", "A broker's responses follow the Kafka protocol and are " +
 		"consistent with its earlier responses."}
 )
 
-// Error is the reason with its place.
+// Error returns the reason, prefixed with Who.
 func (f *Failure) Error() string { return f.Who + ": " + f.Reason }
 
-// caught turns a panic into a failure, unless it is the last word of a program
-// that is being ended anyway.
+// caught turns a panic into a failure, unless the panicking process has already crashed in this
+// turn.
 func (w *World) caught(r any) {
 	lane, doomed := w.scheduler.Recover()
 	if doomed {
@@ -82,7 +81,7 @@ func (w *World) caught(r any) {
 		}
 	}
 	f.Came = f.Reason
-	if at := panicked(f.Detail); at != "" {
+	if at := panicLocation(f.Detail); at != "" {
 		f.Came += ", at " + at
 	}
 	w.fail(f)
@@ -98,23 +97,23 @@ func (w *World) guard(fn func()) {
 	fn()
 }
 
-// Fail fails the run for a reason that a checker found.
+// Fail fails the run with a checker's reason.
 func (w *World) Fail(who, reason string) {
-	broken := ruleAnswer
+	broken := ruleResponse
 	if who == "world" {
 		broken = ruleWorld
 	}
 	w.failFor(broken, who, reason)
 }
 
-// failFor fails the run for a rule that was broken.
+// failFor fails the run for a violation of a built-in rule.
 func (w *World) failFor(broken rule, who, reason string) {
 	f := &Failure{Who: who, Reason: reason, Came: reason}
 	f.breaks(broken)
 	w.FailWith(f)
 }
 
-// FailWith is Fail for a checker that tells which rule was broken. It sets the failure's time.
+// FailWith is like Fail, but the caller names the violated rule. It sets f.At.
 func (w *World) FailWith(f *Failure) {
 	if w.Enforces(f.Rule) {
 		f.At = w.Now()
@@ -122,19 +121,19 @@ func (w *World) FailWith(f *Failure) {
 	}
 }
 
-// Enforces reports whether a rule that is broken fails the run; see Config.Rules.
+// Enforces reports whether a violation of rule fails the run; see Config.Rules.
 func (w *World) Enforces(rule string) bool {
 	return len(w.config.Rules) == 0 || rule == ruleWorld.name || slices.Contains(w.config.Rules, rule)
 }
 
 func (f *Failure) breaks(r rule) { f.Rule, f.Expected = r.name, r.expected }
 
-// placeNames is how many names of a file's path say where it is, as in "core/log/append".
-const placeNames = 3
+// pathElements is the number of trailing path elements shown, as in "core/log/append".
+const pathElements = 3
 
-// panicked finds the place of a panic in its stack: the first line of a program after the
-// runtime's panic and the assertion's own, as "core/log/append.go:42"; "" if there is none.
-func panicked(stack string) string {
+// panicLocation returns the first stack frame after the panic that is outside the runtime and
+// core/assert, as "core/log/append.go:42", or "" if there is none.
+func panicLocation(stack string) string {
 	_, after, found := strings.Cut(stack, "panic(")
 	if !found {
 		return ""
@@ -146,7 +145,7 @@ func panicked(stack string) string {
 		}
 		number, _, _ := strings.Cut(rest, " ")
 		names := strings.Split(file, "/")
-		return strings.Join(names[max(0, len(names)-placeNames):], "/") + ".go:" + number
+		return strings.Join(names[max(0, len(names)-pathElements):], "/") + ".go:" + number
 	}
 	return ""
 }
@@ -157,5 +156,5 @@ func (w *World) fail(f *Failure) {
 	}
 	w.failure = f
 	first, _, _ := strings.Cut(f.Reason, "\n")
-	w.tell(f.Who, "fails", first, 0, 0)
+	w.alarm(f.Who, "fails", first, 0, 0)
 }

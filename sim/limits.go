@@ -8,19 +8,19 @@ import (
 	"odradek/sim/disk"
 )
 
-// limitDescriptors leaves a process a few descriptors more or fewer than it has open.
+// limitDescriptors sets the descriptor limit slightly above or below the number in use.
 func (m *nemesis) limitDescriptors(n *Node, pick *chance.Stream, d time.Duration) string {
 	table := n.disk.Descriptors()
 	most := max(table.Open()+int(pick.Below(9))-4, 0)
 	if pick.OneIn(4) {
-		most = 0 // the whole system is out of them
+		most = 0 // the system-wide table is full
 	}
 	table.Limit(most)
 	m.world.faultEnds(d, table.Unlimit)
 	return fmt.Sprintf("at most %d open files for %v", most, d)
 }
 
-// limitInodes leaves a disk a few inodes, and mostly its reserve.
+// limitInodes leaves a disk only a few free inodes, and usually its reserve.
 func (m *nemesis) limitInodes(n *Node, pick *chance.Stream, d time.Duration) string {
 	target, free, aside := n.drawDisk(pick), int(pick.Below(8)), disk.InodesAside
 	if pick.OneIn(4) {

@@ -8,7 +8,7 @@ import (
 	"odradek/sim/schedule"
 )
 
-// Cut has two nodes hear nothing of each other until Mend.
+// Cut partitions two nodes from each other until Mend.
 func (w *World) Cut(a, b *Node) {
 	w.CutOneWay(a, b)
 	w.CutOneWay(b, a)
@@ -20,8 +20,8 @@ func (w *World) Mend(a, b *Node) {
 	w.MendOneWay(b, a)
 }
 
-// CutOneWay has what one node sends another get lost until MendOneWay; kernels
-// send it again then, if they still can.
+// CutOneWay drops the traffic from one node to another until MendOneWay. TCP then retransmits it on
+// the connections that survived.
 func (w *World) CutOneWay(from, to *Node) { w.network.Cut(from.index, to.index) }
 
 // MendOneWay undoes a CutOneWay.
@@ -55,7 +55,7 @@ func (w *World) Latency() time.Duration { return w.config.Network.Latency }
 // Relieve ends the current outage early without ending the faults: it heals one cut of each link,
 // and starts the nodes that are waiting to restart, with healed disks.
 func (w *World) Relieve() {
-	w.tell("", "relief", "cut links are mended, crashed nodes restart", 0, 0)
+	w.alarm("", "relief", "cut links are mended, crashed nodes restart", 0, 0)
 	for i, n := range w.nodes {
 		for _, other := range w.nodes[:i] {
 			w.Mend(n, other)

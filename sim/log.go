@@ -17,8 +17,8 @@ func (s *shard) log(level env.Level, message string, attrs ...any) {
 	}
 }
 
-// Logger is the log handler of the node's process: the one of a real node, on simulated time. It
-// is nil without Config.Log and while the node is down.
+// Logger returns the process's log handler, which is the production handler on simulated time. It
+// returns nil without Config.Log and while the node is down.
 func (n *Node) Logger() *logging.Handler {
 	if !n.world.config.Log || n.process == nil {
 		return nil

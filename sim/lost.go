@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// lostWithin is how soon after a write a node is lost. Half of the time it is much sooner: what
-	// was written is not on the disk yet.
+	// lostWithin bounds the delay from a write to the loss of the node. Half of the time
+	// lostSoonWithin applies instead, so that the write is not yet durable.
 	lostWithin     = 3 * time.Millisecond
 	lostSoonWithin = 100 * time.Microsecond
 	// unreplicatedFor is how long a node of a cluster may be cut off from its peers before it is lost:
@@ -18,8 +18,8 @@ const (
 	unreplicatedFor = 10 * time.Millisecond
 )
 
-// HasWritten is for the node's program to say that it has just written what others act on as soon
-// as they hear of it: one moment later some know it, and some do not.
+// HasWritten is called by the node's program after a write that peers act on as soon as they
+// receive it. A fault at this point may leave only some of them aware of the write.
 func (n *Node) HasWritten() {
 	w := n.world
 	if w.nemesis == nil {
@@ -49,8 +49,7 @@ func (n *Node) HasWritten() {
 	})
 }
 
-// lose has a node go down, or hear nothing of the other ones for a while. It reports whether it
-// could.
+// lose crashes the node or isolates it for a while. It returns false if the node is already down.
 func (n *Node) lose(pick *chance.Stream) bool {
 	w := n.world
 	if !n.Up() {
@@ -59,20 +58,20 @@ func (n *Node) lose(pick *chance.Stream) bool {
 	power, cut := pick.OneIn(2), pick.OneIn(2)
 	d := 10*time.Millisecond + pick.Tail(time.Second)
 	if cut && n.cutOff(d) {
-		w.tell(n.name, fault.NodeLostAtWrite.String(), "isolated for "+d.String(), 0, 0)
+		w.alarm(n.name, fault.NodeLostAtWrite.String(), "isolated for "+d.String(), 0, 0)
 		return true
 	}
 	how := "kill"
 	if power {
 		how = "power loss"
 	}
-	w.tell(n.name, fault.NodeLostAtWrite.String(), how, 0, 0)
+	w.alarm(n.name, fault.NodeLostAtWrite.String(), how, 0, 0)
 	w.reshard(n)
 	n.crash(power)
 	return true
 }
 
-// cutOff cuts the links to the other nodes that faults are for, and reports whether there are any.
+// cutOff isolates the node from the other fault targets for d, and reports whether there are any.
 func (n *Node) cutOff(d time.Duration) (fired bool) {
 	w := n.world
 	for _, other := range w.nemesis.targets {

@@ -12,9 +12,9 @@ import (
 	"odradek/sim/schedule"
 )
 
-// nemesis has faults happen over time. Each kind has its own timeline of
-// moments; at each of them the plan is asked whether the fault happens, and the
-// value it answers says to whom and how. Leaving one decision out moves no other.
+// nemesis injects faults over time. Each kind has its own timeline. At each tick the plan decides
+// whether the fault fires, and the decision's value selects the victim and the parameters. Removing
+// one decision does not shift the others.
 type nemesis struct {
 	world     *World
 	targets   []*Node
@@ -22,16 +22,16 @@ type nemesis struct {
 	stopped   bool
 	stalls    []*stall
 	timelines []*timeline
-	// transitions are those that programs have reported, by name.
+	// transitions counts the transitions that programs have reported, by name.
 	transitions map[string]occurrences
 }
 
-// period is how far apart the moments of one kind are, on average.
+// period is the typical interval between the ticks of one kind.
 const period = 2 * time.Second
 
-// every is period, but for crashes and errors that wait for their place, as many of them wait in
-// vain, and for the ends in good order that some of them wait for.
-func every(k fault.Kind) time.Duration {
+// interval returns the tick interval of a kind. It is shorter for faults that target a place,
+// because many never fire, and for clean shutdowns, which some of those faults wait for.
+func interval(k fault.Kind) time.Duration {
 	switch k {
 	case fault.NodeCrashAtPlace:
 		return period / 24
@@ -43,8 +43,8 @@ func every(k fault.Kind) time.Duration {
 	return period
 }
 
-// Unleash begins the faults over time on some nodes; links are harmed between
-// any two nodes of the world.
+// Unleash starts injecting scheduled faults into the target nodes. Link faults can affect any two
+// nodes of the world.
 func (w *World) Unleash(targets ...*Node) {
 	assert.That(len(targets) > 0, "fault injection has at least one target node")
 	m := &nemesis{world: w, targets: targets, noise: w.noise.Fork("nemesis"),
@@ -59,17 +59,17 @@ func (w *World) Unleash(targets ...*Node) {
 	}
 }
 
-// timeline is the moments of one kind.
+// timeline schedules the ticks of one fault kind.
 type timeline struct {
 	nemesis *nemesis
 	kind    fault.Kind
 	noise   chance.Stream
-	// due is the next moment.
+	// due is the time of the next tick.
 	due kafka.Instant
 }
 
-// NextFault is the next instant at which a scheduled fault may fire, or kafka.Never. It ignores
-// faults that wait for a place on the disk.
+// NextFault returns the next instant at which a scheduled fault may fire, or kafka.Never. It
+// ignores faults that wait for a place on the disk.
 func (w *World) NextFault() kafka.Instant {
 	next := kafka.Never
 	if w.nemesis == nil || w.nemesis.stopped {
@@ -84,25 +84,25 @@ func (w *World) NextFault() kafka.Instant {
 }
 
 func (t *timeline) next() {
-	wait := 10*time.Millisecond + t.noise.Tail(every(t.kind))
+	wait := 10*time.Millisecond + t.noise.Tail(interval(t.kind))
 	t.due = t.nemesis.world.Now().Plus(wait)
 	t.nemesis.world.scheduler.After(wait, schedule.Fault, t, nil, uint64(t.kind), 0)
 }
 
-// Act is one moment.
+// Act handles one tick.
 func (t *timeline) Act(*schedule.Event) {
 	m := t.nemesis
 	if m.stopped {
 		return
 	}
 	if value, happens := m.world.plan.Draw(t.kind, fault.World); happens {
-		m.strike(t.kind, value)
+		m.inject(t.kind, value)
 	}
 	t.next()
 }
 
-// strike makes a fault happen.
-func (m *nemesis) strike(k fault.Kind, value uint64) {
+// inject injects a fault of kind k.
+func (m *nemesis) inject(k fault.Kind, value uint64) {
 	pick := chance.New(value, "strike")
 	n := m.targets[pick.Below(uint64(len(m.targets)))]
 	switch k {
@@ -122,7 +122,7 @@ func (m *nemesis) strike(k fault.Kind, value uint64) {
 		m.world.plan.Settle(k, m.partition(&pick))
 		return
 	case fault.NodeRollingRestart:
-		m.world.plan.Settle(k, m.restartInTurn(&pick))
+		m.world.plan.Settle(k, m.rollingRestart(&pick))
 		return
 	case fault.NodeOutage:
 		m.aimOutage(n, &pick)
@@ -134,12 +134,12 @@ func (m *nemesis) strike(k fault.Kind, value uint64) {
 	fired, subject := m.harmNode(k, n, &pick)
 	m.world.plan.Settle(k, fired)
 	if fired {
-		m.world.tell(n.name, k.String(), subject, 0, 0)
+		m.world.alarm(n.name, k.String(), subject, 0, 0)
 	}
 }
 
-// aimOutage takes the power from all nodes, half of the time only after the disk of one of them has
-// stood still for a moment: what others believe to be on it is not.
+// aimOutage cuts the power to all targets. Half of the time it first stalls one node's disk, so
+// that data that the peers believe to be on it is not.
 func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	w := m.world
 	if len(m.targets) < 2 || pick.OneIn(2) {
@@ -149,7 +149,7 @@ func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	a, d := &aim{kind: fault.NodeOutage}, 10*time.Millisecond+pick.Tail(100*time.Millisecond)
 	w.aims = append(w.aims, a)
 	slow.drawDisk(pick).StallUntil(w.Now().Plus(d))
-	w.tell(slow.name, fault.NodeOutage.String(), "preceded by a disk stall for "+d.String(), 0, 0)
+	w.alarm(slow.name, fault.NodeOutage.String(), "preceded by a disk stall for "+d.String(), 0, 0)
 	w.later(d, schedule.Fault, func() {
 		if !a.over {
 			a.over = true
@@ -158,7 +158,8 @@ func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	})
 }
 
-// outage takes the power from all nodes. A single one loses it by NodePowerLoss.
+// outage cuts the power to all targets. It does nothing to a single node, which NodePowerLoss
+// covers.
 func (m *nemesis) outage() (fired bool) {
 	if len(m.targets) < 2 {
 		return false
@@ -167,14 +168,14 @@ func (m *nemesis) outage() (fired bool) {
 		if n.Up() {
 			m.world.reshard(n)
 			n.crash(true)
-			m.world.tell(n.name, fault.NodeOutage.String(), "", 0, 0)
+			m.world.alarm(n.name, fault.NodeOutage.String(), "", 0, 0)
 			fired = true
 		}
 	}
 	return fired
 }
 
-// harmNode does what a kind does to a node, and tells whether it could and how.
+// harmNode applies a fault to a node. It returns whether the fault fired, and a description.
 func (m *nemesis) harmNode(k fault.Kind, n *Node, pick *chance.Stream) (bool, string) {
 	d := 10*time.Millisecond + pick.Tail(300*time.Millisecond)
 	switch k {
@@ -234,7 +235,7 @@ func (n *Node) flipBit(value uint64) (fired bool, subject string) {
 	return true, fmt.Sprintf("%s at %d", last.Name, last.Position)
 }
 
-// jump is how far a clock jumps: up to a day, mostly less, either way.
+// jump returns a random clock jump of up to a day in either direction, usually much less.
 func jump(pick *chance.Stream) time.Duration {
 	scale := []time.Duration{time.Millisecond, time.Second, time.Minute, time.Hour}
 	d := time.Duration(1+pick.Below(24)) * scale[pick.Below(4)]
@@ -244,10 +245,10 @@ func jump(pick *chance.Stream) time.Duration {
 	return d
 }
 
-// shardsMax is how many shards a restart may come up with.
+// shardsMax is the largest shard count after a reshard.
 const shardsMax = 4
 
-// reshard draws whether the next process has another number of shards.
+// reshard decides whether the next process has a different shard count.
 func (w *World) reshard(n *Node) {
 	if v, happens := w.plan.Draw(fault.NodeReshard, n.index); happens {
 		shards := 1 + int(v%shardsMax)
@@ -256,7 +257,7 @@ func (w *World) reshard(n *Node) {
 	}
 }
 
-// stall is some shards that stand still for a while.
+// stall is a temporary pause of some shards.
 type stall struct {
 	shards []*shard
 	over   bool
@@ -285,14 +286,14 @@ func (s *stall) end() {
 	}
 }
 
-// harmLink cuts or slows the way between two nodes.
+// harmLink cuts or slows the link between two nodes.
 func (m *nemesis) harmLink(k fault.Kind, pick *chance.Stream) {
 	w := m.world
 	count := uint64(len(w.nodes))
 	from := int(pick.Below(count))
 	to := (from + 1 + int(pick.Below(max(1, count-1)))) % len(w.nodes)
 	if others := len(m.targets); k == fault.NetworkLate && others > 1 {
-		// What they say to each other is in order; clients are used to waiting.
+		// Delay only traffic between targets. Clients already expect to wait.
 		first := from % others
 		from = m.targets[first].index
 		to = m.targets[(first+1+to%(others-1))%others].index
@@ -319,16 +320,16 @@ func (m *nemesis) harmLink(k fault.Kind, pick *chance.Stream) {
 	}
 	w.plan.Settle(k, fired)
 	if fired {
-		w.tell(w.nodes[from].name, k.String(), fmt.Sprintf("to %s for %v", w.nodes[to].name, d), 0, 0)
+		w.alarm(w.nodes[from].name, k.String(), fmt.Sprintf("to %s for %v", w.nodes[to].name, d), 0, 0)
 	}
 }
 
-// Calm ends all faults and heals what they harmed: links, disks, stalls; nodes
-// that are down come back. What was lost stays lost, and clocks stay off.
+// Calm ends all faults, heals links and disks, resumes stalled shards and restarts crashed nodes.
+// Lost data and clock skew remain.
 func (w *World) Calm() {
 	w.calm = true
 	w.plan.Calm()
-	w.tell("", "calm", "faults end, everything heals", 0, 0)
+	w.alarm("", "calm", "faults end, everything heals", 0, 0)
 	w.void()
 	if w.nemesis != nil {
 		w.nemesis.stopped = true

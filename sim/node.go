@@ -16,12 +16,11 @@ import (
 	"odradek/sim/schedule"
 )
 
-// Boot starts a program on one shard: it is called once a shard and process,
-// between tasks, and spawns what waits.
+// Boot starts a program on one shard. It is called once per shard and process, outside any task, so
+// it must spawn tasks for blocking work.
 type Boot func(w *env.World)
 
-// Node is a machine: a disk, a network host and, while it is up, a process of
-// some shards.
+// Node is a machine with a disk, a network host and, while it is up, a sharded process.
 type Node struct {
 	world  *World
 	name   string
@@ -35,14 +34,13 @@ type Node struct {
 	disks []*disk.Disk
 	// LogDirs, when set, are the log directories of the next process.
 	LogDirs []LogDir
-	// Places, when set, are those that the program is known to come to on its disk: where
-	// crashes are aimed at.
+	// Places, when set, are the disk places that the program is known to reach. Crashes target them.
 	Places []disk.Place
-	// OnTerminate, when set, asks the program to end in good order.
+	// OnTerminate, when set, requests a clean shutdown of the program.
 	OnTerminate func()
 	// OnEnd, when set, is called when a process ends before the run does. It must only observe.
 	OnEnd func()
-	// Leading, when set, tells for how many things others follow the node.
+	// Leading, when set, returns the number of leaderships that the node holds.
 	Leading func() int
 	// KeepsCache, when set, reports whether a power loss now leaves the page cache intact.
 	KeepsCache func() bool
@@ -52,21 +50,21 @@ type Node struct {
 	process *process
 	// incarnations counts the processes so far.
 	incarnations int
-	// skew is how far the wall clock is off, after all of jumps.
+	// skew is the wall clock's offset, the sum of jumps.
 	skew  time.Duration
 	jumps []Jump
-	// restarts has the node come back by itself after its process ended.
+	// restarts is set if the node restarts automatically after its process exits.
 	restarts bool
 	starting bool
-	// staysDown is set when the last process ended while the node was kept down. A start that was
-	// put off after an earlier end, and was overtaken, may still be due then.
+	// staysDown is set if the last process exited under KeepDown. It suppresses a restart that is
+	// still scheduled from an earlier exit.
 	staysDown bool
-	// failsStart has the disk fail the next start, if the plan draws it.
+	// failsStart injects a disk error into the next startup, if the plan decides so.
 	failsStart bool
-	lastWord   error
+	haltReason error
 }
 
-// process is one life of a node's program.
+// process is one incarnation of a node's program.
 type process struct {
 	shards []*shard
 	pipes  [][]*pipe
@@ -74,8 +72,8 @@ type process struct {
 	logger *logging.Handler
 }
 
-// AddNode adds a machine that boots a program with some shards at once. It
-// comes back by itself when its process ends.
+// AddNode adds a machine and schedules its program to boot immediately. The node restarts
+// automatically when its process exits.
 func (w *World) AddNode(name string, shards int, boot Boot) *Node {
 	n := &Node{
 		world: w, name: name, index: len(w.nodes), shards: shards, boot: boot,
@@ -89,36 +87,36 @@ func (w *World) AddNode(name string, shards int, boot Boot) *Node {
 	return n
 }
 
-// AddClient adds a machine of one shard for a program that tests others.
+// AddClient adds a single-shard machine for a test client. It does not restart automatically.
 func (w *World) AddClient(name string, boot Boot) *Node {
 	n := w.AddNode(name, 1, boot)
 	n.restarts = false
 	return n
 }
 
-// Name is the node's name, which is its host name too.
+// Name returns the node's name, which is also its host name.
 func (n *Node) Name() string { return n.name }
 
-// Index counts the nodes of a world from 0.
+// Index returns the node's zero-based position in World.Nodes.
 func (n *Node) Index() int { return n.index }
 
-// Wall is the node's idea of the time.
+// Wall returns the node's wall-clock time.
 func (n *Node) Wall() kafka.Timestamp {
 	since := time.Duration(n.world.scheduler.Now()) + n.skew
 	return n.world.epoch + kafka.Timestamp(since/time.Millisecond)
 }
 
-// JumpClock has the node's wall clock jump, outside of the plan of faults: for runs in which
-// days have to pass.
+// JumpClock moves the node's wall clock, independently of the fault plan. Use it for runs in which
+// days must pass.
 func (n *Node) JumpClock(by time.Duration) {
 	n.jump(by)
-	n.world.tell(n.name, "clock", "skew is now "+n.skew.String(), 0, 0)
+	n.world.alarm(n.name, "clock", "skew is now "+n.skew.String(), 0, 0)
 }
 
-// Jump is what a wall clock said right before it jumped, and right after.
+// Jump holds the wall-clock times just before and after a jump.
 type Jump struct{ From, To kafka.Timestamp }
 
-// Jumps are all that the node's wall clock has made, the first one first. They must not be changed.
+// Jumps returns the node's clock jumps, oldest first. The caller must not modify them.
 func (n *Node) Jumps() []Jump { return n.jumps }
 
 func (n *Node) jump(by time.Duration) {
@@ -130,26 +128,26 @@ func (n *Node) jump(by time.Duration) {
 // Up reports whether the node's program runs.
 func (n *Node) Up() bool { return n.process != nil }
 
-// Doomed reports whether the node's process has ended in the middle of this turn. It runs on until
-// the turn is over, and nothing that it does has an effect.
+// Doomed reports whether the node's process has crashed during this turn. It keeps running until
+// the turn ends, but its actions have no effect.
 func (n *Node) Doomed() bool {
 	return n.Up() &&
 		slices.ContainsFunc(n.process.shards, func(s *shard) bool { return s.lane.Gone() })
 }
 
-// Shards is how many shards the node has, or will have when it comes up.
+// Shards returns the shard count of the current or next process.
 func (n *Node) Shards() int { return n.shards }
 
-// Incarnations counts the processes that the node has had.
+// Incarnations returns the number of processes started so far.
 func (n *Node) Incarnations() int { return n.incarnations }
 
-// Disk is the node's first disk.
+// Disk returns the node's first disk.
 func (n *Node) Disk() *disk.Disk { return n.disk }
 
-// LastWord is the reason the program gave the last time it halted, or nil.
-func (n *Node) LastWord() error { return n.lastWord }
+// LastWord returns the reason passed to the program's last Halt, or nil.
+func (n *Node) LastWord() error { return n.haltReason }
 
-// KeepDown stops the node from coming back by itself.
+// KeepDown disables automatic restarts.
 func (n *Node) KeepDown() { n.restarts = false }
 
 // ComeBack undoes KeepDown, and starts the node if it is down.
@@ -158,10 +156,10 @@ func (n *Node) ComeBack() {
 	n.Start()
 }
 
-// StartWith sets how many shards the next process has.
+// StartWith sets the shard count of the next process.
 func (n *Node) StartWith(shards int) { n.shards = shards }
 
-// Stories are the tasks of the node's shards and what they wait for.
+// Stories describes each of the node's tasks and what it is waiting for.
 func (n *Node) Stories() []string {
 	var lines []string
 	if n.process == nil {
@@ -175,8 +173,8 @@ func (n *Node) Stories() []string {
 	return lines
 }
 
-// Buffered are the bytes of frames that the node's shards received and did not
-// release: 0 for a program at rest, or it leaks.
+// Buffered returns the bytes of received frames that the node has not released. A nonzero result
+// for an idle program indicates a leak.
 func (n *Node) Buffered() (bytes int64) {
 	if n.process != nil {
 		for _, s := range n.process.shards {
@@ -186,11 +184,11 @@ func (n *Node) Buffered() (bytes int64) {
 	return bytes
 }
 
-// Connections is how many connections the node's program has open.
+// Connections returns the number of connections that the program has open.
 func (n *Node) Connections() int { return n.host.Connections() }
 
-// Spawn starts a task on a shard of the node's program from outside, as if the
-// program had done it itself. It reports false when the node is down.
+// Spawn starts a task on a shard of the node's program from outside, as if the program had done it
+// itself. It returns false when the node is down.
 func (n *Node) Spawn(shard int, name string, fn func(t *task.Task, w *env.World)) bool {
 	if n.process == nil {
 		return false
@@ -207,8 +205,8 @@ func (n *Node) AfterTurn(shard int, observe func()) {
 	lane.AfterTurn = append(lane.AfterTurn, observe)
 }
 
-// startIn boots the node after a while, unless it is up by then. In a world that has healed it does
-// not wait for a start that was put off before.
+// startIn boots the node after d, unless it is up by then. Before Calm, it does nothing if a start
+// is already scheduled.
 func (n *Node) startIn(d time.Duration) {
 	if n.starting && !n.world.calm {
 		return
@@ -217,7 +215,7 @@ func (n *Node) startIn(d time.Duration) {
 	n.world.scheduler.After(d, schedule.Start, n, nil, uint64(n.index), 0)
 }
 
-// Act is the node's start.
+// Act handles a scheduled start.
 func (n *Node) Act(*schedule.Event) {
 	n.starting = false
 	if !n.staysDown {
@@ -238,7 +236,7 @@ func (n *Node) Start() {
 		n.aimAtFirstStart()
 	}
 	if n.incarnations > 1 {
-		w.tell(n.name, "starts", "", int64(n.incarnations), int64(n.shards))
+		w.alarm(n.name, "starts", "", int64(n.incarnations), int64(n.shards))
 		n.aimAtRecovery()
 	}
 	p := &process{}
@@ -255,10 +253,10 @@ func (n *Node) Start() {
 	}
 }
 
-// besideTime is how long most computations beside a shard take at the most.
-const besideTime = 200 * time.Microsecond
+// workerTime is the typical upper bound for a computation on a worker thread.
+const workerTime = 200 * time.Microsecond
 
-// clockSpread is how far apart the clocks of two processes may begin.
+// clockSpread is the range of initial monotonic clock values.
 const clockSpread = uint64(1000 * time.Hour)
 
 func (n *Node) newShard(index int) *shard {
@@ -276,9 +274,9 @@ func (n *Node) newShard(index int) *shard {
 	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
 	another := life.Fork("beside")
 	s.world.Beside = func(t *task.Task, work func()) {
-		// At the end of its time the work sees what others have done to its memory, if they
-		// have, although they must not.
-		t.Sleep(another.Tail(besideTime))
+		// Run the work after the delay, so that it sees any illegal changes that other tasks have made to
+		// its memory.
+		t.Sleep(another.Tail(workerTime))
 		work()
 	}
 	lane.Loop.Observe = s.observe
@@ -290,7 +288,7 @@ func (n *Node) Kill() {
 	n.end(n.host.Kill, (*disk.Disk).Kill)
 }
 
-// PowerLoss ends the node's process and its kernel.
+// PowerLoss crashes the whole machine, including the kernel.
 func (n *Node) PowerLoss() {
 	if n.KeepsCache != nil && n.KeepsCache() {
 		n.end(n.host.PowerLoss, (*disk.Disk).Kill)
@@ -299,7 +297,7 @@ func (n *Node) PowerLoss() {
 	n.end(n.host.PowerLoss, (*disk.Disk).PowerLoss)
 }
 
-// end unwinds the program, then has its network and disk take the end in.
+// end unwinds the program and then applies the crash to the node's network host and disks.
 func (n *Node) end(host func(), disks func(*disk.Disk)) {
 	p := n.process
 	if p == nil {
@@ -324,7 +322,7 @@ func (n *Node) end(host func(), disks func(*disk.Disk)) {
 	}
 }
 
-// restartDelay is how long a supervisor takes.
+// restartDelay returns the time that a supervisor takes to restart the process.
 func (n *Node) restartDelay() time.Duration {
 	if n.world.calm {
 		return 10 * time.Millisecond
@@ -332,7 +330,7 @@ func (n *Node) restartDelay() time.Duration {
 	return 10*time.Millisecond + n.noise.Tail(500*time.Millisecond)
 }
 
-// crash is a power loss or a kill.
+// crash cuts the node's power or kills its process.
 func (n *Node) crash(power bool) {
 	if power {
 		n.PowerLoss()
@@ -341,9 +339,8 @@ func (n *Node) crash(power bool) {
 	}
 }
 
-// Doom crashes the node, by a power loss or a kill, also from inside one of its
-// turns: then at the end of the turn, and nothing that the program does until
-// then has an effect.
+// Doom crashes the node by a power loss or a kill. If called during one of the node's turns, it
+// defers the crash to the end of the turn, and the program's remaining actions have no effect.
 func (n *Node) Doom(power bool) {
 	if n.process == nil {
 		return
@@ -357,7 +354,7 @@ func (n *Node) Doom(power bool) {
 	n.crash(power)
 }
 
-// Pause has all shards of the node stand still until resume is called.
+// Pause suspends all shards of the node until resume is called.
 func (n *Node) Pause() (resume func()) {
 	s := &stall{}
 	if n.process != nil {

@@ -10,14 +10,14 @@ import (
 	"odradek/sim/schedule"
 )
 
-// Cuts of single links seldom add up to the shapes in which a cluster's nodes disagree on who is
-// there. A partition cuts several at once, between the nemesis's targets. Clients reach all of
-// them.
+// Single link cuts seldom produce the topologies in which nodes disagree about which peers are
+// alive. A partition cuts several links between the nemesis's targets at once. Clients can still
+// reach every node.
 //
-//	minority    a b | c d e        bridge    a b - c - d e       ring    each hears its neighbours
-//	leader      a | b c d e                  c hears everybody           and nobody else
+//	minority    a b | c d e        bridge    a b - c - d e       ring    each node reaches
+//	leader      a | b c d e                  c reaches all               only its neighbours
 
-// partition divides the targets for a while. It reports false if there are too few.
+// partition splits the targets for a while. It returns false if there are fewer than three.
 func (m *nemesis) partition(pick *chance.Stream) bool {
 	nodes := m.shuffled(pick)
 	count := len(nodes)
@@ -47,14 +47,14 @@ func (m *nemesis) partition(pick *chance.Stream) bool {
 			}
 		}
 	}
-	m.world.tell(names[0], fault.NetworkPartition.String(),
+	m.world.alarm(names[0], fault.NetworkPartition.String(),
 		fmt.Sprintf("%s of %v for %v", shape, names, d), 0, 0)
 	return true
 }
 
-// restartInTurn asks one target after the other to end. The pause between two is at times too short
-// for the first to be back. It reports false if there is only one.
-func (m *nemesis) restartInTurn(pick *chance.Stream) bool {
+// rollingRestart shuts the targets down cleanly, one after another. The pause is sometimes too
+// short for the previous node to restart. It returns false if there is only one target.
+func (m *nemesis) rollingRestart(pick *chance.Stream) bool {
 	if len(m.targets) < 2 {
 		return false
 	}
@@ -62,7 +62,7 @@ func (m *nemesis) restartInTurn(pick *chance.Stream) bool {
 	for i, n := range m.shuffled(pick) {
 		m.world.later(time.Duration(i)*pause, schedule.Fault, func() {
 			if !m.stopped && n.Up() && n.OnTerminate != nil {
-				m.world.tell(n.name, fault.NodeRollingRestart.String(), "", 0, 0)
+				m.world.alarm(n.name, fault.NodeRollingRestart.String(), "", 0, 0)
 				n.OnTerminate()
 			}
 		})
@@ -70,7 +70,7 @@ func (m *nemesis) restartInTurn(pick *chance.Stream) bool {
 	return true
 }
 
-// shuffled are the targets in an order that is drawn.
+// shuffled returns the targets in random order.
 func (m *nemesis) shuffled(pick *chance.Stream) []*Node {
 	nodes := slices.Clone(m.targets)
 	for i := range nodes {

@@ -12,14 +12,14 @@ import (
 	"odradek/sim/trace"
 )
 
-// Report is what a run came to.
+// Report is the outcome of a run.
 type Report struct {
 	Seed uint64
-	// Nodes are as in Config.
+	// Nodes is Config.Nodes, but at least 1.
 	Nodes int
 	// Failure is nil for a run that passed.
 	Failure *Failure
-	// Hash names the whole run: equal seeds have equal hashes.
+	// Hash identifies the run. Equal seeds produce equal hashes.
 	Hash string
 	// Checkpoints are the rolling hash after each trace.Window events.
 	Checkpoints []uint64
@@ -29,16 +29,15 @@ type Report struct {
 	Faults []FaultCount
 	// Decisions replay the run.
 	Decisions []fault.Decision
-	// Sites are the places told by Trace.Sometimes, by name.
+	// Sites are the Trace.Sometimes counters, sorted by name.
 	Sites []Site
-	// Places are those that the nodes' programs have come to on their disks, by name, and how
-	// often they crashed there.
+	// Places lists the disk places that the programs reached, sorted by name, with crash counts.
 	Places []disk.Reached
-	// Watched are the events of the window that Config asked for.
+	// Watched holds the events between Config.WatchFrom and Config.WatchTo.
 	Watched []string
-	// Story is the run in lines for a person.
+	// Story is a human-readable log of the run.
 	Story []string
-	// Recording is the run in full, if Config asked for it.
+	// Recording is the full record of the run, if Config.Record is set.
 	Recording *trace.Recording
 	// flags are the other flags that a replay needs.
 	flags string
@@ -50,15 +49,15 @@ type FaultCount struct {
 	fault.Tally
 }
 
-// storyNotes is how many of the last notes a report's story has beside alarms.
+// storyNotes is the number of most recent notes kept in a report's story, in addition to alarms.
 const storyNotes = 40
 
-// Close ends the run: every program unwinds, and what is left open is a leak,
-// which fails the run. The world can't be used afterwards.
+// Close ends the run and unwinds every program. A file or connection left open fails the run. The
+// world cannot be used afterwards.
 func (w *World) Close() *Report {
 	if !w.closed {
 		w.closed = true
-		w.reached = w.placesReached() // before the end of every process, which is no crash
+		w.reached = w.placesReached() // before endAll, whose kills must not count as crashes
 		w.endAll()
 		w.settleFaults()
 	}
@@ -82,7 +81,7 @@ func (w *World) Close() *Report {
 	return r
 }
 
-// flags are the workload and the intensity as flags of "sim run", unless they are the defaults.
+// flags returns the "sim run" flags for a non-default workload and intensity.
 func (c *Config) flags() (flags string) {
 	if c.Workload != "" {
 		flags += " --workload " + c.Workload
@@ -93,7 +92,7 @@ func (c *Config) flags() (flags string) {
 	return flags
 }
 
-// placesReached adds up what the disks of all nodes have seen.
+// placesReached merges the places reached on all disks.
 func (w *World) placesReached() []disk.Reached {
 	var lists [][]disk.Reached
 	for _, n := range w.nodes {
@@ -102,7 +101,7 @@ func (w *World) placesReached() []disk.Reached {
 	return disk.Merge(lists...)
 }
 
-// endAll ends every process and looks for leaks.
+// endAll kills every process and checks for leaks.
 func (w *World) endAll() {
 	for _, n := range w.nodes {
 		w.guard(n.Kill)
@@ -117,8 +116,7 @@ func (w *World) endAll() {
 	}
 }
 
-// settleFaults closes the ledger: what was planned has fired or found nothing
-// to hit.
+// settleFaults checks that every planned fault either fired or was voided.
 func (w *World) settleFaults() {
 	w.void()
 	for _, k := range fault.All() {
@@ -129,7 +127,7 @@ func (w *World) settleFaults() {
 	}
 }
 
-// Verdict is "pass" or "fail".
+// Verdict returns "pass" or "fail".
 func (r *Report) Verdict() string {
 	if r.Failure != nil {
 		return "fail"
@@ -137,7 +135,7 @@ func (r *Report) Verdict() string {
 	return "pass"
 }
 
-// String tells a run in a few lines, and the story if it failed.
+// String summarises the run, and includes the story if it failed.
 func (r *Report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d: %s after %v simulated, %d events, hash %s\n",
@@ -156,13 +154,13 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// Site is a rare place of a program and how often its condition held.
+// Site counts how often the condition of a Trace.Sometimes call held.
 type Site struct {
 	Name      string
 	Hit, Miss uint64
 }
 
-// sites counts rare places by name.
+// sites holds the Site counters by name.
 type sites struct {
 	byName map[string]*Site
 }
@@ -192,8 +190,8 @@ func (s *sites) sorted() []Site {
 	return list
 }
 
-// faultEnds has fn end a fault after a while. Calm has ended it when all has healed by then, and
-// what fn would undo is somebody else's doing.
+// faultEnds schedules fn to end a fault after d. fn is skipped after Calm, which has already ended
+// the fault; it could only undo an unrelated later change.
 func (w *World) faultEnds(d time.Duration, fn func()) {
 	w.later(d, schedule.FaultEnds, func() {
 		if !w.calm {

@@ -29,7 +29,7 @@ func TestPlantedBugsAreFoundAndShrunk(t *testing.T) {
 		bugs      bugs
 		faultsMax int
 	}{
-		{"answer before the sync", bugs{answerEarly: true}, 3},
+		{"answer before the sync", bugs{respondEarly: true}, 3},
 		{"try a failed sync again", bugs{retrySync: true}, 6},
 		{"leave the directory sync out", bugs{skipSyncDir: true}, 4},
 		{"trust the page cache", bugs{trustCache: true}, 6},
@@ -57,7 +57,7 @@ func TestPlantedBugsAreFoundAndShrunk(t *testing.T) {
 	}
 }
 
-// find looks for a seed that fails.
+// find searches for a failing seed.
 func find(o toy) (sim.Config, *sim.Report) {
 	for seed := range uint64(bugSeeds) {
 		c := everything(seed)
@@ -83,7 +83,7 @@ func TestQuietWorldHasNoFaults(t *testing.T) {
 	}
 }
 
-// Every kind of fault fires in some seed, or the switch is vain. Others that it needs are on, too.
+// Every fault kind fires for some seed, given the kinds that it depends on.
 func TestEveryKindOfFaultFires(t *testing.T) {
 	suite.LongOnly(t)
 	for _, k := range fault.All() {
@@ -94,7 +94,7 @@ func TestEveryKindOfFaultFires(t *testing.T) {
 				fired = fired || f.Kind == k && f.Fired > 0
 			}
 		}
-		// Those are for several nodes, or for a program that says when.
+		// These kinds need several nodes, or a program that triggers them.
 		takesMore := k == fault.NodeOutage || k == fault.NodeChase || k == fault.NodeLostAtWrite ||
 			k == fault.NetworkPartition || k == fault.NodeRollingRestart || k == fault.NodeAfterTransition
 		if !fired && !k.Describe().Optional && !takesMore {
@@ -133,10 +133,10 @@ func TestDecisionsReplayTheRun(t *testing.T) {
 	}
 }
 
-// childSeed is the seed that a child process runs for its parent.
+// childSeed is the environment variable that marks the child process.
 const childSeed = "ODRADEK_TEST_CHILD_SEED"
 
-// Other processes, with other settings of the runtime, make the same run.
+// A process with different runtime settings produces the same run.
 func TestSameSeedInAnotherProcess(t *testing.T) {
 	hash := usual().run(everything(7)).Hash
 	if os.Getenv(childSeed) != "" {

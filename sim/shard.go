@@ -12,7 +12,7 @@ import (
 	"odradek/sim/trace"
 )
 
-// shard is one shard of a process: the world's side of an env.World.
+// shard is the simulator's implementation of one shard's env.World.
 type shard struct {
 	node   *Node
 	index  int
@@ -20,23 +20,23 @@ type shard struct {
 	stack  *network.Stack
 	random chance.Stream
 	world  env.World
-	// handler takes in messages of other shards; nil until the program set it.
+	// handler receives messages from other shards. It is nil until the program calls Receive.
 	handler func(from int, message any)
 }
 
 // Deliver boots the program.
 func (s *shard) Deliver() { s.node.boot(&s.world) }
 
-// Now is the instant of the present turn.
+// Now returns the time of the current turn.
 func (s *shard) Now() kafka.Instant { return s.lane.Loop.Now() }
 
-// Wall is the node's idea of the time.
+// Wall returns the node's wall-clock time.
 func (s *shard) Wall() kafka.Timestamp { return s.node.Wall() }
 
-// Self is the shard's index.
+// Self returns the shard's index.
 func (s *shard) Self() int { return s.index }
 
-// Count is how many shards the process has.
+// Count returns the number of shards in the process.
 func (s *shard) Count() int { return s.node.shards }
 
 // halt ends the process after this turn.
@@ -44,16 +44,16 @@ func (s *shard) halt(reason error) {
 	if s.lane.Gone() {
 		return
 	}
-	s.node.lastWord = reason
+	s.node.haltReason = reason
 	text := trace.NoError
 	if reason != nil {
 		text = reason.Error()
 	}
-	s.node.world.tell(s.lane.Name, "halts", text, 0, 0)
+	s.node.world.alarm(s.lane.Name, "halts", text, 0, 0)
 	s.lane.Doom(s.node.Kill)
 }
 
-// observe takes every switch to a task into the hash.
+// observe adds every task switch to the hash.
 func (s *shard) observe(t *task.Task) {
 	tr := s.node.world.scheduler.Trace
 	tr.Text(t.Name())
@@ -62,23 +62,23 @@ func (s *shard) observe(t *task.Task) {
 	}
 }
 
-// Event enters what a program says into the story and the hash.
+// Event adds a program's event to the story and the hash.
 func (s *shard) Event(kind, subject string, a, b int64) {
 	s.node.world.scheduler.Trace.Note(trace.Note{
 		At: s.node.world.scheduler.Now(), Who: s.lane.Name, Kind: kind, Subject: subject, A: a, B: b,
 	})
 }
 
-// Sometimes counts a rare place.
+// Sometimes counts a hit or a miss at a site.
 func (s *shard) Sometimes(site string, hit bool) { s.node.world.sites.count(site, hit) }
 
-// random is a stream as an env.Random.
+// random adapts a chance.Stream to env.Random.
 type random struct{ stream chance.Stream }
 
-// Uint64 draws the next number.
+// Uint64 returns the next number.
 func (r *random) Uint64() uint64 { return r.stream.Uint64() }
 
-// Fork makes an independent stream.
+// Fork returns an independent stream.
 func (r *random) Fork(purpose string) env.Random { return &random{r.stream.Fork(purpose)} }
 
 // Send puts a message into a shard's mailbox.
@@ -88,7 +88,7 @@ func (s *shard) Send(to int, message any) {
 	}
 }
 
-// Receive sets who takes messages in. What came before is delivered now.
+// Receive sets the message handler and delivers any messages that have already arrived.
 func (s *shard) Receive(handler func(from int, message any)) {
 	s.handler = handler
 	if s.lane.Gone() {
@@ -108,7 +108,7 @@ type pipe struct {
 	noise    chance.Stream
 	messages []any
 	first    int
-	// due is how many of the messages have arrived.
+	// due is the number of messages that have arrived but not been delivered.
 	due         int
 	posted      bool
 	lastArrival kafka.Instant
@@ -125,7 +125,7 @@ func newPipes(n *Node, shards []*shard) [][]*pipe {
 	return pipes
 }
 
-// pipeLatency is what a message between threads takes on top of a tail.
+// pipeLatency is the minimum latency of a message between shards.
 const pipeLatency = time.Microsecond
 
 func (p *pipe) send(message any) {
@@ -139,7 +139,7 @@ func (p *pipe) send(message any) {
 	s.At(at, schedule.Mail, p, p.to.lane, uint64(p.from.index), uint64(p.to.index))
 }
 
-// Act is the arrival of a message.
+// Act handles the arrival of a message.
 func (p *pipe) Act(*schedule.Event) {
 	p.due++
 	p.post()
@@ -152,7 +152,7 @@ func (p *pipe) post() {
 	}
 }
 
-// Deliver hands arrived messages over.
+// Deliver passes the arrived messages to the handler.
 func (p *pipe) Deliver() {
 	p.posted = false
 	for p.due > 0 && p.to.handler != nil && !p.to.lane.Gone() {

@@ -10,17 +10,17 @@ import (
 	"odradek/sim/fault"
 )
 
-// Shrunk is a failing run with as few decisions as were found to do.
+// Shrunk is the result of Shrink.
 type Shrunk struct {
 	// Report is the smallest failing run.
 	Report *Report
 	// Decisions replay it: faults, then operations, each in the run's order.
 	Decisions []fault.Decision
-	// Tries is how many runs it took.
+	// Tries is the number of runs used.
 	Tries int
 }
 
-// String lists the decisions and tells the story.
+// String lists the decisions and the story.
 func (s *Shrunk) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "shrunk to %d decisions in %d runs\n", len(s.Decisions), s.Tries)
@@ -33,15 +33,16 @@ func (s *Shrunk) String() string {
 	return b.String()
 }
 
-// Shrink looks for a short list of decisions that fails in the same way as a
-// failed report. What leaves out most comes first: all faults, whole clients, parts of
-// the time, whole kinds of faults; then it leaves out single faults and operations, until nothing
-// more can go. While it looks, decisions are made by their time,
-// so that leaving some out does not move the others; the list it returns replays
-// at exact places. It stops after triesMax runs, or when goOn, asked before each
-// run, says so; whatever it found by then fails.
-func Shrink(run Runner, c Config, failed *Report, triesMax int, goOn func() bool) *Shrunk {
-	s := &shrinker{run: run, config: c, reason: outline(failed.Failure), tries: triesMax, goOn: goOn}
+// Shrink searches for a short decision list that fails in the same way as the given report. It
+// tries the largest removals first: all faults, whole clients, time ranges and whole fault kinds.
+// Then it removes single faults and operations until none can go.
+//
+// During the search decisions are replayed by time, so that removing some does not shift the
+// others. The returned list replays at exact positions. Shrink stops after triesMax runs, or when
+// proceed, called before each run, returns false. The result always fails.
+func Shrink(run Runner, c Config, failed *Report, triesMax int, proceed func() bool) *Shrunk {
+	s := &shrinker{run: run, config: c, reason: signature(failed.Failure), tries: triesMax,
+		proceed: proceed}
 	s.keep(failed)
 	if len(s.faults) > 0 {
 		s.fails(nil, s.operations)
@@ -49,7 +50,7 @@ func Shrink(run Runner, c Config, failed *Report, triesMax int, goOn func() bool
 	s.dropClients()
 	s.dropTimes()
 	s.dropKinds()
-	for before := -1; before != len(s.best.Decisions) && !s.spent(); {
+	for before := -1; before != len(s.best.Decisions) && !s.exhausted(); {
 		before = len(s.best.Decisions)
 		s.minimise(&s.faults)
 		s.minimise(&s.operations)
@@ -60,18 +61,18 @@ func Shrink(run Runner, c Config, failed *Report, triesMax int, goOn func() bool
 }
 
 type shrinker struct {
-	run    Runner
-	config Config
-	reason string
-	tries  int
-	goOn   func() bool
+	run     Runner
+	config  Config
+	reason  string
+	tries   int
+	proceed func() bool
 	// best is the smallest failing run so far, and its decisions in two lists.
 	best               *Report
 	faults, operations []fault.Decision
 }
 
-// keep takes a failing run as the best one. Its decisions are those that it
-// made, which may be fewer than it was given.
+// keep records r as the best run. It keeps the decisions that r actually made, which may be fewer
+// than it was given.
 func (s *shrinker) keep(r *Report) {
 	s.best, s.faults, s.operations = r, nil, nil
 	for _, d := range r.Decisions {
@@ -83,14 +84,14 @@ func (s *shrinker) keep(r *Report) {
 	}
 }
 
-// outline is what makes two failures the same: the rule, or, for a rule that can be broken in
-// many ways, the reason without its numbers and without the name that it begins with.
-func outline(f *Failure) string {
+// signature returns a key that is equal for equivalent failures. It is the rule name or, for rules
+// that can be violated in many ways, the reason without its digits and leading name.
+func signature(f *Failure) string {
 	if f == nil {
 		return ""
 	}
 	switch f.Rule {
-	case "", ruleAssertion.name, rulePanic.name, ruleLeak.name, ruleWorld.name, ruleAnswer.name:
+	case "", ruleAssertion.name, rulePanic.name, ruleLeak.name, ruleWorld.name, ruleResponse.name:
 	default:
 		return f.Rule
 	}
@@ -106,12 +107,12 @@ func outline(f *Failure) string {
 	}, reason)
 }
 
-func (s *shrinker) spent() bool { return s.tries <= 0 || !s.goOn() }
+func (s *shrinker) exhausted() bool { return s.tries <= 0 || !s.proceed() }
 
-// fails runs a list and keeps the run if it fails in the same way with fewer
+// fails replays the given decisions, and keeps the run if it fails in the same way with fewer
 // decisions.
 func (s *shrinker) fails(faults, operations []fault.Decision) bool {
-	if s.spent() {
+	if s.exhausted() {
 		return false
 	}
 	s.tries--
@@ -119,7 +120,7 @@ func (s *shrinker) fails(faults, operations []fault.Decision) bool {
 	c.Replay, c.ReplayByTime = append([]fault.Decision{}, faults...), true
 	c.Replay = append(c.Replay, operations...)
 	r := s.run(c)
-	if r.Failure == nil || outline(r.Failure) != s.reason ||
+	if r.Failure == nil || signature(r.Failure) != s.reason ||
 		len(r.Decisions) >= len(s.best.Decisions) {
 		return false
 	}
@@ -127,7 +128,7 @@ func (s *shrinker) fails(faults, operations []fault.Decision) bool {
 	return true
 }
 
-// dropClients tries to do without each client's operations.
+// dropClients tries removing each client's operations.
 func (s *shrinker) dropClients() {
 	var clients []int
 	for _, d := range s.operations {
@@ -142,11 +143,11 @@ func (s *shrinker) dropClients() {
 	}
 }
 
-// slicesMax is into how many parts dropTimes divides a run at most.
+// slicesMax is the largest number of time ranges into which dropTimes divides a run.
 const slicesMax = 16
 
-// dropTimes tries to do without whole parts of the time, the latest first: what led to a failure
-// is mostly close together.
+// dropTimes tries removing whole time ranges, latest first. The causes of a failure are usually
+// close together in time.
 func (s *shrinker) dropTimes() {
 	var end kafka.Instant
 	for _, d := range s.best.Decisions {
@@ -160,14 +161,14 @@ func (s *shrinker) dropTimes() {
 	}
 }
 
-// dropKinds tries to do without each kind of faults.
+// dropKinds tries removing each fault kind.
 func (s *shrinker) dropKinds() {
 	for _, k := range fault.All() {
 		s.failsWithout(func(d fault.Decision) bool { return d.Kind == k })
 	}
 }
 
-// failsWithout leaves some decisions out, if there are any and the run fails without them.
+// failsWithout removes the decisions that match out, if the run still fails without them.
 func (s *shrinker) failsWithout(out func(d fault.Decision) bool) bool {
 	faults := slices.DeleteFunc(slices.Clone(s.faults), out)
 	operations := slices.DeleteFunc(slices.Clone(s.operations), out)
@@ -177,13 +178,12 @@ func (s *shrinker) failsWithout(out func(d fault.Decision) bool) bool {
 	return s.fails(faults, operations)
 }
 
-// minimise leaves out ever smaller parts of a list, as long as the run fails
-// without them (ddmin; Zeller and Hildebrandt, 2002). The list changes with
-// every run that is kept.
+// minimise removes ever smaller chunks of a list as long as the run still fails (ddmin; Zeller and
+// Hildebrandt, 2002). Every kept run updates the list.
 func (s *shrinker) minimise(list *[]fault.Decision) {
 	for part := (len(*list) + 1) / 2; part > 0; {
 		dropped := false
-		for from := 0; from < len(*list) && !s.spent(); {
+		for from := 0; from < len(*list) && !s.exhausted(); {
 			whole := *list
 			*list = slices.Concat(whole[:from], whole[min(len(whole), from+part):])
 			if s.fails(s.faults, s.operations) {
@@ -194,7 +194,7 @@ func (s *shrinker) minimise(list *[]fault.Decision) {
 			from += part
 		}
 		switch {
-		case s.spent() || part == 1 && !dropped:
+		case s.exhausted() || part == 1 && !dropped:
 			return
 		case part > 1:
 			part = (part + 1) / 2

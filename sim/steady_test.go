@@ -11,7 +11,7 @@ import (
 	"odradek/sim"
 )
 
-// echoes is a door that answers each frame with itself.
+// echoes is an env.Door that echoes each frame.
 type echoes struct {
 	head  [4]byte
 	chunk []env.Chunk
@@ -28,8 +28,8 @@ func (d *echoes) Received(c env.Conn, f *env.Frame) {
 
 func (d *echoes) Closed(env.Conn, error) {}
 
-// steadyWorld is a server that echoes and syncs what it writes, and clients
-// that talk to it without end.
+// steadyWorld returns a world with a server that echoes frames and syncs writes, and clients that
+// exchange frames with it forever.
 func steadyWorld(clients int) *sim.World {
 	w := sim.New(sim.Config{Seed: 1})
 	w.AddNode("server", 1, func(w *env.World) {
@@ -75,7 +75,7 @@ func TestSteadyStateDoesNotAllocate(t *testing.T) {
 		}
 	})
 	events := (w.Trace().Events() - before) / 6
-	// RunFor itself makes a few, however long it runs.
+	// RunFor itself allocates a few times, regardless of the duration.
 	if events < 1000 || allocs > 4 {
 		t.Fatalf("%v allocations in %d events", allocs, events)
 	}
@@ -84,12 +84,12 @@ func TestSteadyStateDoesNotAllocate(t *testing.T) {
 	}
 }
 
-func TestWorldsLeaveNothingBehind(t *testing.T) {
+func TestWorldsLeakNoGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for seed := range uint64(20) {
 		usual().run(everything(seed))
 	}
-	// Coroutines end in the call that stops them: nothing needs time.
+	// Coroutines exit synchronously, so there is no need to wait.
 	if after := runtime.NumGoroutine(); after > before {
 		t.Fatalf("%d goroutines before, %d after 20 worlds", before, after)
 	}

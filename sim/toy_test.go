@@ -15,29 +15,28 @@ import (
 	"odradek/sim/fault"
 )
 
-// The toy is a small durable service and its clients, written against core/env
-// as the broker is, with bugs that can be planted. A client appends numbers; the
-// service answers once a number is synced. At the end every answered number must
-// still be there.
+// The toy is a small durable service with clients, written against core/env like the broker, in
+// which bugs can be planted. A client appends numbers, and the service acknowledges each once it is
+// synced. At the end every acknowledged number must still be there.
 
-// bugs are the faults of the toy's own.
+// bugs selects the planted bugs.
 type bugs struct {
-	// answerEarly answers before the sync.
-	answerEarly bool
-	// retrySync tries a failed sync again.
+	// respondEarly responds before the sync.
+	respondEarly bool
+	// retrySync retries a failed sync.
 	retrySync bool
-	// skipSyncDir leaves the directory out after a rename.
+	// skipSyncDir omits the directory sync after a rename.
 	skipSyncDir bool
-	// trustCache takes what recovery reads for durable.
+	// trustCache assumes that the data read during recovery is durable.
 	trustCache bool
-	// mapOrder answers in the order of a map.
+	// mapOrder responds in map iteration order.
 	mapOrder bool
 	// asserts panics when a certain number comes in.
 	asserts bool
 }
 
-// record is client, number and a checksum, 8 bytes each, and a tail that has
-// the file cross a page every few records.
+// recordSize covers the client, number and checksum (8 bytes each), plus padding so that the file
+// crosses a page boundary every few records.
 const recordSize = 1000
 
 func appendRecord(p []byte, client, number uint64) []byte {
@@ -53,7 +52,7 @@ type service struct {
 	world *env.World
 	file  env.File
 	end   int64
-	// marks is a file of two blocks, written through in turn with the synced end.
+	// marks is a two-block file. The synced end is written through to its blocks alternately.
 	marks   env.File
 	block   []byte
 	marked  int64
@@ -63,15 +62,15 @@ type service struct {
 	work    task.Signal
 }
 
-// reply is an answer that waits for a sync.
+// reply is a request that awaits a sync.
 type reply struct {
 	shard          int
 	conn           env.Conn
 	client, number uint64
 }
 
-// answer goes back to the shard that has the connection.
-type answer struct {
+// response is sent back to the shard that owns the connection.
+type response struct {
 	conn env.Conn
 	last uint64
 }
@@ -105,7 +104,7 @@ func toyBoot(b bugs) sim.Boot {
 			switch m := message.(type) {
 			case *reply:
 				s.request(m)
-			case answer:
+			case response:
 				m.conn.Send([]env.Chunk{{Bytes: frame(m.last)}})
 			}
 		})
@@ -127,10 +126,10 @@ func frame(number uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{0, 0, 0, 8}, number)
 }
 
-// request appends a number; number 0 asks for the client's last one.
+// request appends a number. Number 0 queries the client's last number.
 func (s *service) request(r *reply) {
 	if s.file == nil {
-		return // not recovered yet: the client asks again
+		return // not recovered yet; the client retries
 	}
 	if r.number == s.last[r.client]+1 {
 		if s.bugs.asserts && r.number == 7 {
@@ -144,19 +143,19 @@ func (s *service) request(r *reply) {
 		s.end += recordSize
 		s.last[r.client] = r.number
 	}
-	if s.bugs.answerEarly {
-		s.answer(*r)
+	if s.bugs.respondEarly {
+		s.respond(*r)
 		return
 	}
 	s.waiting = append(s.waiting, *r)
 	s.work.Notify()
 }
 
-func (s *service) answer(r reply) {
-	s.world.Shards.Send(r.shard, answer{r.conn, s.last[r.client]})
+func (s *service) respond(r reply) {
+	s.world.Shards.Send(r.shard, response{r.conn, s.last[r.client]})
 }
 
-// run recovers, then syncs and answers.
+// run recovers, and then syncs and responds in a loop.
 func (s *service) run(t *task.Task) {
 	if err := s.recover(t); err != nil {
 		s.world.Halt(fmt.Errorf("recovery: %w", err))
@@ -187,28 +186,28 @@ func (s *service) run(t *task.Task) {
 			s.world.Halt(err)
 			return
 		}
-		s.answerAll(batch)
+		s.respondAll(batch)
 		s.spare = batch
 	}
 }
 
-func (s *service) answerAll(batch []reply) {
+func (s *service) respondAll(batch []reply) {
 	if s.bugs.mapOrder {
 		byClient := map[uint64]reply{}
 		for _, r := range batch {
 			byClient[r.client] = r
 		}
 		for _, r := range byClient {
-			s.answer(r)
+			s.respond(r)
 		}
 		return
 	}
 	for _, r := range batch {
-		s.answer(r)
+		s.respond(r)
 	}
 }
 
-// lookBack begins to write the last pages and reads a record that is long synced.
+// lookBack starts writeback of the last pages and reads an old record.
 func (s *service) lookBack(t *task.Task) error {
 	if s.end/recordSize%8 == 0 {
 		s.file.StartWriteback(kafka.Position(max(0, s.end-8192)), 8192)
@@ -225,7 +224,7 @@ func (s *service) lookBack(t *task.Task) error {
 	return err
 }
 
-// mark writes through up to where the file is synced.
+// mark durably records the file's synced end.
 func (s *service) mark(t *task.Task, end int64) error {
 	s.marked++
 	clear(s.block)
@@ -233,7 +232,7 @@ func (s *service) mark(t *task.Task, end int64) error {
 	return s.marks.WriteThrough(t, s.block, kafka.Position(s.marked%2)*env.BlockSize)
 }
 
-// openMarks opens or makes the marks and returns the last one.
+// openMarks opens or creates the marks file and returns the last mark.
 func (s *service) openMarks(t *task.Task) (end int64, err error) {
 	disk := s.world.Disk
 	s.block = disk.Buffer(env.BlockSize)
@@ -268,8 +267,8 @@ func (s *service) openMarks(t *task.Task) (end int64, err error) {
 	return end, nil
 }
 
-// recover reads what there is, cuts it at the first bad record, and writes it
-// anew: what the page cache shows need not be on the platter.
+// recover reads the file, truncates it at the first bad record, and rewrites it, because data in
+// the page cache may not be durable.
 func (s *service) recover(t *task.Task) error {
 	marked, err := s.openMarks(t)
 	if err != nil {
@@ -342,7 +341,7 @@ func (s *service) read(t *task.Task) ([]byte, error) {
 	return content[:end], nil
 }
 
-// client appends numbers as fast as they are answered.
+// client appends numbers as fast as they are acknowledged.
 type client struct {
 	sim   *sim.World
 	node  func() *sim.Node
@@ -353,7 +352,7 @@ type client struct {
 	got   task.Queue[uint64]
 	ended bool
 	think time.Duration
-	// stop has the client ask for its last number and check it.
+	// stop makes the client query and check its last number.
 	stop    bool
 	checked bool
 }
@@ -375,14 +374,14 @@ func (c *client) boot(w *env.World) {
 func (c *client) run(t *task.Task) {
 	for number := uint64(1); !c.stop; {
 		_, wanted := c.sim.Plan().Draw(fault.Operation, c.node().Index())
-		if wanted && c.ask(t, number) {
+		if wanted && c.call(t, number) {
 			number = c.acked + 1
 		}
 		t.Sleep(c.think)
 	}
 	for !c.checked {
 		before := c.acked
-		if c.ask(t, 0) {
+		if c.call(t, 0) {
 			c.checked = true
 			if c.acked < before {
 				c.sim.Fail(c.node().Name(), fmt.Sprintf("answered %d, kept %d", before, c.acked))
@@ -391,8 +390,8 @@ func (c *client) run(t *task.Task) {
 	}
 }
 
-// ask sends a number and waits for the answer.
-func (c *client) ask(t *task.Task, number uint64) bool {
+// call sends a number and waits for the response.
+func (c *client) call(t *task.Task, number uint64) bool {
 	if c.conn == nil && !c.dial(t) {
 		return false
 	}
@@ -428,7 +427,7 @@ func (c *client) dial(t *task.Task) bool {
 	return true
 }
 
-// toy is how a run of the toy is made.
+// toy configures a run of the toy.
 type toy struct {
 	bugs    bugs
 	clients int

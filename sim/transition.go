@@ -99,15 +99,15 @@ func (n *Node) harmAfter(where string, pick *chance.Stream) {
 			return
 		}
 		a.over = true
-		fired := n.suffer(effect, pick)
+		fired := n.applyEffect(effect, pick)
 		if w.plan.Settle(a.kind, fired); fired {
-			w.tell(n.name, a.kind.String(), effect.String()+where, 0, 0)
+			w.alarm(n.name, a.kind.String(), effect.String()+where, 0, 0)
 		}
 	})
 }
 
-// suffer applies the effect of a kind to the node now, and reports whether there was any.
-func (n *Node) suffer(effect fault.Kind, pick *chance.Stream) bool {
+// applyEffect injects a fault of the given kind into the node now, and reports whether it fired.
+func (n *Node) applyEffect(effect fault.Kind, pick *chance.Stream) bool {
 	switch effect {
 	case fault.NodeOutage:
 		return n.world.nemesis.outage()

@@ -12,40 +12,37 @@ import (
 	"odradek/sim/trace"
 )
 
-// Config is what a run is made of. The zero value, with a seed, is a world in
-// which nothing goes wrong.
+// Config configures a run. The zero value is a world without faults.
 type Config struct {
 	Seed uint64
 	// Faults are the kinds that may happen.
 	Faults fault.Set
-	// Swarm turns about half of them off, by the seed.
+	// Swarm disables about half of Faults, chosen by the seed.
 	Swarm bool
-	// Intensity multiplies the chances of faults; zero counts as one.
+	// Intensity multiplies fault probabilities. Zero means 1.
 	Intensity uint32
-	// Replay, when not nil, is the list of decisions to make instead of drawing.
+	// Replay, if not nil, is replayed instead of making random decisions.
 	Replay []fault.Decision
-	// ReplayByTime makes them by their time instead of by their exact place.
+	// ReplayByTime matches decisions by time instead of by exact position.
 	ReplayByTime bool
-	// Network and Disk are the defaults where they are zero.
+	// Network and Disk take their defaults if zero.
 	Network network.Config
 	Disk    disk.Config
-	// TurnCost is how long a turn of a shard takes; by the seed when it is zero.
+	// TurnCost is the duration of a shard's turn. If zero, the seed chooses it.
 	TurnCost time.Duration
-	// Nodes is how many brokers make the cluster of a campaign's run; zero counts as one. The world
-	// itself has no use for it.
+	// Nodes is the number of brokers in a campaign's cluster. Zero means 1. The world itself ignores
+	// it.
 	Nodes int
-	// Workload names the clients of a campaign's run; see campaign.Workloads. The world has no use
-	// for it either.
+	// Workload selects a campaign's clients; see campaign.Workloads. The world itself ignores it.
 	Workload string
-	// Rules, if there are any, are the only ones by which a checker fails the run: it goes on after
-	// another was broken. That shows whether a rule notices a bug that others notice sooner. A panic
-	// and a world that does not heal end the run all the same.
+	// Rules, if not empty, are the only checker rules that fail the run. This shows whether a rule
+	// detects a bug that other rules detect sooner. Panics and a failure to heal always fail the run.
 	Rules []string
-	// Record has the report come with a Recording. It changes nothing else.
+	// Record adds a Recording to the report. It changes nothing else.
 	Record bool
 	// Log adds the log of every node to the report's Story. It changes nothing else.
 	Log bool
-	// WatchFrom and WatchTo bound the events that are written down in full.
+	// WatchFrom and WatchTo bound the events that are logged in full.
 	WatchFrom, WatchTo uint64
 }
 
@@ -58,8 +55,8 @@ type World struct {
 	noise     chance.Stream
 	nodes     []*Node
 	nemesis   *nemesis
-	// aims are the crashes that wait for a disk operation, also from before the
-	// nemesis: a start draws one of its own.
+	// aims are the pending crashes. They are not in nemesis because a startup can schedule one before
+	// Unleash.
 	aims     []*aim
 	reached  []disk.Reached
 	sites    sites
@@ -70,10 +67,10 @@ type World struct {
 	closed   bool
 }
 
-// epochStart is when simulated runs begin, more or less: 2026-01-01.
+// epochStart is the earliest wall-clock start of a run: 2026-01-01.
 const epochStart kafka.Timestamp = 1_767_225_600_000
 
-// New makes a world without nodes.
+// New creates a world without nodes.
 func New(c Config) *World {
 	if c.Network == (network.Config{}) {
 		c.Network = network.DefaultConfig()
@@ -108,32 +105,31 @@ func New(c Config) *World {
 	return w
 }
 
-// Plan is the run's plan of faults: clients draw their operations from it.
+// Plan returns the run's fault plan, from which clients also draw their operations.
 func (w *World) Plan() *fault.Plan { return w.plan }
 
-// Trace is the run's record.
+// Trace returns the run's trace.
 func (w *World) Trace() *trace.Trace { return w.scheduler.Trace }
 
-// Now is the simulated time since the run began.
+// Now returns the simulated time since the run began.
 func (w *World) Now() kafka.Instant { return w.scheduler.Now() }
 
-// Nodes are the nodes in the order they were added.
+// Nodes returns the nodes in the order they were added.
 func (w *World) Nodes() []*Node { return w.nodes }
 
-// Failure is why the run failed, or nil.
+// Failure returns the run's failure, or nil.
 func (w *World) Failure() *Failure { return w.failure }
 
-// Noise makes a stream of numbers for a purpose outside any node: a campaign's
-// choice of sizes, say. It is not part of the decisions.
+// Noise returns a random stream for use outside any node, such as a campaign's choice of sizes. Its
+// values are not recorded as decisions.
 //
-// Deprecated: chance.New makes one of a seed and a purpose, and needs no world.
+// Deprecated: Use chance.New, which needs no world.
 func (w *World) Noise(purpose string) chance.Stream { return w.noise.Fork("extra " + purpose) }
 
-// RunFor lets the world run for a while; it reports false when the run failed.
+// RunFor runs the world for d. It returns false if the run has failed.
 func (w *World) RunFor(d time.Duration) bool { return w.RunUntil(w.Now().Plus(d)) }
 
-// RunUntil lets the world run until an instant; it reports false when the run
-// failed.
+// RunUntil runs the world until the given instant. It returns false if the run has failed.
 func (w *World) RunUntil(until kafka.Instant) bool {
 	w.RunWhile(until, func() bool { return true })
 	if w.failure == nil {
@@ -142,53 +138,51 @@ func (w *World) RunUntil(until kafka.Instant) bool {
 	return w.failure == nil
 }
 
-// RunWhile lets the world run while goOn holds, asked before each event, and
-// not beyond an instant. It reports whether it stopped because goOn no longer
-// held.
-func (w *World) RunWhile(until kafka.Instant, goOn func() bool) (stopped bool) {
+// RunWhile runs the world while cond, called before each event, returns true, but not beyond until.
+// It reports whether cond stopped it.
+func (w *World) RunWhile(until kafka.Instant, cond func() bool) (stopped bool) {
 	for w.failure == nil {
-		if !goOn() {
+		if !cond() {
 			return true
 		}
 		if w.scheduler.Next() > until {
 			return false
 		}
-		w.steps(until, goOn)
+		w.steps(until, cond)
 	}
 	return false
 }
 
-// steps lets events happen until a panic, the end, or goOn.
-func (w *World) steps(until kafka.Instant, goOn func() bool) {
+// steps runs events until a panic, a failure, the deadline or a false cond.
+func (w *World) steps(until kafka.Instant, cond func() bool) {
 	defer func() {
 		if r := recover(); r != nil {
 			w.caught(r)
 		}
 	}()
-	for w.scheduler.Next() <= until && w.failure == nil && goOn() {
+	for w.scheduler.Next() <= until && w.failure == nil && cond() {
 		w.scheduler.Step()
 	}
 }
 
-// tell enters something about the world in the story.
-func (w *World) tell(who, kind, subject string, a, b int64) {
+// alarm adds a world event to the story.
+func (w *World) alarm(who, kind, subject string, a, b int64) {
 	w.scheduler.Trace.Alarm(trace.Note{
 		At: w.Now(), Who: who, Kind: kind, Subject: subject, A: a, B: b,
 	})
 }
 
-// RunAt calls fn at an instant, as an event of the world: where a panic fails
-// the run. Checkers and scripts of a run use it.
+// RunAt schedules fn as a world event, so a panic in it fails the run. Checkers and scripts use it.
 func (w *World) RunAt(at kafka.Instant, fn func()) {
 	w.scheduler.At(at, schedule.Fault, action(fn), nil, 0, 0)
 }
 
-// later calls fn in d, as an event of the world.
+// later schedules fn as a world event after d.
 func (w *World) later(d time.Duration, kind schedule.Kind, fn func()) {
 	w.scheduler.After(d, kind, action(fn), nil, 0, 0)
 }
 
-// action is a function as an event's actor, for what is rare.
+// action adapts a function to an event's actor. Use it only for infrequent events.
 type action func()
 
 // Act calls the function.

@@ -25,7 +25,7 @@ func pass(t *testing.T, w *sim.World) *sim.Report {
 	return r
 }
 
-func TestHaltEndsTheProcessAndItComesBack(t *testing.T) {
+func TestHaltRestartsProcess(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	enough := errors.New("enough")
 	var lives []string
@@ -54,7 +54,7 @@ func TestHaltEndsTheProcessAndItComesBack(t *testing.T) {
 	}
 }
 
-// Whatever panics, and wherever, fails the run and tells where.
+// A panic in any context fails the run and reports its location.
 func TestPanicsFailTheRun(t *testing.T) {
 	for name, boot := range map[string]sim.Boot{
 		"in boot": func(*env.World) { panic("broken") },
@@ -120,8 +120,9 @@ func TestPanicWhileUnwindingFailsTheRun(t *testing.T) {
 	}
 }
 
-// Seed 96678 of replication on 3 nodes: such a start ended an election that needed the node down.
-func TestAnOvertakenStartLeavesANodeDown(t *testing.T) {
+// Regression test for seed 96678 of replication on 3 nodes, where a stale scheduled restart ended
+// an election that needed the node down.
+func TestStaleRestartLeavesNodeDown(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	n := w.AddNode("n", 1, func(*env.World) {})
 	w.RunFor(time.Second)
@@ -137,8 +138,7 @@ func TestAnOvertakenStartLeavesANodeDown(t *testing.T) {
 	w.Close()
 }
 
-// A crash in the middle of a turn: what the program does after it does not
-// count, and its panics don't either.
+// After a crash in the middle of a turn, the program's actions and panics are ignored.
 func TestNothingCountsAfterTheCrash(t *testing.T) {
 	for ops := 1; ops <= 6; ops++ {
 		w := sim.New(sim.Config{Seed: 1})
@@ -168,7 +168,7 @@ func TestNothingCountsAfterTheCrash(t *testing.T) {
 	}
 }
 
-func TestPausedNodeStandsStill(t *testing.T) {
+func TestPausedNodeDoesNotRun(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	var at []kafka.Timestamp
 	n := w.AddNode("n", 2, func(w *env.World) {
@@ -228,7 +228,7 @@ func TestOutageTakesAllNodes(t *testing.T) {
 	}
 }
 
-// Who has just written something goes down, or hears nothing of others, and comes back.
+// After HasWritten, a node is sometimes crashed and sometimes isolated.
 func TestNodeIsLostAtWrite(t *testing.T) {
 	fired, crashes := 0, 0
 	for seed := range uint64(20) {
@@ -330,8 +330,8 @@ func TestSitesAreCounted(t *testing.T) {
 	}
 }
 
-// A failed assertion names its own sentence as what was expected, and where it is.
-func TestAssertionIsToldWithItsPlace(t *testing.T) {
+// A failed assertion reports its sentence as Expected, and its location.
+func TestAssertionReportsLocation(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	w.AddNode("n", 1, func(w *env.World) {
 		w.Loop.Spawn("wrong", func(*task.Task) { assert.That(false, "two is one") })

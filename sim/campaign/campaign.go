@@ -22,7 +22,7 @@ type Result struct {
 	Open []string
 	// Shape describes the run's configuration.
 	Shape string
-	// Operations is how many operations the history has.
+	// Operations is the number of operations in the history.
 	Operations int
 	// Activity is how busy the clients were while faults fired.
 	Activity Activity
@@ -55,8 +55,7 @@ func Do(c sim.Config) *Result {
 	return r.execute()
 }
 
-// Runner is Do for sim.Shrink and sim.RunTwice: an undecided run counts as
-// failed.
+// Runner adapts Do for sim.Shrink and sim.RunTwice. It reports an undecided run as failed.
 func Runner(c sim.Config) *sim.Report {
 	result := Do(c)
 	if result.Verdict == check.Undecided && result.Report.Failure == nil {
@@ -65,7 +64,7 @@ func Runner(c sim.Config) *sim.Report {
 	return result.Report
 }
 
-// Everything is the default set of faults. Only some shapes use bit rot.
+// Everything returns the default set of faults. Only some shapes use bit rot.
 func Everything() fault.Set { return fault.Everything().With(fault.DiskBitRot) }
 
 // NodesOf returns a seed's default broker count. Most runs have one, which is fastest and covers

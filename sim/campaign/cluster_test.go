@@ -14,7 +14,7 @@ import (
 const clusterSeeds = 12
 
 func cluster(seed uint64) sim.Config {
-	c := usual(seed)
+	c := defaultConfig(seed)
 	c.Nodes = 3
 	return c
 }
@@ -23,7 +23,7 @@ func cluster(seed uint64) sim.Config {
 func TestClusters(t *testing.T) {
 	runs := regressions(t, "clusters.txt", cluster)
 	runs = append(runs, regressions(t, "five.txt", func(seed uint64) sim.Config {
-		c := usual(seed)
+		c := defaultConfig(seed)
 		c.Nodes = 5
 		return c
 	})...)
@@ -61,10 +61,11 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// Every run has transactions, on as many nodes as its seed draws.
+// Every run of the Transactions workload has transactional clients. The seed selects the node
+// count.
 func TestTransactions(t *testing.T) {
 	withTransactions := func(seed uint64) sim.Config {
-		c := usual(seed)
+		c := defaultConfig(seed)
 		c.Nodes, c.Workload = campaign.NodesOf(seed), campaign.Transactions
 		return c
 	}
@@ -79,7 +80,7 @@ func TestTransactions(t *testing.T) {
 	})
 }
 
-// Leaders change at the worst moments, and nothing that is committed is lost.
+// Leader changes at critical moments lose no committed records.
 func TestFailover(t *testing.T) {
 	failover := func(seed uint64) sim.Config {
 		c := cluster(seed)
@@ -94,7 +95,7 @@ func TestFailover(t *testing.T) {
 }
 
 // Cluster runs are deterministic.
-func TestSameClusterSameRun(t *testing.T) {
+func TestClusterRunsAreDeterministic(t *testing.T) {
 	if _, d := sim.RunTwice(campaign.Runner, cluster(500)); d != nil {
 		t.Fatal(d)
 	}

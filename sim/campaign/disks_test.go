@@ -9,7 +9,7 @@ import (
 )
 
 func disksRun(seed uint64, nodes int) sim.Config {
-	c := usual(seed)
+	c := defaultConfig(seed)
 	c.Workload, c.Nodes = campaign.Disks, nodes
 	return c
 }
@@ -17,7 +17,7 @@ func disksRun(seed uint64, nodes int) sim.Config {
 // A short campaign with several disks passes and runs every scenario.
 func TestDisks(t *testing.T) {
 	runs := []seedRun{
-		{disksRun(434, 1), "a directory fails while the process ends"},
+		{disksRun(434, 1), "a directory fails while the process exits"},
 		{disksRun(2017, 1), "a half-open connection holds request memory"},
 		{disksRun(132, 3), "a replica is reported as lost before it is created"},
 		{disksRun(30, 1), "a deleted topic's recovery point is in an unreadable directory"},

@@ -20,10 +20,10 @@ func TestRunsDoNotLeak(t *testing.T) {
 	}
 	runSeeds := func() {
 		for seed := range uint64(10) {
-			campaign.Do(usual(seed + 20))
+			campaign.Do(defaultConfig(seed + 20))
 		}
 	}
-	runSeeds() // the disks' cache of spare pages grows to what the largest of these runs needs
+	runSeeds() // warm up the disks' cache of spare pages
 	before, heapBefore := measure()
 	runSeeds()
 	after, heapAfter := measure()

@@ -10,11 +10,11 @@ import (
 
 // The model once rejected a correct response in each of these seeds.
 func TestModelRegressions(t *testing.T) {
-	examined := func(seed uint64) sim.Config {
-		config := usual(seed)
+	modelConfig := func(seed uint64) sim.Config {
+		config := defaultConfig(seed)
 		config.Workload = campaign.Model
 		return config
 	}
-	runs := regressions(t, "model.txt", examined)
+	runs := regressions(t, "model.txt", modelConfig)
 	runAll(t, suite.Sample(runs, quickRuns), func(*campaign.Result) {})
 }

@@ -28,7 +28,7 @@ func (r *Run) execute() *Result {
 	r.drainClients()
 	r.runScenarios()
 	r.scanner.Scan()
-	// an idle broker would flush the records that are to be lost
+	// An idle broker would flush the records that the power loss is meant to lose.
 	if !r.harness.Shape.MayLoseRecords() {
 		r.runIdleScenarios()
 	}
@@ -76,7 +76,7 @@ func (r *Run) drainClients() {
 	h := r.harness
 	h.RunHealed()
 	if h.Shape.MayLoseRecords() {
-		// Partitions have recovered by then, and there are writes to be lost.
+		// Let the partitions recover and accept writes for the power loss to lose.
 		h.World.RunFor(recoveryMax)
 	}
 	h.Stopping = true
@@ -139,7 +139,8 @@ func (r *Run) runIdleScenarios() {
 	r.takeover.CorruptTransactionIndexes(r.scanner)
 }
 
-// restartNodes restarts all nodes by a clean shutdown, a kill or a power loss, as the shape says.
+// restartNodes restarts all nodes after a clean shutdown, a kill or a power loss, depending on the
+// shape.
 func (r *Run) restartNodes() {
 	h, s := r.harness, r.harness.Shape
 	h.RestartAll(s.Shutdown, func(n *harness.Node) {

@@ -7,7 +7,7 @@ import (
 	"odradek/sim/disk"
 )
 
-// Places returns the disk operations at which crashes are aimed.
+// Places returns the crash points: the disk operations at which crashes are injected.
 func Places() []disk.Place { return crashpoints.All() }
 
 // PlacesHit summarizes which crash points were hit.

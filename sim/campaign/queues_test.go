@@ -10,7 +10,7 @@ import (
 )
 
 func queuesRun(seed uint64, nodes int) sim.Config {
-	c := usual(seed)
+	c := defaultConfig(seed)
 	c.Workload, c.Nodes = campaign.Queues, nodes
 	return c
 }
@@ -24,7 +24,7 @@ func TestQueues(t *testing.T) {
 	expectSites(t, runs, coverage.QueueSites())
 }
 
-// expectSites checks that all runs pass, and that they reach some coverage sites.
+// expectSites checks that all runs pass and that together they reach the given coverage sites.
 func expectSites(t *testing.T, runs []seedRun, sites []string) {
 	t.Helper()
 	hits := map[string]uint64{}

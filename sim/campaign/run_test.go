@@ -18,34 +18,34 @@ import (
 	"odradek/sim/disk"
 )
 
-func usual(seed uint64) sim.Config {
+func defaultConfig(seed uint64) sim.Config {
 	return sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true}
 }
 
 // seedRun is a seed and the reason for running it.
 type seedRun struct {
 	config sim.Config
-	why    string
+	reason string
 }
 
 // runAll executes two runs at a time and fails the test for each that does not pass. It delivers
 // the results serially, in any order.
-func runAll(t *testing.T, runs []seedRun, take func(*campaign.Result)) {
+func runAll(t *testing.T, runs []seedRun, handle func(*campaign.Result)) {
 	t.Helper()
-	var working sync.WaitGroup
-	var taking sync.Mutex
+	var workers sync.WaitGroup
+	var mu sync.Mutex
 	next := make(chan seedRun)
 	for range 2 {
-		working.Go(func() {
+		workers.Go(func() {
 			for run := range next {
 				r := campaign.Do(run.config)
 				if r.Verdict != check.Pass {
-					t.Errorf("seed %d (%s): %v\n%s%s", run.config.Seed, run.why, r.Verdict, r.Report,
+					t.Errorf("seed %d (%s): %v\n%s%s", run.config.Seed, run.reason, r.Verdict, r.Report,
 						strings.Join(r.Open, "\n"))
 				}
-				taking.Lock()
-				take(r)
-				taking.Unlock()
+				mu.Lock()
+				handle(r)
+				mu.Unlock()
 			}
 		})
 	}
@@ -53,7 +53,7 @@ func runAll(t *testing.T, runs []seedRun, take func(*campaign.Result)) {
 		next <- run
 	}
 	close(next)
-	working.Wait()
+	workers.Wait()
 }
 
 // quickRuns is how many of a test's runs the quick suite executes. That is too few for assertions
@@ -67,7 +67,7 @@ const shortSeeds = 100
 func TestShortSeeds(t *testing.T) {
 	var runs []seedRun
 	for seed := range uint64(shortSeeds) {
-		runs = append(runs, seedRun{usual(seed + 1), "short"})
+		runs = append(runs, seedRun{defaultConfig(seed + 1), "short"})
 	}
 	hits := map[string]uint64{}
 	var places []disk.Reached
@@ -124,10 +124,11 @@ func TestRegressions(t *testing.T) {
 	if !*runRegressions {
 		t.Skip("takes 40 s; `make seeds` runs it with -regressions")
 	}
-	runAll(t, regressions(t, "regressions.txt", usual), func(*campaign.Result) {})
+	runAll(t, regressions(t, "regressions.txt", defaultConfig), func(*campaign.Result) {})
 }
 
-// childSeeds has a child process run seeds for its parent.
+// childSeeds is the environment variable that makes a child process print its hashes for the
+// parent.
 const childSeeds = "ODRADEK_TEST_CAMPAIGN_CHILD"
 
 // Runs are identical across processes and runtime settings.
@@ -136,7 +137,7 @@ func TestSameSeedsInAnotherProcess(t *testing.T) {
 	const seeds = 6
 	var hashes strings.Builder
 	for seed := range uint64(seeds) {
-		fmt.Fprintf(&hashes, "%d=%s\n", seed, campaign.Do(usual(seed)).Report.Hash)
+		fmt.Fprintf(&hashes, "%d=%s\n", seed, campaign.Do(defaultConfig(seed)).Report.Hash)
 	}
 	if os.Getenv(childSeeds) != "" {
 		fmt.Print(hashes.String())
@@ -155,9 +156,9 @@ func TestSameSeedsInAnotherProcess(t *testing.T) {
 }
 
 // Two runs of a seed have identical events.
-func TestSameSeedSameRun(t *testing.T) {
+func TestRunsAreDeterministic(t *testing.T) {
 	for seed := range suite.Size[uint64](1, 4) {
-		if _, d := sim.RunTwice(campaign.Runner, usual(seed+500)); d != nil {
+		if _, d := sim.RunTwice(campaign.Runner, defaultConfig(seed+500)); d != nil {
 			t.Fatalf("seed %d: %v", seed+500, d)
 		}
 	}

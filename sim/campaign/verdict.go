@@ -29,8 +29,8 @@ func (r *Run) conclude() *Result {
 			searched.Add(more)
 		}
 		for _, workload := range r.workloads {
-			judged, more := workload.Check(search)
-			verdict.Add(judged)
+			checked, more := workload.Check(search)
+			verdict.Add(checked)
 			searched.Add(more)
 		}
 		result.Searched = searched
@@ -52,7 +52,7 @@ func (r *Run) conclude() *Result {
 	return result
 }
 
-// enforced is a verdict without the violations of rules that the run does not enforce.
+// enforced returns the verdict without violations of rules that the run does not enforce.
 func enforced(r *harness.Run, verdict check.Verdict) (left check.Verdict) {
 	verdict.Violations = slices.DeleteFunc(verdict.Violations,
 		func(v check.Violation) bool { return !r.World.Enforces(v.Check) })
@@ -60,7 +60,8 @@ func enforced(r *harness.Run, verdict check.Verdict) (left check.Verdict) {
 	return left
 }
 
-// holdsDespiteLoss lists the checks of fetched data, which apply even after a legal loss.
+// holdsDespiteLoss reports whether a check applies even after a legal loss. The checks of fetched
+// data do.
 func holdsDespiteLoss(name string) bool {
 	switch name {
 	case "nothing-made-up", "fetch-contiguous", "committed-only", "bounds-in-order":

@@ -23,7 +23,7 @@ const (
 	Disks = shape.Disks
 )
 
-// Workloads are the names of all workloads.
+// Workloads returns the names of all workloads.
 func Workloads() []string {
 	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks}
 }

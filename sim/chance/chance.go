@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// golden is 2^64 divided by the golden ratio: steps of it visit all of 64 bits.
+// golden is 2^64 divided by the golden ratio. Repeatedly adding it visits every 64-bit value.
 const golden = 0x9E3779B97F4A7C15
 
-// Mix turns a number into one that looks unrelated: the finalizer of
-// SplitMix64 (Steele, Lea, Flood, 2014). It is a bijection.
+// Mix scrambles x with the SplitMix64 finaliser (Steele, Lea, Flood, 2014). It is a bijection.
 func Mix(x uint64) uint64 {
 	x ^= x >> 30
 	x *= 0xBF58476D1CE4E5B9
@@ -23,7 +22,7 @@ func Combine(key, part uint64) uint64 {
 	return Mix(key*golden + Mix(part+golden))
 }
 
-// Text is the hash of a name, the same in every process.
+// Text returns a hash of name that is the same in every process.
 func Text(name string) uint64 {
 	h := uint64(len(name)) * golden
 	for i := 0; i < len(name); i++ {
@@ -32,40 +31,40 @@ func Text(name string) uint64 {
 	return Mix(h)
 }
 
-// Stream is a source of numbers. The zero value is the stream of key zero.
+// Stream is a source of random numbers. The zero value is the stream of key zero.
 type Stream struct {
 	key   uint64
 	drawn uint64
 }
 
-// New makes the stream of a seed and a purpose.
+// New returns the stream for a seed and a purpose.
 func New(seed uint64, purpose string) Stream {
 	return Stream{key: Combine(seed, Text(purpose))}
 }
 
-// Fork makes an independent stream; it draws nothing from s.
+// Fork returns an independent stream without advancing s.
 func (s *Stream) Fork(purpose string) Stream {
 	return Stream{key: Combine(s.key, Text(purpose))}
 }
 
-// ForkNumber is Fork for one of many alike.
+// ForkNumber is like Fork for one of a numbered series of streams.
 func (s *Stream) ForkNumber(purpose string, number uint64) Stream {
 	return Stream{key: Combine(Combine(s.key, Text(purpose)), number)}
 }
 
-// Uint64 draws the next number.
+// Uint64 returns the next number.
 func (s *Stream) Uint64() uint64 {
 	s.drawn++
 	return Mix(s.key + s.drawn*golden)
 }
 
-// Below draws a number in [0, n); 0 when n is 0.
+// Below returns a number in [0, n), or 0 if n is 0.
 func (s *Stream) Below(n uint64) uint64 { return Scale(s.Uint64(), n) }
 
-// OneIn is true once in n draws on average; never when n is 0.
+// OneIn returns true with probability 1/n, and false if n is 0.
 func (s *Stream) OneIn(n uint64) bool { return n > 0 && s.Below(n) == 0 }
 
-// Between draws a duration in [low, high].
+// Between returns a duration in [low, high].
 func (s *Stream) Between(low, high time.Duration) time.Duration {
 	return low + time.Duration(s.Below(uint64(high-low)+1))
 }
@@ -73,8 +72,8 @@ func (s *Stream) Between(low, high time.Duration) time.Duration {
 // tailMax bounds the doublings of Tail, so that its mean exists.
 const tailMax = 6
 
-// Tail draws a duration with a long tail: below base half of the time, up to
-// 2^k bases with probability 2^-(k+1), 2^6 at most. Waiting times look like it.
+// Tail returns a long-tailed duration, suitable for latencies. It is uniform below base*2^k with
+// probability 2^-(k+1), where k is at most 6.
 func (s *Stream) Tail(base time.Duration) time.Duration {
 	r := s.Uint64()
 	doublings := min(bits.TrailingZeros64(r|1<<63), tailMax)

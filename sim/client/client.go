@@ -13,53 +13,50 @@ import (
 )
 
 const (
-	// DialPatience is how long a client tries to connect before it tries anew.
+	// DialPatience is the connection timeout.
 	DialPatience = time.Second
-	// RetryPause is how long it waits after that, or after a broker that finds no coordinator.
+	// RetryPause is the backoff after a failed connection or coordinator lookup.
 	RetryPause = 20 * time.Millisecond
-	// metadataAgeMin is how long a client goes on with the metadata it has, unless they name no
-	// broker that it can reach: a partition may be without a leader for long. Source:
-	// retry.backoff.ms of Kafka's clients.
+	// metadataAgeMin is the minimum interval between metadata refreshes, since a partition may stay
+	// leaderless for long. Source: retry.backoff.ms of Kafka's clients.
 	metadataAgeMin = 100 * time.Millisecond
-	// metadataVersion is the first with topic ids in questions about all topics, and no
-	// authorized operations of the cluster.
+	// metadataVersion is the first version with topic IDs in requests for all topics and without
+	// cluster authorized operations.
 	metadataVersion = 12
 )
 
-// Client is a client of a cluster: it finds the broker that a request is for, and keeps one
-// connection to each broker that it has asked something. Who leads a partition it learns by
-// Metadata; it asks again after a connection has ended, an answer has said that another broker
-// leads, or a partition was not named.
+// Client routes requests to the brokers of a cluster and keeps one connection per broker. It
+// refreshes its metadata after a connection closes, after NOT_LEADER_OR_FOLLOWER, and when a
+// partition has no known leader.
 //
-// It belongs to one task. A method that takes a task may wait, for a connection and an answer to
-// Metadata, and returns nil if one of them did not come: whoever asked tries again, or not.
+// A Client belongs to one task. Methods that take a task may block to connect or fetch metadata,
+// and return nil if either fails. The caller decides whether to retry.
 type Client struct {
 	options   Options
 	bootstrap []env.Address
-	// attempts counts the connections that were tried by a bootstrap address.
+	// attempts counts the connection attempts to bootstrap addresses.
 	attempts int
 	brokers  []*broker
 	leaders  map[kafka.TopicPartition]kafka.BrokerID
-	// outdated: what was learnt at learnt need not be true any more.
-	outdated bool
-	learnt   kafka.Instant
+	// outdated is set if the metadata, fetched at refreshedAt, may be stale.
+	outdated    bool
+	refreshedAt kafka.Instant
 }
 
-// broker is a broker as the client knows it. Its id is NoBroker as long as it is known by a
-// bootstrap address alone.
+// broker is a known broker. Its id is NoBroker while only its bootstrap address is known.
 type broker struct {
 	id      kafka.BrokerID
 	address env.Address
 	conn    *Conn
 }
 
-// New makes a client that knows some addresses of the cluster, and nothing else.
+// New creates a client with the given bootstrap addresses.
 func New(o Options, bootstrap ...env.Address) *Client {
 	return &Client{options: o, bootstrap: bootstrap, outdated: true,
 		leaders: map[kafka.TopicPartition]kafka.BrokerID{}}
 }
 
-// Close ends all connections. The client may go on: it makes new ones.
+// Close closes all connections. The client remains usable and reconnects on demand.
 func (c *Client) Close() {
 	for _, b := range c.brokers {
 		if b.conn != nil {
@@ -68,17 +65,17 @@ func (c *Client) Close() {
 	}
 }
 
-// Any returns a connection to some broker, for what each of them can answer.
+// Any returns a connection to an arbitrary broker.
 func (c *Client) Any(t *task.Task) *Conn {
-	if !c.learn(t) {
+	if !c.ensureMetadata(t) {
 		return nil
 	}
-	return c.some(t)
+	return c.anyConn(t)
 }
 
-// Broker returns the connection to a broker; nil also if there is none with that id.
+// Broker returns the connection to a broker. It also returns nil if the ID is unknown.
 func (c *Client) Broker(t *task.Task, id kafka.BrokerID) *Conn {
-	if !c.learn(t) {
+	if !c.ensureMetadata(t) {
 		return nil
 	}
 	for _, b := range c.brokers {
@@ -91,31 +88,29 @@ func (c *Client) Broker(t *task.Task, id kafka.BrokerID) *Conn {
 	return nil
 }
 
-// Leader returns the connection to the leader of a partition. If the metadata name none it is
-// one to some broker, which has to say what is wrong with the partition.
+// Leader returns the connection to a partition's leader. If no leader is known, it returns a
+// connection to an arbitrary broker, whose response then carries the partition's error.
 func (c *Client) Leader(t *task.Task, p kafka.TopicPartition) *Conn {
 	if _, known := c.leaders[p]; !known {
 		c.outdated = true
 	}
-	if !c.learn(t) {
+	if !c.ensureMetadata(t) {
 		return nil
 	}
 	if id, known := c.leaders[p]; known {
 		return c.Broker(t, id)
 	}
-	return c.some(t)
+	return c.anyConn(t)
 }
 
-// Leads reports whether a request about a partition may go over a connection: to its leader, or
-// to anybody if there is none.
+// Leads reports whether conn goes to the partition's leader, or no leader is known.
 func (c *Client) Leads(conn *Conn, p kafka.TopicPartition) bool {
 	id, known := c.leaders[p]
 	return !known || id == conn.broker
 }
 
-// some returns a connection that there is, or else one to a bootstrap address: to another one
-// each time.
-func (c *Client) some(t *task.Task) *Conn {
+// anyConn returns an open connection, or else connects to the next bootstrap address.
+func (c *Client) anyConn(t *task.Task) *Conn {
 	for _, b := range c.brokers {
 		if b.conn != nil && b.conn.Err() == nil {
 			return b.conn
@@ -157,18 +152,18 @@ func (c *Client) dial(t *task.Task, id kafka.BrokerID, address env.Address) *Con
 	return conn
 }
 
-// learn sees to it that the client knows the brokers and the leaders; it reports whether it does.
-func (c *Client) learn(t *task.Task) bool {
+// ensureMetadata refreshes the metadata if necessary. It returns false if the refresh fails.
+func (c *Client) ensureMetadata(t *task.Task) bool {
 	for _, b := range c.brokers {
 		if b.conn != nil && (b.conn.Err() != nil || b.conn.moved) {
 			c.outdated = true
 			b.conn.moved = false
 		}
 	}
-	if !c.outdated || c.learnt > 0 && t.Now() < c.learnt.Plus(metadataAgeMin) {
+	if !c.outdated || c.refreshedAt > 0 && t.Now() < c.refreshedAt.Plus(metadataAgeMin) {
 		return true
 	}
-	conn := c.some(t)
+	conn := c.anyConn(t)
 	if conn == nil {
 		return false
 	}
@@ -176,21 +171,21 @@ func (c *Client) learn(t *task.Task) bool {
 	request.SetVersion(metadataVersion)
 	request.AllowAutoTopicCreation = false
 	_, response := conn.Call(t, request)
-	answer, ok := response.(*kmsg.MetadataResponse)
+	metadata, ok := response.(*kmsg.MetadataResponse)
 	if !ok {
 		return false
 	}
-	c.update(answer)
-	c.outdated, c.learnt = false, t.Now()
+	c.update(metadata)
+	c.outdated, c.refreshedAt = false, t.Now()
 	return true
 }
 
-// update takes in who is there, and who leads what. Connections go with their addresses.
-func (c *Client) update(answer *kmsg.MetadataResponse) {
+// update applies a Metadata response. It keeps the connections to addresses that are still listed.
+func (c *Client) update(metadata *kmsg.MetadataResponse) {
 	before := c.brokers
 	c.brokers = nil
-	for i := range answer.Brokers {
-		one := &answer.Brokers[i]
+	for i := range metadata.Brokers {
+		one := &metadata.Brokers[i]
 		b := &broker{id: kafka.BrokerID(one.NodeID), address: addressOf(one.Host, one.Port)}
 		for _, old := range before {
 			if old.address == b.address && old.conn != nil {
@@ -206,8 +201,8 @@ func (c *Client) update(answer *kmsg.MetadataResponse) {
 		}
 	}
 	clear(c.leaders)
-	for i := range answer.Topics {
-		topic := &answer.Topics[i]
+	for i := range metadata.Topics {
+		topic := &metadata.Topics[i]
 		for j := range topic.Partitions {
 			if p := &topic.Partitions[j]; p.Leader >= 0 {
 				c.leaders[kafka.TopicPartition{Topic: topic.TopicID,

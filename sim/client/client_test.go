@@ -15,19 +15,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// cluster is three brokers that answer what a client needs to find its way, and say of each
-// partition that they lead.
+// cluster is three mock brokers that serve Metadata, FindCoordinator and ListOffsets.
 type cluster struct {
 	world *sim.World
 	nodes []*sim.Node
-	// leaders are the leaders of the partitions of a topic, coordinator that of every group.
-	leaders     []kafka.BrokerID
-	coordinator kafka.BrokerID
-	// asked counts the questions for metadata.
-	asked int
+	// leaders holds the leader of each partition. coordinator coordinates every group.
+	leaders          []kafka.BrokerID
+	coordinator      kafka.BrokerID
+	metadataRequests int
 }
 
-// topicID is the id of the one topic.
+// topicID is the ID of the only topic.
 var topicID = kafka.TopicID{7}
 
 func partition(number int) kafka.TopicPartition {
@@ -36,11 +34,11 @@ func partition(number int) kafka.TopicPartition {
 
 func host(id kafka.BrokerID) string { return fmt.Sprint("broker-", id) }
 
-func (c *cluster) answer(self kafka.BrokerID, q *clienttest.Question) {
+func (c *cluster) respond(self kafka.BrokerID, q *clienttest.Question) {
 	response := q.Request.ResponseKind()
 	switch r := response.(type) {
 	case *kmsg.MetadataResponse:
-		c.asked++
+		c.metadataRequests++
 		for id := kafka.BrokerID(1); id <= 3; id++ {
 			r.Brokers = append(r.Brokers, kmsg.MetadataResponseBroker{NodeID: int32(id), Host: host(id),
 				Port: 9092})
@@ -68,7 +66,7 @@ func (c *cluster) answer(self kafka.BrokerID, q *clienttest.Question) {
 	q.Answer(response)
 }
 
-// withCluster has a client do something with a cluster in a world without faults.
+// withCluster runs do with a client and a cluster in a world without faults.
 func withCluster(t *testing.T, do func(on *task.Task, c *client.Client, of *cluster)) {
 	t.Helper()
 	world := sim.New(sim.Config{Seed: 1})
@@ -76,7 +74,7 @@ func withCluster(t *testing.T, do func(on *task.Task, c *client.Client, of *clus
 	for id := kafka.BrokerID(1); id <= 3; id++ {
 		of.nodes = append(of.nodes, world.AddNode(host(id), 1, func(w *env.World) {
 			clienttest.Serve(w, env.Address(host(id)+":9092"),
-				func(q *clienttest.Question) { of.answer(id, q) })
+				func(q *clienttest.Question) { of.respond(id, q) })
 		}))
 	}
 	stamps, done := int64(0), false
@@ -97,9 +95,9 @@ func withCluster(t *testing.T, do func(on *task.Task, c *client.Client, of *clus
 	}
 }
 
-// ask asks the leader of a partition something, and returns who has answered: 0 if that was
-// nobody who leads it.
-func ask(on *task.Task, c *client.Client, number int) int64 {
+// probeLeader sends ListOffsets to a partition's leader. It returns the ID of the responding
+// broker, or 0 if the request failed.
+func probeLeader(on *task.Task, c *client.Client, number int) int64 {
 	conn := c.Leader(on, partition(number))
 	if conn == nil {
 		return 0
@@ -116,21 +114,21 @@ func ask(on *task.Task, c *client.Client, number int) int64 {
 	return answer.Topics[0].Partitions[0].Offset
 }
 
-// eventually asks until somebody who leads the partition has answered.
-func eventually(on *task.Task, c *client.Client, number int) (who int64, failures int) {
-	for who = ask(on, c, number); who == 0; who = ask(on, c, number) {
+// eventually retries probeLeader until it succeeds.
+func eventually(on *task.Task, c *client.Client, number int) (leader int64, failures int) {
+	for leader = probeLeader(on, c, number); leader == 0; leader = probeLeader(on, c, number) {
 		failures++
 		on.Sleep(10 * time.Millisecond)
 	}
-	return who, failures
+	return leader, failures
 }
 
-// Each question goes to the leader of its partition, for one question for metadata.
+// Each request goes to its partition's leader, after a single Metadata request.
 func TestLeaders(t *testing.T) {
 	withCluster(t, func(on *task.Task, c *client.Client, of *cluster) {
 		for round := range 3 {
 			for p, leader := range of.leaders {
-				if got := ask(on, c, p); got != int64(leader) {
+				if got := probeLeader(on, c, p); got != int64(leader) {
 					t.Errorf("round %d: broker %d answers for partition %d, which %d leads", round, got, p,
 						leader)
 				}
@@ -139,51 +137,51 @@ func TestLeaders(t *testing.T) {
 		if conn := c.Leader(on, partition(1)); c.Leads(conn, partition(0)) || conn.Broker() != 2 {
 			t.Errorf("broker %d is said to lead partition 0", conn.Broker())
 		}
-		if of.asked != 1 {
-			t.Errorf("metadata were asked for %d times", of.asked)
+		if of.metadataRequests != 1 {
+			t.Errorf("metadata were asked for %d times", of.metadataRequests)
 		}
 	})
 }
 
-// A leader that is told to be none any more is looked for again.
+// The client refreshes its metadata after NOT_LEADER_OR_FOLLOWER.
 func TestMovedLeader(t *testing.T) {
 	withCluster(t, func(on *task.Task, c *client.Client, of *cluster) {
-		ask(on, c, 0)
+		probeLeader(on, c, 0)
 		of.leaders[0] = 3
-		if who, failures := eventually(on, c, 0); who != 3 || failures == 0 {
-			t.Errorf("after %d refusals broker %d answers", failures, who)
+		if leader, failures := eventually(on, c, 0); leader != 3 || failures == 0 {
+			t.Errorf("after %d refusals broker %d answers", failures, leader)
 		}
 	})
 }
 
-// So is one whose machine is gone, also if it is the one that was asked for metadata.
+// The client finds the new leader after a crash, even if the crashed broker served its metadata.
 func TestLostLeader(t *testing.T) {
 	withCluster(t, func(on *task.Task, c *client.Client, of *cluster) {
 		for p := range of.leaders {
-			ask(on, c, p)
+			probeLeader(on, c, p)
 		}
 		of.nodes[0].KeepDown()
 		of.world.RunAt(of.world.Now(), of.nodes[0].Kill)
 		on.Sleep(time.Second)
 		of.leaders[0] = 2
-		if who, _ := eventually(on, c, 0); who != 2 {
-			t.Errorf("broker %d answers", who)
+		if leader, _ := eventually(on, c, 0); leader != 2 {
+			t.Errorf("broker %d answers", leader)
 		}
 	})
 }
 
-// A partition that the metadata do not name is asked about again, and meanwhile of anybody.
+// The client refreshes its metadata for an unknown partition, and uses any broker meanwhile.
 func TestNewPartition(t *testing.T) {
 	withCluster(t, func(on *task.Task, c *client.Client, of *cluster) {
-		ask(on, c, 0)
+		probeLeader(on, c, 0)
 		of.leaders = append(of.leaders, 3)
-		if who, _ := eventually(on, c, 3); who != 3 {
-			t.Errorf("broker %d answers", who)
+		if leader, _ := eventually(on, c, 3); leader != 3 {
+			t.Errorf("broker %d answers", leader)
 		}
 	})
 }
 
-// The coordinator is asked for each time, in every version.
+// The coordinator is looked up on every call, in every version.
 func TestCoordinator(t *testing.T) {
 	withCluster(t, func(on *task.Task, c *client.Client, of *cluster) {
 		for version := range int16(7) {

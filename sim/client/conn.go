@@ -16,33 +16,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// frameBytesMax is the longest answer taken: more than any fetch of a
-// simulated client asks for.
+// frameBytesMax limits the response size. It exceeds any simulated client's fetch size.
 const frameBytesMax = 128 << 20
 
-// ErrGone is wrapped by the error of a call whose connection ended before its
-// answer came: the request may have had its effect or not, or may have it later.
+// ErrGone is wrapped by the error of a call whose connection closed before the response arrived.
+// The request may or may not have taken effect, and may still do so later.
 var ErrGone = errors.New("connection closed")
 
-// Options make a connection.
+// Options configures a connection.
 type Options struct {
-	// World is that of the client's shard.
+	// World is the environment of the client's shard.
 	World *env.World
-	// ClientID is how the client names itself.
+	// ClientID is sent in request headers.
 	ClientID string
-	// Latin1: what is Unreadable in the client's strings is sent as a letter of another
-	// encoding than UTF-8.
+	// Latin1 sends each Unreadable in the client's strings as invalid UTF-8.
 	Latin1 bool
-	// Healed reports whether everything works again. A connection that is made then is sound:
-	// the broker has to answer over it. Nil is never.
+	// Healed reports whether all faults have ended. A connection opened after that is sound: the
+	// broker must respond on it. Nil means never.
 	Healed func() bool
-	// LoginAt says as whom Dial logs in at an address. Nil, and an answer of nil, is not at all.
+	// LoginAt returns the credentials that Dial uses for an address. A nil function or result disables
+	// authentication.
 	LoginAt func(env.Address) *config.Login
-	// Stamp numbers calls and answers; see Call. Required.
+	// Stamp returns the sequence numbers for requests and responses; see Call. Required.
 	Stamp func() int64
-	// Complain is told what no broker may do. Required.
+	// Complain is called when a broker violates the protocol. Required.
 	Complain func(sentence string)
-	// Unthrottled: the client has no quota, so a throttle time in an answer is a complaint.
+	// Unthrottled means that the client has no quota, so any throttle time is a violation.
 	Unthrottled bool
 	// Timeouts, if set, chooses the timeouts of each connection that a Client opens before the world
 	// has healed. They replace DialPatience and Patience.
@@ -57,43 +56,41 @@ func (o *Options) healed() bool { return o.Healed != nil && o.Healed() }
 func (o *Options) complain(format string, args ...any) { o.Complain(fmt.Sprintf(format, args...)) }
 
 const (
-	// Patience is how long an answer is waited for while there are faults, and soundPatience how
-	// long over a sound connection. More is a complaint: the broker never answers.
-	Patience      = 2 * time.Second
-	soundPatience = 30 * time.Second
+	// Patience is the request timeout while faults are active. soundTimeout applies on a sound
+	// connection, where exceeding it is a violation.
+	Patience     = 2 * time.Second
+	soundTimeout = 30 * time.Second
 )
 
-// Conn is one connection. Requests may be sent while others are not answered.
+// Conn is a connection to a broker. Requests may be pipelined.
 type Conn struct {
 	options     Options
 	conn        env.Conn
 	formatter   *kmsg.RequestFormatter
 	correlation int32
-	// broker is whom a Client has found at the other end, or NoBroker.
+	// broker is the peer's ID if a Client has set it, or NoBroker.
 	broker kafka.BrokerID
-	// sound: it was made in a healed world. An older one may have gone silent, and nobody is
-	// told.
+	// sound is set if the connection was opened after the world healed. An older one may be half-open.
 	sound bool
 	// timeout bounds the wait for a response until the world has healed.
 	timeout time.Duration
 	// waitingSince is when the oldest pending call became the oldest.
 	waitingSince kafka.Instant
-	// moved: an answer has said that another broker leads a partition.
+	// moved is set when a response contains NOT_LEADER_OR_FOLLOWER.
 	moved bool
-	// frame is where requests are encoded.
+	// frame is the buffer for encoding requests.
 	frame []byte
-	// pending are the calls that await their answer, in order.
+	// pending are the calls awaiting a response, oldest first.
 	pending []*Call
 	// err is why the connection ended.
 	err error
 }
 
-// Call is one request and, later, its answer.
+// Call is a request and its eventual response.
 type Call struct {
-	// Request is what was asked.
 	Request kmsg.Request
-	// Called and Returned are Options.Stamp's numbers of the moments the request
-	// was sent and the answer came; Returned is 0 while there is none.
+	// Called and Returned are the stamps of the request and the response. Returned is 0 until the
+	// response arrives.
 	Called, Returned int64
 	correlation      int32
 	conn             *Conn
@@ -124,18 +121,18 @@ func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Con
 	return c, nil
 }
 
-// Broker is the id of the broker at the other end, or NoBroker if nobody has told it.
+// Broker returns the peer's ID, or NoBroker if it is unknown.
 func (c *Conn) Broker() kafka.BrokerID { return c.broker }
 
-// Sound reports whether the broker has to answer; see Options.Healed.
+// Sound reports whether the broker must respond; see Options.Healed.
 func (c *Conn) Sound() bool { return c.sound }
 
-// Err is why the connection ended, or nil while it lives. It wraps ErrGone.
+// Err returns nil while the connection is open, and then an error that wraps ErrGone.
 func (c *Conn) Err() error { return c.err }
 
-// Send sends a request, without waiting. expectAnswer is false for what has none
-// (Produce with acks=0); its call is never answered.
-func (c *Conn) Send(r kmsg.Request, expectAnswer bool) *Call {
+// Send sends a request without waiting. expectResponse is false for Produce with acks=0, whose call
+// never completes.
+func (c *Conn) Send(r kmsg.Request, expectResponse bool) *Call {
 	c.correlation++
 	call := &Call{Request: r, conn: c, correlation: c.correlation, Called: c.options.Stamp()}
 	if c.err != nil {
@@ -146,14 +143,14 @@ func (c *Conn) Send(r kmsg.Request, expectAnswer bool) *Call {
 	if len(c.pending) == 0 {
 		c.waitingSince = c.options.World.Loop.Now()
 	}
-	if expectAnswer {
+	if expectResponse {
 		c.pending = append(c.pending, call)
 	}
-	c.conn.Send([]env.Chunk{{Bytes: c.frame}}) // which copies it
+	c.conn.Send([]env.Chunk{{Bytes: c.frame}}) // Send copies the frame
 	return call
 }
 
-// encode makes a request's frame.
+// encode returns a request's frame.
 func (c *Conn) encode(r kmsg.Request, correlation int32) []byte {
 	if !c.options.Latin1 {
 		return c.formatter.AppendRequest(c.frame[:0], r, correlation)
@@ -165,28 +162,27 @@ func (c *Conn) encode(r kmsg.Request, correlation int32) []byte {
 	return frame
 }
 
-// SendRaw sends bytes that need not be a frame. Answers to them are complaints
-// unless the connection is Deaf.
+// SendRaw sends bytes that need not form a frame. Any response to them is reported as a violation.
 func (c *Conn) SendRaw(p []byte) {
 	if c.err == nil {
 		c.conn.Send([]env.Chunk{{Bytes: p}})
 	}
 }
 
-// Pause stops or resumes reading: what is not read piles up at the broker.
+// Pause stops or resumes reading. Unread responses accumulate at the broker.
 func (c *Conn) Pause(paused bool) {
 	if c.err == nil {
 		c.conn.Pause(paused)
 	}
 }
 
-// Pending is how many calls await their answer.
+// Pending returns the number of calls awaiting a response.
 func (c *Conn) Pending() int { return len(c.pending) }
 
-// Deadline is until when the answer to a request that is sent now is waited for.
+// Deadline returns the deadline for a request sent now.
 func (c *Conn) Deadline(t *task.Task) kafka.Instant {
 	if c.sound {
-		return t.Now().Plus(soundPatience)
+		return t.Now().Plus(soundTimeout)
 	}
 	if c.options.healed() {
 		return t.Now().Plus(Patience)
@@ -194,15 +190,15 @@ func (c *Conn) Deadline(t *task.Task) kafka.Instant {
 	return t.Now().Plus(c.timeout)
 }
 
-// Call sends a request and waits for the answer; see Answer.
+// Call sends a request and waits for the response; see Answer.
 func (c *Conn) Call(t *task.Task, r kmsg.Request) (*Call, kmsg.Response) {
 	call := c.Send(r, true)
 	return call, c.Answer(t, call, 0)
 }
 
-// Answer waits for the answer to a call of the connection until the Deadline, or longer by extra.
-// Nil means that nobody knows what became of the request. The connection has ended then: an answer
-// that comes late would be taken for another's.
+// Answer waits for a call's response until Deadline plus extra. It returns nil if the outcome is
+// unknown, and then closes the connection so that a late response cannot be mistaken for another
+// call's.
 func (c *Conn) Answer(t *task.Task, call *Call, extra time.Duration) kmsg.Response {
 	response, err := call.Await(t, c.Deadline(t).Plus(extra))
 	if errors.Is(err, task.ErrDeadline) {
@@ -215,7 +211,7 @@ func (c *Conn) Answer(t *task.Task, call *Call, extra time.Duration) kmsg.Respon
 	return response
 }
 
-// GiveUp ends the connection, as the answer to a call has not come in time.
+// GiveUp closes the connection after a call has timed out.
 func (c *Conn) GiveUp(call *Call) {
 	if c.sound {
 		c.options.complain("no response to %s after faults ended", kmsg.NameForKey(call.Request.Key()))
@@ -223,12 +219,12 @@ func (c *Conn) GiveUp(call *Call) {
 	c.Close()
 }
 
-// Await waits for the answer. Errors: task.ErrDeadline, and ErrGone.
+// Await waits for the response. It may fail with task.ErrDeadline or ErrGone.
 func (call *Call) Await(t *task.Task, deadline kafka.Instant) (kmsg.Response, error) {
 	return call.future.Await(t, deadline, awaited[call.Request.Key()])
 }
 
-// awaited says what a task waits for, by the key of the API.
+// awaited holds a task's wait reason for each API key.
 var awaited = func() []string {
 	reasons := make([]string, kmsg.MaxKey+1)
 	for key := range reasons {
@@ -237,19 +233,19 @@ var awaited = func() []string {
 	return reasons
 }()
 
-// Conn is the connection that the request was sent on.
+// Conn returns the connection on which the request was sent.
 func (call *Call) Conn() *Conn { return call.conn }
 
 // Done reports whether Await would return at once.
 func (call *Call) Done() bool { return call.future.Done() }
 
-// Close ends the connection. Calls without an answer end with ErrGone.
+// Close closes the connection. Pending calls fail with ErrGone.
 func (c *Conn) Close() {
 	c.conn.Close()
 	c.end(env.ErrClosed)
 }
 
-// end lets every call know.
+// end marks the connection closed and fails the pending calls.
 func (c *Conn) end(cause error) {
 	if c.err != nil {
 		return
@@ -265,7 +261,7 @@ func (c *Conn) end(cause error) {
 	}
 }
 
-// door takes in what comes.
+// door is the connection's env.Door.
 type door Conn
 
 // Opened implements env.Door.
@@ -276,27 +272,27 @@ func (d *door) Closed(_ env.Conn, cause error) { (*Conn)(d).end(cause) }
 
 // Received implements env.Door.
 func (d *door) Received(_ env.Conn, frame *env.Frame) {
-	answer := append([]byte(nil), frame.Payload...)
+	payload := append([]byte(nil), frame.Payload...)
 	frame.Release()
 	c := (*Conn)(d)
 	if c.err == nil {
-		c.take(answer)
+		c.handleResponse(payload)
 	}
 }
 
-// take gives an answer to the oldest call: a broker answers in order.
-func (c *Conn) take(answer []byte) {
-	if len(answer) < 4 || len(c.pending) == 0 {
-		c.complain("unsolicited response of %d bytes", len(answer))
+// handleResponse completes the oldest call, since a broker responds in order.
+func (c *Conn) handleResponse(payload []byte) {
+	if len(payload) < 4 || len(c.pending) == 0 {
+		c.complain("unsolicited response of %d bytes", len(payload))
 		return
 	}
 	call := c.pending[0]
 	c.pending = c.pending[1:]
-	if got := int32(binary.BigEndian.Uint32(answer)); got != call.correlation {
+	if got := int32(binary.BigEndian.Uint32(payload)); got != call.correlation {
 		c.complain("response has correlation ID %d, expected %d", got, call.correlation)
 		return
 	}
-	response, err := decode(call.Request, answer[4:])
+	response, err := decode(call.Request, payload[4:])
 	if err != nil {
 		c.complain("cannot decode %s v%d response: %v",
 			kmsg.NameForKey(call.Request.Key()), call.Request.GetVersion(), err)
@@ -330,7 +326,7 @@ func (c *Conn) complain(format string, args ...any) {
 	c.Close()
 }
 
-// apiVersions is the API whose answers never have a flexible header (KIP-511).
+// apiVersions is the key of ApiVersions, whose responses never have a flexible header (KIP-511).
 const apiVersions = 18
 
 var errHeaderTags = errors.New("unexpected tagged fields in the response header")
@@ -346,7 +342,7 @@ func decode(r kmsg.Request, body []byte) (kmsg.Response, error) {
 	response.SetVersion(r.GetVersion())
 	if r.Key() == apiVersions && len(body) > 1 &&
 		kafka.ErrorCode(binary.BigEndian.Uint16(body)) == kafka.ErrUnsupportedVersion {
-		response.SetVersion(0) // which every client can read
+		response.SetVersion(0) // the version that every client can read
 	}
 	return response, response.ReadFrom(body)
 }

@@ -7,44 +7,44 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// findManyCoordinators is the first version of FindCoordinator that asks for several (KIP-699).
+// findManyCoordinators is the first version of FindCoordinator that takes several keys (KIP-699).
 const findManyCoordinators = 4
 
-// Coordinator opens a connection to the coordinator of a group: one of its own, as Kafka's
-// clients do, which the caller closes. Who it is is asked each time, in a version of
-// FindCoordinator; so whoever is told NOT_COORDINATOR, or whose connection ends, calls it again.
+// Coordinator opens a dedicated connection to a group's coordinator, as Kafka's clients do. The
+// caller must close it. Every call sends FindCoordinator with the given version, so call it again
+// after NOT_COORDINATOR or a disconnect.
 func (c *Client) Coordinator(t *task.Task, group string, version int16) *Conn {
 	return c.coordinator(t, 0, group, version)
 }
 
-// TransactionCoordinator is Coordinator for a transactional id, from version 1 on.
+// TransactionCoordinator is like Coordinator for a transactional ID. version must be at least 1.
 func (c *Client) TransactionCoordinator(t *task.Task, id string, version int16) *Conn {
 	return c.coordinator(t, 1, id, version)
 }
 
 func (c *Client) coordinator(t *task.Task, kind int8, key string, version int16) *Conn {
-	asked := c.Any(t)
-	if asked == nil {
+	conn := c.Any(t)
+	if conn == nil {
 		return nil
 	}
 	request := kmsg.NewPtrFindCoordinatorRequest()
 	request.SetVersion(version)
 	request.CoordinatorType = kind
 	request.CoordinatorKey, request.CoordinatorKeys = key, []string{key}
-	_, response := asked.Call(t, request)
-	answer, ok := response.(*kmsg.FindCoordinatorResponse)
+	_, response := conn.Call(t, request)
+	lookup, ok := response.(*kmsg.FindCoordinatorResponse)
 	if !ok {
 		return nil
 	}
-	found := kmsg.FindCoordinatorResponseCoordinator{NodeID: answer.NodeID, Host: answer.Host,
-		Port: answer.Port, ErrorCode: answer.ErrorCode}
+	found := kmsg.FindCoordinatorResponseCoordinator{NodeID: lookup.NodeID, Host: lookup.Host,
+		Port: lookup.Port, ErrorCode: lookup.ErrorCode}
 	if version >= findManyCoordinators {
-		if len(answer.Coordinators) != 1 {
+		if len(lookup.Coordinators) != 1 {
 			c.options.complain("FindCoordinator for one group returned %d entries",
-				len(answer.Coordinators))
+				len(lookup.Coordinators))
 			return nil
 		}
-		found = answer.Coordinators[0]
+		found = lookup.Coordinators[0]
 	}
 	switch code := kafka.ErrorCode(found.ErrorCode); code {
 	case kafka.None:

@@ -5,17 +5,17 @@ import (
 	"strings"
 )
 
-// Unreadable is U+FFFD: what a broker makes of each letter that is not UTF-8, and with it
-// the only name by which it may know who has such letters in his. A client with
-// Options.Latin1 is given its names so, and sends something else.
+// Unreadable is U+FFFD, which a broker substitutes for each invalid UTF-8 sequence. With
+// Options.Latin1, the caller writes Unreadable in names, as the broker will see them, and the
+// client sends invalid bytes in its place.
 const Unreadable = "\uFFFD"
 
-// letters are bytes that are one Unreadable each: a letter of Latin-1, one that is cut short,
-// and a surrogate. Before another byte of UTF-8's they could be something else, so names
-// must have none there.
+// letters are sequences that each decode to one Unreadable: a Latin-1 letter, a truncated sequence
+// and a surrogate. In a name, Unreadable must not be followed by a non-ASCII byte, which could
+// change the decoding.
 var letters = [...]string{"\xe9", "\xe2\x82", "\xed\xa0\x80"}
 
-// replaceTexts puts one text in place of another in every string of a kmsg struct.
+// replaceTexts replaces a substring in every string of a kmsg struct.
 func replaceTexts(value reflect.Value, old, with string) {
 	switch value.Kind() {
 	case reflect.String:

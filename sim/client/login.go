@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Login prepares a login over the connection. The error of its LogIn wraps sasl.ErrRefused if the
-// broker has refused it, and ErrGone if an answer did not come.
+// Login returns a SASL client for the connection. Its LogIn fails with sasl.ErrRefused if the
+// broker rejects the credentials, and with ErrGone if no response arrives.
 func (c *Conn) Login(t *task.Task, as config.Login) sasl.Client {
 	return sasl.Client{Login: as, Nonce: sasl.Nonce(c.options.World.Random),
 		Ask: func(q kmsg.Request) (kmsg.Response, error) {

@@ -6,13 +6,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// moved reports whether an answer says of some partition that another broker leads it.
+// moved reports whether a response contains NOT_LEADER_OR_FOLLOWER for any partition.
 func moved(response kmsg.Response) bool {
 	switch r := response.(type) {
 	case *kmsg.ProduceResponse:
 		for i := range r.Topics {
 			for j := range r.Topics[i].Partitions {
-				if elsewhere(r.Topics[i].Partitions[j].ErrorCode) {
+				if isNotLeader(r.Topics[i].Partitions[j].ErrorCode) {
 					return true
 				}
 			}
@@ -20,7 +20,7 @@ func moved(response kmsg.Response) bool {
 	case *kmsg.FetchResponse:
 		for i := range r.Topics {
 			for j := range r.Topics[i].Partitions {
-				if elsewhere(r.Topics[i].Partitions[j].ErrorCode) {
+				if isNotLeader(r.Topics[i].Partitions[j].ErrorCode) {
 					return true
 				}
 			}
@@ -28,7 +28,7 @@ func moved(response kmsg.Response) bool {
 	case *kmsg.ListOffsetsResponse:
 		for i := range r.Topics {
 			for j := range r.Topics[i].Partitions {
-				if elsewhere(r.Topics[i].Partitions[j].ErrorCode) {
+				if isNotLeader(r.Topics[i].Partitions[j].ErrorCode) {
 					return true
 				}
 			}
@@ -36,7 +36,7 @@ func moved(response kmsg.Response) bool {
 	case *kmsg.DeleteRecordsResponse:
 		for i := range r.Topics {
 			for j := range r.Topics[i].Partitions {
-				if elsewhere(r.Topics[i].Partitions[j].ErrorCode) {
+				if isNotLeader(r.Topics[i].Partitions[j].ErrorCode) {
 					return true
 				}
 			}
@@ -44,7 +44,7 @@ func moved(response kmsg.Response) bool {
 	case *kmsg.OffsetForLeaderEpochResponse:
 		for i := range r.Topics {
 			for j := range r.Topics[i].Partitions {
-				if elsewhere(r.Topics[i].Partitions[j].ErrorCode) {
+				if isNotLeader(r.Topics[i].Partitions[j].ErrorCode) {
 					return true
 				}
 			}
@@ -52,8 +52,8 @@ func moved(response kmsg.Response) bool {
 	case *kmsg.ShareFetchResponse:
 		for i := range r.Topics {
 			for j := range r.Topics[i].Partitions {
-				if p := &r.Topics[i].Partitions[j]; elsewhere(p.ErrorCode) ||
-					elsewhere(p.AcknowledgeErrorCode) {
+				if p := &r.Topics[i].Partitions[j]; isNotLeader(p.ErrorCode) ||
+					isNotLeader(p.AcknowledgeErrorCode) {
 					return true
 				}
 			}
@@ -62,7 +62,7 @@ func moved(response kmsg.Response) bool {
 	return false
 }
 
-func elsewhere(code int16) bool { return kafka.ErrorCode(code) == kafka.ErrNotLeaderOrFollower }
+func isNotLeader(code int16) bool { return kafka.ErrorCode(code) == kafka.ErrNotLeaderOrFollower }
 
 // Refresh makes the client fetch metadata before it next looks for a broker.
 func (c *Client) Refresh() { c.outdated = true }

@@ -11,20 +11,20 @@ import (
 	"odradek/sim/trace"
 )
 
-// Read is a record as a fetch gave it.
+// Read is a fetched record.
 type Read struct {
-	// Hash is Content.Hash of what it holds; Headers and Tombstone say whether it has some, and
-	// whether it has no value.
+	// Hash is the record's Content.Hash. Headers is set if it has headers, and Tombstone if its value
+	// is null.
 	Hash               check.Hash
 	Headers, Tombstone bool
 	Offset             kafka.Offset
-	// Timestamp is the record's; Own is the one that its producer gave it, and
-	// LogAppendTime tells which of the two the topic keeps.
+	// Timestamp is the fetched timestamp and Own the one that the producer assigned. They may differ
+	// if LogAppendTime is set.
 	Timestamp, Own kafka.Timestamp
 	LogAppendTime  bool
 }
 
-// Hash stands for everything of a record that the broker must not change.
+// Hash returns a hash of the parts of a record that the broker must not change.
 func (c *Content) Hash() check.Hash {
 	var some [8][]byte
 	parts := append(some[:0], c.Key, c.Value)
@@ -34,18 +34,17 @@ func (c *Content) Hash() check.Hash {
 	return check.HashOf(parts...)
 }
 
-// ErrPartial: the bytes end within a batch, though this broker sends whole ones.
+// ErrPartial reports fetched data that ends inside a batch. This broker always sends whole batches.
 var ErrPartial = errors.New("truncated record batch")
 
-// Fetched is what a fetch gave: batches, of which some may be without records, and the
-// records of those that are not control batches.
+// Fetched holds the fetched batches, some of which may be empty, and the records of the non-control
+// batches.
 type Fetched struct {
 	Batches []batch.Batch
 	Records []Read
 }
 
-// Next is the offset behind what was given, or an offset if that was nothing: where the
-// next fetch goes on.
+// Next returns the next fetch offset: the end of the last batch, or offset if there is no batch.
 func (f *Fetched) Next(offset kafka.Offset) kafka.Offset {
 	if len(f.Batches) == 0 {
 		return offset
@@ -53,23 +52,23 @@ func (f *Fetched) Next(offset kafka.Offset) kafka.Offset {
 	return f.Batches[len(f.Batches)-1].NextOffset()
 }
 
-// Reader decodes what fetches gave. Clients read the same batches again and again, so it
-// remembers what it found in each. The zero value is ready.
+// Reader decodes fetched data. It caches each batch's records, because clients read the same
+// batches repeatedly. The zero value is ready to use.
 type Reader struct {
 	codecs  batch.Codecs
 	fetched Fetched
 	known   map[identity][]Read
 }
 
-// identity tells batches apart by all of their bytes but for the base offset: by their own
-// checksum, and by another function of the same bytes.
+// identity identifies a batch regardless of its base offset, by its CRC and a second digest of its
+// bytes.
 type identity struct {
 	crc    uint32
 	digest uint64
 }
 
-// ReadAll decodes what a fetch gave; the result lasts until the next call. Every batch is checked
-// first, as a consumer does. An error wraps batch.ErrCorrupt or ErrPartial.
+// ReadAll validates and decodes fetched batches, as a consumer does. The result is valid until the
+// next call. An error wraps batch.ErrCorrupt or ErrPartial.
 func (r *Reader) ReadAll(records []byte) (Fetched, error) {
 	r.fetched = Fetched{r.fetched.Batches[:0], r.fetched.Records[:0]}
 	f := &r.fetched
@@ -90,9 +89,9 @@ func (r *Reader) ReadAll(records []byte) (Fetched, error) {
 			continue
 		}
 		base := len(f.Records)
-		held, err := r.recordsOf(b)
-		f.Records = append(f.Records, held...)
-		for i := range held {
+		decoded, err := r.recordsOf(b)
+		f.Records = append(f.Records, decoded...)
+		for i := range decoded {
 			f.Records[base+i].Offset += b.BaseOffset()
 		}
 		if err != nil {
@@ -102,24 +101,24 @@ func (r *Reader) ReadAll(records []byte) (Fetched, error) {
 	return *f, nil
 }
 
-// Forget drops what is known of the batches so far, and keeps the memory to decode others.
+// Forget clears the cache but keeps the codecs' buffers.
 func (r *Reader) Forget() { r.fetched, r.known = Fetched{}, nil }
 
 // recordsOf returns a batch's records as if it were at offset 0.
 func (r *Reader) recordsOf(b batch.Batch) ([]Read, error) {
-	who := identity{b.CRC(), trace.Digest(b[batch.PrefixSize:])}
-	if held, known := r.known[who]; known {
-		return held, nil
+	key := identity{b.CRC(), trace.Digest(b[batch.PrefixSize:])}
+	if decoded, known := r.known[key]; known {
+		return decoded, nil
 	}
-	held, err := decodeRecords(&r.codecs, b)
+	decoded, err := decodeRecords(&r.codecs, b)
 	if err != nil {
-		return held, err
+		return decoded, err
 	}
 	if r.known == nil {
 		r.known = map[identity][]Read{}
 	}
-	r.known[who] = held
-	return held, nil
+	r.known[key] = decoded
+	return decoded, nil
 }
 
 func decodeRecords(codecs *batch.Codecs, b batch.Batch) ([]Read, error) {

@@ -9,46 +9,45 @@ import (
 	"odradek/sim/chance"
 )
 
-// Origin says which client made a record, and when by its own count: it makes
-// every record of a run distinct.
+// Origin identifies a record by its client, operation and index, which makes every record of a run
+// unique.
 type Origin struct {
 	Client    uint32
 	Operation uint32
 	Index     uint32
 }
 
-// Shape says what the records of a batch look like.
+// Shape describes the records of a batch.
 type Shape struct {
 	Codec batch.Codec
-	// Records and ValueBytes are how many and how long.
+	// Records is the record count and ValueBytes the size of each value.
 	Records, ValueBytes int
-	// Keys and Headers say whether there are any.
+	// Keys and Headers add a key and headers to each record.
 	Keys, Headers bool
-	// NullValues: the records are tombstones, and their origin is their key.
+	// NullValues makes the records tombstones, with the origin in the key.
 	NullValues bool
-	// Few: the records have one of few keys, some of them no value, and their origin in
-	// a header, as for a compacted topic.
+	// Few produces records for a compacted topic: few distinct keys, some tombstones, and the origin
+	// in a header.
 	Few bool
-	// Timestamp is that of the first record; the others follow by the millisecond.
+	// Timestamp is the first record's timestamp. Each further record adds 1 ms.
 	Timestamp kafka.Timestamp
-	// Noisy values hardly compress.
+	// Noisy makes the values nearly incompressible.
 	Noisy bool
 }
 
-// Producer is who an idempotent batch is from.
+// Producer holds the producer fields of an idempotent batch.
 type Producer struct {
 	ID       kafka.ProducerID
 	Epoch    kafka.ProducerEpoch
 	Sequence kafka.Sequence
 }
 
-// Anonymous is the Producer of batches that are not idempotent.
+// Anonymous returns the Producer for non-idempotent batches.
 func Anonymous() Producer {
 	return Producer{kafka.NoProducerID, kafka.NoProducerEpoch, kafka.NoSequence}
 }
 
-// originBytes is how long a record's value is at least, or the key of one that has
-// none:
+// originBytes is the minimum size of a value, and the size of a tombstone's key:
 //
 //	 0        4           8       12          20
 //	+--------+-----------+-------+-----------+---------+
@@ -56,45 +55,45 @@ func Anonymous() Producer {
 //	+--------+-----------+-------+-----------+---------+
 const originBytes = 20
 
-// Builder makes batches, in memory that it uses again. The zero value is ready.
+// Builder builds batches, reusing its buffers. The zero value is ready to use.
 type Builder struct {
 	codecs   batch.Codecs
 	batch    *batch.Builder
 	contents []Content
-	// values is where the values of a batch lie.
+	// values backs the values of the current batch.
 	values []byte
 }
 
-// Build makes a batch, and returns the contents of its records beside it, which last until the
-// next call.
-func (m *Builder) Build(o Origin, s Shape, p Producer) (batch.Batch, []Content) {
-	if m.batch == nil {
-		m.batch = batch.NewBuilder().Working(&m.codecs)
+// Build returns a batch and the contents of its records. The contents are valid until the next
+// call.
+func (b *Builder) Build(o Origin, s Shape, p Producer) (batch.Batch, []Content) {
+	if b.batch == nil {
+		b.batch = batch.NewBuilder().Working(&b.codecs)
 	}
-	builder := m.batch.Reset().Compress(s.Codec, batch.DefaultLevel)
+	builder := b.batch.Reset().Compress(s.Codec, batch.DefaultLevel)
 	if p.ID != kafka.NoProducerID {
 		builder.Producer(p.ID, p.Epoch, p.Sequence)
 	}
 	filling := chance.New(uint64(o.Client)<<32|uint64(o.Operation), "filling")
 	size := max(s.ValueBytes, originBytes)
-	m.values = slices.Grow(m.values[:0], s.Records*size)[:s.Records*size]
-	m.contents = m.contents[:0]
+	b.values = slices.Grow(b.values[:0], s.Records*size)[:s.Records*size]
+	b.contents = b.contents[:0]
 	for i := range s.Records {
 		o.Index = uint32(i)
 		timestamp := s.Timestamp + kafka.Timestamp(i)
-		v := m.values[i*size : (i+1)*size : (i+1)*size]
+		v := b.values[i*size : (i+1)*size : (i+1)*size]
 		writeValue(v, o, timestamp, &filling, s.Noisy)
 		c := content(v, o, &s)
 		builder.Append(timestamp, c.Key, c.Value, c.Headers...)
-		m.contents = append(m.contents, c)
+		b.contents = append(b.contents, c)
 	}
-	return builder.Build(), m.contents
+	return builder.Build(), b.contents
 }
 
-// content is the record that has a value, or stands for it.
+// content returns a record of shape s for the given value.
 func content(value []byte, o Origin, s *Shape) Content {
 	if s.Few {
-		return few(value, o)
+		return compactedContent(value, o)
 	}
 	c := Content{Value: value}
 	if s.Keys {
@@ -110,15 +109,15 @@ func content(value []byte, o Origin, s *Shape) Content {
 }
 
 const (
-	// fewKeys is how many keys a compacted topic has, of each length.
+	// fewKeys is the number of distinct keys of each length in a compacted topic.
 	fewKeys = 5
-	// tombstoneEvery of the records of a compacted topic has no value.
+	// One in tombstoneEvery records of a compacted topic is a tombstone.
 	tombstoneEvery = 4
 	originHeader   = "origin"
 )
 
-// few is a record for a compacted topic.
-func few(value []byte, o Origin) Content {
+// compactedContent returns a record for a compacted topic.
+func compactedContent(value []byte, o Origin) Content {
 	mixed := chance.New(uint64(o.Client)<<32|uint64(o.Operation), "key")
 	for range o.Index {
 		mixed.Uint64()
@@ -148,9 +147,9 @@ func writeValue(v []byte, o Origin, timestamp kafka.Timestamp, filling *chance.S
 	}
 }
 
-// fill writes eight bytes after eight others. This is a good part of what a campaign computes.
+// fill writes random data, eight bytes at a time. It takes a good part of a campaign's CPU time.
 func fill(rest []byte, filling *chance.Stream) {
-	filling.Uint64() // the word that would be repeated
+	filling.Uint64() // skip the word that repeat would use
 	for ; len(rest) >= 8; rest = rest[8:] {
 		binary.LittleEndian.PutUint64(rest, filling.Uint64())
 	}
@@ -161,10 +160,10 @@ func fill(rest []byte, filling *chance.Stream) {
 	}
 }
 
-// repeatStep is how much is copied at a time: what the first cache holds.
+// repeatStep limits each copy to a size that fits in the L1 cache.
 const repeatStep = 16 << 10
 
-// repeat writes the same eight bytes again and again.
+// repeat fills rest with copies of word.
 func repeat(rest []byte, word uint64) {
 	var first [8]byte
 	binary.LittleEndian.PutUint64(first[:], word)
@@ -173,7 +172,7 @@ func repeat(rest []byte, word uint64) {
 	}
 }
 
-// Content is what a record holds, without what the broker may set.
+// Content is a record without the fields that the broker may set.
 type Content struct {
 	Key, Value []byte
 	Headers    []batch.Header

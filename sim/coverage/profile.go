@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Block is some statements that are reached together.
+// Block is a sequence of statements that execute together.
 type Block struct {
-	// File is the path below the module's directory, with slashes.
+	// File is the slash-separated path relative to the module root.
 	File string
 	// From and To are the first and the last line. The block begins after FromColumn-1 bytes.
 	From, FromColumn, To int
@@ -18,11 +18,11 @@ type Block struct {
 	Reached              bool
 }
 
-// ErrProfile is returned for what is invalid coverage profile.
+// ErrProfile is returned for a malformed coverage profile.
 var ErrProfile = errors.New("invalid coverage profile")
 
-// ReadProfile reads what `go tool covdata textfmt` writes, for the packages of a module. The
-// blocks come in the profile's order, which is that of the files and lines.
+// ReadProfile parses the output of `go tool covdata textfmt` for a module. It returns the blocks in
+// profile order, which is by file and line.
 func ReadProfile(r io.Reader, module string) ([]Block, error) {
 	var blocks []Block
 	lines := bufio.NewScanner(r)

@@ -5,45 +5,45 @@ import (
 	"strings"
 )
 
-// Report is what a campaign has reached.
+// Report is the statement coverage of a campaign.
 type Report struct {
-	// Packages are in the order of their names.
+	// Packages are sorted by name.
 	Packages []Package
-	// Gaps are in the order of files and lines.
+	// Gaps are sorted by file and line.
 	Gaps []Gap
-	// Stale are reasons for what was reached, or for nothing.
+	// Stale lists the directives that cover no unreached code.
 	Stale []Stale
 }
 
 // Package counts the statements of a package.
 type Package struct {
 	Name string
-	// Statements are all but those that begin with assert.Unreachable.
+	// Statements excludes blocks that begin with assert.Unreachable.
 	Statements int
 	Reached    int
-	// Explained are those that were not reached and have a reason for it.
+	// Explained counts the unreached statements that a directive covers.
 	Explained int
 }
 
-// Gap is statements that follow each other and were not reached.
+// Gap is a sequence of unreached statements.
 type Gap struct {
 	File       string
 	From, To   int
 	Statements int
 	// Code is the first line.
 	Code string
-	// Reason is empty if none is written down.
+	// Reason is the directive's text, or empty without a directive.
 	Reason string
 }
 
-// Stale is a reason that explains nothing.
+// Stale is a directive that covers no unreached code.
 type Stale struct {
 	File   string
 	Line   int
 	Reason string
 }
 
-// New judges the blocks of a profile. Read returns the text of a file.
+// New builds a report from a profile's blocks. read returns the text of a file.
 func New(blocks []Block, read func(file string) (string, error)) (*Report, error) {
 	r := &Report{}
 	for len(blocks) > 0 {
@@ -62,7 +62,7 @@ func New(blocks []Block, read func(file string) (string, error)) (*Report, error
 	return r, nil
 }
 
-// add judges a file.
+// add adds one file's blocks to the report.
 func (r *Report) add(s *source, file string, blocks []Block) {
 	p := r.packageOf(file)
 	for _, b := range blocks {
@@ -75,15 +75,15 @@ func (r *Report) add(s *source, file string, blocks []Block) {
 			p.Reached += b.Statements
 			continue
 		}
-		reason := s.why(line)
+		reason := s.reasonFor(line)
 		if reason != "" {
 			p.Explained += b.Statements
 		}
 		r.addGap(Gap{file, line, b.To, b.Statements, code, reason})
 	}
-	for _, why := range s.reasons {
-		if !why.used {
-			r.Stale = append(r.Stale, Stale{file, why.line, why.text})
+	for _, directive := range s.reasons {
+		if !directive.used {
+			r.Stale = append(r.Stale, Stale{file, directive.line, directive.text})
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (r *Report) packageOf(file string) *Package {
 	return &r.Packages[len(r.Packages)-1]
 }
 
-// addGap lists a gap, or makes the last one longer.
+// addGap appends a gap, or extends the previous one if they are adjacent.
 func (r *Report) addGap(g Gap) {
 	if g.Statements == 0 {
 		return

@@ -2,17 +2,16 @@ package coverage
 
 import "strings"
 
-// mark begins the comment that says why a block is never reached.
+// mark is the prefix of the directive that explains an unreached block.
 const mark = "//sim:unreached"
 
-// source is a Go file, formatted by gofmt: what a block holds is indented deeper than the line
-// that opens it.
+// source is a gofmt-formatted Go file, so a block's body is indented deeper than its opening line.
 type source struct {
 	lines   []string
 	reasons []reason
 }
 
-// reason is a mark and the lines that it holds for, [from, to).
+// reason is a directive and the lines that it covers, [from, to).
 type reason struct {
 	line, from, to int
 	text           string
@@ -31,14 +30,14 @@ func newSource(text string) *source {
 		for opens+1 < len(s.lines) && strings.HasPrefix(strings.TrimSpace(s.lines[opens]), "//") {
 			opens++
 		}
-		s.reasons = append(s.reasons, reason{line: i + 1, from: opens + 1, to: s.ends(opens) + 1,
+		s.reasons = append(s.reasons, reason{line: i + 1, from: opens + 1, to: s.blockEnd(opens) + 1,
 			text: strings.TrimSpace(after)})
 	}
 	return s
 }
 
-// ends is the first line after an opening one that is indented no deeper.
-func (s *source) ends(opens int) int {
+// blockEnd returns the first line after opens that is indented no deeper.
+func (s *source) blockEnd(opens int) int {
 	depth := indent(s.lines[opens])
 	for i := opens + 1; i < len(s.lines); i++ {
 		if strings.TrimSpace(s.lines[i]) != "" && indent(s.lines[i]) <= depth {
@@ -50,7 +49,7 @@ func (s *source) ends(opens int) int {
 
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, "\t")) }
 
-// code is the first line of a block that says what it does, and its number.
+// code returns the number and text of a block's first line of code.
 func (s *source) code(b Block) (number int, text string) {
 	if b.From > len(s.lines) {
 		return b.From, ""
@@ -68,7 +67,7 @@ func (s *source) code(b Block) (number int, text string) {
 	return b.From, uncommented(first)
 }
 
-// uncommented is a line without indentation, and empty if it is a comment.
+// uncommented returns the trimmed line, or "" if it is a comment.
 func uncommented(line string) string {
 	line = strings.TrimSpace(line)
 	if strings.HasPrefix(line, "//") {
@@ -77,8 +76,8 @@ func uncommented(line string) string {
 	return line
 }
 
-// why is the reason that holds for a line, or "".
-func (s *source) why(line int) string {
+// reasonFor returns the text of the directive that covers a line, or "".
+func (s *source) reasonFor(line int) string {
 	text := ""
 	for i := range s.reasons {
 		if r := &s.reasons[i]; line >= r.from && line < r.to {

@@ -8,7 +8,7 @@ import (
 	"odradek/sim/schedule"
 )
 
-// aim is a crash that waits for operations.
+// aim is a crash scheduled for the nth disk operation.
 type aim struct {
 	disk  *Disk
 	after kafka.Instant
@@ -17,21 +17,20 @@ type aim struct {
 	crash func(in time.Duration)
 }
 
-// aimWindow is how long after the first operation an aimed crash comes at the
-// latest, however many operations there were.
+// aimWindow is the longest delay from the first counted operation to the crash, even if the count
+// is never reached.
 const aimWindow = 5 * time.Millisecond
 
-// AimCrash calls crash at the count-th operation that changes something, from an
-// instant on: in the middle of it if it takes time, right before or after it
-// otherwise. It replaces an earlier aim.
+// AimCrash calls crash at the count-th mutating operation after an instant: during the operation if
+// it takes time, and otherwise just before or after it. It replaces any earlier AimCrash.
 func (d *Disk) AimCrash(after kafka.Instant, count int, crash func(in time.Duration)) {
 	d.aim = &aim{disk: d, after: after, count: count, crash: crash}
 }
 
-// Aimed reports whether a crash is aimed at an operation to come, by its count.
+// Aimed reports whether a crash from AimCrash is pending.
 func (d *Disk) Aimed() bool { return d.aim != nil }
 
-// strike counts an operation for AimCrash. A crash at once is counted as hits.
+// strike counts an operation for AimCrash. If the crash is immediate, it is counted in hits.
 func (d *Disk) strike(takes time.Duration, hits *uint64) {
 	a := d.aim
 	if a == nil || d.scheduler.Now() < a.after {
@@ -53,7 +52,7 @@ func (d *Disk) strike(takes time.Duration, hits *uint64) {
 	a.crash(takes)
 }
 
-// Act is the end of the window.
+// Act triggers the crash when aimWindow expires.
 func (a *aim) Act(*schedule.Event) {
 	if a.disk.aim == a {
 		a.disk.aim = nil
@@ -61,26 +60,26 @@ func (a *aim) Act(*schedule.Event) {
 	}
 }
 
-// target is a crash that waits for a place.
+// target is a crash scheduled for a place.
 type target struct {
 	disk   *Disk
 	place  Place
 	moment Moment
 	crash  func()
-	// crashes is how many there had been when the operation began that it is to come amid.
+	// crashes is the disk's crash count when the targeted operation began. It is used only with Amid.
 	crashes int
 }
 
-// AimAt calls crash when a program of the disk next comes to a place, at a moment of it. Many
-// crashes can wait at the same time, also while no program runs; at one moment there is one.
+// AimAt calls crash when a program next reaches the given place and moment. Many crashes can be
+// pending, even while no program runs, but only one fires at a time.
 func (d *Disk) AimAt(place Place, moment Moment, crash func()) {
 	d.targets = append(d.targets, &target{disk: d, place: place, moment: moment, crash: crash})
 }
 
-// DropAims gives up every crash that waits.
+// DropAims cancels all pending crashes.
 func (d *Disk) DropAims() { d.aim, d.targets = nil, nil }
 
-// take returns the first crash that is aimed at a place and moment, or nil.
+// take removes and returns the first crash scheduled for a place and moment, or nil.
 func (d *Disk) take(r *Reached, moment Moment) *target {
 	for i, t := range d.targets {
 		if t.place == r.Place && t.moment == moment {
@@ -91,7 +90,7 @@ func (d *Disk) take(r *Reached, moment Moment) *target {
 	return nil
 }
 
-// strikeAt has the crash happen that is aimed at a moment that is now.
+// strikeAt triggers the crash, if any, that is scheduled for this place and moment.
 func (d *Disk) strikeAt(r *Reached, moment Moment) (struck bool) {
 	if len(d.targets) == 0 {
 		return false
@@ -104,7 +103,7 @@ func (d *Disk) strikeAt(r *Reached, moment Moment) (struck bool) {
 	return t != nil
 }
 
-// strikeAmid has the crash come while an operation is under way that begins now.
+// strikeAmid schedules a pending Amid crash within the operation that starts now.
 func (d *Disk) strikeAmid(r *Reached, takes time.Duration) {
 	if len(d.targets) == 0 {
 		return
@@ -116,7 +115,7 @@ func (d *Disk) strikeAmid(r *Reached, takes time.Duration) {
 	}
 }
 
-// Act is the moment amid an operation. If another crash was faster, the next operation will do.
+// Act crashes during an operation. If another crash came first, it waits for the next operation.
 func (t *target) Act(*schedule.Event) {
 	if t.crashes != t.disk.crashes {
 		t.disk.targets = append(t.disk.targets, t)

@@ -2,8 +2,8 @@ package disk
 
 import "odradek/core/env"
 
-// Harm counts what has been done to a disk, so that a checker can tell whether a program's failure
-// has a cause.
+// Harm counts the faults and edits applied to a disk, so that a checker can decide whether a
+// program's failure is justified.
 type Harm struct {
 	// Errors counts the injected I/O errors that operations have returned.
 	Errors int

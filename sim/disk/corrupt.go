@@ -1,7 +1,7 @@
 package disk
 
 // Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Unlike
-// with FlipBit, reads see the change at once. It reports false if the byte does not exist or the
+// with FlipBit, reads see the change at once. It returns false if the byte does not exist or the
 // file is being synced.
 func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 	e, _, err := d.lookup(name)
@@ -9,7 +9,7 @@ func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 		return false
 	}
 	n, i := e.file, int(position/pageSize)
-	if n.cache[i] == nil || n.flags[i]&lying != 0 || n.syncs > 0 {
+	if n.cache[i] == nil || n.flags[i]&diverged != 0 || n.syncs > 0 {
 		return false
 	}
 	flipped := func(old *page) *page {

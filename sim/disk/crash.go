@@ -7,15 +7,15 @@ import (
 	"odradek/sim/fault"
 )
 
-// Kill is what kill -9 of the node's process does: the page cache stays, what
-// it had open is closed, and a write-through in flight is torn or completed.
+// Kill simulates kill -9 of the node's process. The page cache survives, open files are closed, and
+// each in-flight write-through is either torn or completed.
 func (d *Disk) Kill() {
 	d.countCrash()
 	d.settleThroughs()
 	d.closeAll()
 }
 
-// PowerLoss is what the loss of power does: the page cache dies.
+// PowerLoss simulates a power loss, which discards the page cache.
 func (d *Disk) PowerLoss() {
 	d.countCrash()
 	d.settleThroughs()
@@ -30,7 +30,7 @@ func (d *Disk) PowerLoss() {
 	d.unclean = nil
 }
 
-// settleThroughs ends every write-through in flight.
+// settleThroughs completes or tears every in-flight write-through.
 func (d *Disk) settleThroughs() {
 	d.crashed = append(d.crashed, d.scheduler.Now())
 	kept := d.operations[:0]
@@ -54,8 +54,7 @@ func (d *Disk) settleThroughs() {
 	d.operations = kept
 }
 
-// lostFiles are the files with anything that is not on the platter, in the
-// order in which they became so.
+// lostFiles returns the files with unsynced changes, in the order in which they became dirty.
 func (d *Disk) lostFiles() []*inode {
 	files := d.unclean
 	add := func(n *inode) {
@@ -73,7 +72,7 @@ func (d *Disk) lostFiles() []*inode {
 	return files
 }
 
-// fate decides page by page what a power loss leaves.
+// fate decides which pages survive a power loss.
 type fate struct {
 	pick   chance.Stream
 	lossy  bool
@@ -94,8 +93,8 @@ const (
 	fateModes
 )
 
-// lose takes the unsynced pages of a file through a power loss. Versions of a
-// page reach the platter in the order in which they were made, or don't.
+// lose applies a power loss to a file's unsynced pages. Each version of a page is either lost or
+// persisted, in write order.
 func (d *Disk) lose(n *inode) {
 	var f fate
 	pages := uint64(len(n.dirtyPages))
@@ -139,7 +138,7 @@ func (f *fate) takeAll(n *inode, frozen []frozenPage) {
 	}
 }
 
-// take decides about one version of one page.
+// take decides the outcome for one version of one page.
 func (f *fate) take(n *inode, p frozenPage) {
 	old := n.platter[p.index]
 	f.index++
@@ -169,8 +168,8 @@ func (f *fate) loses() bool {
 	return true
 }
 
-// settleSize picks the length that the power loss leaves, between the durable
-// one and the one that programs saw, and cuts the platter to it.
+// settleSize chooses the file size after the power loss, between the durable size and the visible
+// one. It reports whether the visible size was lost.
 func (f *fate) settleSize(n *inode) (lost bool) {
 	size := n.size
 	if f.lossy && n.durableSize != n.size {
@@ -187,8 +186,8 @@ func (f *fate) settleSize(n *inode) (lost bool) {
 	return lost
 }
 
-// cutPlatter drops what the platter holds behind the file's end.
-func (n *inode) cutPlatter() {
+// truncatePlatter discards the durable data after the end of the file.
+func (n *inode) truncatePlatter() {
 	keep := pagesOf(n.durableSize)
 	for i := keep; i < len(n.platter); i++ {
 		n.disk.pages.drop(n.platter[i])
@@ -203,7 +202,7 @@ func (n *inode) cutPlatter() {
 	}
 }
 
-// restore makes the page cache and the visible entries what is durable.
+// restore resets the page cache and the visible entries to the durable state.
 func (dir *directory) restore(d *Disk) {
 	dir.visible = append([]entry(nil), dir.durable...)
 	for _, e := range dir.visible {
@@ -216,7 +215,7 @@ func (dir *directory) restore(d *Disk) {
 }
 
 func (n *inode) restore() {
-	n.cutPlatter()
+	n.truncatePlatter()
 	n.grow(pagesOf(n.durableSize))
 	for i := range n.cache {
 		n.disk.pages.drop(n.cache[i])
@@ -237,9 +236,9 @@ func (n *inode) restore() {
 	n.disk.used += int64(n.blocks)
 }
 
-// loseChanges takes the directory changes that were not synced through a power
-// loss: each is durable or gone. A change of an entry is gone if an earlier one
-// of the same entry is: what was never created is not renamed.
+// loseChanges applies a power loss to the unsynced directory changes, each of which is persisted or
+// lost. Losing a change also loses later changes to the same entry, so a file whose creation is
+// lost cannot be renamed.
 func (d *Disk) loseChanges() {
 	value, lossy := d.plan.Draw(fault.DiskLostEntries, d.node)
 	pick := chance.New(value, "lost entries")
@@ -260,7 +259,7 @@ func (d *Disk) loseChanges() {
 	}
 }
 
-// settle enters a fault of a power loss in the ledger and the story.
+// settle records a fault as fired or void, and adds a fired one to the story.
 func (d *Disk) settle(kind fault.Kind, fired bool, n *inode) {
 	d.plan.Settle(kind, fired)
 	if fired {

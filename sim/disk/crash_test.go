@@ -17,8 +17,8 @@ import (
 // sector is the unit in which a device writes.
 const sector = 512
 
-// history is a model of a file: what is surely on the platter, and every
-// version since, any sector of which may be there instead.
+// history models a file as its durable version and all later ones. After a power loss, each sector
+// may come from any of them.
 type history struct {
 	versions [][]byte // the first is durable
 	now      []byte
@@ -29,10 +29,10 @@ func (h *history) changed(now []byte) {
 	h.versions = append(h.versions, append([]byte(nil), now...))
 }
 
-// synced drops the versions before the one that a sync found.
+// synced drops the versions older than the one that a sync covered.
 func (h *history) synced(version int) { h.versions = h.versions[version:] }
 
-// explain says why content cannot be what a power loss left, or "".
+// explain returns why content is not a legal result of a power loss, or "".
 func (h *history) explain(content []byte) string {
 	low, high := len(h.versions[0]), len(h.versions[0])
 	for _, v := range h.versions {
@@ -84,7 +84,7 @@ func drawSteps(r *rapid.T) []step {
 	}), 1, 12).Draw(r, "steps")
 }
 
-// apply does a step on the disk and in the model.
+// apply performs a step on the disk and in the model.
 func (h *history) apply(t *task.Task, f env.File, s step) {
 	switch s.kind {
 	case 0, 1:
@@ -115,14 +115,14 @@ func grown(p []byte, size int) []byte {
 	return append(append([]byte(nil), p...), make([]byte, max(0, size-len(p)))...)
 }
 
-// Whatever a program did to a file, and whenever the power failed, each sector
-// is as it was when it was last surely durable or at some time since.
-func TestPowerLossLeavesOnlyVersionsThatWere(t *testing.T) {
+// After any operations and a power loss at any time, each sector holds its last durable version or
+// a later one.
+func TestPowerLossLeavesOnlyWrittenVersions(t *testing.T) {
 	kinds := []fault.Kind{fault.DiskLostPages, fault.DiskTornPages}
 	rapid.Check(t, func(r *rapid.T) {
 		l := always(t, rapid.Uint64().Draw(r, "seed"), kinds[:rapid.IntRange(0, 2).Draw(r, "kinds")]...)
 		h := &history{versions: [][]byte{nil}}
-		l.do(func(t *task.Task, d env.Disk) { must(made(t, d, "a", "").Close()) })
+		l.do(func(t *task.Task, d env.Disk) { must(createDurable(t, d, "a", "").Close()) })
 		for range 3 {
 			steps := drawSteps(r)
 			l.start(func(t *task.Task, d env.Disk) {

@@ -7,12 +7,12 @@ import (
 	"odradek/core/env"
 )
 
-// directory has the entries that programs see and those that a power loss
-// leaves, both in the order of their names.
+// directory holds the entries that programs see and the entries that survive a power loss, both
+// sorted by name.
 type directory struct {
 	visible []entry
 	durable []entry
-	// unsynced is at least how many of the disk's changes concern it.
+	// unsynced is an upper bound on the entries of Disk.changes that involve this directory.
 	unsynced int
 }
 
@@ -22,7 +22,7 @@ type entry struct {
 	dir  *directory
 }
 
-// is reports whether two entries are of the same file or directory.
+// is reports whether two entries refer to the same file or directory.
 func (e entry) is(other entry) bool { return e.file == other.file && e.dir == other.dir }
 
 func find(entries []entry, name string) (int, bool) {
@@ -32,16 +32,16 @@ func find(entries []entry, name string) (int, bool) {
 }
 
 func put(entries []entry, e entry) []entry {
-	i, there := find(entries, e.name)
-	if there {
+	i, exists := find(entries, e.name)
+	if exists {
 		entries[i] = e
 		return entries
 	}
 	return slices.Insert(entries, i, e)
 }
 
-// change is one operation on entries that is not durable yet: it takes from
-// away from one directory and gives to to another; either may be missing.
+// change is a directory operation that is not yet durable. It removes fromName from the directory
+// from and adds entry to the directory to. Either directory may be nil.
 type change struct {
 	from, to   *directory
 	fromName   string
@@ -53,8 +53,8 @@ type change struct {
 // apply makes the change durable.
 func (c *change) apply() {
 	if c.from != nil {
-		i, there := find(c.from.durable, c.fromName)
-		if there && c.from.durable[i].is(c.entry) {
+		i, exists := find(c.from.durable, c.fromName)
+		if exists && c.from.durable[i].is(c.entry) {
 			c.from.durable = slices.Delete(c.from.durable, i, i+1)
 		}
 	}
@@ -63,8 +63,8 @@ func (c *change) apply() {
 	}
 }
 
-// synced notes that a directory's entries were synced and reports whether the
-// change is durable by that: a move between two directories needs both.
+// synced records a sync of d and reports whether the change is now durable. A move between
+// directories needs both to be synced.
 func (c *change) synced(d *directory) bool {
 	c.fromSynced = c.fromSynced || c.from == nil || c.from == d
 	c.toSynced = c.toSynced || c.to == nil || c.to == d
@@ -82,12 +82,12 @@ func (d *Disk) changed(c change) {
 	}
 }
 
-// concerns reports whether the change is one of a directory's entries.
+// concerns reports whether the change involves dir.
 func (c *change) concerns(dir *directory) bool { return c.from == dir || c.to == dir }
 
-// syncEntries makes the first count changes durable as far as they concern dir.
+// syncEntries applies a sync of dir to the first count changes.
 func (d *Disk) syncEntries(dir *directory, count int) {
-	// Thousands of older changes may be of directories that are never synced: they are skipped.
+	// Skip the older changes, thousands of which may belong to directories that are never synced.
 	kept, found := len(d.changes), 0
 	for kept > 0 && found < dir.unsynced {
 		if kept--; d.changes[kept].concerns(dir) {
@@ -111,7 +111,7 @@ func (d *Disk) syncEntries(dir *directory, count int) {
 	d.changes = d.changes[:kept]
 }
 
-// walk finds the directory that holds the last part of a name.
+// walk returns the parent directory and the last element of a path.
 func (d *Disk) walk(name string) (*directory, string, error) {
 	dir := d.root
 	for {
@@ -122,22 +122,22 @@ func (d *Disk) walk(name string) (*directory, string, error) {
 		if !more {
 			return dir, name, nil
 		}
-		i, there := find(dir.visible, first)
-		if !there || dir.visible[i].dir == nil {
+		i, exists := find(dir.visible, first)
+		if !exists || dir.visible[i].dir == nil {
 			return nil, "", env.ErrNotExist
 		}
 		dir, name = dir.visible[i].dir, rest
 	}
 }
 
-// lookup finds an entry by its whole name.
+// lookup returns the entry for a path, and its parent directory.
 func (d *Disk) lookup(name string) (entry, *directory, error) {
 	dir, last, err := d.walk(name)
 	if err != nil {
 		return entry{}, nil, err
 	}
-	i, there := find(dir.visible, last)
-	if !there {
+	i, exists := find(dir.visible, last)
+	if !exists {
 		return entry{}, nil, env.ErrNotExist
 	}
 	return dir.visible[i], dir, nil
@@ -155,7 +155,7 @@ func (d *Disk) directoryNamed(name string) (*directory, error) {
 	return e.dir, nil
 }
 
-// link gives a new file or directory its name.
+// link adds a new file or directory to dir.
 func (d *Disk) link(dir *directory, e entry) {
 	dir.visible = put(dir.visible, e)
 	d.inodes.take()
@@ -168,7 +168,7 @@ func (d *Disk) link(dir *directory, e entry) {
 func (d *Disk) unlink(dir *directory, i int) {
 	e := dir.visible[i]
 	dir.visible = slices.Delete(dir.visible, i, i+1)
-	d.inodes.give()
+	d.inodes.release()
 	d.changed(change{from: dir, fromName: e.name, entry: e})
 	if e.file != nil {
 		e.file.names--
@@ -186,7 +186,7 @@ func (d *Disk) rename(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if i, there := find(toDir.visible, toName); there {
+	if i, exists := find(toDir.visible, toName); exists {
 		old := toDir.visible[i]
 		if old.is(e) {
 			return nil
@@ -194,7 +194,7 @@ func (d *Disk) rename(from, to string) error {
 		if (old.dir != nil) != (e.dir != nil) || old.dir != nil && len(old.dir.visible) > 0 {
 			return env.ErrExist
 		}
-		d.inodes.give()
+		d.inodes.release()
 		if old.file != nil {
 			old.file.names--
 			old.file.reclaim()
@@ -212,8 +212,8 @@ func (d *Disk) rename(from, to string) error {
 	return nil
 }
 
-// RemoveAll removes what has a name and everything in it, durably: somebody does
-// that while no program runs. It reports whether there was anything.
+// RemoveAll durably removes a file or directory tree, as an operator would while no program runs.
+// It reports whether the name existed.
 func (d *Disk) RemoveAll(name string) bool {
 	d.harm.Edits++
 	e, dir, err := d.lookup(name)

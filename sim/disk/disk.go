@@ -13,17 +13,17 @@ import (
 	"odradek/sim/trace"
 )
 
-// Config is how a disk is built.
+// Config describes a disk.
 type Config struct {
-	// Total is the disk's room in bytes.
+	// Total is the capacity in bytes.
 	Total int64
-	// Aside is what Preallocate and Reserve leave of it: see env.Disk.
+	// Aside is the emergency reserve, which Preallocate and Reserve cannot use; see env.Disk.
 	Aside int64
-	// Sync, Through and Read are what the operations usually take at least.
+	// Sync, Through and Read are the base latencies of these operations.
 	Sync, Through, Read time.Duration
 }
 
-// DefaultConfig is a fast SSD with room for a test.
+// DefaultConfig returns a fast SSD that is large enough for tests.
 func DefaultConfig() Config {
 	return Config{
 		Total: 4 << 30, Aside: 4 << 20, Sync: 150 * time.Microsecond,
@@ -31,7 +31,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// perPage is what each page adds to an operation.
+// perPage is the additional latency per page.
 const perPage = 2 * time.Microsecond
 
 // Disk is a device with one log directory. It outlives the processes of its
@@ -50,16 +50,16 @@ type Disk struct {
 	numbers uint64
 	// unclean are the files that a power loss would change.
 	unclean []*inode
-	// used and free are counted in pages; squeezed is how much is hidden from
-	// programs while the disk is nearly full.
+	// used counts the allocated pages. squeezed is the number of bytes hidden from programs to
+	// simulate a full disk.
 	used     int64
 	squeezed int64
-	// lacked is when what is kept aside was last found missing as hidden room came back.
+	// lacked is when the reserve was last restored after being unavailable.
 	lacked kafka.Instant
-	// descriptors is nil until it is asked for.
+	// descriptors is created on first use.
 	descriptors *Descriptors
 	inodes      inodes
-	// slowUntil is what SlowUntil returns.
+	// slowUntil is returned by SlowUntil.
 	slowUntil kafka.Instant
 
 	mounts       []*Mount
@@ -73,27 +73,26 @@ type Disk struct {
 	failing      []failing
 	// broken and readable are set by Break.
 	broken, readable bool
-	// struck is what the crash that is about to come is counted as; see countCrash.
+	// struck is the counter that the imminent crash increments; see countCrash.
 	struck  *uint64
 	crashes int
 	harm    Harm
 	kinds   []*fileKind
-	// kindsByName are the kinds of the names that were asked for.
+	// kindsByName caches kindOf.
 	kindsByName map[string]*fileKind
-	// FileKind, when set, names the kind of the file or directory that has a path, for
-	// Reached. The empty path is the log directory itself.
+	// FileKind, when set, classifies a path for Reached. The empty path is the log directory itself.
 	FileKind func(name string) string
 	flipped  []FlippedBit
-	// throughs counts the write-throughs that have ended well.
+	// throughs counts the successful write-throughs.
 	throughs uint64
-	// Spare, when set, reports whether a byte of a file must not flip: one that no
-	// program could notice.
+	// Spare, when set, reports whether a byte is exempt from bit flips because no program could detect
+	// them.
 	Spare func(name string, content []byte, at kafka.Position) bool
-	// crashed is when each crash was.
+	// crashed holds the time of each crash.
 	crashed []kafka.Instant
 }
 
-// New makes an empty disk of a node.
+// New creates an empty disk for a node.
 func New(s *schedule.Scheduler, plan *fault.Plan, node int, name string, c Config,
 	noise chance.Stream) *Disk {
 	return &Disk{
@@ -102,26 +101,27 @@ func New(s *schedule.Scheduler, plan *fault.Plan, node int, name string, c Confi
 	}
 }
 
-func (d *Disk) room(pages int) bool {
+func (d *Disk) fits(pages int) bool {
 	return pages == 0 || (d.used+int64(pages))*pageSize <= d.config.Total-d.squeezed
 }
 
-// roomToSpare is room without what is kept aside.
-func (d *Disk) roomToSpare(pages int) bool {
-	return pages == 0 || d.room(pages+int(d.config.Aside/pageSize))
+// fitsOutsideReserve is like fits, but does not use the reserve.
+func (d *Disk) fitsOutsideReserve(pages int) bool {
+	return pages == 0 || d.fits(pages+int(d.config.Aside/pageSize))
 }
 
-// free is the room left without what is kept aside.
+// free returns the free bytes, excluding the reserve.
 func (d *Disk) free() int64 {
 	return max(0, d.config.Total-d.squeezed-d.used*pageSize-d.config.Aside)
 }
 
-// full reports whether only little is left but for what is kept aside.
+// full reports whether the disk is out of inodes or has little free space beyond the reserve.
 func (d *Disk) full() bool { return d.free() <= d.config.Aside/4 || d.inodes.out }
 
-// losesReserve draws whether reserved room is not there, on a disk that has no other.
+// losesReserve decides whether a file's reserved space turns out to be unavailable. That happens
+// only on a completely full disk.
 func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
-	if d.room(1) {
+	if d.fits(1) {
 		return 0, false
 	}
 	if value, lost = d.plan.Draw(fault.DiskLostReserve, d.node); lost {
@@ -131,28 +131,27 @@ func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
 	return value, lost
 }
 
-// HasAside reports whether what is kept aside is there.
+// HasAside reports whether the reserve is available.
 func (d *Disk) HasAside() bool {
-	return d.config.Aside > 0 && d.room(int(d.config.Aside/pageSize)) && !d.inodes.lackReserve()
+	return d.config.Aside > 0 && d.fits(int(d.config.Aside/pageSize)) && !d.inodes.lackReserve()
 }
 
-// HadAside reports whether what is kept aside is there, and was at all times since an instant.
+// HadAside reports whether the reserve has been available continuously since an instant.
 func (d *Disk) HadAside(since kafka.Instant) bool { return d.HasAside() && d.lacked <= since }
 
-// Squeeze hides all but some bytes of the free room, until Unsqueeze. What is kept aside
-// stays.
+// Squeeze hides all but left bytes of the free space until Unsqueeze. The reserve remains.
 func (d *Disk) Squeeze(left int64) {
-	d.Unsqueeze() // after TakeAll this brings back what is kept aside
+	d.Unsqueeze() // restores the reserve after TakeAll
 	d.squeezed = max(0, d.config.Total-d.used*pageSize-left-d.config.Aside)
 }
 
-// TakeAll hides all of the free room, until Unsqueeze, with what is kept aside.
+// TakeAll hides all free space, including the reserve, until Unsqueeze.
 func (d *Disk) TakeAll() { d.squeezed = max(0, d.config.Total-d.used*pageSize) }
 
 // KeepFull is like TakeAll, and also takes all that is freed later, as a runaway program does.
 func (d *Disk) KeepFull() { d.squeezed = d.config.Total }
 
-// Unsqueeze gives the hidden room back.
+// Unsqueeze restores the hidden space.
 func (d *Disk) Unsqueeze() {
 	if d.squeezed > 0 && !d.HasAside() {
 		d.lacked = d.scheduler.Now()
@@ -160,13 +159,13 @@ func (d *Disk) Unsqueeze() {
 	d.squeezed = 0
 }
 
-// StallUntil has no operation finish before an instant.
+// StallUntil prevents operations from completing before an instant.
 func (d *Disk) StallUntil(at kafka.Instant) { d.stallUntil = max(d.stallUntil, at) }
 
 // stallTime is longer than any run.
 const stallTime = 10_000 * time.Hour
 
-// Stall has no operation finish until Resume or Heal.
+// Stall prevents operations from completing until Resume or Heal.
 func (d *Disk) Stall() { d.StallUntil(d.after(stallTime)) }
 
 // Resume ends a stall.
@@ -186,7 +185,7 @@ func (d *Disk) Unclean() bool {
 	return len(d.unclean) > 0 || len(d.changes) > 0 || len(d.operations) > 0
 }
 
-// Heal ends what is wrong with the device: no stall, all its room, every page
+// Heal ends all device faults: it resumes I/O, restores the free space and makes every page
 // readable.
 func (d *Disk) Heal() {
 	d.Thaw()
@@ -203,7 +202,7 @@ func (d *Disk) Heal() {
 	})
 }
 
-// endStall has what the stall holds up finish now.
+// endStall completes the stalled operations now.
 func (d *Disk) endStall() {
 	d.scheduler.Hasten(func(actor schedule.Actor) bool {
 		switch one := actor.(type) {
@@ -218,7 +217,7 @@ func (d *Disk) endStall() {
 	d.eachFile(d.root, func(n *inode) { n.lastWrite = min(n.lastWrite, now) })
 }
 
-// eachFile visits every file that programs see, in the order of the names.
+// eachFile visits every visible file in name order.
 func (d *Disk) eachFile(dir *directory, visit func(n *inode)) {
 	for _, e := range dir.visible {
 		if e.dir != nil {
@@ -229,7 +228,7 @@ func (d *Disk) eachFile(dir *directory, visit func(n *inode)) {
 	}
 }
 
-// alarm tells the story of a fault that fired.
+// alarm adds a fired fault to the story.
 func (d *Disk) alarm(kind fault.Kind, n *inode) {
 	note := trace.Note{At: d.scheduler.Now(), Who: d.name, Kind: kind.String()}
 	if n != nil {
@@ -238,25 +237,24 @@ func (d *Disk) alarm(kind fault.Kind, n *inode) {
 	d.scheduler.Trace.Alarm(note)
 }
 
-func (d *Disk) soiled(n *inode) {
+func (d *Disk) markUnclean(n *inode) {
 	if !n.unclean {
 		n.unclean = true
 		d.unclean = append(d.unclean, n)
 	}
 }
 
-// FlippedBit is where a bit flipped.
+// FlippedBit is the location of a flipped bit.
 type FlippedBit struct {
 	// Name is the file's name at that time.
 	Name     string
 	Position kafka.Position
-	// Through is the number of the write-through that wrote it, if that was the
-	// last of its file; otherwise 0.
+	// Through is the number of the file's last write-through if it wrote this byte, and otherwise 0.
 	Through uint64
 }
 
-// LastThrough tells of the last write-through to files whose names begin so: its
-// number, 0 if there was none, and how long before the next crash it ended.
+// LastThrough describes the last write-through to a file with the given name prefix. It returns its
+// number, or 0 if there was none, and the time from its completion to the next crash.
 func (d *Disk) LastThrough(prefix string) (number uint64, before time.Duration) {
 	var last through
 	d.eachFile(d.root, func(n *inode) {
@@ -272,12 +270,12 @@ func (d *Disk) LastThrough(prefix string) (number uint64, before time.Duration) 
 	return last.number, d.scheduler.Now().Since(last.ended)
 }
 
-// FlippedBits are the bits that have flipped so far: what a checker expects a program
-// to find, and nothing else.
+// FlippedBits returns the bits flipped so far. A checker expects a program to find no other
+// corruption.
 func (d *Disk) FlippedBits() []FlippedBit { return d.flipped }
 
-// drawStoredByte picks a byte of some files: one in three times of what was written
-// through last, as that is where a program looks for the end of what it wrote.
+// drawStoredByte picks a byte in one of the files. One time in three it picks from the latest
+// write-through, because that is where recovery searches for the end of the data.
 func drawStoredByte(files []*inode, pick *chance.Stream) (n *inode, at uint64) {
 	newest := slices.MaxFunc(files, func(a, b *inode) int {
 		return cmp.Compare(a.lastThrough.number, b.lastThrough.number)
@@ -289,9 +287,8 @@ func drawStoredByte(files []*inode, pick *chance.Stream) (n *inode, at uint64) {
 	return n, pick.Below(uint64(n.durableSize))
 }
 
-// FlipBit flips a bit of a stored page that value picks. The page cache goes on
-// showing the old bit until the page is evicted. It reports whether there was
-// a page.
+// FlipBit flips a bit, chosen by value, in a durable page. The page cache shows the old bit until
+// the page is evicted. FlipBit reports whether it flipped one.
 func (d *Disk) FlipBit(value uint64) bool {
 	var files []*inode
 	d.eachFile(d.root, func(n *inode) {
@@ -315,7 +312,7 @@ func (d *Disk) FlipBit(value uint64) bool {
 	g.data[at%pageSize] ^= 1 << pick.Below(8)
 	d.pages.drop(n.platter[i])
 	n.platter[i] = g
-	n.flags[i] |= lying
+	n.flags[i] |= diverged
 	d.harm.Flips++
 	d.flipped = append(d.flipped,
 		FlippedBit{n.label, kafka.Position(at), n.lastThrough.covers(int64(at))})

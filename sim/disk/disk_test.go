@@ -16,7 +16,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// seedsMax is how many seeds a case with a random outcome looks at.
+// seedsMax is the number of seeds tried by a case with a random outcome.
 const seedsMax = 60
 
 // lab is a world with one node whose program does nothing by itself.
@@ -26,10 +26,10 @@ type lab struct {
 	node  *sim.Node
 }
 
-// body is what a case does on the node.
+// body is the part of a case that runs on the node.
 type body func(t *task.Task, d env.Disk)
 
-// always has the given faults happen wherever they can.
+// always returns a lab in which the given faults fire at every opportunity.
 func always(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
 	w := sim.New(sim.Config{Seed: seed, Faults: fault.Set(0).With(kinds...), Intensity: 1_000_000})
 	l := &lab{t: t, world: w, node: w.AddNode("node", 1, func(*env.World) {})}
@@ -52,7 +52,7 @@ func (l *lab) start(b body) (done *bool) {
 	return done
 }
 
-// do runs a body to its end.
+// do runs a body to completion.
 func (l *lab) do(b body) {
 	l.t.Helper()
 	done := l.start(b)
@@ -94,8 +94,8 @@ func content(t *task.Task, d env.Disk, name string) []byte {
 	return p[:n]
 }
 
-// made makes a file whose name and content are durable.
-func made(t *task.Task, d env.Disk, name, text string) env.File {
+// createDurable creates a file whose name and contents are durable.
+func createDurable(t *task.Task, d env.Disk, name, text string) env.File {
 	f, err := d.Create(name)
 	must(err)
 	must(f.WriteAt([]byte(text), 0))
@@ -139,9 +139,8 @@ func TestPowerLossWithoutFaultsKeepsEverything(t *testing.T) {
 	l.end()
 }
 
-// What was synced is there after any power loss; what was not comes as old or
-// new sectors, any mix of them. Every kind of outcome occurs.
-func TestPowerLossTakesOnlyWhatWasNotSynced(t *testing.T) {
+// Synced data survives any power loss. Unsynced data becomes any mix of old and new sectors.
+func TestPowerLossLosesOnlyUnsyncedData(t *testing.T) {
 	const old, added = 20_000, 30_000
 	before := bytes.Repeat([]byte("o"), old)
 	after := bytes.Repeat([]byte("N"), added)
@@ -149,7 +148,7 @@ func TestPowerLossTakesOnlyWhatWasNotSynced(t *testing.T) {
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, fault.DiskLostPages, fault.DiskTornPages)
 		l.do(func(t *task.Task, d env.Disk) {
-			f := made(t, d, "a", string(before))
+			f := createDurable(t, d, "a", string(before))
 			must(f.WriteAt(after, old))
 		})
 		l.node.PowerLoss()
@@ -170,8 +169,8 @@ func TestPowerLossTakesOnlyWhatWasNotSynced(t *testing.T) {
 	}
 }
 
-// outcome names what is left of unsynced N bytes, and checks that they were
-// torn between sectors only.
+// outcome classifies the remains of the unsynced N bytes, and checks that they were torn only at
+// sector boundaries.
 func outcome(t *testing.T, p []byte) string {
 	if len(p) == 0 {
 		return "none"
@@ -199,7 +198,7 @@ func TestOverwrittenPagesComeBackOld(t *testing.T) {
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, fault.DiskLostPages)
 		l.do(func(t *task.Task, d env.Disk) {
-			f := made(t, d, "a", strings.Repeat("o", 4096*8))
+			f := createDurable(t, d, "a", strings.Repeat("o", 4096*8))
 			must(f.WriteAt(bytes.Repeat([]byte("n"), 4096*8), 0))
 		})
 		l.node.PowerLoss()
@@ -220,13 +219,13 @@ func TestOverwrittenPagesComeBackOld(t *testing.T) {
 	}
 }
 
-// A sync covers what was written before it began, and no more.
+// A sync covers only the writes made before it started.
 func TestSyncDoesNotCoverLaterWrites(t *testing.T) {
 	lost := false
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, fault.DiskLostPages)
 		l.do(func(t *task.Task, d env.Disk) {
-			f := made(t, d, "a", "before ")
+			f := createDurable(t, d, "a", "before ")
 			must(f.WriteAt([]byte("early "), 7))
 			t.Loop().Spawn("writer", func(*task.Task) { must(f.WriteAt([]byte("late"), 13)) })
 			must(f.Sync(t))
@@ -246,8 +245,8 @@ func TestSyncDoesNotCoverLaterWrites(t *testing.T) {
 	}
 }
 
-// A failed sync: reads still show the pages, the next sync is content, and a
-// power loss shows that they were never written.
+// After a failed sync, reads still return the pages and the next sync succeeds, but a power loss
+// shows that they were never written.
 func TestFailedSyncDropsItsPages(t *testing.T) {
 	l := always(t, 3, fault.DiskSyncError)
 	l.do(func(t *task.Task, d env.Disk) {
@@ -274,7 +273,7 @@ func TestFailedSyncDropsItsPages(t *testing.T) {
 	l.end()
 }
 
-func TestEveryHandleIsToldOfAFailedSyncOnce(t *testing.T) {
+func TestEveryHandleReportsFailedSyncOnce(t *testing.T) {
 	l := always(t, 3, fault.DiskSyncError)
 	l.do(func(t *task.Task, d env.Disk) {
 		f, err := d.Create("a")
@@ -294,7 +293,7 @@ func TestEveryHandleIsToldOfAFailedSyncOnce(t *testing.T) {
 	l.end()
 }
 
-func TestFailedWriteBehindIsToldBySync(t *testing.T) {
+func TestSyncReportsFailedWriteBehind(t *testing.T) {
 	l := always(t, 3, fault.DiskWritebackError)
 	l.do(func(t *task.Task, d env.Disk) {
 		f, err := d.Create("a")
@@ -314,8 +313,8 @@ func TestEntriesNeedADirectorySync(t *testing.T) {
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, fault.DiskLostEntries)
 		l.do(func(t *task.Task, d env.Disk) {
-			must(made(t, d, "kept", "k").Close())
-			must(made(t, d, "old", "o").Close())
+			must(createDurable(t, d, "kept", "k").Close())
+			must(createDurable(t, d, "old", "o").Close())
 			must(d.Rename("old", "new"))
 			f, err := d.Create("fresh")
 			must(err)
@@ -379,7 +378,7 @@ func TestWriteThroughTearsBetweenBlocks(t *testing.T) {
 		l := always(t, seed, fault.DiskTornThrough)
 		var p []byte
 		l.do(func(t *task.Task, d env.Disk) {
-			f := made(t, d, "j", strings.Repeat("o", 4*4096))
+			f := createDurable(t, d, "j", strings.Repeat("o", 4*4096))
 			p = d.Buffer(2 * 4096)
 			copy(p, bytes.Repeat([]byte("d"), len(p)))
 			must(f.WriteThrough(t, p, 0))
@@ -422,17 +421,17 @@ func TestFullDisk(t *testing.T) {
 	l := always(t, 1)
 	began := l.world.Now()
 	l.do(func(t *task.Task, d env.Disk) {
-		f := made(t, d, "a", "x")
+		f := createDurable(t, d, "a", "x")
 		must(f.Preallocate(3 * 4096))
 		l.node.Disk().Squeeze(2 * 4096)
-		must(f.WriteAt(make([]byte, 2*4096), 4096)) // it has its room already
+		must(f.WriteAt(make([]byte, 2*4096), 4096)) // already preallocated
 		if free, _ := d.Space(); free != 2*4096 || !d.Full() {
 			l.t.Errorf("free %d", free)
 		}
 		if err := f.Reserve(1, 6*4096); !errors.Is(err, env.ErrNoSpace) {
 			l.t.Errorf("reserve: %v", err)
 		}
-		must(f.WriteAt(make([]byte, 3*4096), 3*4096)) // with what is kept aside
+		must(f.WriteAt(make([]byte, 3*4096), 3*4096)) // uses the reserve
 		must(f.Truncate(3 * 4096))
 		l.node.Disk().TakeAll()
 		if err := f.WriteAt(make([]byte, 3*4096), 3*4096); !errors.Is(err, env.ErrNoSpace) {
@@ -450,16 +449,16 @@ func TestFullDisk(t *testing.T) {
 	l.end()
 }
 
-func TestReservedRoom(t *testing.T) {
+func TestReservedSpace(t *testing.T) {
 	l := always(t, 1)
 	l.do(func(t *task.Task, d env.Disk) {
-		f := made(t, d, "a", "x")
+		f := createDurable(t, d, "a", "x")
 		l.node.Disk().Squeeze(4 * 4096)
 		if err := f.Reserve(1, 5*4096); !errors.Is(err, env.ErrNoSpace) {
 			l.t.Errorf("reserve: %v", err)
 		}
 		must(f.Reserve(1, 4*4096))
-		must(f.Reserve(1, 4096)) // it has that already
+		must(f.Reserve(1, 4096)) // already reserved
 		if free, _ := d.Space(); free != 0 || f.Size() != 1 {
 			l.t.Errorf("free %d, size %d", free, f.Size())
 		}
@@ -469,7 +468,7 @@ func TestReservedRoom(t *testing.T) {
 			l.t.Errorf("free %d after a truncation", free)
 		}
 		must(f.Reserve(4097, 2*4096))
-		must(f.Truncate(4097)) // to the size it has: only the room goes
+		must(f.Truncate(4097)) // same size: only releases the reservation
 		if free, _ := d.Space(); free != 3*4096 {
 			l.t.Errorf("free %d after the room was given back", free)
 		}
@@ -478,13 +477,13 @@ func TestReservedRoom(t *testing.T) {
 	l.end()
 }
 
-func TestRoomComesBack(t *testing.T) {
+func TestSpaceIsReclaimed(t *testing.T) {
 	l := always(t, 1)
 	var before, after int64
 	l.do(func(t *task.Task, d env.Disk) {
 		before, _ = d.Space()
 		for i := range 10 {
-			f := made(t, d, fmt.Sprint("f", i), strings.Repeat("x", 10000*i))
+			f := createDurable(t, d, fmt.Sprint("f", i), strings.Repeat("x", 10000*i))
 			must(f.Preallocate(1 << 20))
 			must(f.Truncate(int64(5000 * i)))
 			must(f.Close())
@@ -507,7 +506,7 @@ func TestRoomComesBack(t *testing.T) {
 func TestReadErrors(t *testing.T) {
 	l := always(t, 1, fault.DiskReadErrorLatent)
 	l.do(func(t *task.Task, d env.Disk) {
-		f := made(t, d, "a", "unreadable")
+		f := createDurable(t, d, "a", "unreadable")
 		for range 3 {
 			if _, err := f.ReadAt(t, make([]byte, 10), 0); !errors.Is(err, env.ErrIO) {
 				l.t.Errorf("read: %v", err)
@@ -525,7 +524,7 @@ func TestReadErrors(t *testing.T) {
 
 func TestPagesAreColdAfterAPowerLoss(t *testing.T) {
 	l := always(t, 1)
-	l.do(func(t *task.Task, d env.Disk) { must(made(t, d, "a", "text").Close()) })
+	l.do(func(t *task.Task, d env.Disk) { must(createDurable(t, d, "a", "text").Close()) })
 	l.node.PowerLoss()
 	l.do(func(t *task.Task, d env.Disk) {
 		f := open(d, "a")
@@ -544,7 +543,7 @@ func TestPagesAreColdAfterAPowerLoss(t *testing.T) {
 func TestBitRotShowsAfterAPowerLoss(t *testing.T) {
 	l := always(t, 1)
 	want := strings.Repeat("text", 5000)
-	l.do(func(t *task.Task, d env.Disk) { must(made(t, d, "a", want).Close()) })
+	l.do(func(t *task.Task, d env.Disk) { must(createDurable(t, d, "a", want).Close()) })
 	if !l.node.Disk().FlipBit(12345) {
 		t.Fatal("nothing flipped")
 	}
@@ -571,7 +570,7 @@ func TestBitRotShowsAfterAPowerLoss(t *testing.T) {
 func TestStalledDiskFinishesNothing(t *testing.T) {
 	l := always(t, 1)
 	l.do(func(t *task.Task, d env.Disk) {
-		f := made(t, d, "a", "x")
+		f := createDurable(t, d, "a", "x")
 		must(f.WriteAt([]byte("y"), 0))
 		before := t.Now()
 		l.node.Disk().StallUntil(l.world.Now().Plus(3 * time.Second))
@@ -586,7 +585,7 @@ func TestStalledDiskFinishesNothing(t *testing.T) {
 func TestHealingEndsAStall(t *testing.T) {
 	l := always(t, 1)
 	l.do(func(t *task.Task, d env.Disk) {
-		f := made(t, d, "a", "x")
+		f := createDurable(t, d, "a", "x")
 		must(f.WriteAt([]byte("y"), 0))
 		before := t.Now()
 		disk := l.node.Disk()
@@ -595,9 +594,9 @@ func TestHealingEndsAStall(t *testing.T) {
 			t.Sleep(time.Second)
 			disk.Heal()
 		})
-		must(f.Sync(t)) // begun before the healing
+		must(f.Sync(t)) // started before Heal
 		must(f.WriteAt([]byte("z"), 0))
-		must(f.Sync(t)) // and after it
+		must(f.Sync(t)) // started after Heal
 		if took := t.Now().Since(before); took < time.Second || took > 2*time.Second {
 			l.t.Errorf("two syncs around the healing took %v", took)
 		}
@@ -605,10 +604,10 @@ func TestHealingEndsAStall(t *testing.T) {
 	l.end()
 }
 
-func TestCuttingAPinnedRangeIsCaught(t *testing.T) {
+func TestTruncatingPinnedRangeIsCaught(t *testing.T) {
 	l := always(t, 1)
 	l.start(func(t *task.Task, d env.Disk) {
-		f := made(t, d, "a", "0123456789")
+		f := createDurable(t, d, "a", "0123456789")
 		f.(interface {
 			PinRange(kafka.Position, int64)
 		}).PinRange(5, 3)

@@ -9,49 +9,50 @@ import (
 	"odradek/sim/trace"
 )
 
-// failing is an operation to come that fails.
+// failing is an I/O error scheduled for a future operation.
 type failing struct {
 	fault fault.Kind
-	// where is the place that the operation is at, nil for any.
+	// where restricts the error to a place. Nil matches any.
 	where *Place
-	// readOf, unless empty, admits only looks at files whose names begin so.
+	// readOf, if not empty, restricts the error to read-only operations on names with this prefix.
 	readOf string
-	// left is how many of them there are up to the one that fails.
+	// left counts the matching operations up to and including the one that fails.
 	left  int
 	value uint64
 }
 
-// Up to how many operations come before the one that fails, as a power of two. The early ones are
-// as likely as all late ones: what is done seldom must not be spared.
+// These bound the base-2 logarithm of the number of operations before the failing one. The
+// distribution favours early operations, so that infrequent ones also fail.
 const (
 	failingAtStart = 10
 	failingAtPlace = 4
 )
 
-// looks is the Verb of what changes nothing: to open a file, to read it, to list a directory.
-const looks = verbs
+// readOnly is the pseudo-Verb for opening or reading a file and listing a directory.
+const readOnly = verbs
 
-// FailAtStart has one of the next operations fail, which are the first ones of a program. value is
-// the fault's.
+// FailAtStart fails one of the first operations of a program that is starting. value is the fault
+// decision's value.
 func (d *Disk) FailAtStart(value uint64) {
 	d.fail(failing{fault: fault.DiskStartError, value: value}, failingAtStart)
 }
 
-// FailAt has one of the next operations at a place fail, or one that looks at files of that kind.
+// FailAt fails one of the next operations at a place, or a read-only operation on that kind of
+// file.
 func (d *Disk) FailAt(place Place, value uint64) {
 	pick := chance.New(value, "looks")
 	if pick.OneIn(3) {
-		place.Verb = looks
+		place.Verb = readOnly
 	}
 	d.fail(failing{fault: fault.DiskErrorAtPlace, where: &place, value: value}, failingAtPlace)
 }
 
-// FailSoon has one of the next few operations fail, as the effect of a planned fault.
+// FailSoon fails one of the next few operations, on behalf of a planned fault.
 func (d *Disk) FailSoon(by fault.Kind, value uint64) {
 	d.fail(failing{fault: by, value: value}, failingAtPlace)
 }
 
-// FailNextRead has the next attempt to open or read a file in a directory fail.
+// FailNextRead fails the next open or read of a file in dir.
 func (d *Disk) FailNextRead(dir string, value uint64) {
 	d.failing = append(d.failing,
 		failing{fault: fault.DiskErrorAtPlace, readOf: dir + "/", left: 1, value: value})
@@ -63,7 +64,7 @@ func (d *Disk) fail(f failing, within uint64) {
 	d.failing = append(d.failing, f)
 }
 
-// DropFailing gives up the operations that were to fail by a fault.
+// DropFailing cancels the errors scheduled by a fault kind.
 func (d *Disk) DropFailing(by fault.Kind) {
 	d.failing = slices.DeleteFunc(d.failing, func(f failing) bool {
 		if f.fault == by {
@@ -83,9 +84,9 @@ func (d *Disk) Repair() { d.broken = false }
 // Broken reports whether Break is in effect.
 func (d *Disk) Broken() bool { return d.broken }
 
-// failsNow counts an operation on a file of some kind, and returns an error if it is to fail.
+// failsNow counts an operation against the scheduled errors, and returns an error if it must fail.
 func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64, err error) {
-	if d.broken && (verb != looks || !d.readable) {
+	if d.broken && (verb != readOnly || !d.readable) {
 		return d.noise.Uint64(), d.injectedError()
 	}
 	for i := range d.failing {
@@ -93,7 +94,7 @@ func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64
 		if f.where != nil && *f.where != (Place{verb, kind.name}) {
 			continue
 		}
-		if f.readOf != "" && (verb != looks || !strings.HasPrefix(subject, f.readOf)) {
+		if f.readOf != "" && (verb != readOnly || !strings.HasPrefix(subject, f.readOf)) {
 			continue
 		}
 		if f.left--; f.left > 0 {

@@ -15,20 +15,20 @@ type file struct {
 	node  *inode
 	name  string
 	size  int64
-	// told is how many of the file's failures this handle knows of.
-	told   uint32
-	place  int // in mount.files
-	closed bool
+	// reportedFailures is the number of the inode's failures already reported through this handle.
+	reportedFailures uint32
+	place            int // index in mount.files
+	closed           bool
 	// holds counts the handle and the pins.
 	holds int
 }
 
 var _ env.File = (*file)(nil)
 
-// Name is the name it was opened by.
+// Name returns the name under which the file was opened.
 func (f *file) Name() string { return f.name }
 
-// Size is the length as this handle knows it.
+// Size returns the file size as seen by this handle.
 func (f *file) Size() int64 { return f.size }
 
 // WriteAt puts p into the page cache.
@@ -41,7 +41,7 @@ func (f *file) WriteAt(p []byte, position kafka.Position) error {
 	return err
 }
 
-// WriteVector puts pieces into the page cache, one after the other.
+// WriteVector writes consecutive pieces to the page cache.
 func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
 	if err := f.mayWrite(); err != nil {
 		return err
@@ -57,15 +57,15 @@ func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
 	return nil
 }
 
-// wrote is called right after a write, for a crash that is aimed there.
+// wrote triggers a crash scheduled for just after a write.
 func (f *file) wrote(err error) {
 	if err == nil && !f.mount.lane.Gone() {
 		f.mount.disk.strikeAt(&f.node.kind.places[Write], After)
 	}
 }
 
-// mayWrite strikes before the write, so that a crash aimed at it falls between
-// this write and the one before.
+// mayWrite triggers any crash scheduled for this write, so that it falls between this write and the
+// previous one.
 func (f *file) mayWrite() error {
 	if f.closed {
 		return env.ErrClosed
@@ -75,7 +75,7 @@ func (f *file) mayWrite() error {
 		return nil
 	}
 	place.Times++
-	m.say(Write, f.name)
+	m.trace(Write, f.name)
 	m.disk.strike(0, &place.Crashes[Before])
 	m.begins(place)
 	return nil
@@ -131,8 +131,8 @@ func (f *file) Prefetch(t *task.Task, position kafka.Position, length int64) err
 	return f.load(t, int64(position), length, "a prefetch")
 }
 
-// load waits until a range is in memory. A warm range waits too, now and then:
-// the promise is only that a read may wait.
+// load waits until a range is in memory. It occasionally waits for a cached range too, because the
+// contract allows any read to block.
 func (f *file) load(t *task.Task, position, length int64, reason string) error {
 	if f.closed {
 		return env.ErrClosed
@@ -157,7 +157,7 @@ func (f *file) load(t *task.Task, position, length int64, reason string) error {
 	}
 	o := m.take()
 	o.action, o.file, o.first, o.end = doRead, n, first, end
-	m.start(o, d.after(d.takes(d.config.Read, end-first)))
+	m.start(o, d.after(d.latency(d.config.Read, end-first)))
 	if err := o.await(t, reason); err != nil {
 		return err
 	}
@@ -167,13 +167,13 @@ func (f *file) load(t *task.Task, position, length int64, reason string) error {
 	return nil
 }
 
-// warmWaitsOneIn is how rarely a read of memory waits anyway.
+// One in warmWaitsOneIn reads of cached data blocks anyway.
 const warmWaitsOneIn = 16
 
-// readFault draws whether this read fails, for once or from now on.
+// readFault decides whether this read fails, either once or persistently.
 func (f *file) readFault(first, end int) error {
 	d := f.mount.disk
-	if _, err := d.failsNow(looks, f.node.kind, f.name); err != nil {
+	if _, err := d.failsNow(readOnly, f.node.kind, f.name); err != nil {
 		return err
 	}
 	if _, fails := d.plan.Draw(fault.DiskReadError, d.node); fails {
@@ -205,8 +205,7 @@ func (f *file) ReadNow(p []byte, position kafka.Position) (int, error) {
 	return f.node.read(p, int64(position)), nil
 }
 
-// Resident reports whether a range is in memory; asking may be when the kernel
-// takes it out.
+// Resident reports whether a range is in memory. The call itself may trigger an eviction.
 func (f *file) Resident(position kafka.Position, length int64) bool {
 	n, d := f.node, f.mount.disk
 	first, end := n.span(int64(position), length)
@@ -219,7 +218,7 @@ func (f *file) Resident(position kafka.Position, length int64) bool {
 	return !n.has(first, end, cold|bad)
 }
 
-// Sync makes what was written so far durable.
+// Sync makes all earlier writes durable.
 func (f *file) Sync(t *task.Task) error {
 	if f.closed {
 		return env.ErrClosed
@@ -229,7 +228,7 @@ func (f *file) Sync(t *task.Task) error {
 	if !m.begins(place) {
 		m.hang(t)
 	}
-	m.say(Sync, f.name)
+	m.trace(Sync, f.name)
 	o := m.take()
 	o.place = place
 	o.action, o.file, o.size = doSync, n, n.size
@@ -237,9 +236,9 @@ func (f *file) Sync(t *task.Task) error {
 	if len(o.frozen) > 0 {
 		o.fail(m.disk, n.kind, fault.DiskSyncError)
 	}
-	m.start(o, n.writesUntil(m.disk.writeDelay+m.disk.takes(m.disk.config.Sync, len(o.frozen))))
+	m.start(o, n.writesUntil(m.disk.writeDelay+m.disk.latency(m.disk.config.Sync, len(o.frozen))))
 	if err := o.await(t, "a sync"); err != nil {
-		f.told = n.failures
+		f.reportedFailures = n.failures
 		return err
 	}
 	return f.failedSince()
@@ -262,7 +261,7 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 		return nil
 	}
 	tr := m.disk.scheduler.Trace
-	m.say(WriteThrough, f.name)
+	m.trace(WriteThrough, f.name)
 	tr.Bytes(p)
 	o := m.take()
 	o.place = place
@@ -271,11 +270,11 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	if v, lost := m.disk.losesReserve(n); lost && o.fails == nil {
 		o.fails, o.failure = env.ErrNoSpace, v
 	}
-	m.start(o, m.disk.after(m.disk.writeDelay+m.disk.takes(m.disk.config.Through, len(p)/pageSize)))
+	m.start(o, m.disk.after(m.disk.writeDelay+m.disk.latency(m.disk.config.Through, len(p)/pageSize)))
 	return o.await(t, "a write-through")
 }
 
-// Preallocate makes the file long enough, with room for all of it.
+// Preallocate extends the file to size and allocates its space.
 func (f *file) Preallocate(size int64) error {
 	if f.closed {
 		return env.ErrClosed
@@ -293,7 +292,7 @@ func (f *file) Preallocate(size int64) error {
 	return nil
 }
 
-// Reserve makes room behind the file's end.
+// Reserve allocates space beyond the end of the file.
 func (f *file) Reserve(position kafka.Position, length int64) error {
 	if f.closed {
 		return env.ErrClosed
@@ -307,12 +306,12 @@ func (f *file) Reserve(position kafka.Position, length int64) error {
 		return err
 	}
 	place.Times++
-	f.mount.say(Reserve, f.name)
+	f.mount.trace(Reserve, f.name)
 	f.mount.disk.strikeAt(place, After)
 	return nil
 }
 
-// StartWriteback begins to write a range to the device.
+// StartWriteback starts writing a range to the device.
 func (f *file) StartWriteback(position kafka.Position, length int64) {
 	if f.closed || !f.mount.begins(&f.node.kind.places[StartWriteback]) {
 		return
@@ -322,12 +321,12 @@ func (f *file) StartWriteback(position kafka.Position, length int64) {
 	}
 }
 
-// Truncate cuts the file.
+// Truncate sets the file size.
 func (f *file) Truncate(size int64) error {
 	if f.closed {
 		return env.ErrClosed
 	}
-	if err := f.mount.refuses(Truncate, f.name); err != nil {
+	if err := f.mount.injectError(Truncate, f.name); err != nil {
 		return err
 	}
 	f.size = size
@@ -363,7 +362,7 @@ func (f *file) Unpin() {
 	f.node.reclaim()
 }
 
-// Close gives the handle up.
+// Close releases the handle.
 func (f *file) Close() error {
 	if f.closed {
 		return env.ErrClosed

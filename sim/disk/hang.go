@@ -25,9 +25,9 @@ type hungCall struct {
 	call, returned func()
 }
 
-// Hang blocks the calls without a task, apart from the first spared ones, until Thaw or the end of
-// the process. In half of the cases the device stalls, too. It affects only the calls made through
-// Mount.Run.
+// Hang blocks the calls that take no task, after letting the first spared of them through, until
+// Thaw or the end of the process. In half of the cases the device stalls, too. It affects only the
+// calls made through Mount.Run.
 func (d *Disk) Hang(value, spared uint64) {
 	if d.hang != nil {
 		return

@@ -6,62 +6,61 @@ import (
 	"odradek/core/kafka"
 )
 
-// flags say how a page of the cache stands to the platter.
+// flags describe the state of a cached page relative to the platter.
 type flags uint8
 
 const (
-	// dirty: the cache's page is to be written by the next sync.
+	// dirty: the next sync must write the page.
 	dirty flags = 1 << iota
 	// cold: reading the page waits for the device.
 	cold
-	// lying: the page is clean, yet not what the platter holds: a failed sync
-	// dropped it, or a bit flipped below it. Evicting it shows the platter.
-	lying
+	// diverged: the page is clean but differs from the platter, because a sync failed or a stored bit
+	// flipped. Eviction exposes the platter's version.
+	diverged
 	// bad: the device cannot read the page.
 	bad
 )
 
-// inode is a file's content, apart from its names.
+// inode holds a file's contents, independent of its names.
 //
-// Invariants: cache, platter and flags have the same length; a page that is
-// neither dirty, lying nor part of a sync in flight is the same page in both;
-// dirtyPages holds exactly the indexes with the dirty flag.
+// Invariants: cache, platter and flags have the same length. A page that is not dirty, diverged or
+// part of an in-flight sync is shared by cache and platter. dirtyPages holds exactly the indexes
+// with the dirty flag.
 type inode struct {
 	disk   *Disk
 	number uint64
-	// label is the latest name, for stories, and kind its kind.
+	// label is the file's latest name, for the story. kind is derived from it.
 	label string
 	kind  *fileKind
 
 	cache   []*page
 	platter []*page
 	flags   []flags
-	// size is what programs see; durableSize what a power loss leaves.
+	// size is the visible size. durableSize is the size that survives a power loss.
 	size        int64
 	durableSize int64
 	dirtyPages  []int32
-	// reserved pages from the start are allocated, written or not; blocks are
-	// all allocated pages.
+	// reserved is the number of leading pages that are allocated, whether written or not. blocks
+	// counts all allocated pages.
 	reserved int
 	blocks   int
 
-	// names, handles and pins keep the content's room on the disk.
+	// The file's space is freed once names, handles and pins are all zero.
 	names, handles, pins int
 	ranges               []pinnedRange
 	// failures counts the syncs and write-behinds that failed.
 	failures uint32
-	// lastWrite is when the last sync or write-behind so far ends.
+	// lastWrite is the completion time of the latest sync or write-behind.
 	lastWrite kafka.Instant
-	// lastThrough is the last write-through that ended well.
+	// lastThrough is the last successful write-through.
 	lastThrough through
-	// syncs is how many operations hold frozen pages of the file now.
+	// syncs counts the operations that hold frozen pages of the file.
 	syncs   int
 	unclean bool
 	freed   bool
 }
 
-// through is a write-through: all of a disk's are numbered in the order in which
-// they ended.
+// through describes a completed write-through. A disk numbers them in completion order.
 type through struct {
 	number uint64
 	ended  kafka.Instant
@@ -87,8 +86,7 @@ func (n *inode) grow(pages int) {
 	}
 }
 
-// write copies p to a position, as far as the disk has room, and grows the
-// file to where it came.
+// write copies p to the cache and extends the file. It writes only part of p if the disk fills up.
 func (n *inode) write(p []byte, position int64) (written int, err error) {
 	n.grow(pagesOf(position + int64(len(p))))
 	for written < len(p) {
@@ -103,41 +101,41 @@ func (n *inode) write(p []byte, position int64) (written int, err error) {
 	return written, nil
 }
 
-// writable returns the cache's page i for writing, marked dirty. What it holds is not defined if
-// the whole of it will be written.
+// writable returns cache page i for writing, and marks it dirty. If whole is set, the caller
+// overwrites all of it and its contents are undefined.
 func (n *inode) writable(i int, whole bool) (*page, error) {
 	g := n.cache[i]
 	if g == nil {
 		if i >= n.reserved {
-			if !n.disk.room(1) {
+			if !n.disk.fits(1) {
 				return nil, env.ErrNoSpace
 			}
 			n.allocate(1)
 		} else if _, lost := n.disk.losesReserve(n); lost {
 			return nil, env.ErrNoSpace
 		}
-		n.cache[i] = n.disk.pages.renewed(nil, whole)
+		n.cache[i] = n.disk.pages.replacement(nil, whole)
 	} else if g.holders > 1 {
-		n.cache[i] = n.disk.pages.renewed(g, whole)
+		n.cache[i] = n.disk.pages.replacement(g, whole)
 		n.disk.pages.drop(g)
 	}
-	n.soil(i)
+	n.markDirty(i)
 	return n.cache[i], nil
 }
 
-// soil marks page i dirty. A dirty page is in memory.
-func (n *inode) soil(i int) {
+// markDirty marks page i dirty. A dirty page is in memory.
+func (n *inode) markDirty(i int) {
 	if n.flags[i]&dirty == 0 {
 		n.dirtyPages = append(n.dirtyPages, int32(i))
-		n.disk.soiled(n)
+		n.disk.markUnclean(n)
 	}
-	n.flags[i] = n.flags[i]&^(cold|lying) | dirty
+	n.flags[i] = n.flags[i]&^(cold|diverged) | dirty
 }
 
 func (n *inode) resize(size int64) {
 	if size != n.size {
 		n.size = size
-		n.disk.soiled(n)
+		n.disk.markUnclean(n)
 	}
 }
 
@@ -146,10 +144,10 @@ func (n *inode) allocate(pages int) {
 	n.disk.used += int64(pages)
 }
 
-// truncate cuts the file. Pages that were cut are dirty holes until the next
-// sync, because the platter still has them.
+// truncate sets the file size. Removed pages remain as dirty holes until the next sync, because the
+// platter still has them.
 func (n *inode) truncate(size int64) {
-	n.giveBack(pagesOf(size))
+	n.releaseReserved(pagesOf(size))
 	if size >= n.size {
 		n.grow(pagesOf(size))
 		n.resize(size)
@@ -168,9 +166,9 @@ func (n *inode) truncate(size int64) {
 	n.resize(size)
 }
 
-// giveBack frees the reserved room behind the first pages. Those that hold
-// something are then counted like any other page.
-func (n *inode) giveBack(pages int) {
+// releaseReserved shrinks the reservation to the given number of pages. Pages with data stay
+// allocated.
+func (n *inode) releaseReserved(pages int) {
 	for ; n.reserved > pages; n.reserved-- {
 		if i := n.reserved - 1; i >= len(n.cache) || n.cache[i] == nil {
 			n.allocate(-1)
@@ -187,10 +185,10 @@ func (n *inode) cut(i int) {
 	}
 	n.disk.pages.drop(n.cache[i])
 	n.cache[i] = nil
-	n.soil(i)
+	n.markDirty(i)
 }
 
-// preallocate makes room for size bytes and grows the file to them.
+// preallocate allocates size bytes and extends the file to that size.
 func (n *inode) preallocate(size int64) error {
 	n.grow(pagesOf(size))
 	if err := n.reserve(size); err != nil {
@@ -200,7 +198,7 @@ func (n *inode) preallocate(size int64) error {
 	return nil
 }
 
-// reserve makes room for the pages up to end.
+// reserve allocates the pages up to end.
 func (n *inode) reserve(end int64) error {
 	want := pagesOf(end)
 	missing := 0
@@ -209,7 +207,7 @@ func (n *inode) reserve(end int64) error {
 			missing++
 		}
 	}
-	if !n.disk.roomToSpare(missing) {
+	if !n.disk.fitsOutsideReserve(missing) {
 		return env.ErrNoSpace
 	}
 	n.allocate(missing)
@@ -217,7 +215,7 @@ func (n *inode) reserve(end int64) error {
 	return nil
 }
 
-// read copies what the page cache shows; it stops at the end of the file.
+// read copies from the page cache, stopping at the end of the file.
 func (n *inode) read(p []byte, position int64) int {
 	if position >= n.size {
 		return 0
@@ -237,7 +235,7 @@ func (n *inode) read(p []byte, position int64) int {
 	return len(p)
 }
 
-// stored is what the platter holds.
+// stored returns the durable contents.
 func (n *inode) stored() []byte {
 	content := make([]byte, len(n.platter)*pageSize)
 	for i, g := range n.platter {
@@ -248,7 +246,7 @@ func (n *inode) stored() []byte {
 	return content[:min(int64(len(content)), n.durableSize)]
 }
 
-// span is the range of pages that hold a range of bytes of the file.
+// span returns the pages that cover a byte range, clipped to the file size.
 func (n *inode) span(position, length int64) (first, end int) {
 	if length <= 0 || position >= n.size {
 		return 0, 0
@@ -273,21 +271,20 @@ func (n *inode) warm(first, end int) {
 	}
 }
 
-// evict takes page i out of memory, if it is clean: what is read next comes
-// from the platter.
+// evict evicts page i if it is clean, so that the next read comes from the platter.
 func (n *inode) evict(i int) bool {
 	if n.flags[i]&dirty != 0 || n.syncs > 0 {
 		return false
 	}
-	if n.flags[i]&lying != 0 {
+	if n.flags[i]&diverged != 0 {
 		n.disk.pages.drop(n.cache[i])
 		n.cache[i] = n.platter[i].hold()
 	}
-	n.flags[i] = n.flags[i]&^lying | cold
+	n.flags[i] = n.flags[i]&^diverged | cold
 	return true
 }
 
-// reclaim frees the content's room when no program can reach it any more.
+// reclaim frees the file's space once nothing refers to it.
 func (n *inode) reclaim() {
 	if n.names == 0 && n.handles == 0 && n.pins == 0 && len(n.ranges) == 0 && !n.freed {
 		n.freed = true
@@ -312,7 +309,7 @@ func (n *inode) unpinRange(position, length int64) {
 	assert.Unreachable("a range is unpinned only if it was pinned")
 }
 
-// pinnedEnd is where the furthest pinned range ends.
+// pinnedEnd returns the highest end of any pinned range.
 func (n *inode) pinnedEnd() int64 {
 	end := int64(0)
 	for _, r := range n.ranges {

@@ -19,7 +19,7 @@ type Descriptors struct {
 	OnSegmentOpened func(segments int)
 }
 
-// Descriptors returns the table that the disk counts in.
+// Descriptors returns the disk's descriptor table.
 func (d *Disk) Descriptors() *Descriptors {
 	if d.descriptors == nil {
 		d.descriptors = &Descriptors{disks: []*Disk{d}}
@@ -27,7 +27,7 @@ func (d *Disk) Descriptors() *Descriptors {
 	return d.descriptors
 }
 
-// Share makes a new disk count in the table.
+// Share attaches a new disk to the table.
 func (t *Descriptors) Share(d *Disk) { d.descriptors, t.disks = t, append(t.disks, d) }
 
 // Open returns the number of descriptors in use.
@@ -40,7 +40,7 @@ func (t *Descriptors) Open() (open int) {
 	return open
 }
 
-// Limit makes calls fail while so many descriptors are in use, until Unlimit or Disk.Heal.
+// Limit caps the number of descriptors in use, until Unlimit or Disk.Heal.
 func (t *Descriptors) Limit(most int) { t.limit, t.limited = most, true }
 
 // Unlimit undoes Limit.
@@ -74,19 +74,19 @@ func (f *file) hold(change int) {
 const (
 	// InodesAside is the usual reserve of inodes, as in package diskio.
 	InodesAside = 512
-	// inodesToResume is how many free inodes end a shortage.
+	// inodesToResume is the number of free inodes that ends a shortage.
 	inodesToResume = 16
 )
 
-// inodes counts what is left while they are limited.
+// inodes counts the remaining inodes while a limit is in effect.
 type inodes struct {
 	limited, out bool
 	// aside is refilled up to asideMax before free grows.
 	free, aside, asideMax int
 }
 
-// LimitInodes leaves so many free inodes and so many in the reserve, until UnlimitInodes or Heal.
-// The disk is out of inodes once a call has needed the reserve, or at once if noticed is set.
+// LimitInodes sets the numbers of free and reserved inodes, until UnlimitInodes or Heal. The disk
+// is out of inodes once a call has needed the reserve, or at once if noticed is set.
 func (d *Disk) LimitInodes(free, aside int, noticed bool) {
 	d.UnlimitInodes()
 	d.inodes = inodes{limited: true, out: noticed, free: free, aside: aside, asideMax: aside}
@@ -118,7 +118,7 @@ func (n *inodes) take() {
 	}
 }
 
-func (n *inodes) give() {
+func (n *inodes) release() {
 	if n.aside < n.asideMax {
 		n.aside++
 	} else if n.limited {

@@ -10,30 +10,30 @@ import (
 	"odradek/sim/trace"
 )
 
-// Mount is one shard's env.Disk: it lives as long as its process.
+// Mount is one shard's env.Disk. It lives as long as its process.
 type Mount struct {
 	disk  *Disk
 	lane  *schedule.Lane
 	files []*file
-	// pinned has a file as often as the process has pinned it.
+	// pinned has one entry per outstanding Pin.
 	pinned []*inode
 	// descriptors counts the files that are open or pinned, and segments the log files among them.
 	descriptors, segments int
 	spare                 []*operation
-	// never is where tasks of a doomed program wait.
+	// never blocks the tasks of a crashed program.
 	never task.Signal
 }
 
 var _ env.Disk = (*Mount)(nil)
 
-// Mount gives a shard its view of the disk.
+// Mount returns a shard's view of the disk.
 func (d *Disk) Mount(lane *schedule.Lane) *Mount {
 	m := &Mount{disk: d, lane: lane}
 	d.mounts = append(d.mounts, m)
 	return m
 }
 
-// Open is how many files the programs of the node have open.
+// Open returns the number of open files.
 func (d *Disk) Open() int {
 	open := 0
 	for _, m := range d.mounts {
@@ -42,7 +42,7 @@ func (d *Disk) Open() int {
 	return open
 }
 
-// closeAll closes what a dead process had open, and unpins what it had pinned.
+// closeAll closes and unpins the files of a dead process.
 func (d *Disk) closeAll() {
 	d.Thaw()
 	for _, m := range d.mounts {
@@ -67,8 +67,8 @@ func (m *Mount) hang(t *task.Task) {
 	}
 }
 
-// begins is called right before an operation has any effect, for crashes that are aimed there.
-// It reports false when the program is gone.
+// begins triggers a crash scheduled for just before an operation. It returns false if the program
+// has crashed.
 func (m *Mount) begins(place *Reached) bool {
 	if m.lane.Gone() {
 		return false
@@ -77,14 +77,13 @@ func (m *Mount) begins(place *Reached) bool {
 	return !m.lane.Gone()
 }
 
-// changes notes an operation that has changed something, for aimed crashes and for
-// watched windows.
+// changes records a completed mutation in the trace, and triggers any crash scheduled for it.
 func (m *Mount) changes(place *Reached, name string) {
 	if m.lane.Gone() {
 		return
 	}
 	place.Times++
-	m.say(place.Verb, name)
+	m.trace(place.Verb, name)
 	m.record(place.Verb.String(), name)
 	m.disk.strike(0, &place.Crashes[After])
 	if !m.lane.Gone() {
@@ -92,9 +91,8 @@ func (m *Mount) changes(place *Reached, name string) {
 	}
 }
 
-// refuses draws whether the device fails an operation on a name, or on a file's length, before it
-// has any effect.
-func (m *Mount) refuses(verb Verb, name string) error {
+// injectError decides whether a directory operation or truncation fails before taking effect.
+func (m *Mount) injectError(verb Verb, name string) error {
 	d := m.disk
 	if m.lane.Gone() {
 		return nil
@@ -113,7 +111,7 @@ func (m *Mount) refuses(verb Verb, name string) error {
 	return d.injectedError()
 }
 
-func (m *Mount) say(what Verb, name string) {
+func (m *Mount) trace(what Verb, name string) {
 	tr := m.disk.scheduler.Trace
 	tr.Text(what.String())
 	if tr.Watching() {
@@ -121,7 +119,7 @@ func (m *Mount) say(what Verb, name string) {
 	}
 }
 
-// Create makes an empty file.
+// Create creates an empty file.
 func (m *Mount) Create(name string) (env.File, error) {
 	if err := m.needDescriptor(); err != nil {
 		return nil, err
@@ -133,13 +131,13 @@ func (m *Mount) Create(name string) (env.File, error) {
 	if _, there := find(dir.visible, last); there || last == "" {
 		return nil, env.ErrExist
 	}
-	if !m.disk.room(1) {
+	if !m.disk.fits(1) {
 		return nil, env.ErrNoSpace
 	}
 	if err := m.disk.inodes.need(); err != nil {
 		return nil, err
 	}
-	if err := m.refuses(Create, name); err != nil {
+	if err := m.injectError(Create, name); err != nil {
 		return nil, err
 	}
 	m.disk.numbers++
@@ -163,7 +161,7 @@ func (m *Mount) Open(name string) (env.File, error) {
 	if e.file == nil {
 		return nil, env.ErrExist
 	}
-	if err := m.refuses(looks, name); err != nil {
+	if err := m.injectError(readOnly, name); err != nil {
 		return nil, err
 	}
 	return m.handle(e.file, name), nil
@@ -171,7 +169,7 @@ func (m *Mount) Open(name string) (env.File, error) {
 
 // Rename moves a file or directory.
 func (m *Mount) Rename(from, to string) error {
-	if err := m.refuses(Rename, to); err != nil {
+	if err := m.injectError(Rename, to); err != nil {
 		return err
 	}
 	place := &m.disk.kindOf(to).places[Rename]
@@ -194,7 +192,7 @@ func (m *Mount) Remove(name string) error {
 	if e.dir != nil && len(e.dir.visible) > 0 {
 		return env.ErrExist
 	}
-	if err := m.refuses(Remove, name); err != nil {
+	if err := m.injectError(Remove, name); err != nil {
 		return err
 	}
 	place := &m.disk.kindOf(name).places[Remove]
@@ -207,7 +205,7 @@ func (m *Mount) Remove(name string) error {
 	return nil
 }
 
-// MakeDir makes a directory.
+// MakeDir creates a directory.
 func (m *Mount) MakeDir(name string) error {
 	dir, last, err := m.disk.walk(name)
 	if err != nil {
@@ -216,13 +214,13 @@ func (m *Mount) MakeDir(name string) error {
 	if _, there := find(dir.visible, last); there || last == "" {
 		return env.ErrExist
 	}
-	if !m.disk.room(1) {
+	if !m.disk.fits(1) {
 		return env.ErrNoSpace
 	}
 	if err := m.disk.inodes.need(); err != nil {
 		return err
 	}
-	if err := m.refuses(MakeDir, name); err != nil {
+	if err := m.injectError(MakeDir, name); err != nil {
 		return err
 	}
 	place := &m.disk.kindOf(name).places[MakeDir]
@@ -243,7 +241,7 @@ func (m *Mount) List(name string) ([]env.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := m.refuses(looks, name); err != nil {
+	if err := m.injectError(readOnly, name); err != nil {
 		return nil, err
 	}
 	entries := make([]env.Entry, len(dir.visible))
@@ -266,12 +264,12 @@ func (m *Mount) SyncDir(t *task.Task, name string) error {
 	if err != nil {
 		return err
 	}
-	m.say(SyncDir, name)
+	m.trace(SyncDir, name)
 	o := m.take()
 	o.place = place
 	o.action, o.dir, o.changes = doSyncDir, dir, len(m.disk.changes)
 	o.fail(m.disk, m.disk.kindOf(name), fault.DiskSyncDirError)
-	m.start(o, m.disk.after(m.disk.takes(m.disk.config.Sync, 1)))
+	m.start(o, m.disk.after(m.disk.latency(m.disk.config.Sync, 1)))
 	return o.await(t, "a directory sync")
 }
 
@@ -281,14 +279,15 @@ func (m *Mount) Buffer(size int) []byte {
 	return make([]byte, size)
 }
 
-// Space is the room on the disk.
+// Space returns the free and total bytes.
 func (m *Mount) Space() (free, total int64) { return m.disk.free(), m.disk.config.Total }
 
-// Full reports whether only little is left but for what is kept aside.
+// Full reports whether the disk is out of inodes or has little free space beyond the reserve.
 func (m *Mount) Full() bool { return m.disk.full() }
 
 func (m *Mount) handle(n *inode, name string) *file {
-	f := &file{mount: m, node: n, name: name, size: n.size, told: n.failures, place: len(m.files)}
+	f := &file{mount: m, node: n, name: name, size: n.size, reportedFailures: n.failures,
+		place: len(m.files)}
 	n.handles++
 	f.hold(1)
 	m.files = append(m.files, f)

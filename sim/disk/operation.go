@@ -10,7 +10,7 @@ import (
 	"odradek/sim/schedule"
 )
 
-// action is what an operation does when its time has come.
+// action is the type of an operation.
 type action uint8
 
 const (
@@ -28,11 +28,11 @@ type operation struct {
 	place *Reached
 	file  *inode
 	dir   *directory
-	// frozen are the pages of a sync, as they were when it began.
+	// frozen is a sync's snapshot of the dirty pages.
 	frozen  []frozenPage
 	size    int64
 	changes int
-	// data and position are those of a write-through.
+	// data and position are set for a write-through.
 	data     []byte
 	position int64
 	first    int
@@ -49,8 +49,9 @@ type frozenPage struct {
 	page  *page
 }
 
-// takes draws how long an operation of some pages lasts, not counting a stall.
-func (d *Disk) takes(base time.Duration, pages int) time.Duration {
+// latency returns a random duration for an operation on the given number of pages, plus the
+// remaining time of any stall.
+func (d *Disk) latency(base time.Duration, pages int) time.Duration {
 	t := base + time.Duration(pages)*perPage + d.noise.Tail(base/2)
 	if v, slow := d.plan.Draw(fault.DiskSlowOperation, d.node); slow {
 		t *= time.Duration(10 + v%90)
@@ -60,12 +61,13 @@ func (d *Disk) takes(base time.Duration, pages int) time.Duration {
 	return t + max(0, d.stallUntil.Since(d.scheduler.Now()))
 }
 
-// SlowUntil is when the last operation ends that a fault has made slow: healing does not hasten it.
+// SlowUntil returns when the last operation slowed by disk.slow-operation completes. Heal does not
+// shorten it.
 func (d *Disk) SlowUntil() kafka.Instant { return d.slowUntil }
 
 func (d *Disk) after(takes time.Duration) kafka.Instant { return d.scheduler.Now().Plus(takes) }
 
-// start sends an operation to the device, which is done with it at an instant.
+// start submits an operation that completes at the given instant.
 func (m *Mount) start(o *operation, at kafka.Instant) {
 	d := m.disk
 	o.mount = m
@@ -87,7 +89,7 @@ func (o *operation) subject() uint64 {
 	return 0
 }
 
-// await waits for the operation's end.
+// await waits for the operation to complete.
 func (o *operation) await(t *task.Task, reason string) error {
 	for !o.finished {
 		if err := o.signal.Wait(t, kafka.Never, reason); err != nil {
@@ -112,7 +114,7 @@ func (m *Mount) take() *operation {
 	return o
 }
 
-// Act is the end of the operation on the device.
+// Act completes the operation on the device.
 func (o *operation) Act(*schedule.Event) {
 	d := o.mount.disk
 	i := slices.Index(d.operations, o)
@@ -138,13 +140,13 @@ func (o *operation) Act(*schedule.Event) {
 	o.mount.lane.Post(o)
 }
 
-// Deliver wakes the task that waits.
+// Deliver wakes the waiting task.
 func (o *operation) Deliver() {
 	o.finished = true
 	o.signal.Broadcast()
 }
 
-// fail draws whether an operation on a kind of file fails.
+// fail decides whether the operation fails.
 func (o *operation) fail(d *Disk, file *fileKind, kind fault.Kind) {
 	subject := ""
 	if o.file != nil {

@@ -2,30 +2,27 @@ package disk
 
 import "odradek/core/env"
 
-// pageSize is the unit of the page cache; sectorSize the unit that a device
-// writes as a whole.
+// pageSize is the unit of the page cache. sectorSize is the unit that the device writes atomically.
 const (
 	pageSize       = env.BlockSize
 	sectorSize     = 512
 	sectorsPerPage = pageSize / sectorSize
 )
 
-// page is 4 KiB of content. A page with more than one holder is never written:
-// whoever wants to write makes a copy. A nil page reads as zeros.
+// page is 4 KiB of data, copied on write if it has more than one holder. A nil page reads as zeros.
 type page struct {
 	holders int32
 	data    [pageSize]byte
 }
 
-// pagePool keeps pages that nobody holds, so that overwriting a synced file
-// costs no allocation.
+// pagePool reuses released pages, so that overwriting a synced file does not allocate.
 type pagePool struct {
 	free []*page
-	// slabs are what all its pages lie in.
+	// slabs back all of the pool's pages.
 	slabs []*slab
 }
 
-// pooledPagesMax bounds what the pool keeps: 4 MiB.
+// pooledPagesMax limits the free list to 4 MiB.
 const pooledPagesMax = 1024
 
 func (p *pagePool) blank() *page {
@@ -43,16 +40,16 @@ func (p *pagePool) copyOf(from *page) *page {
 	return g
 }
 
-// renewed is a page in the place of another one, whose content it has unless the whole of it will
-// be written.
-func (p *pagePool) renewed(from *page, whole bool) *page {
+// replacement returns a copy of from, or an uninitialised page if the caller will overwrite it
+// whole.
+func (p *pagePool) replacement(from *page, whole bool) *page {
 	if whole {
 		return p.take()
 	}
 	return p.copyOf(from)
 }
 
-// take returns a page of which only the holder is set.
+// take returns an uninitialised page with one holder.
 func (p *pagePool) take() *page {
 	n := len(p.free)
 	if n == 0 {
@@ -61,7 +58,7 @@ func (p *pagePool) take() *page {
 		for i := range fresh {
 			p.free = append(p.free, &fresh[i])
 		}
-		n = pagesAtOnce
+		n = slabPages
 	}
 	g := p.free[n-1]
 	p.free[n-1] = nil
@@ -87,8 +84,8 @@ func (p *pagePool) drop(g *page) {
 	}
 }
 
-// mixed is a page whose sectors come from one of two: bit i of mask takes
-// sector i from new.
+// mixed returns a torn page. Sector i comes from new if bit i of mask is set, and otherwise from
+// old.
 func (p *pagePool) mixed(old, new *page, mask uint64) *page {
 	g := p.copyOf(old)
 	for i := range sectorsPerPage {

@@ -8,10 +8,10 @@ import (
 	"odradek/core/order"
 )
 
-// Verb is an operation by which something becomes durable, gets its place or is given up.
+// Verb is a type of mutating disk operation.
 type Verb uint8
 
-// The operations, as env.Disk and env.File have them.
+// The verbs correspond to methods of env.Disk and env.File.
 const (
 	Create Verb = iota
 	MakeDir
@@ -28,15 +28,14 @@ const (
 	verbs
 )
 
-// String is how the operation is called in a trace.
+// String returns the operation's name in traces.
 func (v Verb) String() string {
 	return [...]string{"create", "make directory", "write", "write through", "sync",
 		"sync directory", "write back", "rename", "remove", "truncate", "preallocate",
 		"reserve"}[v]
 }
 
-// Lasts reports whether a crash can come in the middle of the operation: the others are done at
-// once or not at all.
+// Lasts reports whether a crash can interrupt the operation. The other operations are atomic.
 func (v Verb) Lasts() bool {
 	switch v {
 	case Write, WriteThrough, Sync, SyncDir, StartWriteback:
@@ -45,51 +44,52 @@ func (v Verb) Lasts() bool {
 	return false
 }
 
-// Place is where a crash can be aimed at: an operation on a kind of file, such as "sync journal".
-// A rename belongs to the kind of the new name.
+// Place is a crash target: an operation on a kind of file, such as "sync journal". A rename belongs
+// to the kind of the new name.
 type Place struct {
 	Verb Verb
 	File string
 }
 
-// String is the place's name. Kinds of directories say themselves that they are some.
+// String returns the place's name. It omits "directory" from the verb, because the kind already
+// includes it.
 func (p Place) String() string {
 	return strings.TrimSuffix(p.Verb.String(), " directory") + " " + p.File
 }
 
-// Moment is when a crash comes, seen from an operation.
+// Moment is the timing of a crash relative to an operation.
 type Moment uint8
 
 const (
 	// Before: the operation has no effect.
 	Before Moment = iota
-	// Amid: it is under way, or half of it is done.
+	// Amid: the operation is in flight or partly applied.
 	Amid
-	// After: it is done, and nobody has been told.
+	// After: the operation is complete, but has not returned.
 	After
 	moments
 )
 
-// String is the moment's name.
+// String returns the moment's name.
 func (m Moment) String() string { return [...]string{"before", "amid", "after"}[m] }
 
-// Reached is what a disk has seen of a place.
+// Reached holds the counters of a place.
 type Reached struct {
 	Place
-	// Times is how often the operation began.
+	// Times counts the operations started.
 	Times uint64
-	// Crashes counts those right before, amid and right after it, by Moment.
+	// Crashes counts the crashes by Moment.
 	Crashes [moments]uint64
 }
 
-// fileKind is a kind of file, and what was done to files of it.
+// fileKind holds the counters for one kind of file.
 type fileKind struct {
 	name string
-	// places are by Verb.
+	// places is indexed by Verb.
 	places [verbs]Reached
 }
 
-// kindOf finds the kind of what has, or had, a name.
+// kindOf returns the kind of a path, which need not exist.
 func (d *Disk) kindOf(name string) *fileKind {
 	k := d.kindsByName[name]
 	if k == nil {
@@ -117,7 +117,7 @@ func (d *Disk) findKind(name string) *fileKind {
 	return k
 }
 
-// Reached lists the places that the disk's programs have come to so far, by name.
+// Reached returns the places reached so far, sorted by name.
 func (d *Disk) Reached() []Reached {
 	var all []Reached
 	for _, k := range d.kinds {
@@ -133,7 +133,7 @@ func (d *Disk) Reached() []Reached {
 
 func (r Reached) compare(other Reached) int { return cmp.Compare(r.String(), other.String()) }
 
-// Merge adds up what several disks have seen, by name.
+// Merge sums the counters of several disks, sorted by name.
 func Merge(lists ...[]Reached) []Reached {
 	all := slices.Concat(lists...)
 	order.SortStable(all, Reached.compare)
@@ -151,8 +151,7 @@ func Merge(lists ...[]Reached) []Reached {
 	return merged
 }
 
-// countCrash enters a crash at the places that it hits: the one that it was aimed at, and
-// those of the operations that are under way.
+// countCrash counts a crash at the targeted place and at the places of all in-flight operations.
 func (d *Disk) countCrash() {
 	d.crashes++
 	if d.struck != nil {

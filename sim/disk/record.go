@@ -5,9 +5,7 @@ import (
 	"odradek/sim/trace"
 )
 
-// What programs have the disk do goes into the run's recording, if there is one.
-
-// record enters a change of names, which takes no time. Writes come with their size: see
+// record adds an instantaneous operation to the run's recording, if there is one. Writes use
 // recordWrite.
 func (m *Mount) record(what, name string) {
 	s := m.disk.scheduler
@@ -17,7 +15,7 @@ func (m *Mount) record(what, name string) {
 	}
 }
 
-// recordWrite enters a write into the page cache.
+// recordWrite records a write to the page cache.
 func (f *file) recordWrite(position int64, length int) {
 	s := f.mount.disk.scheduler
 	if s.Trace.Recording != nil {
@@ -26,7 +24,7 @@ func (f *file) recordWrite(position int64, length int) {
 	}
 }
 
-// record enters an operation that the device is done with at an instant.
+// record records an operation that completes at until.
 func (o *operation) record(until kafka.Instant) {
 	s := o.mount.disk.scheduler
 	if s.Trace.Recording == nil {

@@ -2,21 +2,21 @@ package disk
 
 import "sync"
 
-// pagesAtOnce is how many pages are allocated together: these take 64 KiB, and one alone takes a
-// fifth more than it needs.
-const pagesAtOnce = 15
+// slabPages is the number of pages allocated together. They fit in 64 KiB, whereas a page allocated
+// alone has 20% overhead.
+const slabPages = 15
 
-// slab is memory for pages. What it holds is not defined: a page is written before it is read.
-type slab [pagesAtOnce]page
+// slab is uninitialised memory for pages. A page is always written before it is read.
+type slab [slabPages]page
 
-// spareSlabs are those of disks that are closed. A campaign makes one disk after the other, and
-// new memory costs more than what most pages are used for.
+// spareSlabs holds the slabs of closed disks. A campaign creates disks in quick succession, and for
+// most pages allocation would cost more than their use.
 var spareSlabs struct {
 	sync.Mutex
 	list []*slab
 }
 
-// spareSlabsMax bounds what waits for the next disk: 64 MiB.
+// spareSlabsMax limits spareSlabs to 64 MiB.
 const spareSlabsMax = 1024
 
 func takeSlab() *slab {
@@ -31,8 +31,7 @@ func takeSlab() *slab {
 	return s
 }
 
-// Close gives the disk's memory to those that come after it. It is empty then, and not used any
-// more.
+// Close releases the disk's memory for reuse by other disks. The disk must not be used afterwards.
 func (d *Disk) Close() {
 	spareSlabs.Lock()
 	defer spareSlabs.Unlock()

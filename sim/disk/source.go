@@ -6,7 +6,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// PinRange notes a queued range, which Truncate must not cut.
+// PinRange marks a range as queued for sending. Truncate must not remove it.
 func (f *file) PinRange(position kafka.Position, length int64) {
 	f.hold(1)
 	f.node.pinRange(int64(position), length)
@@ -23,9 +23,8 @@ func (f *file) PinnedBehind(position kafka.Position) bool {
 	return f.node.pins > 0 || f.node.pinnedEnd() > int64(position)
 }
 
-// Pull reads bytes as they leave the machine, whether or not the handle is
-// still open. It returns fewer than asked for where the file ends or cannot be
-// read, and how long the device kept the sender waiting.
+// Pull reads bytes at the time they are transmitted, even if the handle is closed. The count is
+// short at the end of the file or on an unreadable page. waited is the time spent on the device.
 func (f *file) Pull(p []byte, position kafka.Position) (n int, waited time.Duration) {
 	first, end := f.node.span(int64(position), int64(len(p)))
 	if f.node.has(first, end, bad) {
@@ -33,7 +32,7 @@ func (f *file) Pull(p []byte, position kafka.Position) (n int, waited time.Durat
 	}
 	if f.node.has(first, end, cold) {
 		d := f.mount.disk
-		waited = d.takes(d.config.Read, end-first)
+		waited = d.latency(d.config.Read, end-first)
 		f.node.warm(first, end)
 	}
 	return f.node.read(p, int64(position)), waited

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/schedule"
 )
 
-// freeze takes the dirty pages of a file out of its cache's care: they are what
-// a sync or write-behind will put on the platter, whatever is written meanwhile.
+// freeze snapshots the dirty pages and marks them clean. The sync persists this snapshot,
+// regardless of later writes.
 func (n *inode) freeze(into []frozenPage) []frozenPage {
 	for _, i := range n.dirtyPages {
 		into = append(into, frozenPage{i, n.cache[i].hold()})
@@ -30,28 +30,27 @@ func (n *inode) settle(frozen []frozenPage) {
 	n.syncs--
 }
 
-// forget drops frozen pages that could not be written: the cache goes on
-// showing them, clean.
-func (n *inode) forget(frozen []frozenPage) {
+// discard drops frozen pages after a failed write. The cache still shows them, as clean.
+func (n *inode) discard(frozen []frozenPage) {
 	for _, f := range frozen {
 		if n.flags[f.index]&dirty == 0 {
-			n.flags[f.index] |= lying
+			n.flags[f.index] |= diverged
 		}
 		n.disk.pages.drop(f.page)
 	}
 	n.syncs--
 }
 
-// settleSize makes the length durable: nothing of the platter is left behind it.
+// settleSize makes the file size durable.
 func (n *inode) settleSize(size int64) {
 	n.durableSize = size
 	if len(n.dirtyPages) == 0 && n.size == size && n.syncs == 0 {
 		n.unclean = false
-		n.disk.cleaned(n)
+		n.disk.markClean(n)
 	}
 }
 
-func (d *Disk) cleaned(n *inode) {
+func (d *Disk) markClean(n *inode) {
 	for i, other := range d.unclean {
 		if other == n {
 			last := len(d.unclean) - 1
@@ -66,7 +65,7 @@ func (d *Disk) cleaned(n *inode) {
 func (o *operation) finishSync() {
 	n := o.file
 	if o.fails != nil {
-		n.forget(o.frozen)
+		n.discard(o.frozen)
 		n.failures++
 		return
 	}
@@ -74,23 +73,22 @@ func (o *operation) finishSync() {
 	n.settleSize(o.size)
 }
 
-// writesUntil is when a write of the file's dirty pages that begins now ends,
-// if it takes so long by itself. Writes of one file end in the order in which they
-// began: a sync covers the write-behinds before it, and no older version of a
-// page replaces a newer one.
+// writesUntil returns the completion time of a write that starts now and has the given latency. A
+// file's writes complete in order, so a sync covers earlier write-behinds and an old version of a
+// page never replaces a newer one.
 func (n *inode) writesUntil(takes time.Duration) kafka.Instant {
 	n.lastWrite = max(n.lastWrite, n.disk.scheduler.Now().Plus(takes))
 	return n.lastWrite
 }
 
-// writeBehind is a StartWriteback on its way.
+// writeBehind is an in-flight StartWriteback.
 type writeBehind struct {
 	file   *inode
 	frozen []frozenPage
 	fails  bool
 }
 
-// startWriteback begins to write the dirty pages of [first, end).
+// startWriteback starts writing the dirty pages of [first, end).
 func (n *inode) startWriteback(first, end int, lane *schedule.Lane) {
 	w := &writeBehind{file: n}
 	place := &n.kind.places[StartWriteback]
@@ -114,19 +112,19 @@ func (n *inode) startWriteback(first, end int, lane *schedule.Lane) {
 		d.alarm(fault.DiskWritebackError, n)
 	}
 	d.writeBehinds = append(d.writeBehinds, w)
-	ends := n.writesUntil(d.takes(d.config.Sync, len(w.frozen)))
+	ends := n.writesUntil(d.latency(d.config.Sync, len(w.frozen)))
 	d.scheduler.At(ends, schedule.WriteBehind, w, lane, n.number, uint64(first))
 	place.Times++
 	d.strikeAmid(place, ends.Since(d.scheduler.Now()))
 }
 
-// Act is the end of the write-behind.
+// Act completes the write-behind.
 func (w *writeBehind) Act(*schedule.Event) {
 	if !w.file.disk.removeWriteBehind(w) {
 		return // a crash settled it
 	}
 	if w.fails {
-		w.file.forget(w.frozen)
+		w.file.discard(w.frozen)
 		w.file.failures++
 		return
 	}
@@ -144,8 +142,8 @@ func (d *Disk) removeWriteBehind(w *writeBehind) bool {
 	return false
 }
 
-// finishThrough puts a write-through on the platter and into the cache, or, if
-// it fails, a mix of its blocks.
+// finishThrough applies a write-through to the platter and the cache. A failed one applies an
+// arbitrary subset of its blocks.
 func (o *operation) finishThrough() {
 	if o.fails != nil {
 		o.tear(o.failure)
@@ -174,7 +172,7 @@ func (n *inode) through(i int, block []byte) {
 		n.platter[i], n.cache[i] = g, g.hold()
 	}
 	copy(g.data[:], block)
-	n.flags[i] &^= cold | lying | bad
+	n.flags[i] &^= cold | diverged | bad
 	n.durableSize = max(n.durableSize, min(n.size, int64(i+1)*pageSize))
 }
 
@@ -192,10 +190,10 @@ func (o *operation) tear(value uint64) {
 	}
 }
 
-// failedSince reports the failures that a handle has not been told of yet.
+// failedSince returns an error if a failure has not yet been reported through this handle.
 func (f *file) failedSince() error {
-	if f.node.failures != f.told {
-		f.told = f.node.failures
+	if f.node.failures != f.reportedFailures {
+		f.reportedFailures = f.node.failures
 		return f.mount.disk.injectedError()
 	}
 	return nil

@@ -10,21 +10,20 @@ import (
 	"odradek/core/kafka"
 )
 
-// Decision is one answer of a Plan that was not "nothing".
+// Decision records that a Plan chose to inject a fault or perform an operation.
 type Decision struct {
 	Kind Kind
 	// Node is the node's index, or World.
 	Node int
-	// Nth counts from 0 how often the kind was asked for on the node before.
+	// Nth is the number of earlier draws of this kind on this node.
 	Nth uint32
-	// Value says how the fault looks; it is not zero. What its bits mean
-	// belongs to the place that asked.
+	// Value parameterises the fault and is never zero. The injection point interprets it.
 	Value uint64
-	// At is when it was made. It matters only for a replay by time.
+	// At is the time of the draw. It matters only for a replay by time.
 	At kafka.Instant
 }
 
-// place is what makes a decision that one and no other.
+// place uniquely identifies a decision.
 type place struct {
 	kind Kind
 	node int
@@ -34,7 +33,7 @@ type place struct {
 // World stands for no particular node in a Decision.
 const World = -1
 
-// String writes a decision as "disk.sync-error node=2 nth=14 value=0x9f at=1500".
+// String formats a decision as "disk.sync-error node=2 nth=14 value=0x9f at=1500".
 func (d Decision) String() string {
 	return fmt.Sprintf("%s node=%d nth=%d value=%#x at=%d", d.Kind, d.Node, d.Nth, d.Value, d.At)
 }
@@ -42,7 +41,7 @@ func (d Decision) String() string {
 // ErrDecision is returned for a line that is not a decision.
 var ErrDecision = errors.New("invalid fault decision")
 
-// ParseDecision reads what String writes.
+// ParseDecision parses the output of String.
 func ParseDecision(line string) (Decision, error) {
 	var d Decision
 	name, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -60,7 +59,7 @@ func ParseDecision(line string) (Decision, error) {
 	return d, nil
 }
 
-// WriteList writes decisions, one a line.
+// WriteList writes decisions, one per line.
 func WriteList(w io.Writer, list []Decision) error {
 	for _, d := range list {
 		if _, err := fmt.Fprintln(w, d); err != nil {
@@ -70,8 +69,7 @@ func WriteList(w io.Writer, list []Decision) error {
 	return nil
 }
 
-// ReadList reads what WriteList writes; empty lines and lines that begin with
-// # are passed over.
+// ReadList parses the output of WriteList. It skips empty lines and lines that start with #.
 func ReadList(r io.Reader) ([]Decision, error) {
 	list := []Decision{}
 	lines := bufio.NewScanner(r)

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// clock is a time that a test sets.
+// clock is a manual clock.
 type clock struct{ now kafka.Instant }
 
 func (c *clock) read() kafka.Instant { return c.now }
@@ -45,8 +45,8 @@ func TestCatalogueIsComplete(t *testing.T) {
 	}
 }
 
-// Asking one kind or node more often moves no other answer.
-func TestAnswersAreIndependent(t *testing.T) {
+// Extra draws for one kind or node do not change other decisions.
+func TestDecisionsAreIndependent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := fault.Config{
 			Seed: rapid.Uint64().Draw(t, "seed"), Allowed: fault.Everything(), Intensity: 100,
@@ -129,10 +129,10 @@ func TestSwitches(t *testing.T) {
 	}
 }
 
-func TestReplayAnswersFromTheList(t *testing.T) {
+func TestReplayUsesTheList(t *testing.T) {
 	c := fault.Config{Seed: 5, Allowed: fault.Everything(), Intensity: 50}
 	first, at := plan(c)
-	ask := func(p *fault.Plan, now *clock) (got []uint64) {
+	draw := func(p *fault.Plan, now *clock) (got []uint64) {
 		for i := range 300 {
 			now.now = kafka.Instant(i)
 			v, _ := p.Draw(fault.DiskSyncError, i%3)
@@ -141,22 +141,22 @@ func TestReplayAnswersFromTheList(t *testing.T) {
 		}
 		return got
 	}
-	want := ask(first, at)
+	want := draw(first, at)
 	c.Replay = first.Made()
 	for _, byTime := range []bool{false, true} {
 		c.ByTime = byTime
 		p, at := plan(c)
-		if diff := cmp.Diff(want, ask(p, at)); diff != "" {
+		if diff := cmp.Diff(want, draw(p, at)); diff != "" {
 			t.Errorf("by time %v: %s", byTime, diff)
 		}
 	}
 	c.Replay, c.ByTime = []fault.Decision{}, false
-	if p, at := plan(c); slices.Max(ask(p, at)) != 0 {
+	if p, at := plan(c); slices.Max(draw(p, at)) != 0 {
 		t.Error("an empty list replays something")
 	}
 }
 
-// By time, a decision waits for the first time its kind is asked for.
+// In a replay by time, a decision waits for the next draw of its kind.
 func TestReplayByTime(t *testing.T) {
 	p, at := plan(fault.Config{ByTime: true, Replay: []fault.Decision{
 		{Kind: fault.NetworkReset, Node: 1, Nth: 700, Value: 9, At: 100},
@@ -218,7 +218,7 @@ func TestListsAreReadBack(t *testing.T) {
 	})
 }
 
-func TestBadLinesAreRefused(t *testing.T) {
+func TestBadLinesAreRejected(t *testing.T) {
 	for _, line := range []string{
 		"disk.sync-eror node=0 nth=0 value=0x1 at=0", "disk.sync-error", "node.kill node=x",
 		"node.kill node=-2 nth=0 value=0x1 at=0", "node.kill node=0 nth=0 value=0x0 at=0",

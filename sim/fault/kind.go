@@ -1,9 +1,9 @@
 package fault
 
-// Kind names one way in which the world goes wrong, or Operation.
+// Kind is a type of fault, or Operation.
 type Kind uint8
 
-// The kinds. The catalogue below says what each of them does.
+// The kinds. The catalogue below describes each.
 const (
 	Operation Kind = iota
 	NodeKill
@@ -56,50 +56,49 @@ const (
 	NodeAfterTransition
 	NodeNoDescriptors
 	DiskNoInodes
-	// Kinds is how many there are.
+	// Kinds is the number of kinds.
 	Kinds
 )
 
-// Moment is when a kind is asked for.
+// Moment classifies when a kind is drawn.
 type Moment uint8
 
 const (
-	// Called: at each call of a program that it might hit.
+	// Called kinds are drawn at each call that they can affect.
 	Called Moment = iota
-	// Scheduled: by the nemesis, over time.
+	// Scheduled kinds are drawn periodically by the nemesis.
 	Scheduled
-	// Crashing: when a node goes down or comes up, about what that does.
+	// Crashing kinds are drawn when a node crashes or restarts, to decide the effects.
 	Crashing
 )
 
 // Entry describes a kind.
 type Entry struct {
-	// Name is how the kind is written in lists, stories and flags.
+	// Name identifies the kind in decision lists, stories and flags.
 	Name string
-	// Doc is one sentence about what happens.
+	// Doc describes the fault in one sentence.
 	Doc string
-	// Millionths is the chance, in millionths, at each place where it may happen.
-	// Kinds that the nemesis schedules are asked for once a scheduled moment.
+	// Millionths is the probability per draw, in millionths. Scheduled kinds are drawn once per tick.
 	Millionths uint32
-	// Moment is when it is asked for.
-	Moment Moment
-	// Optional kinds are off unless they are asked for by name.
+	Moment     Moment
+	// Optional kinds are disabled unless requested by name.
 	Optional bool
 }
 
-// Describe returns the catalogue's entry of k.
+// Describe returns the catalogue entry for k.
 func (k Kind) Describe() Entry { return catalogue[k] }
 
-// Seldom kinds are on in one seed in seldomOneIn, all of them at once, and off in the others.
+// Seldom reports whether k is among the kinds that swarm testing enables together, for one seed in
+// seldomOneIn.
 func (k Kind) Seldom() bool {
 	return k == NodeCrashAtPlace || k == NodeTerminate || k == NodeOutage || k == DiskStartError ||
 		k == DiskErrorAtPlace
 }
 
-// Rare kinds are on in one seed in rareOneIn.
+// Rare reports whether swarm testing enables k for only one seed in rareOneIn.
 func (k Kind) Rare() bool { return k == DiskDirectoryError }
 
-// String is the kind's name.
+// String returns the kind's name.
 func (k Kind) String() string {
 	if k >= Kinds {
 		return "unknown"
@@ -126,7 +125,7 @@ func All() []Kind {
 	return all
 }
 
-// catalogue describes every kind; it is only read.
+// catalogue describes every kind. It is read-only.
 var catalogue = [Kinds]Entry{
 	Operation: {"operation", "a client performs an operation", 1_000_000, Called, false},
 

@@ -11,34 +11,33 @@ import (
 	"odradek/sim/chance"
 )
 
-// million is the denominator of every chance.
+// million is the denominator of all probabilities.
 const million = 1_000_000
 
-// Config says which faults a plan may draw.
+// Config selects the faults that a plan may draw.
 type Config struct {
 	Seed uint64
-	// Allowed are the kinds that may be on at all; Operation always is.
+	// Allowed are the kinds that may be enabled. Operation always is.
 	Allowed Set
-	// Swarm turns about half of the allowed kinds off, and varies the chances
-	// of the others, by the seed.
+	// Swarm uses the seed to disable about half of the allowed kinds and to vary the probabilities of
+	// the others.
 	Swarm bool
-	// Intensity multiplies the chances; zero counts as one.
+	// Intensity multiplies the probabilities. Zero means 1.
 	Intensity uint32
-	// Replay, when not nil, is the whole list of decisions: nothing is drawn.
+	// Replay, if not nil, is the complete list of decisions. Nothing is chosen at random.
 	Replay []Decision
-	// ByTime has a replayed decision made the first time that its kind is asked
-	// for on its node at or after its time, instead of at its exact place: a list
-	// from which much was left out still means what it meant.
+	// ByTime replays each decision at the first draw of its kind and node at or after its time,
+	// instead of at its exact position. The list then keeps its meaning when many entries are removed.
 	ByTime bool
-	// Clock tells the time of decisions.
+	// Clock supplies the time of decisions.
 	Clock func() kafka.Instant
 }
 
-// Plan answers what goes wrong in one run.
+// Plan decides which faults occur in one run.
 type Plan struct {
 	seed    uint64
 	chances [Kinds]uint32
-	asked   [][Kinds]uint32 // by node+1
+	draws   [][Kinds]uint32 // indexed by node+1
 	// replay, when not nil, holds the decisions to make; replayed are their kinds.
 	replay    map[place]uint64
 	replayed  Set
@@ -50,13 +49,13 @@ type Plan struct {
 	suspended Set
 }
 
-// seldomOneIn is how many seeds there are for each that has the kinds that are Seldom.
+// One seed in seldomOneIn enables the Seldom kinds.
 const seldomOneIn = 4
 
-// rareOneIn is how many seeds there are for each that has the kinds that are Rare.
+// One seed in rareOneIn enables the Rare kinds.
 const rareOneIn = 12
 
-// New makes the plan of a run.
+// New creates the plan for a run.
 func New(c Config) *Plan {
 	p := &Plan{seed: chance.Combine(c.Seed, chance.Text("faults")), clock: c.Clock}
 	swarm := chance.New(c.Seed, "swarm")
@@ -93,7 +92,7 @@ func New(c Config) *Plan {
 	return p
 }
 
-// load takes the decisions of a replay.
+// load indexes the decisions to replay.
 func (p *Plan) load(list []Decision, byTime bool) {
 	p.replay = make(map[place]uint64, len(list))
 	p.byTime = map[place][]Decision{}
@@ -118,38 +117,37 @@ func vary(millionths uint32, step uint64) uint32 {
 // On reports whether a kind can happen in this run.
 func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || p.replayed.Has(k) }
 
-// Calm ends all faults: from now on every answer but Operation's is "nothing",
-// and what clients do goes on. The end of a run checks a world that has healed.
+// Calm ends all faults, so that the end of a run can check a healed world. Operation draws are
+// unaffected.
 func (p *Plan) Calm() { p.calm, p.suspended = true, 0 }
 
 // Suspend stops the plan from choosing these kinds until the next call, or Calm. A replay ignores
 // it: its list already lacks the suspended faults, and shrinking must not suppress the others.
 func (p *Plan) Suspend(kinds Set) { p.suspended = kinds }
 
-// During has one thing happen as if the faults had not ended: what is asked for in
-// it is drawn as ever.
-func (p *Plan) During(thing func()) {
+// During calls fn with faults temporarily enabled, even after Calm.
+func (p *Plan) During(fn func()) {
 	calm := p.calm
 	p.calm = false
-	thing()
+	fn()
 	p.calm = calm
 }
 
-// Draw asks whether a kind happens here and now on a node (or World). The value
-// is a random number that is not zero; the same one comes back in a replay.
+// Draw decides whether a kind occurs now on a node (or World). If so, value is a nonzero random
+// number, which a replay reproduces.
 func (p *Plan) Draw(k Kind, node int) (value uint64, happens bool) {
 	if !p.On(k) {
 		return 0, false
 	}
-	for node+1 >= len(p.asked) {
-		p.asked = append(p.asked, [Kinds]uint32{})
+	for node+1 >= len(p.draws) {
+		p.draws = append(p.draws, [Kinds]uint32{})
 	}
-	d := Decision{Kind: k, Node: node, Nth: p.asked[node+1][k], At: p.clock()}
-	p.asked[node+1][k]++
+	d := Decision{Kind: k, Node: node, Nth: p.draws[node+1][k], At: p.clock()}
+	p.draws[node+1][k]++
 	if p.calm && k != Operation {
 		return 0, false
 	}
-	if d.Value = p.answer(d); d.Value == 0 {
+	if d.Value = p.decide(d); d.Value == 0 {
 		return 0, false
 	}
 	p.made = append(p.made, d)
@@ -157,18 +155,18 @@ func (p *Plan) Draw(k Kind, node int) (value uint64, happens bool) {
 	return d.Value, true
 }
 
-// Asked is how often a kind was asked for on a node: a tripwire that two runs
-// of one seed must agree on.
+// Asked returns the number of draws of a kind on a node. Two runs of the same seed must agree on
+// it.
 func (p *Plan) Asked(k Kind, node int) uint32 {
-	if node+1 >= len(p.asked) {
+	if node+1 >= len(p.draws) {
 		return 0
 	}
-	return p.asked[node+1][k]
+	return p.draws[node+1][k]
 }
 
-func (p *Plan) answer(d Decision) uint64 {
+func (p *Plan) decide(d Decision) uint64 {
 	if p.replay != nil {
-		return p.replayedAnswer(d)
+		return p.replayedValue(d)
 	}
 	if p.suspended.Has(d.Kind) {
 		return 0
@@ -181,7 +179,7 @@ func (p *Plan) answer(d Decision) uint64 {
 	return chance.Mix(r) | 1<<63
 }
 
-func (p *Plan) replayedAnswer(d Decision) uint64 {
+func (p *Plan) replayedValue(d Decision) uint64 {
 	key := place{kind: d.Kind, node: d.Node}
 	if list := p.byTime[key]; len(list) > 0 && list[0].At <= d.At.Plus(slack(d.Kind)) {
 		p.byTime[key] = list[1:]
@@ -191,8 +189,8 @@ func (p *Plan) replayedAnswer(d Decision) uint64 {
 	return p.replay[key]
 }
 
-// slack is how much too early a replay by time may make a decision: what a
-// crash does belongs to the crash, which may have moved.
+// slack returns how early a replay by time may apply a decision. The effects of a crash must follow
+// the crash, which may have moved.
 func slack(k Kind) time.Duration {
 	if catalogue[k].Moment == Crashing {
 		return 10 * time.Second
@@ -200,27 +198,27 @@ func slack(k Kind) time.Duration {
 	return 0
 }
 
-// Made lists the decisions so far: what replays this run.
+// Made returns the decisions so far, which replay this run.
 func (p *Plan) Made() []Decision { return p.made }
 
-// Tally counts what became of a kind's decisions.
+// Tally counts the outcomes of a kind's decisions.
 type Tally struct {
-	// Planned are decisions that the fault happens.
+	// Planned counts the decisions to inject the fault.
 	Planned int64
-	// Fired are those that had their effect.
+	// Fired counts the faults that took effect.
 	Fired int64
-	// Void are those that found nothing to hit: the node was down already, no
-	// page was dirty.
+	// Void counts the faults without a target, for example because the node was down or no page was
+	// dirty.
 	Void int64
 }
 
-// Fired enters that a planned fault had its effect.
+// Fired records that a planned fault took effect.
 func (p *Plan) Fired(k Kind) { p.settle(k).Fired++ }
 
-// Void enters that a planned fault found nothing to hit.
+// Void records that a planned fault had no target.
 func (p *Plan) Void(k Kind) { p.settle(k).Void++ }
 
-// Settle is Fired or Void.
+// Settle calls Fired or Void.
 func (p *Plan) Settle(k Kind, fired bool) {
 	if fired {
 		p.Fired(k)
@@ -235,16 +233,16 @@ func (p *Plan) settle(k Kind) *Tally {
 	return t
 }
 
-// Tally returns a kind's line of the ledger.
+// Tally returns a kind's counters.
 func (p *Plan) Tally(k Kind) Tally { return p.ledger[k] }
 
-// Open is the number of a kind's decisions that were neither fired nor void.
+// Open returns the number of decisions that are neither fired nor void.
 func (t Tally) Open() int64 { return t.Planned - t.Fired - t.Void }
 
 // Set is a set of kinds.
 type Set uint64
 
-// Everything holds all kinds that are not optional.
+// Everything returns all kinds that are not optional.
 func Everything() Set {
 	var s Set
 	for _, k := range All() {

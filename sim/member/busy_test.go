@@ -12,11 +12,11 @@ import (
 	"odradek/sim/member"
 )
 
-// A member that is busy from its first answer on never takes up what it is given. When a
-// second member comes, the first is told to have less; it says nothing to that, and is thrown
-// out when its time for a rebalance is over, as by Kafka. No promise is broken by that, and
-// the record has to say why: the member owed an answer.
-func TestBusyMemberOwesWhatItNeverTookUp(t *testing.T) {
+// A member that is busy from its first response onwards never claims its assignment. When a second
+// member joins, the coordinator revokes part of that assignment. The busy member does not
+// acknowledge this and is fenced after the rebalance timeout, as in Kafka. That breaks no
+// guarantee, and the history must show why: the member owed an acknowledgement.
+func TestBusyMemberOwesUnclaimedPartitions(t *testing.T) {
 	s := newScene(1, member.Consumer, 2, 0)
 	busy, second := s.clients[0], s.clients[1]
 	for _, c := range s.clients {
@@ -41,12 +41,12 @@ func TestBusyMemberOwesWhatItNeverTookUp(t *testing.T) {
 	}
 
 	before, after := 0, 0
-	thrownOut := false
+	fenced := false
 	for _, a := range s.record.Asks {
 		switch {
-		case a.Process != busy.process || thrownOut:
+		case a.Process != busy.process || fenced:
 		case a.Code == kafka.ErrUnknownMemberID:
-			thrownOut = true
+			fenced = true
 		case a.Owes:
 			after++
 		case after > 0:
@@ -55,9 +55,9 @@ func TestBusyMemberOwesWhatItNeverTookUp(t *testing.T) {
 			before++
 		}
 	}
-	if !thrownOut || before == 0 || after == 0 {
+	if !fenced || before == 0 || after == 0 {
 		t.Errorf("thrown out: %v, after %d answers that took nothing away and %d since one did",
-			thrownOut, before, after)
+			fenced, before, after)
 	}
 	if verdict := groups.Run(&s.record.History); verdict.Result != check.Pass {
 		t.Error(verdict)

@@ -9,20 +9,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// classic is the state of a member of the classic protocol.
+// classic is a member's state in the classic protocol.
 type classic struct {
-	// protocol is what the last JoinGroup chose.
+	// protocol is the assignor chosen by the last JoinGroup.
 	protocol string
-	// leader: it divides the partitions, by the counts that it divided then.
+	// leader is set if the member is the group leader. counts holds the partition counts that its last
+	// assignment used.
 	leader bool
-	// latest: it speaks the latest version of JoinGroup, which alone tells a static member
-	// that comes back as the leader that it is (KIP-814).
+	// latest forces the latest JoinGroup version, the only one in which a returning static member
+	// learns that it is the leader (KIP-814).
 	latest bool
 	counts []PartitionCount
 	beats  int
 }
 
-// Protocols of assignment that a member offers, and the type of group.
+// The group's protocol type and the assignors that a member supports.
 const (
 	protocolType        = "consumer"
 	protocolRange       = "range"
@@ -30,14 +31,14 @@ const (
 	protocolCooperative = "cooperative-sticky"
 )
 
-// leaderLooks is how often, in heartbeats, a leader looks for new partitions.
-const leaderLooks = 8
+// metadataCheckInterval is the number of heartbeats between the leader's checks for new partitions.
+const metadataCheckInterval = 8
 
-// join gives up what must be, and takes part in a rebalance.
+// join revokes the member's partitions if the protocol is eager, and takes part in a rebalance.
 func (m *Member) join(t *task.Task, op *chance.Stream) {
 	if m.Protocol == Eager && len(m.claims) > 0 {
 		m.CommitAll(t, op)
-		m.lose()
+		m.releaseAll()
 	}
 	if m.dead || !m.connect(t, op) {
 		return
@@ -55,42 +56,42 @@ func (m *Member) join(t *task.Task, op *chance.Stream) {
 	request.SessionTimeoutMillis = int32(m.Session.Milliseconds())
 	request.RebalanceTimeoutMillis = int32(m.Rebalance.Milliseconds())
 	request.ProtocolType = protocolType
-	for _, name := range m.offers(op) {
+	for _, name := range m.assignors(op) {
 		one := kmsg.NewJoinGroupRequestProtocol()
 		one.Name, one.Metadata = name, m.subscription()
 		request.Protocols = append(request.Protocols, one)
 	}
-	index, response := m.ask(t, op, groups.Joins, m.epoch, request)
-	answer, ok := response.(*kmsg.JoinGroupResponse)
+	index, response := m.call(t, op, groups.Joins, m.epoch, request)
+	result, ok := response.(*kmsg.JoinGroupResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
+	code := kafka.ErrorCode(result.ErrorCode)
 	id := m.id
 	if code == kafka.None || code == kafka.ErrMemberIDRequired {
-		id = groups.MemberID(answer.MemberID)
+		id = groups.MemberID(result.MemberID)
 		if request.MemberID == "" && !m.Record.isNew(id) {
 			m.Complain("JoinGroup returned member ID %s, which reuses an earlier random suffix", id)
 		}
 	}
-	m.answered(index, id, code, groups.Epoch(answer.Generation))
+	m.recordResponse(index, id, code, groups.Epoch(result.Generation))
 	switch {
 	case code == kafka.None:
 		m.id = id
-		m.sync(t, op, answer)
+		m.sync(t, op, result)
 	case code == kafka.ErrMemberIDRequired && m.id == "":
 		m.id = id
 	case code == kafka.ErrGroupMaxSizeReached:
 		t.Sleep(retryPause)
-	case !m.refused(t, code):
+	case !m.handleError(t, code):
 		m.Complain("JoinGroup v%d returned unexpected error %v", request.Version, code)
 	}
 }
 
-// Refresh has a member of the classic protocol join once more. A static member may leave
-// behind what nobody mends: back under its instance id over an older version of JoinGroup, a
-// leader does not know that it is the leader, and looks for no new partitions; and back after
-// it had given up a partition, without a word, it leaves the partition to nobody.
+// Refresh makes a classic member rejoin, to repair two states that static membership can leave
+// indefinitely. A leader that returns with an older JoinGroup version does not learn that it is the
+// leader, and stops checking for new partitions. A member that restarts after revoking a partition,
+// but before rejoining, leaves that partition unassigned.
 func (m *Member) Refresh() {
 	m.classic.latest = true
 	if m.Protocol != Consumer && m.epoch > 0 {
@@ -98,8 +99,8 @@ func (m *Member) Refresh() {
 	}
 }
 
-// offers are the names of the assignors that a member offers, the dearest first.
-func (m *Member) offers(op *chance.Stream) []string {
+// assignors returns the names of the member's assignors, in order of preference.
+func (m *Member) assignors(op *chance.Stream) []string {
 	switch {
 	case m.Protocol == Cooperative:
 		return []string{protocolCooperative}
@@ -109,7 +110,7 @@ func (m *Member) offers(op *chance.Stream) []string {
 	return []string{protocolRoundRobin, protocolRange}
 }
 
-// subscription is what a member tells the leader.
+// subscription returns the encoded subscription for the leader.
 func (m *Member) subscription() []byte {
 	metadata := kmsg.NewConsumerMemberMetadata()
 	metadata.Version = 3
@@ -130,7 +131,7 @@ func (m *Member) subscription() []byte {
 	return metadata.AppendTo(nil)
 }
 
-// sync ends the rebalance that a member has joined.
+// sync sends SyncGroup to complete a rebalance.
 func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupResponse) {
 	low := int16(0)
 	if m.Instance != "" {
@@ -148,32 +149,33 @@ func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupRes
 	m.classic.leader = joined.LeaderID == joined.MemberID
 	if m.classic.leader && !joined.SkipAssignment {
 		m.classic.counts = m.CountPartitions(t, op)
-		request.GroupAssignment = m.divide(joined)
+		request.GroupAssignment = m.assign(joined)
 	}
 	m.setEpoch(groups.Epoch(joined.Generation))
-	index, response := m.ask(t, op, groups.Syncs, m.epoch, request)
-	answer, ok := response.(*kmsg.SyncGroupResponse)
+	index, response := m.call(t, op, groups.Syncs, m.epoch, request)
+	result, ok := response.(*kmsg.SyncGroupResponse)
 	if !ok {
-		m.lose() // the others may have been given what it has
+		m.releaseAll() // its partitions may have been reassigned
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
-	m.answered(index, m.id, code, m.epoch)
+	code := kafka.ErrorCode(result.ErrorCode)
+	m.recordResponse(index, m.id, code, m.epoch)
 	if code == kafka.None {
 		m.joining = false
 		m.next = t.Now().Plus(m.Heartbeat)
-		m.adopt(t, op, answer.MemberAssignment)
+		m.adopt(t, op, result.MemberAssignment)
 		return
 	}
-	m.lose()
-	// A group that has changed its kind since takes the member's first protocol for chosen.
+	m.releaseAll()
+	// If the group has since been converted, it treats the member's first protocol as the selected
+	// one.
 	changed := code == kafka.ErrInconsistentGroupProtocol && m.Migrates
-	if !changed && !m.refused(t, code) {
+	if !changed && !m.handleError(t, code) {
 		m.Complain("SyncGroup v%d returned unexpected error %v", request.Version, code)
 	}
 }
 
-// adopt takes up what a member was given in a new generation.
+// adopt applies the assignment of a new generation.
 func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	given, err := parseAssignment(assignment)
 	if err != nil {
@@ -206,30 +208,31 @@ func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	if len(leaving) > 0 {
 		m.commit(t, op, leaving)
 		if m.dead || m.epoch == 0 {
-			return // it was told that it has nothing at all any more
+			return // the commit showed that it is no longer a member
 		}
 		for _, c := range leaving {
-			m.forget(c)
+			m.removeClaim(c)
 		}
-		m.joining = true // so that the others may have them
+		m.joining = true // rejoin so that the revoked partitions are reassigned
 	}
 	for _, c := range fresh {
 		m.claim(c.Topic, c.Partition)
 	}
 }
 
-// forget takes a claim whose tenure is over off the list.
-func (m *Member) forget(c *Claim) {
+// removeClaim removes a claim whose tenure has already ended.
+func (m *Member) removeClaim(c *Claim) {
 	end := m.Record.Tenures[c.tenure].End
-	m.give(c)
+	m.release(c)
 	m.Record.Tenures[c.tenure].End = end
 }
 
-// beat sends a heartbeat.
-func (m *Member) beat(t *task.Task, op *chance.Stream) {
+// sendHeartbeat sends a Heartbeat, or triggers a rebalance if the leader finds that partition
+// counts have changed.
+func (m *Member) sendHeartbeat(t *task.Task, op *chance.Stream) {
 	m.next = t.Now().Plus(m.Heartbeat)
 	m.classic.beats++
-	if m.classic.leader && m.classic.beats%leaderLooks == 0 {
+	if m.classic.leader && m.classic.beats%metadataCheckInterval == 0 {
 		if counts := m.CountPartitions(t, op); len(counts) > 0 && !sameCounts(counts, m.classic.counts) {
 			m.joining = true
 			return
@@ -243,20 +246,19 @@ func (m *Member) beat(t *task.Task, op *chance.Stream) {
 	request.SetVersion(between(op, low, 4))
 	request.Group, request.MemberID, request.InstanceID = string(m.Group), string(m.id), m.instance()
 	request.Generation = int32(m.epoch)
-	index, response := m.ask(t, op, groups.Beats, m.epoch, request)
-	answer, ok := response.(*kmsg.HeartbeatResponse)
+	index, response := m.call(t, op, groups.Beats, m.epoch, request)
+	result, ok := response.(*kmsg.HeartbeatResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
-	m.answered(index, m.id, code, m.epoch)
-	if code != kafka.None && !m.refused(t, code) {
+	code := kafka.ErrorCode(result.ErrorCode)
+	m.recordResponse(index, m.id, code, m.epoch)
+	if code != kafka.None && !m.handleError(t, code) {
 		m.Complain("Heartbeat v%d returned unexpected error %v", request.Version, code)
 	}
 }
 
-// leaveClassic leaves the group. A static member of a real client would not: that is
-// Drop.
+// leaveClassic sends LeaveGroup. A real client's static member would not; Drop models that.
 func (m *Member) leaveClassic(t *task.Task, op *chance.Stream) {
 	low := int16(0)
 	if m.Instance != "" {
@@ -268,21 +270,21 @@ func (m *Member) leaveClassic(t *task.Task, op *chance.Stream) {
 	one := kmsg.NewLeaveGroupRequestMember()
 	one.MemberID, one.InstanceID = string(m.id), m.instance()
 	request.Members = append(request.Members, one)
-	index, response := m.ask(t, op, groups.Leaves, m.epoch, request)
-	answer, ok := response.(*kmsg.LeaveGroupResponse)
+	index, response := m.call(t, op, groups.Leaves, m.epoch, request)
+	result, ok := response.(*kmsg.LeaveGroupResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
+	code := kafka.ErrorCode(result.ErrorCode)
 	if code == kafka.None && request.Version >= 3 {
-		if len(answer.Members) != 1 {
-			m.Complain("LeaveGroup for one member returned %d entries", len(answer.Members))
+		if len(result.Members) != 1 {
+			m.Complain("LeaveGroup for one member returned %d entries", len(result.Members))
 			return
 		}
-		code = kafka.ErrorCode(answer.Members[0].ErrorCode)
+		code = kafka.ErrorCode(result.Members[0].ErrorCode)
 	}
-	m.answered(index, m.id, code, m.epoch)
-	if code != kafka.None && !m.refused(t, code) {
+	m.recordResponse(index, m.id, code, m.epoch)
+	if code != kafka.None && !m.handleError(t, code) {
 		m.Complain("LeaveGroup v%d returned unexpected error %v", request.Version, code)
 	}
 }

@@ -15,45 +15,43 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// consumer is the state of a member of the consumer protocol (KIP-848).
+// consumer is a member's state in the consumer protocol (KIP-848).
 type consumer struct {
-	// full: the next heartbeat says everything, as after one without an answer.
+	// full makes the next heartbeat include all fields, as required after a lost response.
 	full bool
-	// unsure: an answer may have got lost that takes a partition away.
+	// unsure is set if a lost response may have revoked a partition.
 	unsure bool
-	// target is what it was last told to have; told: it has yet to take that up.
-	target []kafka.TopicPartition
-	told   bool
-	// acknowledge: it has what it was told to have, and has to say so.
+	// target is the last assignment received. targetPending is set until it has been reconciled.
+	target        []kafka.TopicPartition
+	targetPending bool
+	// acknowledge is set if the member has reconciled the target and must report that.
 	acknowledge bool
-	// counted are the partitions that the coordinator takes the member to have: all that it
-	// was told to have, whether or not it took them up, since it last said itself what it has.
-	counted []kafka.TopicPartition
+	// attributed are the partitions that the coordinator considers the member to own: those it last
+	// reported, plus all assigned since then, whether or not it claimed them.
+	attributed []kafka.TopicPartition
 }
 
-// Epochs by which a member leaves: for good, and for now, if it is static.
+// Member epochs for leaving the group permanently and, for a static member, temporarily.
 const (
-	leaves       = -1
-	leavesForNow = -2
+	leaveEpoch       = -1
+	staticLeaveEpoch = -2
 )
 
-// slowToReconcile is how often, one poll in so many, a member is not done yet with giving
-// up what it must.
+// One poll in slowToReconcile postpones reconciliation, to model a slow revocation.
 const slowToReconcile = 3
 
-// pollConsumer takes up what the member was told to, and sends a heartbeat that is due.
+// pollConsumer reconciles a pending assignment, and sends a heartbeat if one is due.
 func (m *Member) pollConsumer(t *task.Task, op *chance.Stream, busy bool) {
-	if m.consumer.told && !busy && !op.OneIn(slowToReconcile) {
+	if m.consumer.targetPending && !busy && !op.OneIn(slowToReconcile) {
 		m.reconcile(t, op)
 	}
 	if m.dead || !m.joining && !m.consumer.acknowledge && t.Now() < m.next {
 		return
 	}
-	m.beatConsumer(t, op)
+	m.sendConsumerHeartbeat(t, op)
 }
 
-// reconcile gives up what the member is no longer to have, with a commit before, and takes
-// up what is new.
+// reconcile commits and releases the revoked partitions, and then claims the new ones.
 func (m *Member) reconcile(t *task.Task, op *chance.Stream) {
 	wanted := map[kafka.TopicPartition]bool{}
 	for _, p := range m.consumer.target {
@@ -72,7 +70,7 @@ func (m *Member) reconcile(t *task.Task, op *chance.Stream) {
 		}
 	}
 	for _, c := range leaving {
-		m.give(c)
+		m.release(c)
 	}
 	for _, p := range m.consumer.target {
 		if m.claimed(p) == nil {
@@ -80,11 +78,11 @@ func (m *Member) reconcile(t *task.Task, op *chance.Stream) {
 			m.claim(topic, p.Partition)
 		}
 	}
-	m.consumer.told, m.consumer.acknowledge = false, true
+	m.consumer.targetPending, m.consumer.acknowledge = false, true
 }
 
-// beatConsumer sends a ConsumerGroupHeartbeat: to join, or to go on.
-func (m *Member) beatConsumer(t *task.Task, op *chance.Stream) {
+// sendConsumerHeartbeat sends a ConsumerGroupHeartbeat to join or stay in the group.
+func (m *Member) sendConsumerHeartbeat(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	request.SetVersion(between(op, 0, 1))
 	if m.Regex {
@@ -103,34 +101,34 @@ func (m *Member) beatConsumer(t *task.Task, op *chance.Stream) {
 	}
 	if full {
 		request.RebalanceTimeoutMillis = int32(m.Rebalance.Milliseconds())
-		m.tellTopics(op, request)
+		m.setSubscription(op, request)
 	}
 	if full || m.consumer.acknowledge {
 		request.Topics = m.owned()
 	}
 	m.next = t.Now().Plus(m.Heartbeat)
-	index, response := m.ask(t, op, kind, groups.Epoch(request.MemberEpoch), request)
-	answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	index, response := m.call(t, op, kind, groups.Epoch(request.MemberEpoch), request)
+	result, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !ok {
 		m.consumer.full = true
 		m.consumer.unsure = m.consumer.unsure || index >= 0
 		return
 	}
-	m.heard(t, index, request, answer)
+	m.onHeartbeatResponse(t, index, request, result)
 }
 
-// tellTopics says what the member asks for: by names, and in some groups half of it by a regular
-// expression, which is not always written alike.
-func (m *Member) tellTopics(op *chance.Stream, request *kmsg.ConsumerGroupHeartbeatRequest) {
+// setSubscription adds the subscribed topics to a request. With Regex, half of them are given as a
+// regular expression, whose spelling sometimes varies.
+func (m *Member) setSubscription(op *chance.Stream, request *kmsg.ConsumerGroupHeartbeatRequest) {
 	request.SubscribedTopicNames = []string{}
-	for _, topic := range m.named() {
+	for _, topic := range m.namedTopics() {
 		request.SubscribedTopicNames = append(request.SubscribedTopicNames, topic.Name)
 	}
 	if !m.Regex {
 		return
 	}
 	var names []string
-	for _, topic := range m.subscribed[len(m.named()):] {
+	for _, topic := range m.subscribed[len(m.namedTopics()):] {
 		names = append(names, regexp.QuoteMeta(topic.Name))
 	}
 	text := strings.Join(names, "|")
@@ -140,15 +138,15 @@ func (m *Member) tellTopics(op *chance.Stream, request *kmsg.ConsumerGroupHeartb
 	request.SubscribedTopicRegex = &text
 }
 
-// named are the topics that the member asks for by their names.
-func (m *Member) named() []Topic {
+// namedTopics returns the topics that the member subscribes to by name.
+func (m *Member) namedTopics() []Topic {
 	if m.Regex && m.Protocol == Consumer {
 		return m.subscribed[:len(m.subscribed)/2]
 	}
 	return m.subscribed
 }
 
-// owned are the partitions that a member has, as heartbeats say it.
+// owned returns the member's partitions in heartbeat format.
 func (m *Member) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	all := []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	for _, topic := range m.All {
@@ -166,14 +164,15 @@ func (m *Member) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	return all
 }
 
-// heard takes in the answer to a heartbeat.
-func (m *Member) heard(t *task.Task, index int, request *kmsg.ConsumerGroupHeartbeatRequest,
-	answer *kmsg.ConsumerGroupHeartbeatResponse) {
-	code := kafka.ErrorCode(answer.ErrorCode)
-	if code == kafka.None && answer.MemberID != nil && m.id == "" {
-		m.id = groups.MemberID(*answer.MemberID)
+// onHeartbeatResponse handles a ConsumerGroupHeartbeat response.
+func (m *Member) onHeartbeatResponse(t *task.Task, index int,
+	request *kmsg.ConsumerGroupHeartbeatRequest,
+	result *kmsg.ConsumerGroupHeartbeatResponse) {
+	code := kafka.ErrorCode(result.ErrorCode)
+	if code == kafka.None && result.MemberID != nil && m.id == "" {
+		m.id = groups.MemberID(*result.MemberID)
 	}
-	m.answered(index, m.id, code, groups.Epoch(answer.MemberEpoch))
+	m.recordResponse(index, m.id, code, groups.Epoch(result.MemberEpoch))
 	switch code {
 	case kafka.None:
 	case kafka.ErrUnreleasedInstanceID, kafka.ErrGroupMaxSizeReached:
@@ -183,42 +182,42 @@ func (m *Member) heard(t *task.Task, index int, request *kmsg.ConsumerGroupHeart
 		if groups.Indeterminate(code) {
 			m.consumer.unsure = true
 		}
-		if !m.refused(t, code) {
+		if !m.handleError(t, code) {
 			m.Complain("ConsumerGroupHeartbeat returned unexpected error %v", code)
 		}
 		return
 	}
 	m.joining = false
-	m.setEpoch(groups.Epoch(answer.MemberEpoch))
+	m.setEpoch(groups.Epoch(result.MemberEpoch))
 	m.consumer.full, m.consumer.acknowledge = false, false
-	if told := time.Duration(answer.HeartbeatIntervalMillis) * time.Millisecond; told > 0 {
-		m.next = t.Now().Plus(min(told, m.Heartbeat))
+	if interval := time.Duration(result.HeartbeatIntervalMillis) * time.Millisecond; interval > 0 {
+		m.next = t.Now().Plus(min(interval, m.Heartbeat))
 	}
-	if answer.Assignment != nil {
-		m.consumer.target, m.consumer.told = m.assigned(answer.Assignment), true
+	if result.Assignment != nil {
+		m.consumer.target, m.consumer.targetPending = m.assigned(result.Assignment), true
 		m.consumer.unsure = m.consumer.unsure && request.SubscribedTopicNames == nil
 	}
 	if request.Topics != nil {
-		m.consumer.counted = nil
+		m.consumer.attributed = nil
 		for _, c := range m.claims {
-			m.consumer.counted = append(m.consumer.counted, c.partition())
+			m.consumer.attributed = append(m.consumer.attributed, c.partition())
 		}
 	}
-	if request.Topics != nil || answer.Assignment != nil {
-		m.consumer.counted = append(m.consumer.counted, m.consumer.target...)
+	if request.Topics != nil || result.Assignment != nil {
+		m.consumer.attributed = append(m.consumer.attributed, m.consumer.target...)
 	}
 	m.Record.Asks[index].Owes = m.owes()
 }
 
-// owes reports whether the coordinator may wait for the member to give something up. It
-// does so for what the member was told to have and shall not have any more, also if the
-// member was busy and never took it up: only the member can tell that it has not. So a busy
-// member may be thrown out that had nothing to give up.
+// owes reports whether the coordinator may be waiting for the member to revoke a partition. That
+// includes a partition that was assigned and withdrawn while the member was busy, because the
+// coordinator cannot know that it was never claimed. So a busy member can be fenced although it had
+// nothing to revoke.
 //
-// Source: Kafka, CurrentAssignmentBuilder: a heartbeat that does not say what the member has
-// counts as one that says that it has everything.
+// Source: Kafka's CurrentAssignmentBuilder treats a heartbeat that omits the owned partitions as
+// still owning all of them.
 func (m *Member) owes() bool {
-	return m.consumer.unsure || slices.ContainsFunc(m.consumer.counted,
+	return m.consumer.unsure || slices.ContainsFunc(m.consumer.attributed,
 		func(p kafka.TopicPartition) bool { return !slices.Contains(m.consumer.target, p) })
 }
 
@@ -237,23 +236,23 @@ func (m *Member) assigned(a *kmsg.ConsumerGroupHeartbeatResponseAssignment) []ka
 	return all
 }
 
-// leaveConsumer leaves the group: a static member for now.
+// leaveConsumer leaves the group. A static member sometimes leaves only temporarily.
 func (m *Member) leaveConsumer(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	request.SetVersion(between(op, 0, 1))
 	request.Group, request.MemberID, request.InstanceID = string(m.Group), string(m.id), m.instance()
-	request.MemberEpoch = leaves
+	request.MemberEpoch = leaveEpoch
 	if m.Instance != "" && op.OneIn(2) {
-		request.MemberEpoch = leavesForNow
+		request.MemberEpoch = staticLeaveEpoch
 	}
-	index, response := m.ask(t, op, groups.Leaves, groups.Epoch(request.MemberEpoch), request)
-	answer, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	index, response := m.call(t, op, groups.Leaves, groups.Epoch(request.MemberEpoch), request)
+	result, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
-	m.answered(index, m.id, code, groups.Epoch(answer.MemberEpoch))
-	if code != kafka.None && !m.refused(t, code) {
+	code := kafka.ErrorCode(result.ErrorCode)
+	m.recordResponse(index, m.id, code, groups.Epoch(result.MemberEpoch))
+	if code != kafka.None && !m.handleError(t, code) {
 		m.Complain("ConsumerGroupHeartbeat (leave) returned unexpected error %v", code)
 	}
 }

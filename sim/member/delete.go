@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// DeleteOffset has the group's offset of a partition deleted, as an admin does. A group
-// that reads the topic keeps it.
+// DeleteOffset sends OffsetDelete for a partition, as an administrator would. The coordinator
+// rejects it if the group subscribes to the topic.
 func (m *Member) DeleteOffset(t *task.Task, op *chance.Stream, p kafka.TopicPartition) {
 	if !m.connect(t, op) {
 		return
@@ -25,21 +25,21 @@ func (m *Member) DeleteOffset(t *task.Task, op *chance.Stream, p kafka.TopicPart
 	one.Partition = int32(p.Partition)
 	group.Partitions = append(group.Partitions, one)
 	request.Topics = append(request.Topics, group)
-	entered := m.deletes([]kafka.TopicPartition{p})
+	entered := m.recordDeletes([]kafka.TopicPartition{p})
 	call, response := m.send(t, request)
-	answer, ok := response.(*kmsg.OffsetDeleteResponse)
+	result, ok := response.(*kmsg.OffsetDeleteResponse)
 	if !ok {
 		return
 	}
-	code := kafka.ErrorCode(answer.ErrorCode)
-	if code == kafka.None && len(answer.Topics) == 1 && len(answer.Topics[0].Partitions) == 1 {
-		code = kafka.ErrorCode(answer.Topics[0].Partitions[0].ErrorCode)
+	code := kafka.ErrorCode(result.ErrorCode)
+	if code == kafka.None && len(result.Topics) == 1 && len(result.Topics[0].Partitions) == 1 {
+		code = kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode)
 	}
-	m.deleted(t, entered, code, call.Returned)
+	m.recordDeleteResult(t, entered, code, call.Returned)
 }
 
-// DeleteGroup has the group deleted, with all its offsets, as an admin does. A group that
-// has members stays.
+// DeleteGroup sends DeleteGroups, as an administrator would, which also deletes the offsets. The
+// coordinator rejects it if the group has members.
 func (m *Member) DeleteGroup(t *task.Task, op *chance.Stream, all []kafka.TopicPartition) {
 	if !m.connect(t, op) {
 		return
@@ -47,19 +47,19 @@ func (m *Member) DeleteGroup(t *task.Task, op *chance.Stream, all []kafka.TopicP
 	request := kmsg.NewPtrDeleteGroupsRequest()
 	request.SetVersion(between(op, 0, 2))
 	request.Groups = []string{string(m.Group)}
-	m.Record.Rules.Vanishes = true // its epoch begins anew
-	entered := m.deletes(all)
+	m.Record.Rules.Vanishes = true // the group epoch restarts
+	entered := m.recordDeletes(all)
 	call, response := m.send(t, request)
-	answer, ok := response.(*kmsg.DeleteGroupsResponse)
-	if !ok || len(answer.Groups) != 1 {
+	result, ok := response.(*kmsg.DeleteGroupsResponse)
+	if !ok || len(result.Groups) != 1 {
 		return
 	}
-	m.deleted(t, entered, kafka.ErrorCode(answer.Groups[0].ErrorCode), call.Returned)
+	m.recordDeleteResult(t, entered, kafka.ErrorCode(result.Groups[0].ErrorCode), call.Returned)
 }
 
-// deletes writes down, before it is sent, what is to be deleted: it may have its effect
-// from now on.
-func (m *Member) deletes(all []kafka.TopicPartition) (indices []int) {
+// recordDeletes adds deletions to the history before the request is sent, since they may take
+// effect from then on.
+func (m *Member) recordDeletes(all []kafka.TopicPartition) (indices []int) {
 	for _, p := range all {
 		indices = append(indices, len(m.Record.Deletes))
 		m.Record.Deletes = append(m.Record.Deletes, groups.Delete{Group: m.Group, Partition: p,
@@ -68,8 +68,9 @@ func (m *Member) deletes(all []kafka.TopicPartition) (indices []int) {
 	return indices
 }
 
-// deleted enters the answer.
-func (m *Member) deleted(t *task.Task, indices []int, code kafka.ErrorCode, returned int64) {
+// recordDeleteResult adds the response to the history.
+func (m *Member) recordDeleteResult(t *task.Task, indices []int, code kafka.ErrorCode,
+	returned int64) {
 	if groups.Indeterminate(code) {
 		return
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Describe asks what the coordinator knows of the group, and writes it down; nil if it
-// did not say, or there is no such group. As Kafka's admin client does, it asks for a
-// consumer group first.
+// Describe describes the group and adds the result to the history. It returns nil if the request
+// fails or the group does not exist. Like Kafka's admin client, it tries ConsumerGroupDescribe
+// first.
 func (m *Member) Describe(t *task.Task, op *chance.Stream) *groups.Description {
 	if !m.connect(t, op) {
 		return nil
@@ -28,16 +28,16 @@ func (m *Member) describeClassic(t *task.Task, op *chance.Stream) *groups.Descri
 	request.SetVersion(between(op, 0, 6))
 	request.Groups = []string{string(m.Group)}
 	call, response := m.send(t, request)
-	answer, ok := response.(*kmsg.DescribeGroupsResponse)
+	result, ok := response.(*kmsg.DescribeGroupsResponse)
 	if !ok {
 		return nil
 	}
-	if len(answer.Groups) != 1 {
-		m.Complain("DescribeGroups for one group returned %d entries", len(answer.Groups))
+	if len(result.Groups) != 1 {
+		m.Complain("DescribeGroups for one group returned %d entries", len(result.Groups))
 		return nil
 	}
-	one := &answer.Groups[0]
-	if !m.described(t, kafka.ErrorCode(one.ErrorCode)) {
+	one := &result.Groups[0]
+	if !m.checkDescribeError(t, kafka.ErrorCode(one.ErrorCode)) {
 		return nil
 	}
 	d := groups.Description{Group: m.Group, State: one.State}
@@ -59,11 +59,11 @@ func (m *Member) describeClassic(t *task.Task, op *chance.Stream) *groups.Descri
 		}
 		d.Members = append(d.Members, seen)
 	}
-	return m.enter(d, call.Called, call.Returned)
+	return m.recordDescription(d, call.Called, call.Returned)
 }
 
-// described reports whether there is a description.
-func (m *Member) described(t *task.Task, code kafka.ErrorCode) bool {
+// checkDescribeError handles the error code of a description, and reports whether it is NONE.
+func (m *Member) checkDescribeError(t *task.Task, code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.None:
 		return true
@@ -72,15 +72,16 @@ func (m *Member) described(t *task.Task, code kafka.ErrorCode) bool {
 		kafka.ErrRebalanceInProgress, kafka.ErrFencedInstanceID:
 		m.Complain("describing the group returned unexpected error %v", code)
 	default:
-		if !m.refused(t, code) {
+		if !m.handleError(t, code) {
 			m.Complain("describing the group returned unexpected error %v", code)
 		}
 	}
 	return false
 }
 
-// enter writes a description down.
-func (m *Member) enter(d groups.Description, called, returned int64) *groups.Description {
+// recordDescription adds a description to the history.
+func (m *Member) recordDescription(d groups.Description,
+	called, returned int64) *groups.Description {
 	d.Operation = m.Record.Operation(m.Process, called)
 	d.Return, d.Outcome = check.Event(returned), check.OK
 	m.Record.Descriptions = append(m.Record.Descriptions, d)
@@ -92,16 +93,16 @@ func (m *Member) describeConsumer(t *task.Task, op *chance.Stream) *groups.Descr
 	request.SetVersion(between(op, 0, 1))
 	request.Groups = []string{string(m.Group)}
 	call, response := m.send(t, request)
-	answer, ok := response.(*kmsg.ConsumerGroupDescribeResponse)
+	result, ok := response.(*kmsg.ConsumerGroupDescribeResponse)
 	if !ok {
 		return nil
 	}
-	if len(answer.Groups) != 1 {
-		m.Complain("ConsumerGroupDescribe for one group returned %d entries", len(answer.Groups))
+	if len(result.Groups) != 1 {
+		m.Complain("ConsumerGroupDescribe for one group returned %d entries", len(result.Groups))
 		return nil
 	}
-	one := &answer.Groups[0]
-	if !m.described(t, kafka.ErrorCode(one.ErrorCode)) {
+	one := &result.Groups[0]
+	if !m.checkDescribeError(t, kafka.ErrorCode(one.ErrorCode)) {
 		return nil
 	}
 	d := groups.Description{Group: m.Group, Consumer: true, State: one.State,
@@ -122,7 +123,7 @@ func (m *Member) describeConsumer(t *task.Task, op *chance.Stream) *groups.Descr
 		}
 		d.Members = append(d.Members, seen)
 	}
-	return m.enter(d, call.Called, call.Returned)
+	return m.recordDescription(d, call.Called, call.Returned)
 }
 
 func partitionsOf(a *kmsg.Assignment) []kafka.TopicPartition {

@@ -16,21 +16,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Protocol is how a member divides partitions with the others of its group.
+// Protocol is a member's rebalance protocol.
 type Protocol uint8
 
 const (
-	// Eager: the classic protocol; everything is given up before each rebalance.
+	// Eager is the classic protocol with all partitions revoked before each rebalance.
 	Eager Protocol = iota
-	// Cooperative: the classic protocol; only what goes to another member is given up.
+	// Cooperative is the classic protocol with only reassigned partitions revoked.
 	Cooperative
-	// Consumer: the consumer protocol; the coordinator divides.
+	// Consumer is the consumer protocol, in which the coordinator computes the assignment.
 	Consumer
-	// Protocols is how many there are.
+	// Protocols is the number of protocols.
 	Protocols
 )
 
-// String is the protocol's name in a run's shape.
+// String returns the protocol's name.
 func (p Protocol) String() string { return [...]string{"eager", "cooperative", "consumer"}[p] }
 
 // Topic is a topic that a group reads.
@@ -39,73 +39,71 @@ type Topic struct {
 	ID   kafka.TopicID
 }
 
-// Options make a member.
+// Options configures a member.
 type Options struct {
 	World    *env.World
 	Process  int
 	Protocol Protocol
-	// Migrates: others of the group speak the consumer protocol.
+	// Migrates is set if other members of the group may use the consumer protocol.
 	Migrates bool
-	// Regex: it asks for some topics by a regular expression, if it speaks the consumer protocol.
+	// Regex subscribes to some topics by regular expression. It applies only to the consumer protocol.
 	Regex bool
 	Group groups.Group
-	// Instance is its group.instance.id; "" for a dynamic member.
+	// Instance is the group.instance.id, or "" for a dynamic member.
 	Instance groups.InstanceID
-	// Name is the beginning of the member ids that it makes for the consumer protocol.
+	// Name is the prefix of the member IDs that the client generates in the consumer protocol.
 	Name string
-	// All are the topics that the group is about. Which of them the member subscribes to
-	// may change; see Subscribe.
+	// All lists every topic of the group. The member subscribes to a subset; see Subscribe.
 	All []Topic
-	// Session and Rebalance are its time-outs, Heartbeat is how often it is heard of. In
-	// the consumer protocol the coordinator decides two of them, and these must agree.
+	// Session and Rebalance are the timeouts, and Heartbeat is the heartbeat interval. In the consumer
+	// protocol, Session and Heartbeat must match the coordinator's settings.
 	Session, Rebalance, Heartbeat time.Duration
-	// Record is what it writes to.
+	// Record receives the member's history.
 	Record *Record
 	// Client finds the coordinator.
 	Client *client.Client
-	// Complain is told what no broker may do.
+	// Complain is called when a broker violates the protocol.
 	Complain func(format string, args ...any)
-	// Trace takes in what happened.
+	// Trace receives the member's events.
 	Trace env.Trace
 }
 
-// Record is what all members of a run write down.
+// Record is the history shared by all members of a run.
 type Record struct {
 	groups.History
-	// Operation begins an operation that was called then.
+	// Operation starts an operation with the given call stamp.
 	Operation func(process int, called int64) check.Operation
-	// Letter ends the metadata of every commit; "" for none.
+	// Letter, if not empty, is appended to the metadata of every commit.
 	Letter string
-	// Event numbers what happens between operations.
+	// Event returns the stamp for an event between operations.
 	Event func() check.Event
-	// Now is the time since the run began.
+	// Now returns the time since the run began.
 	Now        func() time.Duration
 	marks, ids int
-	// drawn are the ends of the member ids that coordinators have made.
-	drawn map[groups.MemberID]bool
+	// suffixes holds the random suffixes of the member IDs that coordinators have generated.
+	suffixes map[groups.MemberID]bool
 }
 
-// isNew writes down a member id that a coordinator has made, and reports whether it ends as none
-// before. What begins it is the member's name; the end is drawn at random.
+// isNew records a coordinator-generated member ID and reports whether its random suffix is new.
 func (r *Record) isNew(id groups.MemberID) bool {
 	const drawnLength = 22
-	if r.drawn == nil {
-		r.drawn = map[groups.MemberID]bool{}
+	if r.suffixes == nil {
+		r.suffixes = map[groups.MemberID]bool{}
 	}
 	end := id[max(0, len(id)-drawnLength):]
-	known := r.drawn[end]
-	r.drawn[end] = true
+	known := r.suffixes[end]
+	r.suffixes[end] = true
 	return !known
 }
 
-// Claim is a partition that a member takes for its own.
+// Claim is a partition that a member believes it owns.
 type Claim struct {
 	Topic     Topic
 	Partition kafka.Partition
-	// Offset is where it reads on, once it has Started.
+	// Offset is the next offset to read. It is valid once Started is set.
 	Offset  kafka.Offset
 	Started bool
-	// tenure is its index in the record.
+	// tenure is the claim's index in Record.Tenures.
 	tenure int
 }
 
@@ -113,72 +111,69 @@ func (c *Claim) partition() kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: c.Topic.ID, Partition: c.Partition}
 }
 
-// Member is one life of a consumer in its group.
+// Member is one incarnation of a consumer in its group.
 type Member struct {
 	Options
 	conn *client.Conn
-	// id is "" until there is one; epoch is the generation or member epoch, 0 before.
-	id    groups.MemberID
-	epoch groups.Epoch
-	// subscribed are the topics that it asks for.
+	// id is empty until assigned. epoch is the generation or member epoch, or 0 before joining.
+	id         groups.MemberID
+	epoch      groups.Epoch
 	subscribed []Topic
 	claims     []*Claim
-	// past are partitions that were its own once, with where it was in them.
+	// past holds the partitions that the member once owned, with their last positions.
 	past []Claim
-	// joining: it has to join, for the first time or again.
+	// joining is set if the member must join or rejoin.
 	joining bool
-	// before is the epoch before the present one, 0 if there was none.
-	before groups.Epoch
-	// dawdles is for how many polls it goes on with what it does, before it gives up what it
-	// must or joins again.
-	dawdles int
-	// deaf is how many more answers it does not get.
-	deaf int
-	// dead: it was told that it must never come back under this id.
+	// previousEpoch is the epoch before the current one, or 0.
+	previousEpoch groups.Epoch
+	// busyPolls is the number of polls for which the member postpones revoking and rejoining.
+	busyPolls int
+	// dropResponses is the number of upcoming responses to drop.
+	dropResponses int
+	// dead is set once the member has been fenced or dropped.
 	dead bool
 	next kafka.Instant
-	// classic and consumer are the state of the one protocol and of the other.
+	// classic and consumer hold the protocol-specific state.
 	classic  classic
 	consumer consumer
 }
 
-// New makes a member that has yet to join.
+// New creates a member that has not joined yet.
 func New(o Options) *Member {
 	m := &Member{Options: o, joining: true, subscribed: o.All}
 	m.consumer.full = true
 	return m
 }
 
-// ID is who it is in its group; "" while nobody has told it.
+// ID returns the member ID, or "" if there is none yet.
 func (m *Member) ID() groups.MemberID { return m.id }
 
-// Dead reports whether it can't go on: another member has its instance id.
+// Dead reports whether the member has stopped, because of Drop, Leave or FENCED_INSTANCE_ID.
 func (m *Member) Dead() bool { return m.dead }
 
-// Claims are the partitions that it takes for its own.
+// Claims returns the partitions that the member believes it owns.
 func (m *Member) Claims() []*Claim { return m.claims }
 
-// AtRest reports whether it is a member, and has nothing to ask for but the next
-// heartbeat.
+// AtRest reports whether the member has joined and has nothing to send but heartbeats.
 func (m *Member) AtRest() bool {
 	return !m.dead && !m.joining && m.epoch > 0 && !m.consumer.acknowledge
 }
 
-// Dawdle has the member be busy for some polls: it sends heartbeats, and does nothing about
-// what it hears, as when a client works on a record and only its heartbeat thread is free.
-func (m *Member) Dawdle(polls int) { m.dawdles = polls }
+// Dawdle makes the member busy for some polls. It sends heartbeats but does not rebalance, like a
+// client that is processing a record while only its heartbeat thread runs.
+func (m *Member) Dawdle(polls int) { m.busyPolls = polls }
 
-// Deafen has the answers to the next few questions get lost.
-func (m *Member) Deafen(answers int) { m.deaf = answers }
+// Deafen drops the responses to the next few membership requests.
+func (m *Member) Deafen(responses int) { m.dropResponses = responses }
 
-// setEpoch enters a new generation or member epoch.
+// setEpoch sets the generation or member epoch.
 func (m *Member) setEpoch(epoch groups.Epoch) {
 	if epoch != m.epoch {
-		m.before, m.epoch = m.epoch, epoch
+		m.previousEpoch, m.epoch = m.epoch, epoch
 	}
 }
 
-// Story says in a line what has become of the member.
+// Story returns a one-line description of the member's state.
 func (m *Member) Story() string {
 	text := fmt.Sprintf("%q at epoch %d", m.id, m.epoch)
 	switch {
@@ -193,7 +188,7 @@ func (m *Member) Story() string {
 	return text
 }
 
-// Subscribe changes what it asks for.
+// Subscribe changes the subscription.
 func (m *Member) Subscribe(topics []Topic) {
 	if slices.Equal(topics, m.subscribed) {
 		return
@@ -207,10 +202,10 @@ func (m *Member) Subscribe(topics []Topic) {
 	}
 }
 
-// Poll does what its protocol asks for now: it joins, or sends a heartbeat that is due.
+// Poll advances the protocol: it joins, or sends a heartbeat if one is due.
 func (m *Member) Poll(t *task.Task, op *chance.Stream) {
-	busy := m.dawdles > 0 && m.epoch > 0
-	m.dawdles = max(0, m.dawdles-1)
+	busy := m.busyPolls > 0 && m.epoch > 0
+	m.busyPolls = max(0, m.busyPolls-1)
 	switch {
 	case m.dead:
 	case m.Protocol == Consumer:
@@ -218,12 +213,12 @@ func (m *Member) Poll(t *task.Task, op *chance.Stream) {
 	case m.joining && !busy:
 		m.join(t, op)
 	case t.Now() >= m.next:
-		m.beat(t, op)
+		m.sendHeartbeat(t, op)
 	}
 }
 
-// Take enters that the member has read a claim's records up to an offset, or was told that
-// there are none before it.
+// Take records that the member has consumed a claim up to an offset, or has skipped to it because
+// the earlier records do not exist.
 func (m *Member) Take(c *Claim, to kafka.Offset, skipped bool) {
 	o := m.Record.Operation(m.Process, 0)
 	if to > c.Offset {
@@ -233,20 +228,20 @@ func (m *Member) Take(c *Claim, to kafka.Offset, skipped bool) {
 	c.Offset = to
 }
 
-// Drop ends the member without a word: its process is gone. For the record, it claims
-// nothing from now on.
+// Drop stops the member without leaving the group, as if its process had crashed. Its claims end in
+// the history.
 func (m *Member) Drop() {
-	m.lose()
-	m.hangUp()
+	m.releaseAll()
+	m.disconnect()
 	m.dead = true
 }
 
-// Leave has the member leave its group, and ends it. A commit may come after all, as from a
-// thread that has not heard of it.
+// Leave leaves the group and stops the member. It sometimes commits afterwards, like a thread that
+// is unaware of the departure.
 func (m *Member) Leave(t *task.Task, op *chance.Stream) {
 	if m.epoch > 0 && !m.dead {
 		m.CommitAll(t, op)
-		m.lose()
+		m.releaseAll()
 		if m.Protocol == Consumer {
 			m.leaveConsumer(t, op)
 		} else {
@@ -278,8 +273,8 @@ func (m *Member) begin(c *Claim) {
 // end ends a claim's tenure.
 func (m *Member) end(c *Claim) { m.Record.Tenures[c.tenure].End = m.Record.Event() }
 
-// give ends a claim.
-func (m *Member) give(c *Claim) {
+// release ends a claim and removes it.
+func (m *Member) release(c *Claim) {
 	m.end(c)
 	m.Trace.Event("gives up", c.Topic.Name, int64(c.Partition), int64(c.Offset))
 	if c.Started {
@@ -293,14 +288,14 @@ func (m *Member) give(c *Claim) {
 	}
 }
 
-// lose ends every claim.
-func (m *Member) lose() {
+// releaseAll releases every claim.
+func (m *Member) releaseAll() {
 	for len(m.claims) > 0 {
-		m.give(m.claims[0])
+		m.release(m.claims[0])
 	}
 }
 
-// claimed finds a claim, or nil.
+// claimed returns the claim for a partition, or nil.
 func (m *Member) claimed(p kafka.TopicPartition) *Claim {
 	for _, c := range m.claims {
 		if c.partition() == p {
@@ -310,7 +305,7 @@ func (m *Member) claimed(p kafka.TopicPartition) *Claim {
 	return nil
 }
 
-// topicNamed finds a topic of the group; false if it is none of them.
+// topicNamed looks up one of the group's topics by name.
 func (m *Member) topicNamed(name string) (Topic, bool) {
 	for _, t := range m.All {
 		if t.Name == name {
@@ -329,7 +324,7 @@ func (m *Member) topicWith(id kafka.TopicID) (Topic, bool) {
 	return Topic{}, false
 }
 
-// instance is the instance id as requests have it.
+// instance returns the instance ID for requests, or nil for a dynamic member.
 func (m *Member) instance() *string {
 	if m.Instance == "" {
 		return nil
@@ -337,7 +332,7 @@ func (m *Member) instance() *string {
 	return kmsg.StringPtr(string(m.Instance))
 }
 
-// between draws a version in [low, high].
+// between returns a random version in [low, high].
 func between(op *chance.Stream, low, high int16) int16 {
 	return low + int16(op.Below(uint64(high-low)+1))
 }

@@ -25,14 +25,14 @@ import (
 )
 
 const (
-	// logEnd is how many records each partition has.
+	// logEnd is the number of records in each partition.
 	logEnd = 400
-	// sessionTimeout and heartbeatInterval are those of all members.
+	// sessionTimeout and heartbeatInterval apply to all members.
 	sessionTimeout    = 500 * time.Millisecond
 	heartbeatInterval = 100 * time.Millisecond
 )
 
-// scene is a group of clients and a broker that coordinates, in a world.
+// scene is a world with one coordinator and a group of clients.
 type scene struct {
 	world   *sim.World
 	cluster *cluster
@@ -43,11 +43,11 @@ type scene struct {
 	calm    bool
 	seed    uint64
 	clients []*consumer
-	// migrates: each member of a client chooses anew which protocol it speaks.
+	// migrates makes each new member choose its protocol independently.
 	migrates bool
 }
 
-// consumer is a client: one member after another.
+// consumer is a client that runs one member after another.
 type consumer struct {
 	*scene
 	name     string
@@ -57,10 +57,10 @@ type consumer struct {
 	world    *env.World
 	client   *client.Client
 	member   *member.Member
-	// refreshed is the member that has begun to do everything right.
+	// refreshed is the last member on which Refresh was called after the faults ended.
 	refreshed *member.Member
 	steps     uint64
-	// program is what it does instead of living, where a test has a story to tell.
+	// program, if set, is a scripted behaviour that runs before the random workload.
 	program func(t *task.Task)
 }
 
@@ -116,7 +116,7 @@ func (c *consumer) complain(format string, args ...any) {
 	c.scene.world.Fail(c.name, fmt.Sprintf(format, args...))
 }
 
-// options are those of the client's connections.
+// options returns the client's connection options.
 func (c *consumer) options() client.Options {
 	return client.Options{World: c.world, ClientID: c.name, Stamp: c.stamp,
 		Healed:   func() bool { return c.calm },
@@ -136,7 +136,7 @@ func (c *consumer) begin() {
 		Complain: c.complain, Trace: c.world.Trace})
 }
 
-// live consumes, and as long as not all is calm does what no client should.
+// live consumes records, and misbehaves at random until the faults end.
 func (c *consumer) live(t *task.Task) {
 	for {
 		c.steps++
@@ -162,7 +162,7 @@ func (c *consumer) live(t *task.Task) {
 			c.member.CommitTwice(t, &op)
 		case kind < 8:
 			c.member.CommitPast(t, &op)
-		case kind < 9: // it comes back, and the one before is not gone
+		case kind < 9: // restart while the old member is still running
 			old := c.member
 			c.begin()
 			c.poll(t, &op)
@@ -184,7 +184,7 @@ func (c *consumer) live(t *task.Task) {
 	}
 }
 
-// poll reads on: there are always a few records more, up to the end of the log.
+// poll consumes a few more records, up to the end of the log.
 func (c *consumer) poll(t *task.Task, op *chance.Stream) {
 	m := c.member
 	m.Poll(t, op)
@@ -199,7 +199,7 @@ func (c *consumer) poll(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// settled reports whether every partition is with one member, and read to its end.
+// settled reports whether every partition has one owner and is fully consumed.
 func (s *scene) settled() bool {
 	owners := map[kafka.Partition]int{}
 	for _, c := range s.clients {
@@ -215,7 +215,7 @@ func (s *scene) settled() bool {
 	return len(owners) == int(s.cluster.partitions)
 }
 
-// run has the clients work under faults, and then come to rest.
+// run runs the clients under faults and then waits for the group to converge.
 func (s *scene) run(t *testing.T) (check.Verdict, *sim.Report) {
 	s.world.Unleash(s.broker)
 	s.world.RunFor(6 * time.Second)
@@ -243,14 +243,14 @@ func (s *scene) run(t *testing.T) (check.Verdict, *sim.Report) {
 	return verdict, report
 }
 
-// faults are those of a usual run. The broker of these tests has one shard, always.
+// faults returns the usual faults, without resharding: the test broker always has one shard.
 func faults() fault.Set { return fault.Everything().Without(fault.NodeReshard) }
 
-// seeds is how many runs of each protocol there are.
+// seeds is the number of runs per protocol.
 const seeds = 40
 
-// firstSeed and moreSeeds make a campaign of TestMembers. These runs have no disk and hardly
-// any log, so they are a hundred times as many an hour as those of sim/campaign:
+// firstSeed and moreSeeds turn TestMembers into a campaign. These runs have no disk and hardly any
+// log, so they are 100 times faster than those of sim/campaign:
 //
 //	go test ./sim/member -run TestMembers -from 40 -seeds 10000
 var (
@@ -258,8 +258,7 @@ var (
 	moreSeeds = flag.Uint64("seeds", 0, "how many seeds TestMembers runs, instead of the default")
 )
 
-// Members and a coordinator that keeps its promises: whatever goes wrong around them, no
-// invariant is broken.
+// With a correct coordinator, no fault or client misbehaviour violates an invariant.
 func TestMembers(t *testing.T) {
 	seen := map[kafka.ErrorCode]int{}
 	count := cmp.Or(*moreSeeds, suite.Size[uint64](4, seeds))
@@ -289,8 +288,8 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// A coordinator ended between the downgrade of a group and the rebalance that was to follow, and
-// one partition was left to nobody for good.
+// Regression test: a coordinator crashed between downgrading a group and the following rebalance,
+// which left a partition permanently unassigned.
 func TestACrashAfterADowngrade(t *testing.T) {
 	s := newScene(1537, member.Eager, 2, faults())
 	s.migrates, s.record.Rules.Vanishes = true, true
@@ -299,9 +298,9 @@ func TestACrashAfterADowngrade(t *testing.T) {
 	}
 }
 
-// A broker that is wrong now and then is found out.
+// The checker detects a broker that misbehaves occasionally.
 func TestWrongBrokersAreFound(t *testing.T) {
-	// now is true once in a while.
+	// now returns a function that is true on every 40th call.
 	now := func() func() bool {
 		count := 0
 		return func() bool {

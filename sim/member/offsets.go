@@ -24,13 +24,13 @@ const (
 	fetchIDs        = 10
 )
 
-// CommitAll commits where the member is in every claim that it has begun to read.
+// CommitAll commits the position of every started claim.
 func (m *Member) CommitAll(t *task.Task, op *chance.Stream) {
 	m.commit(t, op, m.claims)
 }
 
-// CommitTwice commits all claims over one connection, does not wait, and commits them
-// again over another: the first commit may arrive last.
+// CommitTwice commits all claims on one connection and then, without waiting, on another. The first
+// commit may arrive last.
 func (m *Member) CommitTwice(t *task.Task, op *chance.Stream) {
 	if m.dead || m.epoch == 0 || !m.connect(t, op) {
 		return
@@ -42,12 +42,12 @@ func (m *Member) CommitTwice(t *task.Task, op *chance.Stream) {
 		response, err := first.call.Await(t, t.Now().Plus(client.Patience))
 		old.Close()
 		if err == nil {
-			m.settle(t, first, response)
+			m.handleCommitResponse(t, first, response)
 		}
 	}
 }
 
-// CommitPast commits a partition that was the member's own once.
+// CommitPast commits a partition that the member no longer owns.
 func (m *Member) CommitPast(t *task.Task, op *chance.Stream) {
 	if len(m.past) == 0 {
 		return
@@ -59,23 +59,23 @@ func (m *Member) CommitPast(t *task.Task, op *chance.Stream) {
 	m.commit(t, op, []*Claim{&one})
 }
 
-// CommitStale commits at the epoch before the present one, as a thread does that had begun
-// before a rebalance. What it is told is of no concern to the member.
+// CommitStale commits with the previous epoch, like a thread that started before a rebalance. The
+// member does not act on the response.
 func (m *Member) CommitStale(t *task.Task, op *chance.Stream) {
 	positions := m.positions(m.claims)
-	if m.dead || m.before == 0 || len(positions) == 0 || !m.connect(t, op) {
+	if m.dead || m.previousEpoch == 0 || len(positions) == 0 || !m.connect(t, op) {
 		return
 	}
-	c := m.sendCommit(op, m.before, positions)
+	c := m.sendCommit(op, m.previousEpoch, positions)
 	response := m.conn.Answer(t, c.call, 0)
 	if response == nil {
-		m.hangUp()
+		m.disconnect()
 		return
 	}
-	m.committed(c, response.(*kmsg.OffsetCommitResponse))
+	m.recordCommitResponse(c, response.(*kmsg.OffsetCommitResponse))
 }
 
-// commit commits where the member is in some claims, and waits.
+// commit commits the positions of some claims and waits for the response.
 func (m *Member) commit(t *task.Task, op *chance.Stream, claims []*Claim) {
 	positions := m.positions(claims)
 	if len(positions) == 0 || m.dead || m.epoch == 0 || !m.connect(t, op) {
@@ -84,13 +84,13 @@ func (m *Member) commit(t *task.Task, op *chance.Stream, claims []*Claim) {
 	c := m.sendCommit(op, m.epoch, positions)
 	response := m.conn.Answer(t, c.call, 0)
 	if response == nil {
-		m.hangUp()
+		m.disconnect()
 		return
 	}
-	m.settle(t, c, response)
+	m.handleCommitResponse(t, c, response)
 }
 
-// positions are the claims that have one.
+// positions returns the claims that have a position.
 func (m *Member) positions(claims []*Claim) []*Claim {
 	var all []*Claim
 	for _, c := range claims {
@@ -101,16 +101,16 @@ func (m *Member) positions(claims []*Claim) []*Claim {
 	return all
 }
 
-// committing is an OffsetCommit under way.
-type committing struct {
+// pendingCommit is an in-flight OffsetCommit.
+type pendingCommit struct {
 	call    *client.Call
 	claims  []*Claim
-	indices []int // of the record's Commits
+	indices []int // into Record.Commits
 }
 
-// sendCommit sends a commit and writes it down: from now on it may take effect.
+// sendCommit sends a commit and adds it to the history, since it may take effect from now on.
 func (m *Member) sendCommit(op *chance.Stream, epoch groups.Epoch,
-	positions []*Claim) *committing {
+	positions []*Claim) *pendingCommit {
 	if len(positions) == 0 {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (m *Member) sendCommit(op *chance.Stream, epoch groups.Epoch,
 	request.SetVersion(between(op, low, commitIDs))
 	request.Group, request.MemberID, request.InstanceID = string(m.Group), string(m.id), m.instance()
 	request.Generation = int32(epoch)
-	c := &committing{claims: positions}
+	c := &pendingCommit{claims: positions}
 	for _, claim := range positions {
 		m.Record.marks++
 		mark := fmt.Sprint(m.Process, "-", m.Record.marks, m.Record.Letter)
@@ -158,27 +158,29 @@ func addCommit(request *kmsg.OffsetCommitRequest, claim *Claim, mark string) {
 	request.Topics = append(request.Topics, topic)
 }
 
-// settle takes in the answer to a commit, and does what it asks for.
-func (m *Member) settle(t *task.Task, c *committing, response kmsg.Response) {
-	answer := response.(*kmsg.OffsetCommitResponse)
-	switch worst := m.committed(c, answer); worst {
+// handleCommitResponse records an OffsetCommit response and handles its error.
+func (m *Member) handleCommitResponse(t *task.Task, c *pendingCommit, response kmsg.Response) {
+	result := response.(*kmsg.OffsetCommitResponse)
+	switch worst := m.recordCommitResponse(c, result); worst {
 	case kafka.None:
 	case kafka.ErrStaleMemberEpoch:
-		m.next = 0 // a heartbeat tells the present one
+		m.next = 0 // send a heartbeat to learn the current epoch
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID:
-		// A partition may be so new that its coordinator has not heard of it.
+		// The coordinator may not know of a new partition yet.
 	default:
-		if !m.refused(t, worst) {
-			m.Complain("OffsetCommit v%d returned unexpected error %v", answer.Version, worst)
+		if !m.handleError(t, worst) {
+			m.Complain("OffsetCommit v%d returned unexpected error %v", result.Version, worst)
 		}
 	}
 }
 
-// committed writes the answer to a commit down, and returns an error in it, if there is one.
-func (m *Member) committed(c *committing, answer *kmsg.OffsetCommitResponse) kafka.ErrorCode {
+// recordCommitResponse adds an OffsetCommit response to the history and returns its last error, if
+// any.
+func (m *Member) recordCommitResponse(c *pendingCommit,
+	result *kmsg.OffsetCommitResponse) kafka.ErrorCode {
 	worst := kafka.None
 	for i, claim := range c.claims {
-		code, found := committedCode(answer, claim)
+		code, found := committedCode(result, claim)
 		if !found {
 			m.Complain("OffsetCommit response omits partition %d of %s", claim.Partition,
 				claim.Topic.Name)
@@ -203,12 +205,12 @@ func (m *Member) committed(c *committing, answer *kmsg.OffsetCommitResponse) kaf
 	return worst
 }
 
-// committedCode finds a partition's part of an answer.
-func committedCode(answer *kmsg.OffsetCommitResponse, claim *Claim) (kafka.ErrorCode, bool) {
-	for i := range answer.Topics {
-		topic := &answer.Topics[i]
-		if answer.Version >= commitIDs && kafka.TopicID(topic.TopicID) != claim.Topic.ID ||
-			answer.Version < commitIDs && topic.Topic != claim.Topic.Name {
+// committedCode returns a partition's error code from a response.
+func committedCode(result *kmsg.OffsetCommitResponse, claim *Claim) (kafka.ErrorCode, bool) {
+	for i := range result.Topics {
+		topic := &result.Topics[i]
+		if result.Version >= commitIDs && kafka.TopicID(topic.TopicID) != claim.Topic.ID ||
+			result.Version < commitIDs && topic.Topic != claim.Topic.Name {
 			continue
 		}
 		for _, one := range topic.Partitions {
@@ -220,7 +222,7 @@ func committedCode(answer *kmsg.OffsetCommitResponse, claim *Claim) (kafka.Error
 	return 0, false
 }
 
-// Begin finds where to read the claims that have not started.
+// Begin fetches the starting offsets of the claims that have not started.
 func (m *Member) Begin(t *task.Task, op *chance.Stream) {
 	var waiting []*Claim
 	var wanted []kafka.TopicPartition
@@ -244,8 +246,8 @@ func (m *Member) Begin(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Committed asks for committed offsets, and writes down what it is told. Values are nil
-// if the coordinator did not say; code tells why, or is None if it did not answer at all.
+// Committed fetches committed offsets and adds them to the history. On failure values is nil, and
+// code is the error, or None if there was no valid response.
 func (m *Member) Committed(t *task.Task, op *chance.Stream,
 	wanted []kafka.TopicPartition) (values []groups.Value, code kafka.ErrorCode) {
 	if !m.connect(t, op) {
@@ -253,12 +255,12 @@ func (m *Member) Committed(t *task.Task, op *chance.Stream,
 	}
 	request := m.offsetFetch(op, wanted)
 	call, response := m.send(t, request)
-	answer, ok := response.(*kmsg.OffsetFetchResponse)
+	result, ok := response.(*kmsg.OffsetFetchResponse)
 	if !ok {
 		return nil, kafka.None
 	}
 	for _, p := range wanted {
-		value, code, found := m.committedValue(answer, p)
+		value, code, found := m.committedValue(result, p)
 		if !found {
 			m.Complain("OffsetFetch v%d response omits a partition", request.Version)
 			return nil, kafka.None
@@ -270,7 +272,7 @@ func (m *Member) Committed(t *task.Task, op *chance.Stream,
 		case kafka.ErrStaleMemberEpoch:
 			m.next = 0
 		default:
-			if !m.refused(t, code) {
+			if !m.handleError(t, code) {
 				m.Complain("OffsetFetch v%d returned unexpected error %v", request.Version, code)
 			}
 		}
@@ -285,7 +287,7 @@ func (m *Member) Committed(t *task.Task, op *chance.Stream,
 	return values, kafka.None
 }
 
-// offsetFetch makes a request for some partitions.
+// offsetFetch builds an OffsetFetch request for some partitions.
 func (m *Member) offsetFetch(op *chance.Stream,
 	wanted []kafka.TopicPartition) *kmsg.OffsetFetchRequest {
 	request := kmsg.NewPtrOffsetFetchRequest()
@@ -318,8 +320,8 @@ func (m *Member) offsetFetch(op *chance.Stream,
 	return request
 }
 
-// committedValue finds a partition's part of an answer.
-func (m *Member) committedValue(answer *kmsg.OffsetFetchResponse,
+// committedValue returns a partition's offset and error code from a response.
+func (m *Member) committedValue(result *kmsg.OffsetFetchResponse,
 	p kafka.TopicPartition) (groups.Value, kafka.ErrorCode, bool) {
 	topic, _ := m.topicWith(p.Topic)
 	value := func(offset int64, metadata *string) groups.Value {
@@ -329,29 +331,29 @@ func (m *Member) committedValue(answer *kmsg.OffsetFetchResponse,
 		}
 		return v
 	}
-	if answer.Version < fetchGroups {
-		if answer.ErrorCode != 0 {
-			return groups.Value{}, kafka.ErrorCode(answer.ErrorCode), true
+	if result.Version < fetchGroups {
+		if result.ErrorCode != 0 {
+			return groups.Value{}, kafka.ErrorCode(result.ErrorCode), true
 		}
-		for i := range answer.Topics {
-			for _, one := range answer.Topics[i].Partitions {
-				if answer.Topics[i].Topic == topic.Name && one.Partition == int32(p.Partition) {
+		for i := range result.Topics {
+			for _, one := range result.Topics[i].Partitions {
+				if result.Topics[i].Topic == topic.Name && one.Partition == int32(p.Partition) {
 					return value(one.Offset, one.Metadata), kafka.ErrorCode(one.ErrorCode), true
 				}
 			}
 		}
 		return groups.Value{}, 0, false
 	}
-	if len(answer.Groups) != 1 {
+	if len(result.Groups) != 1 {
 		return groups.Value{}, 0, false
 	}
-	group := &answer.Groups[0]
+	group := &result.Groups[0]
 	if group.ErrorCode != 0 {
 		return groups.Value{}, kafka.ErrorCode(group.ErrorCode), true
 	}
 	for i := range group.Topics {
-		named := answer.Version < fetchIDs && group.Topics[i].Topic == topic.Name ||
-			answer.Version >= fetchIDs && kafka.TopicID(group.Topics[i].TopicID) == topic.ID
+		named := result.Version < fetchIDs && group.Topics[i].Topic == topic.Name ||
+			result.Version >= fetchIDs && kafka.TopicID(group.Topics[i].TopicID) == topic.ID
 		for _, one := range group.Topics[i].Partitions {
 			if named && one.Partition == int32(p.Partition) {
 				return value(one.Offset, one.Metadata), kafka.ErrorCode(one.ErrorCode), true

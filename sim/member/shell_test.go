@@ -14,17 +14,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// cluster is what outlives the processes of a broker that does nothing but coordinate: its
-// topics, its settings, and a log that is durable at once.
+// cluster is the persistent state of a coordinator-only broker: its topics, its settings, and a log
+// that is immediately durable.
 type cluster struct {
 	settings   group.Settings
 	topic      string
 	id         kafka.TopicID
 	partitions int32
 	log        []record.Record
-	// spoil changes what the coordinator decides, where a test wants it wrong.
+	// spoil, if set, corrupts the coordinator's decisions.
 	spoil func(d *coordinator.Decision)
-	// loaded is told when a process has read the log.
+	// loaded is called when a process has replayed the log.
 	loaded func()
 }
 
@@ -54,14 +54,14 @@ func (c *cluster) boot(w *env.World) {
 	c.loaded()
 	s.timer = w.Loop.NewTimer(func() { s.carryOut(s.coordinator.Expire(s.moment())) })
 	s.carryOut(s.coordinator.Loaded(s.moment()))
-	clienttest.Serve(w, "broker:9092", s.ask)
+	clienttest.Serve(w, "broker:9092", s.handle)
 }
 
 func (s *shell) moment() coordinator.Moment {
 	return coordinator.Moment{Now: s.world.Clock.Now(), Wall: s.world.Clock.Wall()}
 }
 
-// carryOut does what the coordinator decided.
+// carryOut applies a coordinator decision.
 func (s *shell) carryOut(d coordinator.Decision) {
 	if s.spoil != nil {
 		s.spoil(&d)
@@ -82,8 +82,8 @@ func (s *shell) carryOut(d coordinator.Decision) {
 	}
 }
 
-// ask takes in a request.
-func (s *shell) ask(q *clienttest.Question) {
+// handle handles a request.
+func (s *shell) handle(q *clienttest.Question) {
 	switch request := q.Request.(type) {
 	case *kmsg.FindCoordinatorRequest:
 		q.Answer(s.findCoordinator(request))
@@ -99,19 +99,19 @@ func (s *shell) ask(q *clienttest.Question) {
 }
 
 func (s *shell) findCoordinator(request *kmsg.FindCoordinatorRequest) kmsg.Response {
-	answer := request.ResponseKind().(*kmsg.FindCoordinatorResponse)
-	answer.Host, answer.Port = "broker", 9092
+	response := request.ResponseKind().(*kmsg.FindCoordinatorResponse)
+	response.Host, response.Port = "broker", 9092
 	for _, key := range request.CoordinatorKeys {
 		one := kmsg.NewFindCoordinatorResponseCoordinator()
 		one.Key, one.Host, one.Port = key, "broker", 9092
-		answer.Coordinators = append(answer.Coordinators, one)
+		response.Coordinators = append(response.Coordinators, one)
 	}
-	return answer
+	return response
 }
 
 func (s *shell) metadata(request *kmsg.MetadataRequest) kmsg.Response {
-	answer := request.ResponseKind().(*kmsg.MetadataResponse)
-	answer.Brokers = []kmsg.MetadataResponseBroker{{Host: "broker", Port: 9092}}
+	response := request.ResponseKind().(*kmsg.MetadataResponse)
+	response.Brokers = []kmsg.MetadataResponseBroker{{Host: "broker", Port: 9092}}
 	topic := kmsg.NewMetadataResponseTopic()
 	topic.Topic, topic.TopicID = &s.topic, s.id
 	for p := range s.partitions {
@@ -119,11 +119,11 @@ func (s *shell) metadata(request *kmsg.MetadataRequest) kmsg.Response {
 		one.Partition = p
 		topic.Partitions = append(topic.Partitions, one)
 	}
-	answer.Topics = append(answer.Topics, topic)
-	return answer
+	response.Topics = append(response.Topics, topic)
+	return response
 }
 
-// TopicID implements group.Topics, with the one topic that there is.
+// TopicID implements group.Topics for the only topic.
 func (c *cluster) TopicID(name string) (kafka.TopicID, bool) { return c.id, name == c.topic }
 
 // TopicName implements group.Topics.

@@ -12,35 +12,34 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Which bytes a partition takes from a client. The questions are Kafka's, in its order:
+// A partition validates a client's batch with Kafka's checks, in Kafka's order:
 //
-//	whole      is there a batch, of format 2, and nothing whole behind it?     INVALID_RECORD
-//	           is its length impossible, or its format unknown?                CORRUPT_MESSAGE
-//	           is it zstd, in a Produce before version 7?          UNSUPPORTED_COMPRESSION_TYPE
-//	place      does it count from offset 0?                                    INVALID_RECORD
-//	           is it larger than max.message.bytes?                         MESSAGE_TOO_LARGE
-//	checksum   is the CRC right?                                               CORRUPT_MESSAGE
-//	header     do its counts agree; is it no control batch; has a producer a sequence?
-//	                                                                           INVALID_RECORD
-//	records    are they what the header says?                                  INVALID_RECORD
-//	           has each a key, if the topic is compacted?                      INVALID_RECORD
-//	           is each of them within the topic's bounds of time?           INVALID_TIMESTAMP
-//	entry      is it in its producer's transaction? See transactionentry.go.
-//	segment    is it larger than segment.bytes?                       RECORD_LIST_TOO_LARGE
+//	framing    not exactly one complete batch with magic 2                INVALID_RECORD
+//	           impossible length or unknown magic                        CORRUPT_MESSAGE
+//	           zstd before Produce version 7                UNSUPPORTED_COMPRESSION_TYPE
+//	offset     base offset is not 0                                       INVALID_RECORD
+//	size       larger than max.message.bytes                           MESSAGE_TOO_LARGE
+//	checksum   wrong CRC                                                 CORRUPT_MESSAGE
+//	header     inconsistent counts, control batch or missing sequence     INVALID_RECORD
+//	records    records do not match the header                            INVALID_RECORD
+//	           missing key in a compacted topic                           INVALID_RECORD
+//	           timestamp outside the topic's bounds                    INVALID_TIMESTAMP
+//	entry      partition is not in the transaction; see transactionentry.go
+//	segment    larger than segment.bytes                           RECORD_LIST_TOO_LARGE
 
-// verdict is what becomes of a client's bytes: a batch, or a code with what is told besides.
+// verdict is the result of validation: an accepted batch, or an error code with details.
 type verdict struct {
 	batch   *Batch
 	code    kafka.ErrorCode
 	message string
 	records []kmsg.ProduceResponseTopicPartitionErrorRecord
-	// outright is set if the log was not even asked.
+	// outright is set if the batch was rejected before it reached the log.
 	outright bool
 }
 
-// accept decides about the bytes, and puts the batch into the form in which the topic keeps it.
-func (w *appending) accept(records []byte) verdict {
-	size, v := onlyBatch(records, w.version)
+// accept validates a client's records and converts the batch to the form that the topic stores.
+func (a *appending) accept(records []byte) verdict {
+	size, v := onlyBatch(records, a.version)
 	if v.code != kafka.None {
 		v.outright = true
 		return v
@@ -49,7 +48,7 @@ func (w *appending) accept(records []byte) verdict {
 	if err := b.ReadFrom(b.Whole); err != nil {
 		return verdict{code: kafka.ErrCorruptMessage, outright: true}
 	}
-	if code := w.checkHeader(b); code != kafka.None {
+	if code := a.checkHeader(b); code != kafka.None {
 		return verdict{code: code}
 	}
 	entries, ok := unpack(&b.RecordBatch)
@@ -57,26 +56,26 @@ func (w *appending) accept(records []byte) verdict {
 		return verdict{code: kafka.ErrInvalidRecord}
 	}
 	b.Entries = entries
-	if v := w.checkRecords(b); v.code != kafka.None {
+	if v := a.checkRecords(b); v.code != kafka.None {
 		return v
 	}
-	w.adapt(b)
-	if w.tooLargeAnew(b) {
-		return w.refuseAnew()
+	a.adapt(b)
+	if a.tooLargeRepacked(b) {
+		return a.rejectRepacked()
 	}
 	if b.Attributes&transactionalBit != 0 {
-		if v := w.enter(b); v.code != kafka.None {
+		if v := a.enter(b); v.code != kafka.None {
 			return v
 		}
 	}
-	if int64(size) > w.k.Number(w.topic, "segment.bytes") {
+	if int64(size) > a.k.Number(a.topic, "segment.bytes") {
 		return verdict{code: kafka.ErrRecordListTooLarge}
 	}
 	return verdict{batch: b}
 }
 
-// onlyBatch finds the one batch that the bytes have to be. Part of another one behind it does no
-// harm.
+// onlyBatch returns the size of the single batch that records must contain. A trailing partial
+// batch is ignored.
 func onlyBatch(records []byte, version int16) (size int, v verdict) {
 	size, v = firstBatch(records)
 	switch {
@@ -93,11 +92,11 @@ func onlyBatch(records []byte, version int16) (size int, v verdict) {
 	if v.code == kafka.None && next != 0 {
 		v.code = kafka.ErrInvalidRecord
 	}
-	v.message = "" // that of the first batch only is told
+	v.message = "" // only the first batch's message is returned
 	return size, v
 }
 
-// firstBatch is the size of the first batch of any format, 0 if it is not whole.
+// firstBatch returns the size of the first batch of any format, or 0 if it is incomplete.
 func firstBatch(records []byte) (size int, v verdict) {
 	if len(records) < beforeLengthBytes {
 		return 0, verdict{}
@@ -120,12 +119,12 @@ func firstBatch(records []byte) (size int, v verdict) {
 	return beforeLengthBytes + int(length), verdict{}
 }
 
-// checkHeader asks what can be answered without the records.
-func (w *appending) checkHeader(b *Batch) kafka.ErrorCode {
+// checkHeader runs the checks that need no decoded records.
+func (a *appending) checkHeader(b *Batch) kafka.ErrorCode {
 	switch {
 	case b.FirstOffset != 0:
 		return kafka.ErrInvalidRecord
-	case int64(len(b.Whole)) > w.k.Number(w.topic, "max.message.bytes"):
+	case int64(len(b.Whole)) > a.k.Number(a.topic, "max.message.bytes"):
 		return kafka.ErrMessageTooLarge
 	case uint32(b.CRC) != checksum(b.Whole):
 		return kafka.ErrCorruptMessage
@@ -142,25 +141,24 @@ func (w *appending) checkHeader(b *Batch) kafka.ErrorCode {
 	return kafka.None
 }
 
-// checkRecords asks of each record whether the topic takes it. One wrong time decides what the
-// batch is refused for.
-func (w *appending) checkRecords(b *Batch) (v verdict) {
-	appended := w.k.Value(w.topic, "message.timestamp.type") == "LogAppendTime"
-	now := w.now(b)
+// checkRecords validates each record. INVALID_TIMESTAMP takes precedence over other errors.
+func (a *appending) checkRecords(b *Batch) (v verdict) {
+	appended := a.k.Value(a.topic, "message.timestamp.type") == "LogAppendTime"
+	now := a.now(b)
 	for i := range b.Entries {
 		r := &b.Entries[i]
 		wrong, code := "", kafka.ErrInvalidTimestamp
 		switch {
-		case w.lacksKey(r):
+		case a.lacksKey(r):
 			code = kafka.ErrInvalidRecord
 			wrong = fmt.Sprintf("Compacted topic cannot accept message without key in topic partition "+
-				"%s-%d", w.topic.Name, w.at.Number)
+				"%s-%d", a.topic.Name, a.at.Number)
 		case b.Attributes&logAppendTimeBit != 0:
-			wrong = w.markedAppended(b, r)
-		case !appended && w.outOfTime(b.timeOf(r), now):
+			wrong = a.markedAppended(b, r)
+		case !appended && a.timestampOutOfRange(b.timeOf(r), now):
 			wrong = fmt.Sprintf("Timestamp %d of message with offset %d is out of range. "+
 				"The timestamp should be within [%d, %d]", b.timeOf(r), r.OffsetDelta,
-				int64(now)-w.before(), int64(now)+w.after())
+				int64(now)-a.before(), int64(now)+a.after())
 		default:
 			continue
 		}
@@ -178,9 +176,9 @@ func (w *appending) checkRecords(b *Batch) (v verdict) {
 	return v
 }
 
-// lacksKey reports whether a record can't be in the topic, as nothing says what it would replace.
-func (w *appending) lacksKey(r *kmsg.Record) bool {
-	return r.Key == nil && strings.Contains(w.k.Value(w.topic, "cleanup.policy"), "compact")
+// lacksKey reports whether a record has no key although the topic is compacted.
+func (a *appending) lacksKey(r *kmsg.Record) bool {
+	return r.Key == nil && strings.Contains(a.k.Value(a.topic, "cleanup.policy"), "compact")
 }
 
 func recordError(index int, message string) kmsg.ProduceResponseTopicPartitionErrorRecord {
@@ -189,7 +187,7 @@ func recordError(index int, message string) kmsg.ProduceResponseTopicPartitionEr
 	return e
 }
 
-// summary is the message about a batch whose records have errors.
+// summary returns the error message for a batch with record errors.
 func summary(errors []kmsg.ProduceResponseTopicPartitionErrorRecord) string {
 	var shown []string
 	for _, e := range errors[:min(3, len(errors))] {
@@ -201,11 +199,11 @@ func summary(errors []kmsg.ProduceResponseTopicPartitionErrorRecord) string {
 		strings.Join(shown, ", "))
 }
 
-// markedAppended is the message about a record whose batch says that the broker gave the time.
-// It names the class with which Kafka reads records: another one where it skips their contents.
-func (w *appending) markedAppended(b *Batch, r *kmsg.Record) string {
+// markedAppended returns the error message for a record whose batch has the LogAppendTime flag. The
+// message names Kafka's record class, which is PartialDefaultRecord if Kafka skips the contents.
+func (a *appending) markedAppended(b *Batch, r *kmsg.Record) string {
 	class, keyBytes, valueBytes := "DefaultRecord", len(r.Key), len(r.Value)
-	if codec := int(b.Attributes & codecBits); codec != 0 && w.codec(codec) == codec {
+	if codec := int(b.Attributes & codecBits); codec != 0 && a.codec(codec) == codec {
 		class = "PartialDefaultRecord"
 		if r.Key == nil {
 			keyBytes = -1
@@ -219,49 +217,52 @@ func (w *appending) markedAppended(b *Batch, r *kmsg.Record) string {
 		r.OffsetDelta, b.timeOf(r), keyBytes, valueBytes)
 }
 
-func (w *appending) before() int64 { return w.k.Number(w.topic, "message.timestamp.before.max.ms") }
-func (w *appending) after() int64  { return w.k.Number(w.topic, "message.timestamp.after.max.ms") }
+func (a *appending) before() int64 { return a.k.Number(a.topic, "message.timestamp.before.max.ms") }
+func (a *appending) after() int64  { return a.k.Number(a.topic, "message.timestamp.after.max.ms") }
 
-// outOfTime reports whether a record is too old or too new for the topic. No time is fine.
-func (w *appending) outOfTime(at, now kafka.Timestamp) bool {
-	return at != kafka.NoTimestamp && (int64(now-at) > w.before() || int64(at-now) > w.after())
+// timestampOutOfRange reports whether a timestamp is too old or too new for the topic. NoTimestamp
+// is valid.
+func (a *appending) timestampOutOfRange(at, now kafka.Timestamp) bool {
+	return at != kafka.NoTimestamp && (int64(now-at) > a.before() || int64(at-now) > a.after())
 }
 
-// now is what the broker's clock said when it looked at a batch. A refusal tells; otherwise it is
-// the first moment for which the answer is right, if there is one. Of a request without an answer
-// it is the first at which the batch is taken: one that is refused changes nothing.
-func (w *appending) now(b *Batch) kafka.Timestamp {
-	at, until := w.x.WallFrom, w.x.WallUntil
-	if !w.answered {
-		until = max(until, w.k.Peak)
-	} else if told, ok := toldNow(w.seen, w.after()); ok && told >= at && told <= until {
-		return told
-	} else if kafka.ErrorCode(w.seen.ErrorCode) == kafka.ErrInvalidTimestamp {
-		// Older versions do not tell: a record was too old at last, or too new at first.
+// now infers the broker's clock reading when it validated a batch. An INVALID_TIMESTAMP message
+// contains it. Otherwise now picks the earliest time consistent with the response, if any. Without
+// a response it picks the earliest time at which the batch is accepted, because a rejected batch
+// changes nothing.
+func (a *appending) now(b *Batch) kafka.Timestamp {
+	at, until := a.x.WallFrom, a.x.WallUntil
+	if !a.responded {
+		until = max(until, a.k.Peak)
+	} else if clock, ok := reportedNow(a.seen, a.after()); ok && clock >= at && clock <= until {
+		return clock
+	} else if kafka.ErrorCode(a.seen.ErrorCode) == kafka.ErrInvalidTimestamp {
+		// Older versions have no message. A record was too old at the end of the request or too new at
+		// its start.
 		for _, moment := range []kafka.Timestamp{until, at} {
-			if w.refuses(b, moment) {
+			if a.rejectsAt(b, moment) {
 				return moment
 			}
 		}
 	}
 	for i := range b.Entries {
 		if sent := b.timeOf(&b.Entries[i]); sent != kafka.NoTimestamp {
-			at = max(at, sent-kafka.Timestamp(w.after()))
+			at = max(at, sent-kafka.Timestamp(a.after()))
 		}
 	}
 	return min(at, until)
 }
 
-// refuses reports whether a record of the batch is refused for its time at a moment. Nobody looks
-// at the time of one that lacks its key.
-func (w *appending) refuses(b *Batch, now kafka.Timestamp) bool {
+// rejectsAt reports whether any timestamp in the batch is out of range at now. Records that lack a
+// required key are skipped.
+func (a *appending) rejectsAt(b *Batch, now kafka.Timestamp) bool {
 	return slices.ContainsFunc(b.Entries, func(r kmsg.Record) bool {
-		return !w.lacksKey(&r) && w.outOfTime(b.timeOf(&r), now)
+		return !a.lacksKey(&r) && a.timestampOutOfRange(b.timeOf(&r), now)
 	})
 }
 
-// toldNow reads the broker's time from the message about a record that is out of time.
-func toldNow(seen *produced, after int64) (kafka.Timestamp, bool) {
+// reportedNow extracts the broker's time from a timestamp-out-of-range message.
+func reportedNow(seen *produced, after int64) (kafka.Timestamp, bool) {
 	for _, e := range seen.ErrorRecords {
 		if e.ErrorMessage == nil {
 			continue
@@ -275,9 +276,9 @@ func toldNow(seen *produced, after int64) (kafka.Timestamp, bool) {
 	return 0, false
 }
 
-// codec is the one in which the topic keeps a batch that came with another.
-func (w *appending) codec(came int) int {
-	switch w.k.Value(w.topic, "compression.type") {
+// codec returns the codec in which the topic stores a batch that arrived with the given one.
+func (a *appending) codec(received int) int {
+	switch a.k.Value(a.topic, "compression.type") {
 	case "uncompressed":
 		return 0
 	case "gzip":
@@ -289,12 +290,12 @@ func (w *appending) codec(came int) int {
 	case "zstd":
 		return zstd
 	}
-	return came
+	return received
 }
 
-// adapt puts a batch into the form that the topic keeps: with its codec, with records that count
-// from 0, with the greatest timestamp that its records really have, or with the broker's time.
-func (w *appending) adapt(b *Batch) {
+// adapt converts a batch to its stored form: the topic's codec, offset deltas counted from 0, and
+// either the records' actual maximum timestamp or the log append time.
+func (a *appending) adapt(b *Batch) {
 	greatest := int64(kafka.NoTimestamp)
 	for i := range b.Entries {
 		if b.Entries[i].OffsetDelta != int32(i) {
@@ -303,12 +304,12 @@ func (w *appending) adapt(b *Batch) {
 		}
 		greatest = max(greatest, b.FirstTimestamp+b.Entries[i].TimestampDelta64)
 	}
-	came := int(b.Attributes & codecBits)
-	b.Codec = w.codec(came)
-	b.Repacked = b.Repacked || b.Codec != came
-	appended := w.k.Value(w.topic, "message.timestamp.type") == "LogAppendTime"
+	received := int(b.Attributes & codecBits)
+	b.Codec = a.codec(received)
+	b.Repacked = b.Repacked || b.Codec != received
+	appended := a.k.Value(a.topic, "message.timestamp.type") == "LogAppendTime"
 	if appended || greatest != b.MaxTimestamp || b.Repacked {
-		b.Attributes &= meaningfulBits // who writes the header anew knows no others
+		b.Attributes &= meaningfulBits // rewriting the header clears unknown bits
 	}
 	if appended {
 		b.Attributes |= logAppendTimeBit

@@ -6,19 +6,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// addOffsetsToTxn has the partition of __consumer_offsets that has a group enter a transaction.
+// addOffsetsToTxn adds a group's __consumer_offsets partition to a transaction.
 func (k *Kafka) addOffsetsToTxn(x *Exchange, q *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
-	answer := kmsg.NewPtrAddOffsetsToTxnResponse()
-	seen, answered := x.Seen.(*kmsg.AddOffsetsToTxnResponse)
-	if !answered {
-		seen = answer
+	response := kmsg.NewPtrAddOffsetsToTxnResponse()
+	seen, responded := x.Seen.(*kmsg.AddOffsetsToTxnResponse)
+	if !responded {
+		seen = response
 	}
 	code := kafka.ErrorCode(seen.ErrorCode)
 	if code != kafka.ErrCoordinatorNotAvailable || k.Broker.Coordinates {
 		code = k.enter(x, entering{id: q.TransactionalID, producer: q.ProducerID,
 			epoch: q.ProducerEpoch, places: []TopicPartition{k.offsetsPartition(q.Group)}, add: true,
-			answered: answered, seen: code})
+			responded: responded, seen: code})
 	}
-	answer.ErrorCode = int16(beforeFencing(code, q.Version < 2))
-	return answer
+	response.ErrorCode = int16(beforeFencing(code, q.Version < 2))
+	return response
 }

@@ -14,20 +14,18 @@ type (
 	addedPartition   = kmsg.AddPartitionsToTxnResponseTransactionTopicPartition
 )
 
-// addPartitionsToTxn has partitions enter a transaction, which begins if none is open. Clients name
-// one transaction, until version 3; brokers many, and they may just ask whether partitions are in
-// it:
-//
-//  1. a client names a topic of Kafka's own: TOPIC_AUTHORIZATION_FAILED
-//  2. a partition that there is not: UNKNOWN_TOPIC_OR_PARTITION
-//  3. the others then: OPERATION_NOT_ATTEMPTED
-//  4. if nothing is wrong, all partitions have what enter says
+// addPartitionsToTxn adds partitions to a transaction, and begins one if none is open. Clients (up
+// to version 3) name one transaction. Brokers may name many, and may only verify the partitions.
+//  1. A client names __consumer_offsets: TOPIC_AUTHORIZATION_FAILED.
+//  2. A partition does not exist: UNKNOWN_TOPIC_OR_PARTITION.
+//  3. After either error, the other partitions get OPERATION_NOT_ATTEMPTED.
+//  4. Otherwise all partitions get the result of enter.
 func (k *Kafka) addPartitionsToTxn(x *Exchange,
 	q *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
-	answer := kmsg.NewPtrAddPartitionsToTxnResponse()
-	seen, answered := x.Seen.(*kmsg.AddPartitionsToTxnResponse)
-	if !answered {
-		seen = answer
+	response := kmsg.NewPtrAddPartitionsToTxnResponse()
+	seen, responded := x.Seen.(*kmsg.AddPartitionsToTxnResponse)
+	if !responded {
+		seen = response
 	}
 	if q.Version >= 4 {
 		for i := range q.Transactions {
@@ -37,29 +35,29 @@ func (k *Kafka) addPartitionsToTxn(x *Exchange,
 			if i < len(seen.Transactions) {
 				code = firstCode(seen.Transactions[i].Topics)
 			}
-			one.Topics = k.addPartitions(x, &q.Transactions[i], false, answered, code)
-			answer.Transactions = append(answer.Transactions, one)
+			one.Topics = k.addPartitions(x, &q.Transactions[i], false, responded, code)
+			response.Transactions = append(response.Transactions, one)
 		}
-		return answer
+		return response
 	}
 	one := addedTransaction{TransactionalID: q.TransactionalID, ProducerID: q.ProducerID,
 		ProducerEpoch: q.ProducerEpoch}
 	for _, t := range q.Topics {
 		one.Topics = append(one.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic(t))
 	}
-	for _, t := range k.addPartitions(x, &one, true, answered, firstCode(seen.Topics)) {
+	for _, t := range k.addPartitions(x, &one, true, responded, firstCode(seen.Topics)) {
 		topic := kmsg.NewAddPartitionsToTxnResponseTopic()
 		topic.Topic = t.Topic
 		for _, p := range t.Partitions {
 			p.ErrorCode = int16(beforeFencing(kafka.ErrorCode(p.ErrorCode), q.Version < 2))
 			topic.Partitions = append(topic.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition(p))
 		}
-		answer.Topics = append(answer.Topics, topic)
+		response.Topics = append(response.Topics, topic)
 	}
-	return answer
+	return response
 }
 
-// firstCode is the error of the first partition that an answer names.
+// firstCode returns the error code of the first partition in a response.
 func firstCode(topics any) kafka.ErrorCode {
 	for all, i := reflect.ValueOf(topics), 0; i < all.Len(); i++ {
 		if partitions := all.Index(i).FieldByName("Partitions"); partitions.Len() > 0 {
@@ -69,12 +67,12 @@ func firstCode(topics any) kafka.ErrorCode {
 	return kafka.None
 }
 
-// addPartitions answers for one transaction.
-func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, answered bool,
+// addPartitions handles one transaction of the request.
+func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, responded bool,
 	seen kafka.ErrorCode) []addedTopic {
 	var places []TopicPartition
 	refused := false
-	topics := toEach(q, func(p TopicPartition) kafka.ErrorCode {
+	topics := partitionResults(q, func(p TopicPartition) kafka.ErrorCode {
 		places = append(places, p)
 		switch {
 		case client && p.Topic == kafka.ConsumerOffsetsTopic:
@@ -89,10 +87,10 @@ func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, answered
 	if refused {
 		return topics
 	}
-	asked := entering{id: q.TransactionalID, producer: q.ProducerID, epoch: q.ProducerEpoch,
-		places: places, add: !q.VerifyOnly, answered: answered, seen: seen}
-	code := k.enter(x, asked)
-	return toEach(q, func(p TopicPartition) kafka.ErrorCode {
+	requested := entering{id: q.TransactionalID, producer: q.ProducerID, epoch: q.ProducerEpoch,
+		places: places, add: !q.VerifyOnly, responded: responded, seen: seen}
+	code := k.enter(x, requested)
+	return partitionResults(q, func(p TopicPartition) kafka.ErrorCode {
 		if code == kafka.ErrTransactionAbortable && k.transaction(q.TransactionalID).has(p) {
 			return kafka.None
 		}
@@ -100,8 +98,9 @@ func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, answered
 	})
 }
 
-// toEach is an answer with a code for each partition that is named.
-func toEach(q *addedTransaction, code func(TopicPartition) kafka.ErrorCode) (all []addedTopic) {
+// partitionResults returns a result for each requested partition, with the error that code returns.
+func partitionResults(q *addedTransaction,
+	code func(TopicPartition) kafka.ErrorCode) (all []addedTopic) {
 	for _, t := range q.Topics {
 		topic := kmsg.NewAddPartitionsToTxnResponseTransactionTopic()
 		topic.Topic = t.Topic

@@ -17,20 +17,20 @@ import (
 type Quota struct {
 	Entity QuotaEntity
 	Key    string
-	// Bits are those of its value.
+	// Bits is the value, encoded with math.Float64bits.
 	Bits uint64
 }
 
-// QuotaEntity has each type once, in order.
+// QuotaEntity is a list of components sorted by type, with each type at most once.
 type QuotaEntity []QuotaName
 
-// QuotaName is a part of an entity; Name is nil for the default.
+// QuotaName is one component of an entity. Name is nil for the default entity.
 type QuotaName struct {
 	Type string
 	Name *string
 }
 
-// text writes an entity with a format for each type and name.
+// text formats an entity, using one format for named components and one for defaults.
 func (e QuotaEntity) text(named, unnamed string) string {
 	var parts []string
 	for _, part := range e {
@@ -43,11 +43,11 @@ func (e QuotaEntity) text(named, unnamed string) string {
 	return strings.Join(parts, ", ")
 }
 
-// id differs between entities, and orders them.
+// id returns a unique sort key for the entity.
 func (e QuotaEntity) id() string { return e.text("%q=%q", "%q=null") }
 
-func quotaEntity(asked kmsg.AlterClientQuotasRequestEntry) (e QuotaEntity) {
-	for _, part := range asked.Entity {
+func quotaEntity(requested kmsg.AlterClientQuotasRequestEntry) (e QuotaEntity) {
+	for _, part := range requested.Entity {
 		e = slices.DeleteFunc(e, func(earlier QuotaName) bool { return earlier.Type == part.Type })
 		e = append(e, QuotaName{part.Type, part.Name})
 	}
@@ -55,40 +55,40 @@ func quotaEntity(asked kmsg.AlterClientQuotasRequestEntry) (e QuotaEntity) {
 	return e
 }
 
-// alterClientQuotas sets and removes quotas. Each entity is answered once.
+// alterClientQuotas sets and removes quotas. The response has one entry per distinct entity.
 func (k *Kafka) alterClientQuotas(q *kmsg.AlterClientQuotasRequest) kmsg.Response {
 	if k.Broker.Apache {
-		return nil // it answers in any order
+		return nil // the order of its response is unspecified
 	}
-	answer := kmsg.NewPtrAlterClientQuotasResponse()
-	for i, asked := range q.Entries {
-		e := quotaEntity(asked)
+	response := kmsg.NewPtrAlterClientQuotasResponse()
+	for i, requested := range q.Entries {
+		e := quotaEntity(requested)
 		same := func(o kmsg.AlterClientQuotasRequestEntry) bool { return quotaEntity(o).id() == e.id() }
 		if slices.ContainsFunc(q.Entries[:i], same) {
 			continue
 		}
-		why, keys := refuseQuotaEntity(e), map[string]bool{}
-		for _, op := range asked.Ops {
-			if keys[op.Key] = true; why == nil && !op.Remove {
-				why = refuseQuota(e[0], op)
+		err, keys := validateQuotaEntity(e), map[string]bool{}
+		for _, op := range requested.Ops {
+			if keys[op.Key] = true; err == nil && !op.Remove {
+				err = validateQuota(e[0], op)
 			}
 		}
-		if len(keys) < len(asked.Ops) || slices.ContainsFunc(q.Entries[i+1:], same) {
-			why = refuse(kafka.ErrInvalidRequest,
+		if len(keys) < len(requested.Ops) || slices.ContainsFunc(q.Entries[i+1:], same) {
+			err = errorf(kafka.ErrInvalidRequest,
 				"Ignoring duplicate entity ClientQuotaEntity(entries={%s})", e.text("%s=%s", "%s=null"))
 		}
-		if why == nil && !q.ValidateOnly {
-			k.setQuotas(e, asked.Ops)
+		if err == nil && !q.ValidateOnly {
+			k.setQuotas(e, requested.Ops)
 		}
 		one := kmsg.NewAlterClientQuotasResponseEntry()
-		one.ErrorCode, one.ErrorMessage = why.answer()
+		one.ErrorCode, one.ErrorMessage = err.fields()
 		for _, part := range e {
 			one.Entity = append(one.Entity,
 				kmsg.AlterClientQuotasResponseEntryEntity{Type: part.Type, Name: part.Name})
 		}
-		answer.Entries = append(answer.Entries, one)
+		response.Entries = append(response.Entries, one)
 	}
-	return answer
+	return response
 }
 
 func (k *Kafka) setQuotas(e QuotaEntity, ops []kmsg.AlterClientQuotasRequestEntryOp) {
@@ -105,27 +105,27 @@ func (k *Kafka) setQuotas(e QuotaEntity, ops []kmsg.AlterClientQuotasRequestEntr
 	})
 }
 
-func refuseQuotaEntity(e QuotaEntity) *refusal {
+func validateQuotaEntity(e QuotaEntity) *apiError {
 	const code = kafka.ErrInvalidRequest
 	for _, part := range e {
 		switch {
 		case !slices.Contains([]string{"user", "client-id", "ip"}, part.Type):
-			return refuse(code, "Unhandled client quota entity type: %s", part.Type)
+			return errorf(code, "Unhandled client quota entity type: %s", part.Type)
 		case part.Name != nil && *part.Name == "":
-			return refuse(code, "Empty %s not supported", part.Type)
+			return errorf(code, "Empty %s not supported", part.Type)
 		}
 	}
 	switch {
 	case len(e) == 0:
-		return refuse(code, "Invalid empty client quota entity")
+		return errorf(code, "Invalid empty client quota entity")
 	case len(e) > 1 && slices.ContainsFunc(e, func(part QuotaName) bool { return part.Type == "ip" }):
-		return refuse(code, "Invalid quota entity combination, IP entity shouldnot be combined with "+
+		return errorf(code, "Invalid quota entity combination, IP entity shouldnot be combined with "+
 			"User or ClientId")
 	}
 	return nil
 }
 
-func refuseQuota(first QuotaName, op kmsg.AlterClientQuotasRequestEntryOp) *refusal {
+func validateQuota(first QuotaName, op kmsg.AlterClientQuotasRequestEntryOp) *apiError {
 	const code = kafka.ErrInvalidRequest
 	whole := []string{"producer_byte_rate", "consumer_byte_rate"}
 	fractional := []string{"request_percentage", "controller_mutation_rate"}
@@ -134,20 +134,20 @@ func refuseQuota(first QuotaName, op kmsg.AlterClientQuotasRequestEntryOp) *refu
 		whole, fractional, most, kind = []string{"connection_creation_rate"}, nil, math.MaxInt32, "an INT"
 		if first.Name != nil {
 			if _, err := netip.ParseAddr(*first.Name); err != nil {
-				return refuse(code, "%s is not a valid IP or resolvable host.", *first.Name)
+				return errorf(code, "%s is not a valid IP or resolvable host.", *first.Name)
 			}
 		}
 	}
 	switch {
 	case !slices.Contains(whole, op.Key) && !slices.Contains(fractional, op.Key):
-		return refuse(code, "Invalid configuration key %s", op.Key)
+		return errorf(code, "Invalid configuration key %s", op.Key)
 	case !(op.Value > 0):
-		return refuse(code, "Quota %s must be greater than 0", op.Key)
+		return errorf(code, "Quota %s must be greater than 0", op.Key)
 	case slices.Contains(fractional, op.Key):
 	case op.Value > most:
-		return refuse(code, "Proposed value for %s is too large for %s.", op.Key, kind)
+		return errorf(code, "Proposed value for %s is too large for %s.", op.Key, kind)
 	case math.Mod(op.Value, 1) > 1e-6:
-		return refuse(code, "%s cannot be a fractional value.", op.Key)
+		return errorf(code, "%s cannot be a fractional value.", op.Key)
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Kinds of resources that have settings.
+// Config resource types.
 const (
 	ofTopic         = int8(kmsg.ConfigResourceTypeTopic)
 	ofBroker        = int8(kmsg.ConfigResourceTypeBroker)
@@ -20,16 +20,16 @@ const (
 	ofGroup         = 32
 )
 
-// change is what a request does to one setting. A value of nil takes it back.
+// change is one operation on one setting. value may be nil only for a deletion.
 type change struct {
 	name  string
 	op    kmsg.IncrementalAlterConfigOp
 	value *string
 }
 
-// alterConfigs changes settings in the old way: what is not listed is taken back.
+// alterConfigs handles AlterConfigs, which deletes all settings that the request does not list.
 func (k *Kafka) alterConfigs(q *kmsg.AlterConfigsRequest) kmsg.Response {
-	answer := kmsg.NewPtrAlterConfigsResponse()
+	response := kmsg.NewPtrAlterConfigsResponse()
 	a := alteration{Kafka: k, validateOnly: q.ValidateOnly, replaces: true}
 	for _, r := range q.Resources {
 		a.named = append(a.named, resource{int8(r.ResourceType), r.ResourceName})
@@ -41,16 +41,15 @@ func (k *Kafka) alterConfigs(q *kmsg.AlterConfigsRequest) kmsg.Response {
 		}
 		one := kmsg.NewAlterConfigsResponseResource()
 		one.ResourceType, one.ResourceName = r.ResourceType, r.ResourceName
-		one.ErrorCode, one.ErrorMessage = a.alter(a.named[i], changes).answer()
-		answer.Resources = append(answer.Resources, one)
+		one.ErrorCode, one.ErrorMessage = a.alter(a.named[i], changes).fields()
+		response.Resources = append(response.Resources, one)
 	}
-	return answer
+	return response
 }
 
-// incrementalAlterConfigs sets settings, takes them back, and adds items to lists or takes them
-// away.
+// incrementalAlterConfigs applies SET, DELETE, APPEND and SUBTRACT operations.
 func (k *Kafka) incrementalAlterConfigs(q *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
-	answer := kmsg.NewPtrIncrementalAlterConfigsResponse()
+	response := kmsg.NewPtrIncrementalAlterConfigsResponse()
 	a := alteration{Kafka: k, validateOnly: q.ValidateOnly}
 	for _, r := range q.Resources {
 		a.named = append(a.named, resource{int8(r.ResourceType), r.ResourceName})
@@ -62,34 +61,33 @@ func (k *Kafka) incrementalAlterConfigs(q *kmsg.IncrementalAlterConfigsRequest) 
 		}
 		one := kmsg.NewIncrementalAlterConfigsResponseResource()
 		one.ResourceType, one.ResourceName = r.ResourceType, r.ResourceName
-		one.ErrorCode, one.ErrorMessage = a.alter(a.named[i], changes).answer()
-		answer.Resources = append(answer.Resources, one)
+		one.ErrorCode, one.ErrorMessage = a.alter(a.named[i], changes).fields()
+		response.Resources = append(response.Resources, one)
 	}
-	return answer
+	return response
 }
 
-// resource is something that has settings.
+// resource identifies a config resource.
 type resource struct {
 	kind int8
 	name string
 }
 
-// alteration is a request in work.
+// alteration is the state of one AlterConfigs or IncrementalAlterConfigs request.
 type alteration struct {
 	*Kafka
 	named        []resource
 	validateOnly bool
-	// replaces: what is not listed is taken back.
+	// replaces is set if unlisted settings are deleted.
 	replaces bool
 }
 
-// alter changes the settings of a resource, all or none:
-//
-//   - each resource, and each of its settings, may be named once;
-//   - only to take a setting back is there no value;
-//   - then the kind of the resource counts;
-//   - at last what its settings would be.
-func (a *alteration) alter(r resource, changes []change) *refusal {
+// alter changes a resource's settings atomically. It checks, in order, that:
+//   - the resource and each of its settings appear only once;
+//   - only deletions have a null value;
+//   - the resource type is known;
+//   - the resulting settings are valid.
+func (a *alteration) alter(r resource, changes []change) *apiError {
 	const code = kafka.ErrInvalidRequest
 	var names, nulls []string
 	for _, c := range changes {
@@ -106,13 +104,13 @@ func (a *alteration) alter(r resource, changes []change) *refusal {
 	}
 	switch {
 	case same > 1:
-		return refuse(code, "Each resource must appear at most once.")
+		return errorf(code, "Each resource must appear at most once.")
 	case a.replaces && r.kind == ofLogger:
-		return refuse(code, "Unknown resource type %d", r.kind)
+		return errorf(code, "Unknown resource type %d", r.kind)
 	case len(repeated(names)) > 0:
-		return refuse(code, "Error due to duplicate config keys")
+		return errorf(code, "Error due to duplicate config keys")
 	case len(nulls) > 0:
-		return refuse(code, "Null value not supported for : %s", strings.Join(nulls, ", "))
+		return errorf(code, "Null value not supported for : %s", strings.Join(nulls, ", "))
 	}
 	switch r.kind {
 	case ofTopic:
@@ -122,35 +120,35 @@ func (a *alteration) alter(r resource, changes []change) *refusal {
 	case ofGroup:
 		return a.alterGroup(r.name, changes)
 	case ofClientMetrics:
-		return refuse(code, "Client metrics subscriptions require telemetry.enable=true")
+		return errorf(code, "Client metrics subscriptions require telemetry.enable=true")
 	case ofLogger:
 		return a.alterLogger(r.name, changes)
 	}
-	return refuse(code, "Unknown resource type %d", r.kind)
+	return errorf(code, "Unknown resource type %d", r.kind)
 }
 
-func (a *alteration) alterTopic(name string, changes []change) *refusal {
+func (a *alteration) alterTopic(name string, changes []change) *apiError {
 	t := a.topic(name)
 	changed := &Topic{Name: name}
 	if t != nil {
 		changed.Settings = t.Settings
 	}
-	settings, why := a.changed(changed.Settings, changes, config.Topic, refuseNoList)
-	if why != nil {
-		return why
+	settings, err := a.changed(changed.Settings, changes, config.Topic, rejectNonList)
+	if err != nil {
+		return err
 	}
 	changed.Settings = settings
 	if name == "" {
-		return refuse(kafka.ErrInvalidRequest, "Default topic resources are not allowed.")
+		return errorf(kafka.ErrInvalidRequest, "Default topic resources are not allowed.")
 	}
-	if why := refuseName(name); why != nil {
-		return why
+	if err := validateName(name); err != nil {
+		return err
 	}
-	if why := a.refuseSettings(changed); why != nil {
-		return why
+	if err := a.validateSettings(changed); err != nil {
+		return err
 	}
 	if t == nil {
-		return refuse(kafka.ErrUnknownTopicOrPartition, "The topic '%s' does not exist.", name)
+		return errorf(kafka.ErrUnknownTopicOrPartition, "The topic '%s' does not exist.", name)
 	}
 	if !a.validateOnly {
 		t.Settings = settings
@@ -158,16 +156,17 @@ func (a *alteration) alterTopic(name string, changes []change) *refusal {
 	return nil
 }
 
-// refuseNoList refuses a change that only lists can have, to a setting of a topic or group.
-func refuseNoList(operation, name string, _ bool) *refusal {
-	return refuse(kafka.ErrInvalidConfig, "Can't %s to key %s because its type is not LIST.",
+// rejectNonList returns the error for APPEND or SUBTRACT on a non-list topic or group setting.
+func rejectNonList(operation, name string, _ bool) *apiError {
+	return errorf(kafka.ErrInvalidConfig, "Can't %s to key %s because its type is not LIST.",
 		operation, name)
 }
 
-// changed is what settings become. A change that only lists can have is refused by noList.
+// changed returns the settings after the changes. noList supplies the error for APPEND or SUBTRACT
+// on a non-list setting.
 func (a *alteration) changed(settings Settings, changes []change,
 	find func(string) (*config.Definition, bool),
-	noList func(operation, name string, known bool) *refusal) (Settings, *refusal) {
+	noList func(operation, name string, known bool) *apiError) (Settings, *apiError) {
 	if a.replaces {
 		settings = nil
 	}
@@ -185,14 +184,14 @@ func (a *alteration) changed(settings Settings, changes []change,
 			}
 			settings = with(settings, c.name, changedList(settings, definition, c))
 		default:
-			return nil, refuse(kafka.ErrInvalidRequest, "Unknown operations type %d", c.op)
+			return nil, errorf(kafka.ErrInvalidRequest, "Unknown operations type %d", c.op)
 		}
 	}
 	return settings, nil
 }
 
-// changedList adds those items to a list that it does not have, or takes some away, for each its
-// first. A list that is not set is its default.
+// changedList appends the items that are missing from a list, or removes the first occurrence of
+// each item. An unset list starts from its default.
 func changedList(settings Settings, definition *config.Definition, c change) string {
 	current, isSet := valueIn(settings, c.name)
 	if !isSet {
@@ -211,33 +210,34 @@ func changedList(settings Settings, definition *config.Definition, c change) str
 	return strings.Join(items, ",")
 }
 
-// alterBroker changes what was set for this broker, or with no name for all.
-func (a *alteration) alterBroker(name string, changes []change) *refusal {
-	if why := a.refuseBroker(name, "Node id", "expected %d, but received %s"); why != nil {
-		return why
+// alterBroker changes this broker's dynamic settings, or the cluster-wide defaults if name is
+// empty.
+func (a *alteration) alterBroker(name string, changes []change) *apiError {
+	if err := a.validateBrokerName(name, "Node id", "expected %d, but received %s"); err != nil {
+		return err
 	}
 	place := &a.Broker.Dynamic
 	if name == "" {
 		place = &a.Broker.Defaults
 	}
-	settings, why := a.changed(*place, changes, config.Broker,
-		func(operation, name string, known bool) *refusal {
+	settings, err := a.changed(*place, changes, config.Broker,
+		func(operation, name string, known bool) *apiError {
 			if !known {
-				return refuse(kafka.ErrInvalidConfig, "Unknown config name: %s", name)
+				return errorf(kafka.ErrInvalidConfig, "Unknown config name: %s", name)
 			}
-			return refuse(kafka.ErrInvalidConfig, "Config value %s is not allowed for config key: %s",
+			return errorf(kafka.ErrInvalidConfig, "Config value %s is not allowed for config key: %s",
 				strings.ToLower(operation), name)
 		})
-	if why != nil {
-		return why
+	if err != nil {
+		return err
 	}
 	for _, c := range changes {
-		if why := a.refuseOfBroker(settings, c.name); why != nil {
-			return why
+		if err := a.validateBrokerSetting(settings, c.name); err != nil {
+			return err
 		}
 	}
-	if why := refuseTogether(settings); why != nil {
-		return why
+	if err := validateCombined(settings); err != nil {
+		return err
 	}
 	if !a.validateOnly {
 		*place = settings
@@ -245,9 +245,9 @@ func (a *alteration) alterBroker(name string, changes []change) *refusal {
 	return nil
 }
 
-// refuseOfBroker says why one of the settings of a broker cannot be as it would be. Those that
-// nobody knows are kept for plug-ins.
-func (a *alteration) refuseOfBroker(settings Settings, name string) *refusal {
+// validateBrokerSetting checks the new value of one broker setting. Unknown settings are kept for
+// plug-ins.
+func (a *alteration) validateBrokerSetting(settings Settings, name string) *apiError {
 	const code = kafka.ErrInvalidRequest
 	definition, known := config.Broker(name)
 	if !known {
@@ -256,30 +256,31 @@ func (a *alteration) refuseOfBroker(settings Settings, name string) *refusal {
 	value, isSet := valueIn(settings, name)
 	switch {
 	case known && definition.Update == config.ReadOnly:
-		return refuse(code, "Cannot update these configs dynamically: [%s]%s", name,
+		return errorf(code, "Cannot update these configs dynamically: [%s]%s", name,
 			a.whyFixed(definition))
 	case !isSet:
 		return nil
 	case known:
 		if _, err := definition.Canonical(value); err != nil {
-			return refuse(code, "%v", err)
+			return errorf(code, "%v", err)
 		}
 	default:
 		if err := config.WhyNotKept(name); err != nil {
-			return refuse(code, "%v", err)
+			return errorf(code, "%v", err)
 		}
 	}
 	switch {
 	case len(value) > valueBytesMax:
 		return tooLong(code, name)
 	case len(settings) > brokerSettingsMax:
-		return refuse(kafka.ErrPolicyViolation, "A broker cannot have more than %d dynamic settings",
+		return errorf(kafka.ErrPolicyViolation, "A broker cannot have more than %d dynamic settings",
 			brokerSettingsMax)
 	}
 	return nil
 }
 
-// whyFixed says why a setting cannot change while the broker runs, where Apache Kafka's can.
+// whyFixed returns a message suffix that explains why a setting is read-only here although it is
+// dynamic in Apache Kafka.
 func (k *Kafka) whyFixed(definition *config.Definition) string {
 	if definition.FixedHere == "" || k.Broker.Apache {
 		return ""
@@ -287,13 +288,13 @@ func (k *Kafka) whyFixed(definition *config.Definition) string {
 	return ": " + definition.FixedHere
 }
 
-// refuseBroker refuses the name of any broker but the one that there is. No name is all of them.
-func (k *Kafka) refuseBroker(name, what, unexpected string) *refusal {
+// validateBrokerName accepts only this broker's ID or the empty name, which means all brokers.
+func (k *Kafka) validateBrokerName(name, what, unexpected string) *apiError {
 	if name == "" || name == strconv.Itoa(int(k.Broker.ID)) {
 		return nil
 	}
 	if _, err := strconv.ParseInt(name, 10, 32); err != nil {
-		return refuse(kafka.ErrInvalidRequest, "%s must be an integer, but it is: %s", what, name)
+		return errorf(kafka.ErrInvalidRequest, "%s must be an integer, but it is: %s", what, name)
 	}
-	return refuse(kafka.ErrInvalidRequest, "Unexpected broker id, "+unexpected, k.Broker.ID, name)
+	return errorf(kafka.ErrInvalidRequest, "Unexpected broker id, "+unexpected, k.Broker.ID, name)
 }

@@ -10,14 +10,14 @@ import (
 	"odradek/core/order"
 )
 
-// GroupSettings are those that were set for one group, which need not be there.
+// GroupSettings holds the config overrides of one group. The group need not exist.
 type GroupSettings struct {
 	Group    string
 	Settings Settings
 }
 
-// ofOneGroup are the settings that a group has of its own.
-func (k *Kafka) ofOneGroup(name string) Settings {
+// groupOverrides returns a group's config overrides.
+func (k *Kafka) groupOverrides(name string) Settings {
 	for _, own := range k.GroupSettings {
 		if own.Group == name {
 			return own.Settings
@@ -26,18 +26,18 @@ func (k *Kafka) ofOneGroup(name string) Settings {
 	return nil
 }
 
-// groupNumber is a group's setting, in milliseconds: its own, within the broker's bounds, or the
-// broker's.
+// groupNumber returns a numeric group setting: the group's override clamped to the broker's bounds,
+// or else the broker's value.
 func (k *Kafka) groupNumber(group, name string) int32 {
 	number := k.Broker.number("group." + name)
-	if text, is := valueIn(k.ofOneGroup(group), name); is {
-		number, _ = strconv.ParseInt(text, 10, 64) // it was checked
+	if text, is := valueIn(k.groupOverrides(group), name); is {
+		number, _ = strconv.ParseInt(text, 10, 64) // already validated
 		number = min(max(number, k.bound(name, "min")), k.bound(name, "max"))
 	}
 	return int32(number)
 }
 
-// bound is the least or the most that a group may have.
+// bound returns the broker's "min" or "max" bound for a group setting.
 func (k *Kafka) bound(name, which string) int64 {
 	return k.Broker.number(boundName(name, which))
 }
@@ -48,28 +48,28 @@ func boundName(name, which string) string {
 }
 
 // alterGroup changes the settings of a group.
-func (a *alteration) alterGroup(name string, changes []change) *refusal {
-	settings, why := a.changed(a.ofOneGroup(name), changes, config.Group, refuseNoList)
+func (a *alteration) alterGroup(name string, changes []change) *apiError {
+	settings, err := a.changed(a.groupOverrides(name), changes, config.Group, rejectNonList)
 	switch {
-	case why != nil:
-		return why
+	case err != nil:
+		return err
 	case name == "":
-		return refuse(kafka.ErrInvalidRequest, "Default group resources are not allowed.")
+		return errorf(kafka.ErrInvalidRequest, "Default group resources are not allowed.")
 	}
-	for _, c := range changes { // in the order of the request
+	for _, c := range changes { // in request order
 		_, known := config.Group(c.name)
 		value, isSet := valueIn(settings, c.name)
 		if isSet && !known {
-			return refuse(kafka.ErrInvalidConfig, "%s", config.WhyNoGroupSetting(c.name))
+			return errorf(kafka.ErrInvalidConfig, "%s", config.WhyNoGroupSetting(c.name))
 		}
 		if c.name == config.GroupDeadLetterTopic {
-			if why := refuseDeadLetterName(strings.TrimSpace(value)); why != nil {
-				return why
+			if err := validateDeadLetterName(strings.TrimSpace(value)); err != nil {
+				return err
 			}
 		}
 	}
-	if why := a.refuseGroupSettings(name, settings); why != nil || a.validateOnly {
-		return why
+	if err := a.validateGroupSettings(name, settings); err != nil || a.validateOnly {
+		return err
 	}
 	a.GroupSettings = slices.DeleteFunc(a.GroupSettings,
 		func(own GroupSettings) bool { return own.Group == name })
@@ -81,14 +81,14 @@ func (a *alteration) alterGroup(name string, changes []change) *refusal {
 	return nil
 }
 
-// refuseGroupSettings says why a group cannot have its settings: a value that is none, one out of
-// the broker's bounds, or a session that is over before the next heartbeat.
-func (k *Kafka) refuseGroupSettings(group string, settings Settings) *refusal {
+// validateGroupSettings rejects invalid values, values outside the broker's bounds, and a session
+// timeout that does not exceed the heartbeat interval.
+func (k *Kafka) validateGroupSettings(group string, settings Settings) *apiError {
 	const code = kafka.ErrInvalidConfig
 	for _, s := range settings {
 		definition, _ := config.Group(s.Name)
 		if _, err := definition.Canonical(s.Value); err != nil {
-			return refuse(code, "%v", err)
+			return errorf(code, "%v", err)
 		}
 	}
 	value := func(name string) int64 {
@@ -101,21 +101,21 @@ func (k *Kafka) refuseGroupSettings(group string, settings Settings) *refusal {
 	for _, name := range boundedGroupSettings() {
 		switch {
 		case name != config.GroupStreamsStandbyReplicas && value(name) < k.bound(name, "min"):
-			return refuse(code, "%s must be greater than or equal to %s", name, boundName(name, "min"))
+			return errorf(code, "%s must be greater than or equal to %s", name, boundName(name, "min"))
 		case value(name) > k.bound(name, "max"):
-			return refuse(code, "%s must be less than or equal to %s", name, boundName(name, "max"))
+			return errorf(code, "%s must be less than or equal to %s", name, boundName(name, "max"))
 		}
 	}
 	for _, protocol := range []string{"consumer", "share", "streams"} {
 		session, heartbeat := protocol+".session.timeout.ms", protocol+".heartbeat.interval.ms"
 		if value(session) <= value(heartbeat) {
-			return refuse(code, "%s must be greater than %s", session, heartbeat)
+			return errorf(code, "%s must be greater than %s", session, heartbeat)
 		}
 	}
 	const first, limit = config.GroupShareBackoffMs, config.GroupShareBackoffMaxMs
 	_, hasFirst := valueIn(settings, first)
 	if _, hasLimit := valueIn(settings, limit); hasFirst && hasLimit && value(limit) < value(first) {
-		return refuse(code, "%s must be greater than or equal to %s", limit, first)
+		return errorf(code, "%s must be greater than or equal to %s", limit, first)
 	}
 	return nil
 }
@@ -131,11 +131,11 @@ func boundedGroupSettings() []string {
 		config.GroupStreamsAssignmentIntervalMs}
 }
 
-// refuseDeadLetterName rejects a dead-letter topic that lacks the default prefix.
-func refuseDeadLetterName(topic string) *refusal {
+// validateDeadLetterName rejects a dead-letter topic that lacks the default prefix.
+func validateDeadLetterName(topic string) *apiError {
 	if topic == "" || strings.HasPrefix(topic, "dlq.") {
 		return nil
 	}
-	return refuse(kafka.ErrInvalidConfig, "%s: DLQ topic name must start with 'dlq.' (%s)",
+	return errorf(kafka.ErrInvalidConfig, "%s: DLQ topic name must start with 'dlq.' (%s)",
 		config.GroupDeadLetterTopic, config.DeadLetterTopicPrefix)
 }

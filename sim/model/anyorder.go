@@ -9,13 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// inOneOrder copies an answer of Apache Kafka, which answers about topics, partitions and resources
-// in any order, with its lists in the order of what they are about.
-func inOneOrder(answer kmsg.Response) kmsg.Response {
-	sorted := kmsg.ResponseForKey(answer.Key())
-	sorted.SetVersion(answer.GetVersion())
-	if err := sorted.ReadFrom(answer.AppendTo(nil)); err != nil {
-		return answer // and what is wrong with it will be found
+// sortedResponse returns a copy of a response with all lists sorted. Apache Kafka returns topics,
+// partitions and resources in arbitrary order.
+func sortedResponse(response kmsg.Response) kmsg.Response {
+	sorted := kmsg.ResponseForKey(response.Key())
+	sorted.SetVersion(response.GetVersion())
+	if err := sorted.ReadFrom(response.AppendTo(nil)); err != nil {
+		return response // the comparison will report the problem
 	}
 	sortLists(reflect.ValueOf(sorted).Elem())
 	return sorted
@@ -42,7 +42,7 @@ func sortLists(part reflect.Value) {
 			sortLists(items[i])
 		}
 		order.SortStable(items, func(a, b reflect.Value) int {
-			return cmp.Compare(subject(a), subject(b))
+			return cmp.Compare(sortKey(a), sortKey(b))
 		})
 		for i := range items {
 			part.Index(i).Set(items[i])
@@ -50,8 +50,8 @@ func sortLists(part reflect.Value) {
 	}
 }
 
-// subject is what an item of a list is about.
-func subject(item reflect.Value) string {
+// sortKey returns the identifying fields of a list item as a string.
+func sortKey(item reflect.Value) string {
 	text := ""
 	for _, name := range []string{"ResourceName", "Topic", "TopicID", "Partition", "Name",
 		"Type", "User"} {

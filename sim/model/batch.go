@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What the bits of a batch's attributes mean.
+// Attribute bits, header layout and codecs of a record batch.
 const (
 	codecBits         = 0x07
 	logAppendTimeBit  = 0x08
@@ -25,24 +25,23 @@ const (
 	zstd              = 4
 )
 
-// Batch is a record batch as a log holds it. It is never changed.
+// Batch is a record batch as stored in a log. It is immutable.
 type Batch struct {
-	// RecordBatch is the header, with the offset that the log has given. Its Records and CRC are
-	// the producer's.
+	// RecordBatch is the header, with the base offset that the log assigned. Records and CRC are as
+	// the producer sent them.
 	kmsg.RecordBatch
-	// Whole is the batch as the producer has sent it.
+	// Whole is the batch as the producer sent it.
 	Whole []byte
-	// Entries are the records, unpacked.
+	// Entries holds the decoded records.
 	Entries []kmsg.Record
-	// Codec is the one that the records are kept with. If the broker had to pack them anew, it is
-	// free to choose the bytes: Repacked is set.
+	// Codec is the stored compression codec. Repacked is set if the broker had to re-encode the
+	// records, in which case their exact bytes are unspecified.
 	Codec    int
 	Repacked bool
-	// TimeUnknown is set where the broker's clock gave the batch its time, and the client does not
-	// know that time yet.
+	// TimeUnknown is set if the broker assigned the timestamp and the client has not observed it yet.
 	TimeUnknown bool
-	// End is set for an end marker. Its coordinator's epoch is -1 as long as the client has not been
-	// told. Before is the producer as the log knew it until then, nil for none.
+	// End is set for a transaction marker. Its coordinator epoch is -1 until the client observes it.
+	// Before is the producer's state before the marker, or nil.
 	End    *End
 	Before *Producer
 }
@@ -50,7 +49,7 @@ type Batch struct {
 // constant implements sharable.
 func (*Batch) constant() {}
 
-// addTo adds to a digest what tells the batch from others: the CRC is over all that was sent.
+// addTo adds the batch's identity to a digest. The CRC stands in for the contents.
 func (b *Batch) addTo(d *digest) {
 	d.add(uint64(b.FirstOffset))
 	d.add(uint64(uint32(b.CRC))<<32 | uint64(len(b.Whole)))
@@ -65,12 +64,12 @@ func (b *Batch) addTo(d *digest) {
 	}
 }
 
-// Last is the offset of the last record.
+// Last returns the offset of the last record.
 func (b *Batch) Last() kafka.Offset {
 	return kafka.Offset(b.FirstOffset) + kafka.Offset(b.LastOffsetDelta)
 }
 
-// timeOf is the timestamp that a consumer sees on a record.
+// timeOf returns the timestamp that a consumer sees on a record.
 func (b *Batch) timeOf(record *kmsg.Record) kafka.Timestamp {
 	if b.Attributes&logAppendTimeBit != 0 {
 		return kafka.Timestamp(b.MaxTimestamp)
@@ -78,18 +77,17 @@ func (b *Batch) timeOf(record *kmsg.Record) kafka.Timestamp {
 	return kafka.Timestamp(b.FirstTimestamp + record.TimestampDelta64)
 }
 
-// offsetOf is the offset of a record.
 func (b *Batch) offsetOf(record *kmsg.Record) kafka.Offset {
 	return kafka.Offset(b.FirstOffset + int64(record.OffsetDelta))
 }
 
-// lastSequence is the sequence of the last record: 0 follows 2^31-1.
+// lastSequence returns the sequence number of the last record. Sequences wrap from 2^31-1 to 0.
 func (b *Batch) lastSequence() kafka.Sequence {
 	return kafka.Sequence(b.FirstSequence).Plus(b.LastOffsetDelta)
 }
 
-// stored is the batch as the log has it, byte for byte, under a leader epoch. It is nil if the
-// broker has packed it anew.
+// stored returns the exact bytes of the batch in the log under a leader epoch, or nil if the broker
+// re-encoded it.
 func (b *Batch) stored(epoch kafka.LeaderEpoch) []byte {
 	if b.Repacked {
 		return nil
@@ -104,19 +102,18 @@ func (b *Batch) stored(epoch kafka.LeaderEpoch) []byte {
 	return out
 }
 
-// checksum is the CRC-32C that a batch should have.
+// checksum returns the expected CRC-32C of a batch.
 func checksum(batch []byte) uint32 {
 	return crc32.Checksum(batch[crcFrom:], crc32.MakeTable(crc32.Castagnoli))
 }
 
-// Flags of a gzip stream that have no meaning yet. Who reads one has to refuse them (RFC 1952), and
-// some do.
+// Reserved flags of the gzip header. RFC 1952 requires decoders to reject them, but only some do.
 const (
 	gzipFlagsAt       = 3
 	gzipFlagsReserved = 0xe0
 )
 
-// unpack reads the records of a batch. It fails if they are not just as many as the header says.
+// unpack decodes a batch's records. It fails if their number differs from the count in the header.
 func unpack(b *kmsg.RecordBatch) (records []kmsg.Record, ok bool) {
 	codec := b.Attributes & codecBits
 	rest, err := oracle.Decompress(int(codec), b.Records)
@@ -131,7 +128,7 @@ func unpack(b *kmsg.RecordBatch) (records []kmsg.Record, ok bool) {
 		end := used + int(length)
 		var record kmsg.Record
 		if record.ReadFrom(rest[:end:end]) != nil || len(record.AppendTo(nil)) != end ||
-			!hasSoundHeaders(rest[:end]) {
+			!hasValidHeaders(rest[:end]) {
 			return nil, false
 		}
 		records, rest = append(records, record), rest[end:]
@@ -139,9 +136,9 @@ func unpack(b *kmsg.RecordBatch) (records []kmsg.Record, ok bool) {
 	return records, len(rest) == 0
 }
 
-// hasSoundHeaders reports whether a record that can be read has no less than no headers, and each a
-// key: kmsg takes what is below zero for nothing.
-func hasSoundHeaders(rest []byte) bool {
+// hasValidHeaders reports whether a decodable record has a non-negative header count and no null
+// header key. kmsg treats negative lengths as empty.
+func hasValidHeaders(rest []byte) bool {
 	number := func() int64 {
 		n, used := binary.Varint(rest)
 		rest = rest[used:]

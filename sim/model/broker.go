@@ -7,40 +7,40 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// Broker is what a client knows of the broker. What a client learns as it goes is empty at first.
+// Broker is the client's view of the broker. Fields learned from responses start out empty.
 type Broker struct {
 	ID        kafka.BrokerID
 	Host      string
 	Port      int32
 	ClusterID string
-	// LogDir is its one log directory.
+	// LogDir is the only log directory.
 	LogDir string
-	// MetadataEpoch and MetadataEnd are the greatest leader epoch and high watermark that the
-	// metadata log was said to have.
+	// MetadataEpoch and MetadataEnd are the highest observed leader epoch and high watermark of the
+	// metadata log.
 	MetadataEpoch int32
 	MetadataEnd   int64
-	// FeaturesEpoch is the greatest offset of that log by which features were told.
+	// FeaturesEpoch is the highest observed finalized features epoch, which is a metadata log offset.
 	FeaturesEpoch int64
-	// Coordinates is set when the broker has said that it coordinates groups, and the other when it
-	// has said so of transactions.
+	// Coordinates is set once the broker has reported itself as a group coordinator, and
+	// CoordinatesTransactions once it has as a transaction coordinator.
 	Coordinates, CoordinatesTransactions bool
-	// Static are the settings that it was started with, Dynamic those that were changed for this
-	// broker, Defaults those that were changed for all. They are as they were written, by name.
+	// Static holds the startup settings, Dynamic the per-broker overrides and Defaults the
+	// cluster-wide overrides. They are sorted by name, with values as written.
 	Static, Dynamic, Defaults Settings
-	// Apache says that this is Apache Kafka itself, where our broker is meant to differ
-	// (jepsen/oracle/differences.txt): requests of which it knows no good answer are not drawn, and
-	// the order of its answers is its own.
+	// Apache is set if the broker is Apache Kafka, from which Odradek deliberately differs
+	// (jepsen/oracle/differences.txt). Requests that Apache Kafka handles badly are then not
+	// generated, and the order within responses is not checked.
 	Apache bool
 }
 
-// learnAddress takes in where the broker says that it is, which stays so.
+// learnAddress records the broker's advertised address. It must not change afterwards.
 func (b *Broker) learnAddress(host string, port int32) {
 	if b.Host == "" {
 		b.Host, b.Port = host, port
 	}
 }
 
-// learnCluster takes in the cluster's id, which stays so.
+// learnCluster records and returns the cluster ID. It must not change afterwards.
 func (b *Broker) learnCluster(seen *string) *string {
 	if b.ClusterID == "" && seen != nil {
 		b.ClusterID = *seen
@@ -48,17 +48,17 @@ func (b *Broker) learnCluster(seen *string) *string {
 	return &b.ClusterID
 }
 
-// isAnother reports whether a client has named another cluster. To one who does not know yet which
-// this is, the answer tells: unless the request was refused for that, it is the one that was named.
-// None has an empty id.
-func (b *Broker) isAnother(cluster string, refused bool) bool {
-	if b.ClusterID == "" && !refused {
+// isOtherCluster reports whether a request names another cluster. If the cluster ID is still
+// unknown and the request was not rejected, the named ID is recorded as the real one. An empty ID
+// never matches.
+func (b *Broker) isOtherCluster(cluster string, rejected bool) bool {
+	if b.ClusterID == "" && !rejected {
 		b.ClusterID = cluster
 	}
 	return cluster == "" || b.ClusterID != cluster
 }
 
-// rack is where the broker says that it stands, nil if it says nothing.
+// rack returns broker.rack, or nil if it is unset.
 func (b *Broker) rack() *string {
 	if set := b.sets("broker.rack"); len(set) > 0 {
 		return &set[0].Value
@@ -66,7 +66,7 @@ func (b *Broker) rack() *string {
 	return nil
 }
 
-// value is the value that one of the broker's settings has.
+// value returns the effective value of a broker setting.
 func (b *Broker) value(name string) string {
 	if all := b.sets(name); len(all) > 0 {
 		return all[0].Value
@@ -75,7 +75,7 @@ func (b *Broker) value(name string) string {
 	return definition.Default
 }
 
-// number is value, of a setting that is a whole number.
+// number returns the effective value of an integer broker setting.
 func (b *Broker) number(name string) int64 {
 	number, err := strconv.ParseInt(b.value(name), 10, 64)
 	if err != nil {

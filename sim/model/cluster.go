@@ -6,23 +6,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeCluster tells which brokers there are, and who has the controller. Only the endpoints of
-// brokers can be asked for.
+// describeCluster returns the brokers and the controller ID. Only the broker endpoint type is
+// supported.
 func (k *Kafka) describeCluster(x *Exchange, q *kmsg.DescribeClusterRequest) kmsg.Response {
-	answer := kmsg.NewPtrDescribeClusterResponse()
-	answer.ControllerID = -1
-	var why *refusal
+	response := kmsg.NewPtrDescribeClusterResponse()
+	response.ControllerID = -1
+	var err *apiError
 	switch q.EndpointType {
 	case 1:
 	case 2:
-		why = refuse(kafka.ErrMismatchedEndpointType, "The request was sent to an endpoint of type "+
+		err = errorf(kafka.ErrMismatchedEndpointType, "The request was sent to an endpoint of type "+
 			"BROKER, but we wanted an endpoint of type CONTROLLER")
 	default:
-		why = refuse(kafka.ErrUnsupportedEndpointType, "Unsupported endpoint type %d", q.EndpointType)
+		err = errorf(kafka.ErrUnsupportedEndpointType, "Unsupported endpoint type %d", q.EndpointType)
 	}
-	if why != nil && q.Version >= 1 {
-		answer.ErrorCode, answer.ErrorMessage = why.answer()
-		return answer
+	if err != nil && q.Version >= 1 {
+		response.ErrorCode, response.ErrorMessage = err.fields()
+		return response
 	}
 	if seen, ok := x.Seen.(*kmsg.DescribeClusterResponse); ok {
 		k.Broker.learnCluster(&seen.ClusterID)
@@ -30,13 +30,13 @@ func (k *Kafka) describeCluster(x *Exchange, q *kmsg.DescribeClusterRequest) kms
 			k.Broker.learnAddress(seen.Brokers[0].Host, seen.Brokers[0].Port)
 		}
 	}
-	answer.ClusterID, answer.ControllerID = k.Broker.ClusterID, int32(k.Broker.ID)
+	response.ClusterID, response.ControllerID = k.Broker.ClusterID, int32(k.Broker.ID)
 	if q.IncludeClusterAuthorizedOperations {
-		answer.ClusterAuthorizedOperations = clusterOperations
+		response.ClusterAuthorizedOperations = clusterOperations
 	}
 	one := kmsg.NewDescribeClusterResponseBroker()
 	one.NodeID, one.Host, one.Port = int32(k.Broker.ID), k.Broker.Host, k.Broker.Port
 	one.Rack = k.Broker.rack()
-	answer.Brokers = append(answer.Brokers, one)
-	return answer
+	response.Brokers = append(response.Brokers, one)
+	return response
 }

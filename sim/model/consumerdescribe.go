@@ -14,52 +14,52 @@ type (
 	describedConsumer  = kmsg.ConsumerGroupDescribeResponseGroupMember
 )
 
-// consumerGroupDescribe: groups of the consumer protocol, with what each member has, has yet to
-// give up, and shall have. Others are not found.
+// consumerGroupDescribe describes consumer-protocol groups, with each member's current assignment
+// (including partitions pending revocation) and target. Other groups get GROUP_ID_NOT_FOUND.
 func (k *Kafka) consumerGroupDescribe(x *Exchange,
 	q *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
-	answer := kmsg.NewPtrConsumerGroupDescribeResponse()
+	response := kmsg.NewPtrConsumerGroupDescribeResponse()
 	seen, _ := x.Seen.(*kmsg.ConsumerGroupDescribeResponse)
 	if seen == nil {
-		return answer
+		return response
 	}
 	name := func(g *describedConsumers) string { return g.Group }
 	for _, group := range q.Groups {
-		right := kmsg.NewConsumerGroupDescribeResponseGroup()
-		right.Group = group
-		told := named(seen.Groups, right, name)
+		expected := kmsg.NewConsumerGroupDescribeResponseGroup()
+		expected.Group = group
+		observed := named(seen.Groups, expected, name)
 		if group != "" && !k.judges(x, group) {
-			answer.Groups = append(answer.Groups, told)
+			response.Groups = append(response.Groups, observed)
 			continue
 		}
 		k.settle(group, x, func(g *Group) bool {
 			if g == nil || g.Consumers == nil {
-				gone := told.ErrorMessage != nil && strings.HasSuffix(*told.ErrorMessage, " not found.")
-				return told.ErrorCode != 0 && gone == (g == nil)
+				gone := observed.ErrorMessage != nil && strings.HasSuffix(*observed.ErrorMessage, " not found.")
+				return observed.ErrorCode != 0 && gone == (g == nil)
 			}
 			c := g.Consumers
-			return c.state() == told.State && c.Epoch == told.Epoch &&
-				c.AssignmentEpoch == told.AssignmentEpoch && len(c.Members) == len(told.Members)
+			return c.state() == observed.State && c.Epoch == observed.Epoch &&
+				c.AssignmentEpoch == observed.AssignmentEpoch && len(c.Members) == len(observed.Members)
 		})
 		switch g := k.group(group); {
 		case group == "":
-			right.ErrorCode = int16(kafka.ErrInvalidGroupID)
+			expected.ErrorCode = int16(kafka.ErrInvalidGroupID)
 		case g == nil:
-			right.ErrorCode, right.ErrorMessage = refuse(kafka.ErrGroupIDNotFound,
-				"Group %s not found.", group).answer()
+			expected.ErrorCode, expected.ErrorMessage = errorf(kafka.ErrGroupIDNotFound,
+				"Group %s not found.", group).fields()
 		case g.Consumers == nil:
-			right.ErrorCode, right.ErrorMessage = refuse(kafka.ErrGroupIDNotFound,
-				"Group %s is not a consumer group.", group).answer()
+			expected.ErrorCode, expected.ErrorMessage = errorf(kafka.ErrGroupIDNotFound,
+				"Group %s is not a consumer group.", group).fields()
 		default:
-			k.describeConsumers(g.Consumers, &right, &told)
+			k.describeConsumers(g.Consumers, &expected, &observed)
 			if q.IncludeAuthorizedOperations {
-				right.AuthorizedOperations = groupOperations
+				expected.AuthorizedOperations = groupOperations
 			}
 		}
-		answer.Groups = append(answer.Groups, right)
+		response.Groups = append(response.Groups, expected)
 	}
-	answer.Groups = arrange(answer.Groups, seen.Groups, name)
-	return answer
+	response.Groups = arrange(response.Groups, seen.Groups, name)
+	return response
 }
 
 func (k *Kafka) describeConsumers(c *Consumers, into, seen *describedConsumers) {
@@ -67,26 +67,26 @@ func (k *Kafka) describeConsumers(c *Consumers, into, seen *describedConsumers) 
 	into.AssignorName = k.assignor(c)
 	id := func(m *describedConsumer) string { return m.MemberID }
 	for _, m := range c.Members {
-		told := kmsg.NewConsumerGroupDescribeResponseGroupMember()
-		told.MemberID, told.InstanceID, told.RackID = m.ID, m.InstanceID, m.RackID
-		if m.Host == "" { // the client does not know how it is known
-			m.Host = named(seen.Members, told, id).ClientHost
+		member := kmsg.NewConsumerGroupDescribeResponseGroupMember()
+		member.MemberID, member.InstanceID, member.RackID = m.ID, m.InstanceID, m.RackID
+		if m.Host == "" { // the client does not know its host as the broker sees it
+			m.Host = named(seen.Members, member, id).ClientHost
 		}
-		told.MemberEpoch, told.ClientID, told.ClientHost = m.Epoch, m.ClientID, m.Host
-		told.SubscribedTopics, told.SubscribedTopicRegex = m.Topics, new(string)
-		told.MemberType = 1
+		member.MemberEpoch, member.ClientID, member.ClientHost = m.Epoch, m.ClientID, m.Host
+		member.SubscribedTopics, member.SubscribedTopicRegex = m.Topics, new(string)
+		member.MemberType = 1
 		var has []Part
 		for _, h := range inOrder(slices.Concat(m.Has, m.GivesUp)) {
 			has = append(has, h.Part)
 		}
-		told.Assignment.TopicPartitions = k.describeParts(has)
-		told.TargetAssignment.TopicPartitions = k.describeParts(m.Target)
-		into.Members = append(into.Members, told)
+		member.Assignment.TopicPartitions = k.describeParts(has)
+		member.TargetAssignment.TopicPartitions = k.describeParts(m.Target)
+		into.Members = append(into.Members, member)
 	}
 	into.Members = arrange(into.Members, seen.Members, id)
 }
 
-// describeParts tells of partitions by topic. Topics that are gone are left out.
+// describeParts groups partitions by topic, omitting deleted topics.
 func (k *Kafka) describeParts(parts []Part) []kmsg.AssignmentTopicPartition {
 	var all []kmsg.AssignmentTopicPartition
 	for _, p := range parts {

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The epochs by which a member joins, leaves, and leaves for a while.
+// The member epochs that mean join, leave and temporary leave of a static member.
 const (
 	joinEpoch        = 0
 	leaveEpoch       = -1
@@ -22,18 +22,18 @@ const (
 
 type consumerBeat = kmsg.ConsumerGroupHeartbeatRequest
 
-// consumerHeartbeat (KIP-848):
-//   - What is asked has to make sense by itself, and the group to be of this protocol. Who joins
-//     makes it, also of an empty group of the classic protocol.
-//   - The member has to be there, with its epoch, or to join.
-//   - If what the members read has changed the group's epoch rises, and all get new targets.
-//   - The member goes towards its target: it gives up what it shall not have, and when it says that
-//     it has, it is given what nobody else has.
+// consumerHeartbeat handles ConsumerGroupHeartbeat (KIP-848):
+//   - The request must be valid and the group must use the consumer protocol. A join creates the
+//     group, or converts an empty classic group.
+//   - The member must exist with a matching epoch, or be joining.
+//   - A subscription change bumps the group epoch, and all members get new targets.
+//   - The member reconciles towards its target. It first revokes partitions, and after
+//     acknowledging that receives those that no other member owns.
 //
-// Groups with regular expressions, and with members of both protocols, are not followed.
+// The model stops tracking groups with regular expressions or with members of both protocols.
 func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerBeat) kmsg.Response {
-	if why := k.badBeat(q); why != nil {
-		return refusedBeat(why)
+	if err := k.validateHeartbeat(q); err != nil {
+		return heartbeatError(err)
 	}
 	g := k.group(q.Group)
 	isClassic := g != nil && g.Consumers == nil
@@ -42,12 +42,12 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerBeat) kmsg.Response {
 		isClassic && g.State != Empty && q.MemberEpoch == joinEpoch:
 		return k.giveUp(x, q.Group)
 	case isClassic && q.MemberEpoch != joinEpoch:
-		return refusedBeat(refuse(kafka.ErrGroupIDNotFound, "Group %s is not a consumer group.",
+		return heartbeatError(errorf(kafka.ErrGroupIDNotFound, "Group %s is not a consumer group.",
 			q.Group))
 	case g == nil && q.MemberEpoch > joinEpoch:
-		return refusedBeat(refuse(kafka.ErrGroupIDNotFound, "Consumer group %s not found.", q.Group))
+		return heartbeatError(errorf(kafka.ErrGroupIDNotFound, "Consumer group %s not found.", q.Group))
 	case g == nil && q.MemberEpoch < joinEpoch:
-		return refusedBeat(refuse(kafka.ErrGroupIDNotFound, "Group %s not found.", q.Group))
+		return heartbeatError(errorf(kafka.ErrGroupIDNotFound, "Group %s not found.", q.Group))
 	case g == nil || isClassic:
 		g = k.groupOrNew(x, q.Group)
 		g.Membership, g.Consumers = Membership{State: Empty}, &Consumers{Epoch: 1, AssignmentEpoch: 1}
@@ -57,28 +57,28 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerBeat) kmsg.Response {
 		return k.consumerLeaves(q, c)
 	}
 	were := len(c.Members)
-	m, why := k.admit(x, q, c)
-	if why != nil {
-		return refusedBeat(why)
+	m, err := k.admit(x, q, c)
+	if err != nil {
+		return heartbeatError(err)
 	}
 	before := *m
-	m.tells(x, q)
+	m.update(x, q)
 	k.learnTopicIDs(c, x)
 	if slices.ContainsFunc(k.allTopics(c), func(t TopicSize) bool { return t.ID.IsZero() }) {
-		return k.giveUp(x, q.Group) // the client can't tell which is which
+		return k.giveUp(x, q.Group) // topics with unknown IDs cannot be distinguished
 	}
 	if len(c.Members) < were && !slices.Equal(k.allTopics(c), c.Topics) {
-		return k.giveUp(x, q.Group) // the epoch rises for that, but only some time later
+		return k.giveUp(x, q.Group) // this bumps the epoch, but only later
 	}
-	if k.mayBeTooMuch(c) {
+	if k.mayExceedBatch(c) {
 		return k.giveUp(x, q.Group)
 	}
-	return k.beatDone(x, q, g, m, &before)
+	return k.completeHeartbeat(x, q, g, m, &before)
 }
 
-// mayBeTooMuch reports whether what a group reads has so many partitions that the coordinator may
-// find no room for them in a batch: it writes what members shall have, and what they have, at once.
-func (k *Kafka) mayBeTooMuch(c *Consumers) bool {
+// mayExceedBatch reports whether a group subscribes to so many partitions that the coordinator's
+// records may not fit in one batch. It writes target and current assignments together.
+func (k *Kafka) mayExceedBatch(c *Consumers) bool {
 	const numberBytes, overhead = 4, 1000
 	bytes := int64(overhead)
 	for _, t := range k.allTopics(c) {
@@ -87,8 +87,9 @@ func (k *Kafka) mayBeTooMuch(c *Consumers) bool {
 	return bytes > k.Number(&Topic{}, "max.message.bytes")
 }
 
-// beatDone does the heartbeat of a member that has told what is new. before is what it was.
-func (k *Kafka) beatDone(x *Exchange, q *consumerBeat, g *Group, m,
+// completeHeartbeat finishes a heartbeat whose fields have been applied to m. before is the
+// member's previous state.
+func (k *Kafka) completeHeartbeat(x *Exchange, q *consumerBeat, g *Group, m,
 	before *Consumer) kmsg.Response {
 	c := g.Consumers
 	resubscribed := !slices.Equal(before.Topics, m.Topics)
@@ -102,32 +103,32 @@ func (k *Kafka) beatDone(x *Exchange, q *consumerBeat, g *Group, m,
 	c.Waits, c.Silenced = false, false
 	k.reconcile(c, m, q, resubscribed)
 	m.Until = after(x.Called, k.groupNumber(g.Name, config.GroupSessionTimeoutMs))
-	if m.State == Revoking && !m.stands(before) {
+	if m.State == Revoking && !m.sameState(before) {
 		m.RevokeUntil, m.RevokeEpoch = after(x.Called, m.RebalanceMillis), m.Epoch
 	}
-	answer := kmsg.NewPtrConsumerGroupHeartbeatResponse()
+	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	id := m.ID
-	answer.MemberID, answer.MemberEpoch = &id, m.Epoch
-	answer.HeartbeatIntervalMillis = k.groupNumber(g.Name, config.GroupHeartbeatIntervalMs)
+	response.MemberID, response.MemberEpoch = &id, m.Epoch
+	response.HeartbeatIntervalMillis = k.groupNumber(g.Name, config.GroupHeartbeatIntervalMs)
 	all := q.RebalanceTimeoutMillis != -1 && q.Topics != nil &&
 		(q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil)
 	if q.MemberEpoch == joinEpoch || all || !slices.Equal(m.Has, before.Has) {
-		answer.Assignment = m.told()
+		response.Assignment = m.assignment()
 	}
-	return answer
+	return response
 }
 
-// stands reports whether a member is as far as another, and has the same.
-func (m *Consumer) stands(other *Consumer) bool {
+// sameState reports whether two members have the same ID, epochs, state and partitions.
+func (m *Consumer) sameState(other *Consumer) bool {
 	return m.ID == other.ID && m.Epoch == other.Epoch && m.PreviousEpoch == other.PreviousEpoch &&
 		m.State == other.State && slices.Equal(m.Has, other.Has) &&
 		slices.Equal(m.GivesUp, other.GivesUp)
 }
 
-// badBeat says what is wrong with a heartbeat whatever its group is.
-func (k *Kafka) badBeat(q *consumerBeat) *refusal {
-	invalid := func(format string, about ...any) *refusal {
-		return refuse(kafka.ErrInvalidRequest, format, about...)
+// validateHeartbeat runs the checks that do not depend on the group's state.
+func (k *Kafka) validateHeartbeat(q *consumerBeat) *apiError {
+	invalid := func(format string, about ...any) *apiError {
+		return errorf(kafka.ErrInvalidRequest, format, about...)
 	}
 	empty := func(text *string) bool {
 		return text != nil && strings.Trim(*text, " \t\n\r\x00") == ""
@@ -156,37 +157,37 @@ func (k *Kafka) badBeat(q *consumerBeat) *refusal {
 	case q.MemberEpoch < staticLeaveEpoch:
 		return invalid("MemberEpoch is invalid.")
 	case q.ServerAssignor != nil && !slices.Contains(assignors, *q.ServerAssignor):
-		return refuse(kafka.ErrUnsupportedAssignor, "ServerAssignor %s is not supported. Supported "+
+		return errorf(kafka.ErrUnsupportedAssignor, "ServerAssignor %s is not supported. Supported "+
 			"assignors: %s.", *q.ServerAssignor, strings.Join(assignors, ", "))
 	}
 	return nil
 }
 
-// admit finds the member that a heartbeat is by, or takes it in. Who takes the place of a static
-// member that has left gives up its own, if it had one.
-func (k *Kafka) admit(x *Exchange, q *consumerBeat, c *Consumers) (*Consumer, *refusal) {
+// admit finds or adds the member that sent a heartbeat. A member that replaces a departed static
+// member loses its own entry, if it had one.
+func (k *Kafka) admit(x *Exchange, q *consumerBeat, c *Consumers) (*Consumer, *apiError) {
 	joins := q.MemberEpoch == joinEpoch
 	m := c.member(q.MemberID)
 	var static *Consumer
 	if q.InstanceID != nil {
 		static = c.instance(*q.InstanceID)
 	}
-	// Who comes back makes the group no larger, but Kafka 4.3 itself refuses it.
+	// A returning static member does not enlarge the group, but Apache Kafka 4.3 rejects it.
 	if most := int(k.Broker.number("group.consumer.max.size")); len(c.Members) >= most && m == nil &&
 		(static == nil || k.Broker.Apache) {
-		return nil, refuse(kafka.ErrGroupMaxSizeReached,
+		return nil, errorf(kafka.ErrGroupMaxSizeReached,
 			"The consumer group has reached its maximum capacity of %d members.", most)
 	}
 	if !joins {
-		m, why := c.speaker(q)
-		if why == nil {
-			why = m.fenced(q)
+		m, err := c.sender(q)
+		if err == nil {
+			err = m.fenced(q)
 		}
-		return m, why
+		return m, err
 	}
 	switch {
 	case static != nil && static.Epoch != staticLeaveEpoch:
-		return nil, refuse(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
+		return nil, errorf(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.", q.MemberID,
 			*q.InstanceID, static.ID)
 	case static != nil:
@@ -198,37 +199,37 @@ func (k *Kafka) admit(x *Exchange, q *consumerBeat, c *Consumers) (*Consumer, *r
 	case m == nil:
 		m = &Consumer{ID: q.MemberID, PreviousEpoch: -1, RebalanceMillis: -1}
 		if m.ID == "" {
-			m.ID = drawnConsumerID(x)
+			m.ID = generatedMemberID(x)
 		}
 		c.add(m)
 	}
 	return m, nil
 }
 
-// speaker is the member that a request names, by its id and, if it is static, its instance id.
-func (c *Consumers) speaker(q *consumerBeat) (*Consumer, *refusal) {
+// sender returns the member that a request identifies by member ID and, if static, instance ID.
+func (c *Consumers) sender(q *consumerBeat) (*Consumer, *apiError) {
 	if q.InstanceID == nil {
 		m := c.member(q.MemberID)
 		if m == nil {
-			return nil, refuse(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.",
+			return nil, errorf(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.",
 				q.MemberID, q.Group)
 		}
 		return m, nil
 	}
 	m := c.instance(*q.InstanceID)
 	if m == nil {
-		return nil, refuse(kafka.ErrUnknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
+		return nil, errorf(kafka.ErrUnknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
 	}
 	if m.ID != q.MemberID {
-		return nil, refuse(kafka.ErrFencedInstanceID, "Static member %s with instance id %s was "+
+		return nil, errorf(kafka.ErrFencedInstanceID, "Static member %s with instance id %s was "+
 			"fenced by member %s.", q.MemberID, *q.InstanceID, m.ID)
 	}
 	return m, nil
 }
 
-// fenced refuses a member whose epoch is another one. The one before is taken of who has nothing
-// but what it is told to have: it has not seen the answer with the new one.
-func (m *Consumer) fenced(q *consumerBeat) *refusal {
+// fenced rejects a heartbeat with the wrong member epoch. The previous epoch is accepted if the
+// member owns only assigned partitions, because it may have missed the last response.
+func (m *Consumer) fenced(q *consumerBeat) *apiError {
 	than := "smaller"
 	switch {
 	case q.MemberEpoch == m.Epoch:
@@ -239,23 +240,23 @@ func (m *Consumer) fenced(q *consumerBeat) *refusal {
 		!slices.ContainsFunc(reported(q), func(p Part) bool { return !holds(m.Has, p) }):
 		return nil
 	}
-	return refuse(kafka.ErrFencedMemberEpoch, "The consumer group member has a %s member epoch (%d) "+
+	return errorf(kafka.ErrFencedMemberEpoch, "The consumer group member has a %s member epoch (%d) "+
 		"than the one known by the group coordinator (%d). The member must abandon all its "+
 		"partitions and rejoin.", than, q.MemberEpoch, m.Epoch)
 }
 
-// drawnConsumerID is the id that the broker has drawn for a member that brought none.
-func drawnConsumerID(x *Exchange) string {
+// generatedMemberID returns the ID that the broker generated for a member that sent none.
+func generatedMemberID(x *Exchange) string {
 	seen, _ := x.Seen.(*kmsg.ConsumerGroupHeartbeatResponse)
 	form := regexp.MustCompile("^[0-9A-Za-z_][0-9A-Za-z_-]{21}$")
 	if seen == nil || seen.MemberID == nil || !form.MatchString(*seen.MemberID) {
-		return fmt.Sprint(untold, x.Called)
+		return fmt.Sprint(unknownIDPrefix, x.Called)
 	}
 	return *seen.MemberID
 }
 
-// tells takes in what a member says of itself.
-func (m *Consumer) tells(x *Exchange, q *consumerBeat) {
+// update applies the member fields of a heartbeat.
+func (m *Consumer) update(x *Exchange, q *consumerBeat) {
 	m.ClientID, m.Host = x.ClientID, x.Host
 	for _, field := range []struct{ to, from **string }{{&m.InstanceID, &q.InstanceID},
 		{&m.RackID, &q.RackID}, {&m.AssignorID, &q.ServerAssignor}} {
@@ -271,35 +272,34 @@ func (m *Consumer) tells(x *Exchange, q *consumerBeat) {
 	}
 }
 
-// consumerLeaves is a member that leaves, or a static one that means to come back: it keeps what it
-// has until its session is over.
+// consumerLeaves handles a leave heartbeat. A static member that leaves temporarily keeps its
+// partitions until its session expires.
 func (k *Kafka) consumerLeaves(q *consumerBeat, c *Consumers) kmsg.Response {
-	m, why := c.speaker(q)
-	if why != nil {
-		return refusedBeat(why)
+	m, err := c.sender(q)
+	if err != nil {
+		return heartbeatError(err)
 	}
-	answer := kmsg.NewPtrConsumerGroupHeartbeatResponse()
+	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	id := m.ID
-	answer.MemberID, answer.MemberEpoch = &id, q.MemberEpoch
+	response.MemberID, response.MemberEpoch = &id, q.MemberEpoch
 	if q.MemberEpoch == leaveEpoch {
 		k.expel(c, m.ID)
-		return answer
+		return response
 	}
 	m.Epoch, m.GivesUp = staticLeaveEpoch, nil
 	for i := range m.Has {
 		m.Has[i].Epoch = 0
 	}
-	return answer
+	return response
 }
 
-// refusedBeat is a heartbeat's answer with an error.
-func refusedBeat(why *refusal) kmsg.Response {
-	answer := kmsg.NewPtrConsumerGroupHeartbeatResponse()
-	answer.ErrorCode, answer.ErrorMessage = why.answer()
-	return answer
+func heartbeatError(err *apiError) kmsg.Response {
+	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
+	response.ErrorCode, response.ErrorMessage = err.fields()
+	return response
 }
 
-// giveUp stops following a group, and takes what was answered.
+// giveUp stops tracking a group and accepts the observed response.
 func (k *Kafka) giveUp(x *Exchange, group string) kmsg.Response {
 	k.unfollow(group)
 	k.GaveUp = true

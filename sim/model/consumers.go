@@ -9,41 +9,42 @@ import (
 	"odradek/core/order"
 )
 
-// Consumers are the members of a group of the consumer protocol (KIP-848), and how far they are.
+// Consumers is the membership and assignment state of a consumer-protocol group (KIP-848).
 type Consumers struct {
-	// Epoch is the group's. AssignmentEpoch is the one that Members' targets are for.
+	// Epoch is the group epoch. AssignmentEpoch is the epoch of the members' target assignment.
 	Epoch, AssignmentEpoch int32
-	// Members are in the order of their ids.
+	// Members is sorted by ID.
 	Members []*Consumer
-	// Topics are those that members read, as they were at Epoch.
+	// Topics holds the subscribed topics as of Epoch.
 	Topics []TopicSize
-	// AssignedFrom and AssignedUntil are what the broker's clock may have said when the targets were
-	// computed, 0 if they never were.
+	// AssignedFrom and AssignedUntil bound the broker's clock when the targets were computed. They are
+	// 0 before the first assignment.
 	AssignedFrom, AssignedUntil kafka.Timestamp
-	// Waits is set if the targets are too young for the next heartbeat to replace them, where that
-	// could be otherwise.
+	// Waits is set if the next heartbeat must keep the targets because the assignment interval has not
+	// elapsed. It matters only if the clock bounds allow both outcomes.
 	Waits bool
-	// Silenced is set if members were taken out last, as they were not heard of: others may have been
-	// taken out together with them, by one new epoch.
+	// Silenced is set if the last change removed timed-out members. Others may have been removed in
+	// the same epoch bump.
 	Silenced bool
 }
 
-// TopicSize is a topic that there is.
+// TopicSize is the ID and partition count of an existing topic.
 type TopicSize struct {
 	ID         kafka.TopicID
 	Partitions int
 }
 
-// ConsumerState is how a member stands to its target.
+// ConsumerState is a member's reconciliation state.
 type ConsumerState string
 
 // The states of a member.
 const (
-	// Reached: it has all of its target.
+	// Reached means that the member owns its whole target.
 	Reached ConsumerState = ""
-	// Revoking: it has yet to say that it gave up some, and stays at its epoch until then.
+	// Revoking means that the member has yet to acknowledge a revocation. It keeps its epoch until
+	// then.
 	Revoking ConsumerState = "revoking"
-	// Waiting: others have yet to give up some of its target.
+	// Waiting means that other members have yet to release part of the member's target.
 	Waiting ConsumerState = "waiting"
 )
 
@@ -53,18 +54,19 @@ type Consumer struct {
 	InstanceID, RackID, AssignorID *string
 	ClientID, Host                 string
 	RebalanceMillis                int32
-	// Topics are the names that it reads, sorted, each once.
+	// Topics holds the subscribed topic names, sorted and without duplicates.
 	Topics []string
-	// Epoch is the member's, PreviousEpoch the one before its last step.
+	// Epoch is the member epoch, and PreviousEpoch its value before the last reconciliation step.
 	Epoch, PreviousEpoch int32
 	State                ConsumerState
-	// Has is what it is told to have, GivesUp what it had and may have still.
+	// Has holds the assigned partitions, and GivesUp those pending revocation.
 	Has, GivesUp []Held
-	// Target is what it shall have.
+	// Target is the member's target assignment.
 	Target []Part
-	// Until is the first moment at which its session may be over.
+	// Until is the earliest time at which the session can expire.
 	Until kafka.Instant
-	// RevokeUntil is the first moment at which it may be out, as it gives nothing up at RevokeEpoch.
+	// RevokeUntil is the earliest time at which the member can be removed for not completing the
+	// revocation begun at RevokeEpoch.
 	RevokeUntil kafka.Instant
 	RevokeEpoch int32
 }
@@ -75,13 +77,13 @@ type Part struct {
 	Partition int32
 }
 
-// Held is a partition that a member has since an epoch.
+// Held is a partition and the epoch at which it was assigned to a member.
 type Held struct {
 	Part  Part
 	Epoch int32
 }
 
-// member finds a member by its id; nil if there is none.
+// member returns the member with the given ID, or nil.
 func (c *Consumers) member(id string) *Consumer {
 	at := slices.IndexFunc(c.Members, func(m *Consumer) bool { return m.ID == id })
 	if at < 0 {
@@ -90,7 +92,7 @@ func (c *Consumers) member(id string) *Consumer {
 	return c.Members[at]
 }
 
-// instance finds a static member; nil if there is none.
+// instance returns the static member with the given instance ID, or nil.
 func (c *Consumers) instance(id string) *Consumer {
 	at := slices.IndexFunc(c.Members,
 		func(m *Consumer) bool { return m.InstanceID != nil && *m.InstanceID == id })
@@ -100,13 +102,12 @@ func (c *Consumers) instance(id string) *Consumer {
 	return c.Members[at]
 }
 
-// add takes in a member.
 func (c *Consumers) add(m *Consumer) {
 	c.Members = append(c.Members, m)
 	slices.SortFunc(c.Members, func(a, b *Consumer) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// state is the group's, by Kafka's name.
+// state returns Kafka's name for the group's state.
 func (c *Consumers) state() string {
 	switch {
 	case len(c.Members) == 0:
@@ -119,18 +120,18 @@ func (c *Consumers) state() string {
 	return "Stable"
 }
 
-// reached reports whether a member has its target.
+// reached reports whether a member is fully reconciled with the current target.
 func (m *Consumer) reached(c *Consumers) bool {
 	return m.State == Reached && m.Epoch == c.AssignmentEpoch
 }
 
-// reads reports whether a member reads a topic.
+// reads reports whether any member subscribes to a topic.
 func (c *Consumers) reads(topic string) bool {
 	return slices.ContainsFunc(c.Members,
 		func(m *Consumer) bool { return slices.Contains(m.Topics, topic) })
 }
 
-// learnTopic takes in the id of a topic that the client was not told when the group took it in.
+// learnTopic fills in a topic ID that was unknown when the group subscribed to the topic.
 func (c *Consumers) learnTopic(t *Topic) {
 	if c == nil || !c.reads(t.Name) {
 		return
@@ -143,7 +144,7 @@ func (c *Consumers) learnTopic(t *Topic) {
 	order.Sort(c.Topics, func(a, b TopicSize) int { return a.ID.Compare(b.ID) })
 }
 
-// topicsOf are the topics that there are of those with these names, in the order of their ids.
+// topicsOf returns the existing topics with the given names, sorted by ID.
 func (k *Kafka) topicsOf(names []string) []TopicSize {
 	var all []TopicSize
 	for _, t := range k.Topics {
@@ -155,7 +156,7 @@ func (k *Kafka) topicsOf(names []string) []TopicSize {
 	return all
 }
 
-// allTopics are the topics that members read.
+// allTopics returns the existing topics that any member subscribes to.
 func (k *Kafka) allTopics(c *Consumers) []TopicSize {
 	var names []string
 	for _, m := range c.Members {
@@ -164,7 +165,7 @@ func (k *Kafka) allTopics(c *Consumers) []TopicSize {
 	return k.topicsOf(names)
 }
 
-// expel takes members out, which raises the group's epoch.
+// expel removes members and bumps the group epoch.
 func (k *Kafka) expel(c *Consumers, ids ...string) {
 	c.Members = slices.DeleteFunc(c.Members,
 		func(m *Consumer) bool { return slices.Contains(ids, m.ID) })
@@ -172,7 +173,7 @@ func (k *Kafka) expel(c *Consumers, ids ...string) {
 	c.Topics, c.Silenced = k.allTopics(c), false
 }
 
-// restarted begins the time-outs anew: all else is written.
+// restarted resets the timeouts after a broker restart. All other state is persistent.
 func (c *Consumers) restarted(k *Kafka, group string, at kafka.Instant) {
 	c.Waits, c.Silenced = false, false
 	for _, m := range c.Members {

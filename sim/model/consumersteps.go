@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// reported are the partitions that a heartbeat says its member has.
+// reported returns the owned partitions listed in a heartbeat.
 func reported(q *consumerBeat) []Part {
 	var all []Part
 	for _, t := range q.Topics {
@@ -21,19 +21,19 @@ func reported(q *consumerBeat) []Part {
 	return all
 }
 
-// holds reports whether a partition is among those that a member has.
 func holds(all []Held, part Part) bool {
 	return slices.ContainsFunc(all, func(h Held) bool { return h.Part == part })
 }
 
-// mayHave reports whether a member may still have one of these: it says so, or says nothing.
+// mayHave reports whether the member may still own one of the partitions: the heartbeat lists one,
+// or omits the list.
 func mayHave(q *consumerBeat, all []Held) bool {
 	return q.Topics == nil || slices.ContainsFunc(reported(q),
 		func(p Part) bool { return holds(all, p) })
 }
 
-// reconcile takes a member a step towards its target. Who reads other topics than before gives up
-// at once what it does not read any more.
+// reconcile moves a member one step towards its target. After a subscription change, partitions of
+// unsubscribed topics are revoked immediately.
 func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscribed bool) {
 	stays := m.reached(c) || m.State == Revoking && mayHave(q, m.GivesUp)
 	if stays && !resubscribed {
@@ -44,7 +44,7 @@ func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscrib
 		return slices.ContainsFunc(reads, func(t TopicSize) bool { return t.ID == topic })
 	}
 	if stays {
-		keeps, loses := parted(m.Has, func(p Part) bool { return isRead(p.Topic) })
+		keeps, loses := splitHeld(m.Has, func(p Part) bool { return isRead(p.Topic) })
 		if len(loses) == 0 {
 			return
 		}
@@ -54,7 +54,7 @@ func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscrib
 		}
 		return
 	}
-	keeps, loses := parted(m.Has,
+	keeps, loses := splitHeld(m.Has,
 		func(p Part) bool { return isRead(p.Topic) && slices.Contains(m.Target, p) })
 	m.PreviousEpoch = m.Epoch
 	if len(loses) > 0 && mayHave(q, loses) {
@@ -65,7 +65,7 @@ func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscrib
 	for _, part := range m.Target {
 		switch {
 		case !isRead(part.Topic) || holds(keeps, part):
-		case c.isOthers(m, part):
+		case c.ownedByOther(m, part):
 			m.State = Waiting
 		default:
 			keeps = append(keeps, Held{part, c.AssignmentEpoch})
@@ -74,15 +74,15 @@ func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscrib
 	m.Epoch, m.Has, m.GivesUp = c.AssignmentEpoch, inOrder(keeps), nil
 }
 
-// isOthers reports whether a partition is somebody else's, who may have yet to give it up.
-func (c *Consumers) isOthers(m *Consumer, part Part) bool {
+// ownedByOther reports whether another member owns a partition or has yet to revoke it.
+func (c *Consumers) ownedByOther(m *Consumer, part Part) bool {
 	return slices.ContainsFunc(c.Members, func(other *Consumer) bool {
 		return other != m && (holds(other.Has, part) || holds(other.GivesUp, part))
 	})
 }
 
-// parted splits partitions into those that are kept and the others.
-func parted(all []Held, keep func(Part) bool) (keeps, loses []Held) {
+// splitHeld splits partitions into those that satisfy keep and the rest.
+func splitHeld(all []Held, keep func(Part) bool) (keeps, loses []Held) {
 	for _, h := range all {
 		if keep(h.Part) {
 			keeps = append(keeps, h)
@@ -93,7 +93,7 @@ func parted(all []Held, keep func(Part) bool) (keeps, loses []Held) {
 	return keeps, loses
 }
 
-// inOrder sorts partitions by their topics' ids and their numbers.
+// inOrder sorts partitions by topic ID and partition number.
 func inOrder(all []Held) []Held {
 	order.Sort(all, func(a, b Held) int {
 		return cmp.Or(a.Part.Topic.Compare(b.Part.Topic),
@@ -102,24 +102,24 @@ func inOrder(all []Held) []Held {
 	return all
 }
 
-// told is what a member is told to have.
-func (m *Consumer) told() *kmsg.ConsumerGroupHeartbeatResponseAssignment {
-	answer := kmsg.NewConsumerGroupHeartbeatResponseAssignment()
+// assignment returns the member's assigned partitions for a heartbeat response.
+func (m *Consumer) assignment() *kmsg.ConsumerGroupHeartbeatResponseAssignment {
+	assignment := kmsg.NewConsumerGroupHeartbeatResponseAssignment()
 	for _, h := range m.Has {
-		last := len(answer.Topics) - 1
-		if last < 0 || answer.Topics[last].TopicID != h.Part.Topic {
+		last := len(assignment.Topics) - 1
+		if last < 0 || assignment.Topics[last].TopicID != h.Part.Topic {
 			one := kmsg.NewConsumerGroupHeartbeatResponseAssignmentTopic()
 			one.TopicID = h.Part.Topic
-			answer.Topics = append(answer.Topics, one)
+			assignment.Topics = append(assignment.Topics, one)
 			last++
 		}
-		answer.Topics[last].Partitions = append(answer.Topics[last].Partitions, h.Part.Partition)
+		assignment.Topics[last].Partitions = append(assignment.Topics[last].Partitions, h.Part.Partition)
 	}
-	return &answer
+	return &assignment
 }
 
-// learnTopicIDs takes in the id of a topic that the client was not told, if a member is assigned
-// it.
+// learnTopicIDs infers a topic's ID from the observed assignment, if exactly one subscribed topic
+// has an unknown ID.
 func (k *Kafka) learnTopicIDs(c *Consumers, x *Exchange) {
 	seen, _ := x.Seen.(*kmsg.ConsumerGroupHeartbeatResponse)
 	var unknown []*Topic
@@ -139,8 +139,8 @@ func (k *Kafka) learnTopicIDs(c *Consumers, x *Exchange) {
 	}
 }
 
-// mayCommit says whether a member may commit partitions: with its epoch any, with an earlier one
-// those that it has had since (KIP-1251).
+// mayCommit validates an offset commit. The current member epoch may commit any partition. An older
+// epoch may commit only partitions that the member has owned since that epoch (KIP-1251).
 func (c *Consumers) mayCommit(q *kmsg.OffsetCommitRequest, parts []Part) kafka.ErrorCode {
 	m := c.member(q.MemberID)
 	switch {
@@ -163,8 +163,8 @@ func (c *Consumers) mayCommit(q *kmsg.OffsetCommitRequest, parts []Part) kafka.E
 	return kafka.None
 }
 
-// mayFetch says whether offsets may be fetched: by a member with its epoch, or by nobody in
-// particular.
+// mayFetch validates an offset fetch. It must come from a member with its current epoch, or name no
+// member.
 func (c *Consumers) mayFetch(memberID *string, epoch int32) kafka.ErrorCode {
 	if memberID == nil && epoch < 0 {
 		return kafka.None
@@ -178,7 +178,7 @@ func (c *Consumers) mayFetch(memberID *string, epoch int32) kafka.ErrorCode {
 	return kafka.None
 }
 
-// classicCode refuses who speaks the classic protocol in a group where nobody does.
+// classicCode returns the error for a classic-protocol request to a group without classic members.
 func (c *Consumers) classicCode(id string, instance *string) kafka.ErrorCode {
 	if instance != nil && c.instance(*instance) != nil && c.instance(*instance).ID != id {
 		return kafka.ErrFencedInstanceID
@@ -186,13 +186,14 @@ func (c *Consumers) classicCode(id string, instance *string) kafka.ErrorCode {
 	return kafka.ErrUnknownMemberID
 }
 
-// named finds a member that a LeaveGroup names: by its id, or, by who administers it, by its
-// instance id alone. If there is none code says why.
-func (c *Consumers) named(asked *kmsg.LeaveGroupRequestMember, code *kafka.ErrorCode) *Consumer {
-	m := c.member(asked.MemberID)
-	if asked.InstanceID != nil {
-		m = c.instance(*asked.InstanceID)
-		if m != nil && asked.MemberID != "" && m.ID != asked.MemberID {
+// named finds a member of a LeaveGroup request by member ID or, for admin clients, by instance ID
+// alone. If there is none, it returns nil and *code holds the error.
+func (c *Consumers) named(requested *kmsg.LeaveGroupRequestMember,
+	code *kafka.ErrorCode) *Consumer {
+	m := c.member(requested.MemberID)
+	if requested.InstanceID != nil {
+		m = c.instance(*requested.InstanceID)
+		if m != nil && requested.MemberID != "" && m.ID != requested.MemberID {
 			*code = kafka.ErrFencedInstanceID
 			return nil
 		}

@@ -9,25 +9,25 @@ import (
 	"odradek/core/order"
 )
 
-// Who shall have what in a group of the consumer protocol. Where Kafka goes by the order of its
-// hash tables, this goes by the order of ids.
+// This file computes the target assignment of a consumer-protocol group. Where Kafka depends on
+// hash table order, the model uses ID order.
 
-// nobody has a partition that is to be given away.
-const nobody = -1
+// unassigned is the owner of a partition that has none yet.
+const unassigned = -1
 
-// division is partitions and who shall have each of them, by the index of the member.
+// division is an assignment being computed. owner[i] is the index of the member that gets parts[i].
 type division struct {
 	members []*Consumer
-	// wants are the topics that each member reads.
+	// wants holds each member's subscribed topics.
 	wants [][]TopicSize
-	// topics are those of all members, parts their partitions, in order.
+	// topics holds all subscribed topics, and parts their partitions in order.
 	topics []TopicSize
 	parts  []Part
 	owner  []int
 }
 
-// assignor is the one that most members ask for; of several the first by name. If nobody asks it is
-// the first that the broker has.
+// assignor returns the assignor that most members request, breaking ties by name. The default is
+// the broker's first assignor.
 func (k *Kafka) assignor(c *Consumers) string {
 	names := strings.Split(k.Broker.value("group.consumer.assignors"), ",")
 	best, most := strings.TrimSpace(names[0]), 0
@@ -55,13 +55,13 @@ func (k *Kafka) assign(c *Consumers, x *Exchange) {
 	for _, t := range d.topics {
 		for p := range t.Partitions {
 			d.parts = append(d.parts, Part{t.ID, int32(p)})
-			d.owner = append(d.owner, nobody)
+			d.owner = append(d.owner, unassigned)
 		}
 	}
 	if k.assignor(c) == "range" {
-		d.inRanges()
+		d.assignRange()
 	} else {
-		d.evenly()
+		d.assignUniform()
 	}
 	for i, m := range c.Members {
 		m.Target = nil
@@ -74,12 +74,12 @@ func (k *Kafka) assign(c *Consumers, x *Exchange) {
 	c.AssignmentEpoch, c.AssignedFrom, c.AssignedUntil = c.Epoch, x.WallFrom, x.WallUntil
 }
 
-// reads reports whether a member reads a topic.
+// reads reports whether a member subscribes to a topic.
 func (d *division) reads(member int, topic kafka.TopicID) bool {
 	return slices.ContainsFunc(d.wants[member], func(t TopicSize) bool { return t.ID == topic })
 }
 
-// readers are the members that read a topic.
+// readers returns the members that subscribe to a topic.
 func (d *division) readers(topic kafka.TopicID) []int {
 	var all []int
 	for i := range d.members {
@@ -90,7 +90,7 @@ func (d *division) readers(topic kafka.TopicID) []int {
 	return all
 }
 
-// count is how many partitions a member shall have.
+// count returns the number of partitions assigned to a member.
 func (d *division) count(member int) int {
 	count := 0
 	for _, owner := range d.owner {
@@ -101,9 +101,9 @@ func (d *division) count(member int) int {
 	return count
 }
 
-// inRanges cuts every topic into one range for each reader; the first ranges are the larger ones.
-// Static members come first, in the order of their instance ids.
-func (d *division) inRanges() {
+// assignRange splits each topic into one range per subscriber, with the larger ranges first. Static
+// members come first, ordered by instance ID.
+func (d *division) assignRange() {
 	for _, t := range d.topics {
 		readers := d.readers(t.ID)
 		slices.SortStableFunc(readers, func(a, b int) int {
@@ -132,27 +132,28 @@ func (d *division) inRanges() {
 	}
 }
 
-// evenly gives all about as many partitions, and lets them keep what they have as far as it can.
-func (d *division) evenly() {
+// assignUniform balances the partition counts while preserving existing targets where possible.
+func (d *division) assignUniform() {
 	for i, m := range d.members {
 		for at, part := range d.parts {
-			if d.owner[at] == nobody && d.reads(i, part.Topic) && slices.Contains(m.Target, part) {
+			if d.owner[at] == unassigned && d.reads(i, part.Topic) && slices.Contains(m.Target, part) {
 				d.owner[at] = i
 			}
 		}
 	}
 	for i := range d.members {
 		if !slices.Equal(d.wants[i], d.wants[0]) {
-			d.evenlyAmongUnlike()
+			d.assignHeterogeneous()
 			return
 		}
 	}
-	d.evenlyAmongAlike()
+	d.assignHomogeneous()
 }
 
-// evenlyAmongAlike gives nobody more than one partition more than others. Who has more keeps the
-// one more, as long as there are some; who has too many gives up the last.
-func (d *division) evenlyAmongAlike() {
+// assignHomogeneous balances identical subscriptions to within one partition. Members that already
+// exceed the minimum get the extra partitions first. A member over its quota loses its last
+// partitions.
+func (d *division) assignHomogeneous() {
 	size, larger := len(d.parts)/len(d.members), len(d.parts)%len(d.members)
 	quota := slices.Repeat([]int{size}, len(d.members))
 	for _, hasMore := range []bool{true, false} {
@@ -164,12 +165,12 @@ func (d *division) evenlyAmongAlike() {
 		}
 	}
 	for at := len(d.parts) - 1; at >= 0; at-- {
-		if owner := d.owner[at]; owner != nobody && d.count(owner) > quota[owner] {
-			d.owner[at] = nobody
+		if owner := d.owner[at]; owner != unassigned && d.count(owner) > quota[owner] {
+			d.owner[at] = unassigned
 		}
 	}
 	for at := range d.parts {
-		for i := 0; d.owner[at] == nobody; i++ {
+		for i := 0; d.owner[at] == unassigned; i++ {
 			if d.count(i) < quota[i] {
 				d.owner[at] = i
 			}
@@ -177,10 +178,10 @@ func (d *division) evenlyAmongAlike() {
 	}
 }
 
-// evenlyAmongUnlike goes through the topics, those with the most partitions for each reader first.
-// What is nobody's goes to the reader that has least; then single partitions move from who has most
-// to who has least, while that is more even.
-func (d *division) evenlyAmongUnlike() {
+// assignHeterogeneous balances differing subscriptions, starting with the topics that have the most
+// partitions per subscriber. It gives unassigned partitions to the least loaded subscriber. Then it
+// moves partitions from the most to the least loaded while that improves the balance.
+func (d *division) assignHeterogeneous() {
 	topics := slices.Clone(d.topics)
 	order.SortStable(topics, func(a, b TopicSize) int {
 		ofA, ofB := len(d.readers(a.ID)), len(d.readers(b.ID))
@@ -188,8 +189,8 @@ func (d *division) evenlyAmongUnlike() {
 	})
 	for _, t := range topics {
 		for at, part := range d.parts {
-			if part.Topic == t.ID && d.owner[at] == nobody {
-				d.owner[at] = d.least(t.ID)
+			if part.Topic == t.ID && d.owner[at] == unassigned {
+				d.owner[at] = d.leastLoaded(t.ID)
 			}
 		}
 	}
@@ -197,32 +198,32 @@ func (d *division) evenlyAmongUnlike() {
 	for moved, round := true, 0; moved && round < roundsMax; round++ {
 		moved = false
 		for _, t := range topics {
-			moved = d.level(t.ID) || moved
+			moved = d.balance(t.ID) || moved
 		}
 	}
 }
 
-// least is the reader of a topic that has least, of several the first.
-func (d *division) least(topic kafka.TopicID) int {
+// leastLoaded returns the first of a topic's subscribers with the fewest partitions.
+func (d *division) leastLoaded(topic kafka.TopicID) int {
 	return slices.MinFunc(d.readers(topic), func(a, b int) int {
 		return cmp.Compare(d.count(a), d.count(b))
 	})
 }
 
-// level moves partitions of a topic as long as that makes its readers more even. Who gives is the
-// last of those that have most, and gives its last partition.
-func (d *division) level(topic kafka.TopicID) (moved bool) {
+// balance moves a topic's partitions while that improves the balance. Each move takes the last
+// partition of the last of the most loaded members.
+func (d *division) balance(topic kafka.TopicID) (moved bool) {
 	for {
-		from := nobody
+		from := unassigned
 		for at, part := range d.parts {
-			if owner := d.owner[at]; part.Topic == topic && (from == nobody ||
+			if owner := d.owner[at]; part.Topic == topic && (from == unassigned ||
 				d.count(owner) > d.count(d.owner[from]) ||
 				d.count(owner) == d.count(d.owner[from]) && owner >= d.owner[from]) {
 				from = at
 			}
 		}
-		to := d.least(topic)
-		if from == nobody || d.count(d.owner[from])-d.count(to) <= 1 {
+		to := d.leastLoaded(topic)
+		if from == unassigned || d.count(d.owner[from])-d.count(to) <= 1 {
 			return moved
 		}
 		d.owner[from], moved = to, true

@@ -5,11 +5,11 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// consumersDue are the things that may have happened to a group of the consumer protocol when a
-// request was answered:
-//   - A member was not heard of for its session, or has given nothing up for its rebalance
-//     time-out. Of several the group's epoch rises once, or for each.
-//   - The targets are too young to be replaced, where the clock leaves that open.
+// consumersDue returns the time-driven events that may have occurred in a consumer-protocol group
+// before the response arrived:
+//   - A member's session or rebalance timeout expired. Several removals bump the group epoch either
+//     once or once each.
+//   - The assignment interval has not elapsed, if the clock bounds leave that open.
 func (k *Kafka) consumersDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	c := g.Consumers
 	if c == nil {
@@ -17,7 +17,7 @@ func (k *Kafka) consumersDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	}
 	var all []func(*Kafka, *Group)
 	for _, m := range c.Members {
-		all = append(all, c.silent(m, x.Returned)...)
+		all = append(all, c.expirations(m, x.Returned)...)
 	}
 	if replaced, waits := k.targetsAge(g, x); replaced && waits && !c.Waits {
 		all = append(all, func(_ *Kafka, g *Group) { g.Consumers.Waits = true })
@@ -25,9 +25,9 @@ func (k *Kafka) consumersDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	return all
 }
 
-// silent is what may have become of a member by a moment, if it was not heard of for too long. It
-// may have been before or after topics came and went.
-func (c *Consumers) silent(m *Consumer, until kafka.Instant) []func(*Kafka, *Group) {
+// expirations returns the ways in which a member may have timed out by until. Its removal may have
+// preceded or followed topic creations and deletions.
+func (c *Consumers) expirations(m *Consumer, until kafka.Instant) []func(*Kafka, *Group) {
 	revokes := m.State == Revoking && m.RevokeEpoch == m.Epoch
 	if m.Until > until && (!revokes || m.RevokeUntil > until) {
 		return nil
@@ -54,7 +54,7 @@ func (c *Consumers) silent(m *Consumer, until kafka.Instant) []func(*Kafka, *Gro
 	return all
 }
 
-// stillRead are those of some topics that members read, or that are not there any more.
+// stillRead filters topics to those that are still subscribed or have been deleted.
 func (k *Kafka) stillRead(c *Consumers, topics []TopicSize) (all []TopicSize) {
 	for _, one := range topics {
 		if t := k.topicByID(one.ID); t == nil || c.reads(t.Name) {
@@ -64,8 +64,9 @@ func (k *Kafka) stillRead(c *Consumers, topics []TopicSize) (all []TopicSize) {
 	return all
 }
 
-// targetsAge says whether the targets may be so old that a heartbeat replaces them, and whether
-// they may be too young (KIP-1263). A time that is yet to come is of a clock that was set back.
+// targetsAge reports whether the assignment interval (KIP-1263) may have elapsed, so that a
+// heartbeat replaces the targets, and whether it may still be running. An assignment time in the
+// future means that the clock was set back.
 func (k *Kafka) targetsAge(g *Group, x *Exchange) (replaced, waits bool) {
 	c := g.Consumers
 	interval := kafka.Timestamp(k.groupNumber(g.Name, config.GroupAssignmentIntervalMs))
@@ -77,8 +78,9 @@ func (k *Kafka) targetsAge(g *Group, x *Exchange) (replaced, waits bool) {
 	return replaced, waits
 }
 
-// withYoungTargets is the same state with targets that are too young for a heartbeat to replace
-// them; nil if that is not open. Nobody sees an answer from which it could be told later.
+// withYoungTargets returns a copy of the state in which the assignment interval has not elapsed, or
+// nil if there is no such ambiguity. It is for heartbeats without a response, where the outcome
+// cannot be inferred later.
 func (k *Kafka) withYoungTargets(x *Exchange) *Kafka {
 	q, beats := x.Request.(*consumerBeat)
 	if !beats {

@@ -5,10 +5,10 @@ import (
 	"sync"
 )
 
-// sharable is what states share, since nobody changes it.
+// sharable marks immutable values, which states may share.
 type sharable interface{ constant() }
 
-// copyOf copies a state, and all that it refers to but for what is sharable. Fields have to be
+// copyOf returns a deep copy of a state that shares only sharable values. All fields must be
 // exported.
 func copyOf[T any](state T) T {
 	var to T
@@ -16,7 +16,7 @@ func copyOf[T any](state T) T {
 	return to
 }
 
-// copyInto copies a value to where there is none yet.
+// copyInto deep-copies from into to, which must be zero.
 func copyInto(to, from reflect.Value) {
 	if isConstant(from.Type()) {
 		to.Set(from)
@@ -53,7 +53,7 @@ func copyInto(to, from reflect.Value) {
 	}
 }
 
-// isConstant reports whether copies may share a value of a type, or are one by assignment.
+// isConstant reports whether plain assignment is enough to copy a value of type t.
 func isConstant(t reflect.Type) bool {
 	if kind := t.Kind(); kind != reflect.Pointer && kind != reflect.Struct && kind != reflect.Slice {
 		return findConstant(t)
@@ -66,7 +66,7 @@ func isConstant(t reflect.Type) bool {
 	return is.(bool)
 }
 
-// constantTypes caches findConstant for the model's types: that takes longer than the copying.
+// constantTypes caches findConstant, which is slower than the copy itself.
 var constantTypes sync.Map
 
 func findConstant(t reflect.Type) bool {

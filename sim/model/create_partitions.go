@@ -8,66 +8,67 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// createPartitions gives each topic more partitions, or refuses it on its own. A topic never
-// shrinks. Topics that are named twice are answered once, at the end.
+// createPartitions grows or rejects each topic independently. A topic never shrinks. A duplicated
+// topic gets one error, at the end of the response.
 func (k *Kafka) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response {
-	answer := kmsg.NewPtrCreatePartitionsResponse()
-	add := func(name string, why *refusal) {
+	response := kmsg.NewPtrCreatePartitionsResponse()
+	add := func(name string, err *apiError) {
 		one := kmsg.NewCreatePartitionsResponseTopic()
 		one.Topic = name
-		one.ErrorCode, one.ErrorMessage = why.answer()
-		answer.Topics = append(answer.Topics, one)
+		one.ErrorCode, one.ErrorMessage = err.fields()
+		response.Topics = append(response.Topics, one)
 	}
 	var names []string
-	for _, asked := range q.Topics {
-		names = append(names, asked.Topic)
+	for _, requested := range q.Topics {
+		names = append(names, requested.Topic)
 	}
 	twice := repeated(names)
-	more := 0 // partitions of this request
+	more := 0 // partitions added by this request
 	for i := range q.Topics {
-		asked := &q.Topics[i]
-		if slices.Contains(twice, asked.Topic) {
+		requested := &q.Topics[i]
+		if slices.Contains(twice, requested.Topic) {
 			continue
 		}
-		t := k.topic(asked.Topic)
-		why := k.refuseGrowth(t, asked, more)
-		add(asked.Topic, why)
-		if why == nil {
-			more += int(asked.Count) - len(t.Partitions)
+		t := k.topic(requested.Topic)
+		err := k.validateGrowth(t, requested, more)
+		add(requested.Topic, err)
+		if err == nil {
+			more += int(requested.Count) - len(t.Partitions)
 			if !q.ValidateOnly {
-				t.grow(int(asked.Count))
+				t.grow(int(requested.Count))
 			}
 		}
 	}
 	for _, name := range twice {
-		add(name, refuse(kafka.ErrInvalidRequest, "Duplicate topic name."))
+		add(name, errorf(kafka.ErrInvalidRequest, "Duplicate topic name."))
 	}
-	return answer
+	return response
 }
 
-// refuseGrowth says why a topic cannot have so many partitions.
-func (k *Kafka) refuseGrowth(t *Topic, asked *kmsg.CreatePartitionsRequestTopic,
-	before int) *refusal {
+// validateGrowth checks a topic's new partition count and assignments. before is the number of
+// partitions that the request has already added.
+func (k *Kafka) validateGrowth(t *Topic, requested *kmsg.CreatePartitionsRequestTopic,
+	before int) *apiError {
 	if t == nil {
-		return refuseBriefly(kafka.ErrUnknownTopicOrPartition)
+		return codeError(kafka.ErrUnknownTopicOrPartition)
 	}
 	count := len(t.Partitions)
-	more := int(asked.Count) - count
+	more := int(requested.Count) - count
 	switch {
 	case more == 0:
-		return refuse(kafka.ErrInvalidPartitions, "Topic already has %d partition(s).", count)
+		return errorf(kafka.ErrInvalidPartitions, "Topic already has %d partition(s).", count)
 	case more < 0:
-		return refuse(kafka.ErrInvalidPartitions, "The topic %s currently has %d partition(s); %d would "+
-			"not be an increase.", t.Name, count, asked.Count)
-	case asked.Assignment != nil && len(asked.Assignment) != more:
-		return refuse(kafka.ErrInvalidReplicaAssignment, "Attempted to add %d additional partition(s), "+
-			"but only %d assignment(s) were specified.", more, len(asked.Assignment))
+		return errorf(kafka.ErrInvalidPartitions, "The topic %s currently has %d partition(s); %d would "+
+			"not be an increase.", t.Name, count, requested.Count)
+	case requested.Assignment != nil && len(requested.Assignment) != more:
+		return errorf(kafka.ErrInvalidReplicaAssignment, "Attempted to add %d additional partition(s), "+
+			"but only %d assignment(s) were specified.", more, len(requested.Assignment))
 	case before+more > partitionsPerRequestMax:
-		return refuse(kafka.ErrPolicyViolation, "Excessively large number of partitions per request.")
+		return errorf(kafka.ErrPolicyViolation, "Excessively large number of partitions per request.")
 	}
-	for _, a := range asked.Assignment {
-		if why := k.refuseReplicas(a.Replicas); why != nil {
-			return why
+	for _, a := range requested.Assignment {
+		if err := k.validateReplicas(a.Replicas); err != nil {
+			return err
 		}
 	}
 	return nil

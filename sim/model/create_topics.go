@@ -10,68 +10,68 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// partitionsPerRequestMax is how many partitions one request can make, recordsPerRequestMax how
-// many records it can write to the metadata log: one for each topic, setting and partition.
+// Limits on the partitions that one request creates and on the metadata records that it writes.
+// Each topic, setting and partition takes one record.
 const (
 	partitionsPerRequestMax = 10_000
 	recordsPerRequestMax    = 10_000
 )
 
-// createTopics makes each topic, or refuses it with a reason, on its own:
+// createTopics creates or rejects each topic independently:
+//   - A request with too many partitions or metadata records fails entirely. Duplicated topics
+//     fail.
+//   - The name is validated first, then the settings, then the partitions and replicas.
+//   - A validate-only request gets the same response as a real one.
 //
-//   - a request for too many partitions, or for too much in all, is refused as a whole, and a topic
-//     that is named twice;
-//   - then the name is looked at, the settings, and at last the partitions and their replicas;
-//   - what is validated only is answered as if it had been made.
-//
-// From version 5 on the answer has the topic's size and all of its settings, from 7 on its id.
+// From version 5 the response has the partition count and all settings, and from version 7 the
+// topic ID.
 func (k *Kafka) createTopics(x *Exchange, q *kmsg.CreateTopicsRequest) kmsg.Response {
-	answer := kmsg.NewPtrCreateTopicsResponse()
+	response := kmsg.NewPtrCreateTopicsResponse()
 	var names []string
-	for _, asked := range q.Topics {
-		names = append(names, asked.Topic)
+	for _, requested := range q.Topics {
+		names = append(names, requested.Topic)
 	}
 	twice := repeated(names)
-	tooMany := k.refuseSize(q)
-	var made []*Topic
+	tooMany := k.validateSize(q)
+	var created []*Topic
 	for i := range q.Topics {
-		asked := &q.Topics[i]
-		if slices.Contains(twice, asked.Topic) {
+		requested := &q.Topics[i]
+		if slices.Contains(twice, requested.Topic) {
 			continue
 		}
-		t, why := (*Topic)(nil), tooMany
-		if why == nil {
-			t, why = k.newTopic(asked)
+		t, err := (*Topic)(nil), tooMany
+		if err == nil {
+			t, err = k.newTopic(requested)
 		}
-		if why != nil {
-			answer.Topics = append(answer.Topics, notMade(asked.Topic, why))
+		if err != nil {
+			response.Topics = append(response.Topics, createTopicError(requested.Topic, err))
 			continue
 		}
 		one := kmsg.NewCreateTopicsResponseTopic()
 		one.Topic, one.TopicID = t.Name, k.idOfNew(x, t)
 		one.NumPartitions, one.ReplicationFactor = int32(len(t.Partitions)), 1
 		one.Configs = k.settingsOfNew(t)
-		answer.Topics = append(answer.Topics, one)
-		made = append(made, t)
+		response.Topics = append(response.Topics, one)
+		created = append(created, t)
 	}
-	if recordsOf(made) > recordsPerRequestMax {
-		made = nil
-		for i := range answer.Topics {
-			answer.Topics[i] = notMade(answer.Topics[i].Topic, refuse(kafka.ErrPolicyViolation,
+	if recordsOf(created) > recordsPerRequestMax {
+		created = nil
+		for i := range response.Topics {
+			response.Topics[i] = createTopicError(response.Topics[i].Topic, errorf(kafka.ErrPolicyViolation,
 				"Unable to perform excessively large batch operation."))
 		}
 	}
 	for _, name := range twice {
-		answer.Topics = append(answer.Topics,
-			notMade(name, refuse(kafka.ErrInvalidRequest, "Duplicate topic name.")))
+		response.Topics = append(response.Topics,
+			createTopicError(name, errorf(kafka.ErrInvalidRequest, "Duplicate topic name.")))
 	}
 	if !q.ValidateOnly {
-		k.Topics = append(k.Topics, made...)
+		k.Topics = append(k.Topics, created...)
 	}
-	return answer
+	return response
 }
 
-// recordsOf is how many records it takes to make topics.
+// recordsOf returns the number of metadata records needed to create topics.
 func recordsOf(topics []*Topic) (count int) {
 	for _, t := range topics {
 		count += 1 + len(t.Settings) + len(t.Partitions)
@@ -79,36 +79,35 @@ func recordsOf(topics []*Topic) (count int) {
 	return count
 }
 
-// notMade is the answer about a topic that was refused.
-func notMade(name string, why *refusal) kmsg.CreateTopicsResponseTopic {
+func createTopicError(name string, err *apiError) kmsg.CreateTopicsResponseTopic {
 	one := kmsg.NewCreateTopicsResponseTopic()
 	one.Topic = name
-	one.ErrorCode, one.ErrorMessage = why.answer()
+	one.ErrorCode, one.ErrorMessage = err.fields()
 	one.NumPartitions, one.ReplicationFactor = -1, -1
-	one.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // empty, and null is another thing
+	one.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // empty, not null
 	return one
 }
 
-// refuseSize refuses a request that would make too many partitions.
-func (k *Kafka) refuseSize(q *kmsg.CreateTopicsRequest) *refusal {
+// validateSize rejects a request that would create too many partitions.
+func (k *Kafka) validateSize(q *kmsg.CreateTopicsRequest) *apiError {
 	partitions := int64(0)
 	for i := range q.Topics {
-		switch asked := &q.Topics[i]; {
-		case len(asked.ReplicaAssignment) > 0:
-			partitions += int64(len(asked.ReplicaAssignment))
-		case asked.NumPartitions > 0:
-			partitions += int64(asked.NumPartitions)
+		switch requested := &q.Topics[i]; {
+		case len(requested.ReplicaAssignment) > 0:
+			partitions += int64(len(requested.ReplicaAssignment))
+		case requested.NumPartitions > 0:
+			partitions += int64(requested.NumPartitions)
 		default:
 			partitions += k.Broker.number(config.NumPartitions)
 		}
 	}
 	if partitions > partitionsPerRequestMax {
-		return refuse(kafka.ErrPolicyViolation, "Excessively large number of partitions per request.")
+		return errorf(kafka.ErrPolicyViolation, "Excessively large number of partitions per request.")
 	}
 	return nil
 }
 
-// idOfNew is the id that the broker has drawn for a topic.
+// idOfNew returns the ID that the broker generated for a new topic.
 func (k *Kafka) idOfNew(x *Exchange, t *Topic) kafka.TopicID {
 	if seen, ok := x.Seen.(*kmsg.CreateTopicsResponse); ok && seen.Version >= 7 {
 		for i := range seen.Topics {
@@ -120,14 +119,14 @@ func (k *Kafka) idOfNew(x *Exchange, t *Topic) kafka.TopicID {
 	return t.ID
 }
 
-// newTopic is a topic as it was asked for, or why there can be none.
-func (k *Kafka) newTopic(asked *kmsg.CreateTopicsRequestTopic) (*Topic, *refusal) {
-	t := &Topic{Name: asked.Topic}
-	if why := k.refuseNewName(t.Name); why != nil {
-		return nil, why
+// newTopic validates a requested topic and builds it.
+func (k *Kafka) newTopic(requested *kmsg.CreateTopicsRequestTopic) (*Topic, *apiError) {
+	t := &Topic{Name: requested.Topic}
+	if err := k.validateNewName(t.Name); err != nil {
+		return nil, err
 	}
 	var nulls []string
-	for _, s := range asked.Configs {
+	for _, s := range requested.Configs {
 		if s.Value == nil {
 			nulls = append(nulls, s.Name)
 			continue
@@ -135,23 +134,23 @@ func (k *Kafka) newTopic(asked *kmsg.CreateTopicsRequestTopic) (*Topic, *refusal
 		t.Settings = with(t.Settings, s.Name, *s.Value)
 	}
 	if len(nulls) > 0 {
-		return nil, refuse(kafka.ErrInvalidConfig, "Null value not supported for topic configs: %s",
+		return nil, errorf(kafka.ErrInvalidConfig, "Null value not supported for topic configs: %s",
 			strings.Join(nulls, ","))
 	}
-	if why := k.refuseSettings(t); why != nil {
-		return nil, why
+	if err := k.validateSettings(t); err != nil {
+		return nil, err
 	}
-	if len(asked.ReplicaAssignment) > 0 {
-		t.grow(len(asked.ReplicaAssignment))
-		return t, k.refuseAssignment(asked)
+	if len(requested.ReplicaAssignment) > 0 {
+		t.grow(len(requested.ReplicaAssignment))
+		return t, k.validateAssignment(requested)
 	}
-	count, factor := int64(asked.NumPartitions), int64(asked.ReplicationFactor)
+	count, factor := int64(requested.NumPartitions), int64(requested.ReplicationFactor)
 	switch {
 	case factor < -1 || factor == 0:
-		return nil, refuse(kafka.ErrInvalidReplicationFactor,
+		return nil, errorf(kafka.ErrInvalidReplicationFactor,
 			"Replication factor must be larger than 0, or -1 to use the default value.")
 	case count < -1 || count == 0:
-		return nil, refuse(kafka.ErrInvalidPartitions,
+		return nil, errorf(kafka.ErrInvalidPartitions,
 			"Number of partitions was set to an invalid non-positive value.")
 	}
 	if count == -1 {
@@ -161,7 +160,7 @@ func (k *Kafka) newTopic(asked *kmsg.CreateTopicsRequestTopic) (*Topic, *refusal
 		factor = k.Broker.number(config.DefaultReplication)
 	}
 	if factor > 1 {
-		return nil, refuse(kafka.ErrInvalidReplicationFactor, "Unable to replicate the partition %d "+
+		return nil, errorf(kafka.ErrInvalidReplicationFactor, "Unable to replicate the partition %d "+
 			"time(s): The target replication factor of %d cannot be reached because only 1 broker(s) "+
 			"are registered or some brokers have all their log directories cordoned.", factor, factor)
 	}
@@ -169,79 +168,78 @@ func (k *Kafka) newTopic(asked *kmsg.CreateTopicsRequestTopic) (*Topic, *refusal
 	return t, nil
 }
 
-// refuseNewName refuses the name of a new topic: one that no topic can have, or that is taken, or
-// that differs from a taken one in dots and underscores only, since the names of metrics have none.
-func (k *Kafka) refuseNewName(name string) *refusal {
+// validateNewName rejects a name that is invalid, taken, or differs from an existing one only in
+// dots and underscores, which collide in metric names.
+func (k *Kafka) validateNewName(name string) *apiError {
 	if name == kafka.MetadataTopic {
-		return refuse(kafka.ErrInvalidRequest, "Creation of internal topic %s is prohibited.", name)
+		return errorf(kafka.ErrInvalidRequest, "Creation of internal topic %s is prohibited.", name)
 	}
-	if why := refuseName(name); why != nil {
-		return why
+	if err := validateName(name); err != nil {
+		return err
 	}
 	if k.topic(name) != nil {
-		return refuse(kafka.ErrTopicAlreadyExists, "Topic '%s' already exists.", name)
+		return errorf(kafka.ErrTopicAlreadyExists, "Topic '%s' already exists.", name)
 	}
 	plain := func(name string) string { return strings.ReplaceAll(name, ".", "_") }
 	for _, other := range k.topicsByName() {
 		if plain(other.Name) == plain(name) {
-			return refuse(kafka.ErrInvalidTopicException, "Topic '%s' collides with existing topic: %s",
+			return errorf(kafka.ErrInvalidTopicException, "Topic '%s' collides with existing topic: %s",
 				name, other.Name)
 		}
 	}
 	return nil
 }
 
-// refuseAssignment refuses replicas that the client has chosen itself.
-func (k *Kafka) refuseAssignment(asked *kmsg.CreateTopicsRequestTopic) *refusal {
+// validateAssignment checks a manual replica assignment.
+func (k *Kafka) validateAssignment(requested *kmsg.CreateTopicsRequestTopic) *apiError {
 	const code = kafka.ErrInvalidReplicaAssignment
-	if asked.ReplicationFactor != -1 {
-		return refuse(kafka.ErrInvalidRequest, "A manual partition assignment was specified, but "+
+	if requested.ReplicationFactor != -1 {
+		return errorf(kafka.ErrInvalidRequest, "A manual partition assignment was specified, but "+
 			"replication factor was not set to -1.")
 	}
-	if asked.NumPartitions != -1 {
-		return refuse(kafka.ErrInvalidRequest, "A manual partition assignment was specified, but "+
+	if requested.NumPartitions != -1 {
+		return errorf(kafka.ErrInvalidRequest, "A manual partition assignment was specified, but "+
 			"numPartitions was not set to -1.")
 	}
 	var given []int32
-	for _, a := range asked.ReplicaAssignment {
+	for _, a := range requested.ReplicaAssignment {
 		if slices.Contains(given, a.Partition) {
-			return refuse(code, "Found multiple manual partition assignments for partition %d",
+			return errorf(code, "Found multiple manual partition assignments for partition %d",
 				a.Partition)
 		}
 		given = append(given, a.Partition)
-		if why := k.refuseReplicas(a.Replicas); why != nil {
-			return why
+		if err := k.validateReplicas(a.Replicas); err != nil {
+			return err
 		}
 	}
 	for i := range given {
 		if !slices.Contains(given, int32(i)) {
-			return refuse(code, "partitions should be a consecutive 0-based integer sequence")
+			return errorf(code, "partitions should be a consecutive 0-based integer sequence")
 		}
 	}
 	return nil
 }
 
-// refuseReplicas refuses any replicas but one on the broker that there is.
-func (k *Kafka) refuseReplicas(replicas []int32) *refusal {
+// validateReplicas requires exactly one replica, on the only broker.
+func (k *Kafka) validateReplicas(replicas []int32) *apiError {
 	const code = kafka.ErrInvalidReplicaAssignment
 	const including = "The manual partition assignment includes "
 	if len(replicas) == 0 {
-		return refuse(code, including+"an empty replica list.")
+		return errorf(code, including+"an empty replica list.")
 	}
 	sorted := slices.Sorted(slices.Values(replicas))
 	for i, id := range sorted {
 		if id != int32(k.Broker.ID) {
-			return refuse(code, including+"broker %d, but no such broker is registered.", id)
+			return errorf(code, including+"broker %d, but no such broker is registered.", id)
 		}
 		if i > 0 {
-			return refuse(code, including+"the broker %d more than once.", id)
+			return errorf(code, including+"the broker %d more than once.", id)
 		}
 	}
 	return nil
 }
 
-// settingsOfNew are all settings that a new topic has: those that were set for it as they were
-// written.
+// settingsOfNew returns all settings of a new topic. Overrides are returned as written.
 func (k *Kafka) settingsOfNew(t *Topic) []kmsg.CreateTopicsResponseTopicConfig {
 	var all []kmsg.CreateTopicsResponseTopicConfig
 	definitions := config.Topics()

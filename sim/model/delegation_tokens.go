@@ -6,41 +6,42 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A delegation token stands for somebody who has proven who he is. Nobody has here, so nothing that
-// is about tokens is allowed. Source: KIP-48.
+// Delegation tokens (KIP-48) require an authenticated client. The model's client is anonymous, so
+// every token request fails.
 
-// noTime is the time of what never happens.
+// noTime is the timestamp in error responses.
 const noTime = -1
 
 func (k *Kafka) createDelegationToken(q *kmsg.CreateDelegationTokenRequest) kmsg.Response {
-	answer := kmsg.NewPtrCreateDelegationTokenResponse()
-	answer.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
-	answer.PrincipalType, answer.PrincipalName = "User", "ANONYMOUS"
+	response := kmsg.NewPtrCreateDelegationTokenResponse()
+	response.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
+	response.PrincipalType, response.PrincipalName = "User", "ANONYMOUS"
 	if kind, name := q.OwnerPrincipalType, q.OwnerPrincipalName; q.Version >= 3 && kind != nil &&
 		name != nil && *name != "" {
-		answer.PrincipalType, answer.PrincipalName = *kind, *name // a refusal names the owner, too
+		// error responses also name the owner
+		response.PrincipalType, response.PrincipalName = *kind, *name
 	}
-	answer.TokenRequesterPrincipalType, answer.TokenRequesterPrincipalName = "User", "ANONYMOUS"
-	answer.IssueTimestamp, answer.ExpiryTimestamp, answer.MaxTimestamp = noTime, noTime, noTime
-	return answer
+	response.TokenRequesterPrincipalType, response.TokenRequesterPrincipalName = "User", "ANONYMOUS"
+	response.IssueTimestamp, response.ExpiryTimestamp, response.MaxTimestamp = noTime, noTime, noTime
+	return response
 }
 
 func (k *Kafka) renewDelegationToken() kmsg.Response {
-	answer := kmsg.NewPtrRenewDelegationTokenResponse()
-	answer.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
-	answer.ExpiryTimestamp = noTime
-	return answer
+	response := kmsg.NewPtrRenewDelegationTokenResponse()
+	response.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
+	response.ExpiryTimestamp = noTime
+	return response
 }
 
 func (k *Kafka) expireDelegationToken() kmsg.Response {
-	answer := kmsg.NewPtrExpireDelegationTokenResponse()
-	answer.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
-	answer.ExpiryTimestamp = noTime
-	return answer
+	response := kmsg.NewPtrExpireDelegationTokenResponse()
+	response.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
+	response.ExpiryTimestamp = noTime
+	return response
 }
 
 func (k *Kafka) describeDelegationToken() kmsg.Response {
-	answer := kmsg.NewPtrDescribeDelegationTokenResponse()
-	answer.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
-	return answer
+	response := kmsg.NewPtrDescribeDelegationTokenResponse()
+	response.ErrorCode = int16(kafka.ErrDelegationTokenRequestNotAllowed)
+	return response
 }

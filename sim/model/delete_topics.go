@@ -9,32 +9,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// deleteTopics deletes each topic, or refuses it on its own. Before version 6 topics are named;
-// from then on they have either a name or an id. Names, and ids, that come twice are answered once,
-// at the end, and the names then count for nothing. Who names a topic by both its name and its id,
-// in two places, is refused. Where delete.topic.enable is off, each topic is refused as it is
-// named.
+// deleteTopics deletes or rejects each topic independently. Topics are identified by name or, from
+// version 6, by either name or ID. A duplicated name or ID gets one error at the end of the
+// response, and a duplicated name is otherwise ignored. A topic listed once by name and once by ID
+// is rejected. If delete.topic.enable is false, every entry is rejected.
 func (k *Kafka) deleteTopics(x *Exchange, q *kmsg.DeleteTopicsRequest) kmsg.Response {
-	asked := q.Topics
+	requested := q.Topics
 	if q.Version < 6 {
-		asked = nil
+		requested = nil
 		for i := range q.TopicNames {
-			asked = append(asked, kmsg.DeleteTopicsRequestTopic{Topic: &q.TopicNames[i]})
+			requested = append(requested, kmsg.DeleteTopicsRequestTopic{Topic: &q.TopicNames[i]})
 		}
 	}
-	d := &deletion{Kafka: k, seen: x.Seen, answer: kmsg.NewPtrDeleteTopicsResponse()}
+	d := &deletion{Kafka: k, seen: x.Seen, response: kmsg.NewPtrDeleteTopicsResponse()}
 	if k.Broker.value(config.DeleteTopicEnable) == "false" {
 		code := kafka.ErrTopicDeletionDisabled
 		if q.Version < 3 {
 			code = kafka.ErrInvalidRequest
 		}
-		for i := range asked {
-			d.add(asked[i].Topic, asked[i].TopicID, refuseBriefly(code))
+		for i := range requested {
+			d.add(requested[i].Topic, requested[i].TopicID, codeError(code))
 		}
-		return d.answer
+		return d.response
 	}
-	for i := range asked {
-		switch name, id := asked[i].Topic, kafka.TopicID(asked[i].TopicID); {
+	for i := range requested {
+		switch name, id := requested[i].Topic, kafka.TopicID(requested[i].TopicID); {
 		case name != nil && id.IsZero():
 			d.names = append(d.names, *name)
 		case name == nil && !id.IsZero():
@@ -44,8 +43,8 @@ func (k *Kafka) deleteTopics(x *Exchange, q *kmsg.DeleteTopicsRequest) kmsg.Resp
 	twice, idsTwice := repeated(d.names), repeated(d.ids)
 	d.names = slices.DeleteFunc(d.names,
 		func(name string) bool { return slices.Contains(twice, name) })
-	for i := range asked {
-		name, id := asked[i].Topic, kafka.TopicID(asked[i].TopicID)
+	for i := range requested {
+		name, id := requested[i].Topic, kafka.TopicID(requested[i].TopicID)
 		if name != nil && slices.Contains(twice, *name) && id.IsZero() ||
 			name == nil && slices.Contains(idsTwice, string(id[:])) {
 			continue
@@ -53,48 +52,48 @@ func (k *Kafka) deleteTopics(x *Exchange, q *kmsg.DeleteTopicsRequest) kmsg.Resp
 		d.one(name, id)
 	}
 	for i := range twice {
-		d.add(&twice[i], kafka.TopicID{}, refuse(kafka.ErrInvalidRequest, "Duplicate topic name."))
+		d.add(&twice[i], kafka.TopicID{}, errorf(kafka.ErrInvalidRequest, "Duplicate topic name."))
 	}
 	for _, id := range idsTwice {
-		d.add(nil, kafka.TopicID([]byte(id)), refuse(kafka.ErrInvalidRequest, "Duplicate topic id."))
+		d.add(nil, kafka.TopicID([]byte(id)), errorf(kafka.ErrInvalidRequest, "Duplicate topic id."))
 	}
-	k.offsetsOutlive(d.gone)
+	k.markOffsetsDeleted(d.gone)
 	k.Topics = slices.DeleteFunc(k.Topics,
 		func(t *Topic) bool { return slices.Contains(d.gone, t) })
-	return d.answer
+	return d.response
 }
 
-// deletion is a request in work.
+// deletion is the state of one DeleteTopics request.
 type deletion struct {
 	*Kafka
-	seen   kmsg.Response
-	answer *kmsg.DeleteTopicsResponse
-	// names are those that come once.
+	seen     kmsg.Response
+	response *kmsg.DeleteTopicsResponse
+	// names excludes duplicated names.
 	names, ids []string
 	gone       []*Topic
 }
 
-// one decides on a topic that is named once.
+// one handles a topic that is not duplicated.
 func (d *deletion) one(name *string, id kafka.TopicID) {
 	switch {
 	case name == nil && id.IsZero():
-		d.add(nil, id, refuse(kafka.ErrInvalidRequest, "Neither topic name nor id were specified."))
+		d.add(nil, id, errorf(kafka.ErrInvalidRequest, "Neither topic name nor id were specified."))
 	case name != nil && !id.IsZero():
-		d.add(name, id, refuse(kafka.ErrInvalidRequest,
+		d.add(name, id, errorf(kafka.ErrInvalidRequest,
 			"You may not specify both topic name and topic id."))
 	case name == nil:
 		t := d.topicByID(id)
 		if t == nil {
-			d.add(nil, id, refuse(kafka.ErrUnknownTopicID, idNotHosted))
-		} else if !slices.Contains(d.names, t.Name) { // else the name is answered for both
+			d.add(nil, id, errorf(kafka.ErrUnknownTopicID, idNotHosted))
+		} else if !slices.Contains(d.names, t.Name) { // otherwise the entry with the name covers both
 			d.remove(t)
 		}
 	default:
 		t := d.topic(*name)
 		if t == nil {
-			d.add(name, id, refuse(kafka.ErrUnknownTopicOrPartition, notHosted))
+			d.add(name, id, errorf(kafka.ErrUnknownTopicOrPartition, notHosted))
 		} else if slices.Contains(d.ids, string(t.ID[:])) {
-			d.add(name, t.ID, refuse(kafka.ErrInvalidRequest,
+			d.add(name, t.ID, errorf(kafka.ErrInvalidRequest,
 				"The provided topic name maps to an ID that was already supplied."))
 		} else {
 			d.remove(t)
@@ -114,9 +113,9 @@ func (d *deletion) remove(t *Topic) {
 	d.add(&t.Name, t.ID, nil)
 }
 
-func (d *deletion) add(name *string, id kafka.TopicID, why *refusal) {
+func (d *deletion) add(name *string, id kafka.TopicID, err *apiError) {
 	one := kmsg.NewDeleteTopicsResponseTopic()
 	one.Topic, one.TopicID = name, id
-	one.ErrorCode, one.ErrorMessage = why.answer()
-	d.answer.Topics = append(d.answer.Topics, one)
+	one.ErrorCode, one.ErrorMessage = err.fields()
+	d.response.Topics = append(d.response.Topics, one)
 }

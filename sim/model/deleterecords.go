@@ -8,33 +8,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// deleteRecords moves the start of partitions up:
+// deleteRecords advances log start offsets:
+//  1. If a partition is listed twice, the last entry applies.
+//  2. The partition must exist.
+//  3. A compact-only topic fails with POLICY_VIOLATION.
+//  4. An offset above the high watermark fails with OFFSET_OUT_OF_RANGE. -1 means the high
+//     watermark.
 //
-//  1. named twice: the last mention counts
-//  2. is there such a partition?
-//  3. a topic that is only compacted is never cut: POLICY_VIOLATION
-//  4. up to the high watermark, which -1 stands for; beyond it OFFSET_OUT_OF_RANGE
-//
-// The start never moves down: the answer says where it is.
+// The log start offset never decreases. The response contains its current value.
 func (k *Kafka) deleteRecords(x *Exchange, q *kmsg.DeleteRecordsRequest) kmsg.Response {
-	answer := kmsg.NewPtrDeleteRecordsResponse()
+	response := kmsg.NewPtrDeleteRecordsResponse()
 	for i := range q.Topics {
-		asked := &q.Topics[i]
-		if len(asked.Partitions) == 0 {
+		requested := &q.Topics[i]
+		if len(requested.Partitions) == 0 {
 			continue
 		}
 		one := kmsg.NewDeleteRecordsResponseTopic()
-		one.Topic = asked.Topic
-		for j := range asked.Partitions {
-			p := &asked.Partitions[j]
-			if !namedAgain(asked.Partitions[j+1:], p.Partition) {
-				one.Partitions = append(one.Partitions, k.deleteBefore(x, k.topic(asked.Topic), p))
+		one.Topic = requested.Topic
+		for j := range requested.Partitions {
+			p := &requested.Partitions[j]
+			if !namedAgain(requested.Partitions[j+1:], p.Partition) {
+				one.Partitions = append(one.Partitions, k.deleteBefore(x, k.topic(requested.Topic), p))
 			}
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	asSeen(answer, x.Seen)
-	return answer
+	asSeen(response, x.Seen)
+	return response
 }
 
 func namedAgain(later []kmsg.DeleteRecordsRequestTopicPartition, partition int32) bool {
@@ -46,32 +46,32 @@ func namedAgain(later []kmsg.DeleteRecordsRequestTopicPartition, partition int32
 type deletedRecords = kmsg.DeleteRecordsResponseTopicPartition
 
 func (k *Kafka) deleteBefore(x *Exchange, t *Topic,
-	asked *kmsg.DeleteRecordsRequestTopicPartition) deletedRecords {
-	answer := kmsg.NewDeleteRecordsResponseTopicPartition()
-	answer.Partition, answer.LowWatermark = asked.Partition, int64(kafka.NoOffset)
-	at := t.partition(asked.Partition)
+	requested *kmsg.DeleteRecordsRequestTopicPartition) deletedRecords {
+	result := kmsg.NewDeleteRecordsResponseTopicPartition()
+	result.Partition, result.LowWatermark = requested.Partition, int64(kafka.NoOffset)
+	at := t.partition(requested.Partition)
 	if at == nil {
-		answer.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
-		return answer
+		result.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+		return result
 	}
 	if k.Value(t, "cleanup.policy") == "compact" {
-		answer.ErrorCode = int16(kafka.ErrPolicyViolation)
-		return answer
+		result.ErrorCode = int16(kafka.ErrPolicyViolation)
+		return result
 	}
-	log, before := &at.Log, kafka.Offset(asked.Offset)
-	one, answered := told[deletedRecords](x.Seen, t.Name, kafka.TopicID{}, asked.Partition)
+	log, before := &at.Log, kafka.Offset(requested.Offset)
+	one, responded := resultFor[deletedRecords](x.Seen, t.Name, kafka.TopicID{}, requested.Partition)
 	seen := kafka.Offset(one.LowWatermark)
 	if before == kafka.NoOffset {
 		before = log.readable(seen)
-	} else if x.Seen == nil || answered && one.ErrorCode == 0 {
-		log.readable(before) // without an answer it may as well never have been done
+	} else if x.Seen == nil || responded && one.ErrorCode == 0 {
+		log.readable(before) // without a response, the request may also never have been applied
 	}
 	if before < 0 || before > log.HighWatermark {
-		answer.ErrorCode = int16(kafka.ErrOffsetOutOfRange)
-		return answer
+		result.ErrorCode = int16(kafka.ErrOffsetOutOfRange)
+		return result
 	}
 	log.startsAt(seen)
 	log.Start, log.StartTold = max(log.Start, before), max(log.StartTold, before)
-	answer.LowWatermark = int64(log.toldStart(seen))
-	return answer
+	result.LowWatermark = int64(log.reportedStart(seen))
+	return result
 }

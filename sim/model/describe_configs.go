@@ -11,83 +11,82 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeConfigs tells the settings of topics and of the broker, in the order of their names:
-// those that are asked for, or all if none are. A resource of a kind that there is not makes the
-// whole request wrong.
+// describeConfigs returns the requested settings of topics and of the broker, or all if none are
+// requested, sorted by name. An unknown resource type fails the whole request.
 //
-// Each setting has its value, who has set it, and on request its synonyms: everything that is set
-// anywhere and would hold if what comes before were not set.
+// Each setting has its value, its source and, on request, its synonyms: the values from all
+// sources, in order of precedence.
 func (k *Kafka) describeConfigs(x *Exchange, q *kmsg.DescribeConfigsRequest) kmsg.Response {
-	answer := kmsg.NewPtrDescribeConfigsResponse()
+	response := kmsg.NewPtrDescribeConfigsResponse()
 	seen, _ := x.Seen.(*kmsg.DescribeConfigsResponse)
 	wrong := slices.ContainsFunc(q.Resources, func(r kmsg.DescribeConfigsRequestResource) bool {
 		return !slices.Contains([]int8{ofTopic, ofBroker, ofLogger, ofClientMetrics, ofGroup},
 			int8(r.ResourceType))
 	})
 	for i := range q.Resources {
-		d := description{Kafka: k, q: q, asked: &q.Resources[i]}
+		d := description{Kafka: k, q: q, requested: &q.Resources[i]}
 		if seen != nil && i < len(seen.Resources) {
 			d.seen = seen.Resources[i].Configs
 		}
-		why := refuse(kafka.ErrInvalidRequest, malformed)
+		err := errorf(kafka.ErrInvalidRequest, malformed)
 		if !wrong {
-			why = d.describe()
+			err = d.describe()
 		}
 		one := kmsg.NewDescribeConfigsResponseResource()
-		one.ResourceType, one.ResourceName = d.asked.ResourceType, d.asked.ResourceName
-		one.ErrorCode, one.ErrorMessage = why.answer()
+		one.ResourceType, one.ResourceName = d.requested.ResourceType, d.requested.ResourceName
+		one.ErrorCode, one.ErrorMessage = err.fields()
 		if one.ErrorMessage == nil {
 			one.ErrorMessage = new(string) // empty, not null
 		}
-		if why == nil {
+		if err == nil {
 			one.Configs = d.configs
 		}
-		answer.Resources = append(answer.Resources, one)
+		response.Resources = append(response.Resources, one)
 	}
-	return answer
+	return response
 }
 
-// description is a resource in work.
+// description is the state for describing one resource.
 type description struct {
 	*Kafka
-	q     *kmsg.DescribeConfigsRequest
-	asked *kmsg.DescribeConfigsRequestResource
-	// seen is what the answer has.
+	q         *kmsg.DescribeConfigsRequest
+	requested *kmsg.DescribeConfigsRequestResource
+	// seen holds the configs in the observed response.
 	seen    []kmsg.DescribeConfigsResponseResourceConfig
 	configs []kmsg.DescribeConfigsResponseResourceConfig
 }
 
-func (d *description) describe() *refusal {
-	name := d.asked.ResourceName
-	switch int8(d.asked.ResourceType) {
+func (d *description) describe() *apiError {
+	name := d.requested.ResourceName
+	switch int8(d.requested.ResourceType) {
 	case ofTopic:
-		if why := refuseName(name); why != nil {
-			return why
+		if err := validateName(name); err != nil {
+			return err
 		}
 		t := d.topic(name)
 		if t == nil {
-			return refuseBriefly(kafka.ErrUnknownTopicOrPartition)
+			return codeError(kafka.ErrUnknownTopicOrPartition)
 		}
 		d.describeTopic(t)
 	case ofBroker:
-		if why := d.refuseBroker(name, "Broker id",
-			"expected %d or empty string, but received %s"); why != nil {
-			return why
+		if err := d.validateBrokerName(name, "Broker id",
+			"expected %d or empty string, but received %s"); err != nil {
+			return err
 		}
 		d.describeBroker(name == "")
 	case ofLogger:
 		if name == "" {
-			return refuse(kafka.ErrInvalidRequest, "Broker id must not be empty")
+			return errorf(kafka.ErrInvalidRequest, "Broker id must not be empty")
 		}
 		d.describeLogger()
-		return d.refuseBroker(name, "Broker id", "expected %d but received %s")
+		return d.validateBrokerName(name, "Broker id", "expected %d but received %s")
 	case ofClientMetrics:
 		if name == "" {
-			return refuse(kafka.ErrInvalidRequest, "Client metrics subscription name must not be empty")
+			return errorf(kafka.ErrInvalidRequest, "Client metrics subscription name must not be empty")
 		}
 	case ofGroup:
 		if name == "" {
-			return refuse(kafka.ErrInvalidRequest, "Group name must not be empty")
+			return errorf(kafka.ErrInvalidRequest, "Group name must not be empty")
 		}
 		d.configs = d.seen
 	}
@@ -102,7 +101,7 @@ func (d *description) describeTopic(t *Topic) {
 		var sets []set
 		if _, ok := valueIn(t.Settings, definition.Name); ok {
 			sets = append(sets, set{Setting{definition.Name, value}, config.FromTopic})
-		} else if definition.Extension && len(d.asked.ConfigNames) == 0 {
+		} else if definition.Extension && len(d.requested.ConfigNames) == 0 {
 			continue
 		}
 		var standIns []string
@@ -116,8 +115,8 @@ func (d *description) describeTopic(t *Topic) {
 	}
 }
 
-// synonyms is what is set for a setting of the node and those that stand in for it, the one that
-// holds first: by place, then in their order, the defaults last.
+// synonyms returns all values of a family of broker settings in order of precedence: by source,
+// then by position in the family, with defaults last.
 func (b *Broker) synonyms(family ...string) []set {
 	var all []set
 	for source := config.FromBroker; source <= config.FromStart; source++ {
@@ -137,8 +136,8 @@ func (b *Broker) synonyms(family ...string) []set {
 	return all
 }
 
-// from are the values from the first of a setting itself on; none if it has no value. What stands
-// before is not told.
+// from returns the values starting at the first one for name, or nil if there is none. Synonyms of
+// higher precedence are not reported.
 func from(sets []set, name string) []set {
 	at := slices.IndexFunc(sets, func(s set) bool { return s.Name == name })
 	if at < 0 {
@@ -147,7 +146,7 @@ func from(sets []set, name string) []set {
 	return sets[at:]
 }
 
-// families are the settings of a node that stand in for those before them.
+// families lists groups of synonymous broker settings, each in order of precedence.
 var families = [][]string{
 	{"log.roll.ms", "log.roll.hours"},
 	{"log.roll.jitter.ms", "log.roll.jitter.hours"},
@@ -155,7 +154,8 @@ var families = [][]string{
 	{"log.flush.interval.ms", "log.flush.scheduler.interval.ms"},
 }
 
-// describeBroker tells the broker's settings, or only what was set for all brokers.
+// describeBroker describes the broker's settings or, if ofAll is set, only the cluster-wide
+// defaults.
 func (d *description) describeBroker(ofAll bool) {
 	definitions := config.Brokers()
 	for i := range definitions {
@@ -181,7 +181,7 @@ func (d *description) describeBroker(ofAll bool) {
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)
 	}
 	if d.Broker.Apache {
-		d.configs = nil // it has other settings, and more
+		d.configs = nil // it has different and additional settings
 	}
 	d.describeKept(ofAll)
 	isOthers := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
@@ -198,7 +198,8 @@ func (d *description) describeBroker(ofAll bool) {
 	})
 }
 
-// describeKept tells of settings that nobody knows, but that they are set: a value may be a secret.
+// describeKept describes unknown settings that were set. Their values are hidden because they may
+// be secrets.
 func (d *description) describeKept(ofAll bool) {
 	var names []string
 	for _, s := range slices.Concat(d.Broker.Dynamic, d.Broker.Defaults) {
@@ -227,9 +228,9 @@ func (d *description) describeKept(ofAll bool) {
 	}
 }
 
-// wants reports whether a setting is asked for.
+// wants reports whether a setting was requested.
 func (d *description) wants(name string) bool {
-	return len(d.asked.ConfigNames) == 0 || slices.Contains(d.asked.ConfigNames, name)
+	return len(d.requested.ConfigNames) == 0 || slices.Contains(d.requested.ConfigNames, name)
 }
 
 func (d *description) add(definition *config.Definition, value *string, sets []set, readOnly bool) {

@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeTopicPartitions tells of topics and their partitions in pages, in the order of their
-// names: of those that are named, each once, or of all. A page has so many partitions at most, and
-// then says where the next one begins: that is the cursor of the next request, which begins there.
+// describeTopicPartitions returns one page of the requested topics, or of all topics, sorted by
+// name and without duplicates. A page that reaches the partition limit includes the cursor for the
+// next request.
 func (k *Kafka) describeTopicPartitions(x *Exchange,
 	q *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
-	p := &page{Kafka: k, answer: kmsg.NewPtrDescribeTopicPartitionsResponse()}
+	p := &page{Kafka: k, response: kmsg.NewPtrDescribeTopicPartitionsResponse()}
 	p.seen, _ = x.Seen.(*kmsg.DescribeTopicPartitionsResponse)
 	if p.seen == nil {
 		p.seen = kmsg.NewPtrDescribeTopicPartitionsResponse()
@@ -38,33 +38,33 @@ func (k *Kafka) describeTopicPartitions(x *Exchange,
 		for i := range q.Topics {
 			one := kmsg.NewDescribeTopicPartitionsResponseTopic()
 			one.Topic, one.ErrorCode = &q.Topics[i].Topic, int16(kafka.ErrInvalidRequest)
-			p.answer.Topics = append(p.answer.Topics, one)
+			p.response.Topics = append(p.response.Topics, one)
 		}
-		return p.answer
+		return p.response
 	}
-	p.room = int(max(1, min(k.Broker.number(config.MaxRequestPartitions),
+	p.remaining = int(max(1, min(k.Broker.number(config.MaxRequestPartitions),
 		int64(q.ResponsePartitionLimit))))
 	for _, name := range names {
-		if p.answer.NextCursor == nil {
+		if p.response.NextCursor == nil {
 			p.add(name)
 		}
 	}
-	return p.answer
+	return p.response
 }
 
-// page is an answer in work.
+// page is a response under construction.
 type page struct {
 	*Kafka
-	seen, answer *kmsg.DescribeTopicPartitionsResponse
+	seen, response *kmsg.DescribeTopicPartitionsResponse
 	// first and firstPartition are where the page begins.
 	first          string
 	firstPartition int
-	// room is how many partitions still fit.
-	room int
+	// remaining is the number of partitions that still fit.
+	remaining int
 }
 
-// all are the names of the client's topics from the cursor on, and of those of others that were
-// seen.
+// all returns the names of the client's topics from the cursor on, and of other clients' topics in
+// the observed response.
 func (p *page) all() []string {
 	var names []string
 	for _, t := range p.Topics {
@@ -83,8 +83,8 @@ func (p *page) all() []string {
 	return names
 }
 
-// ofOthers is what was seen of a topic that belongs to somebody else; nil if that is nothing.
-func (p *page) ofOthers(name string) *kmsg.DescribeTopicPartitionsResponseTopic {
+// foreignTopic returns the observed entry for another client's topic, or nil.
+func (p *page) foreignTopic(name string) *kmsg.DescribeTopicPartitionsResponseTopic {
 	for i := range p.seen.Topics {
 		if seen := &p.seen.Topics[i]; !p.Owns(name) && seen.Topic != nil && *seen.Topic == name &&
 			seen.ErrorCode == int16(kafka.None) {
@@ -95,16 +95,16 @@ func (p *page) ofOthers(name string) *kmsg.DescribeTopicPartitionsResponseTopic 
 }
 
 func (p *page) add(name string) {
-	t, others := p.topic(name), p.ofOthers(name)
-	if others != nil && p.room > 0 {
-		p.answer.Topics = append(p.answer.Topics, *others)
-		p.room -= len(others.Partitions)
+	t, others := p.topic(name), p.foreignTopic(name)
+	if others != nil && p.remaining > 0 {
+		p.response.Topics = append(p.response.Topics, *others)
+		p.remaining -= len(others.Partitions)
 		if next := p.seen.NextCursor; next != nil && next.Topic == name {
-			p.answer.NextCursor = next
+			p.response.NextCursor = next
 		}
 		return
 	}
-	if p.room <= 0 {
+	if p.remaining <= 0 {
 		p.end(name, 0)
 		return
 	}
@@ -112,29 +112,29 @@ func (p *page) add(name string) {
 	one.Topic, one.AuthorizedOperations = &name, topicOperations
 	if t == nil {
 		one.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
-		if refuseName(name) != nil {
+		if validateName(name) != nil {
 			one.ErrorCode = int16(kafka.ErrInvalidTopicException)
 		}
-		p.answer.Topics = append(p.answer.Topics, one)
+		p.response.Topics = append(p.response.Topics, one)
 		return
 	}
-	told := kmsg.NewDescribeTopicPartitionsResponseTopic()
+	observed := kmsg.NewDescribeTopicPartitionsResponseTopic()
 	for i := range p.seen.Topics {
 		if seen := &p.seen.Topics[i]; seen.Topic != nil && *seen.Topic == name {
-			told = *seen
+			observed = *seen
 		}
 	}
-	one.TopicID = p.learnID(t, told.TopicID)
+	one.TopicID = p.learnID(t, observed.TopicID)
 	begin := 0
 	if name == p.first {
 		begin = min(p.firstPartition, len(t.Partitions))
 	}
-	end := min(begin+p.room, len(t.Partitions))
+	end := min(begin+p.remaining, len(t.Partitions))
 	for i := begin; i < end; i++ {
-		one.Partitions = append(one.Partitions, p.partition(t.Partitions[i], told.Partitions))
+		one.Partitions = append(one.Partitions, p.partition(t.Partitions[i], observed.Partitions))
 	}
-	p.answer.Topics = append(p.answer.Topics, one)
-	p.room -= end - begin
+	p.response.Topics = append(p.response.Topics, one)
+	p.remaining -= end - begin
 	if end < len(t.Partitions) {
 		p.end(name, end)
 	}
@@ -157,5 +157,5 @@ func (p *page) partition(own *Partition, seen []kmsg.DescribeTopicPartitionsResp
 func (p *page) end(name string, partition int) {
 	next := kmsg.NewDescribeTopicPartitionsResponseNextCursor()
 	next.Topic, next.Partition = name, int32(partition)
-	p.answer.NextCursor = &next
+	p.response.NextCursor = &next
 }

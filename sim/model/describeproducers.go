@@ -10,40 +10,39 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeProducers tells which producers a partition remembers, with which batch or end marker
-// each of them was last seen, and where its open transaction begins. A partition that is named
-// twice is described twice.
+// describeProducers returns each partition's producer state: the last batch or transaction marker,
+// and the start of the open transaction. A partition listed twice is described twice.
 func (k *Kafka) describeProducers(x *Exchange, q *kmsg.DescribeProducersRequest) kmsg.Response {
-	answer := kmsg.NewPtrDescribeProducersResponse()
-	for _, asked := range q.Topics {
+	response := kmsg.NewPtrDescribeProducersResponse()
+	for _, requested := range q.Topics {
 		one := kmsg.NewDescribeProducersResponseTopic()
-		one.Topic = asked.Topic
-		for _, number := range asked.Partitions {
+		one.Topic = requested.Topic
+		for _, number := range requested.Partitions {
 			p := kmsg.NewDescribeProducersResponseTopicPartition()
 			p.Partition = number
-			seen, _ := told[describedProducers](x.Seen, asked.Topic, kafka.TopicID{}, number)
-			t := k.topic(asked.Topic)
+			seen, _ := resultFor[describedProducers](x.Seen, requested.Topic, kafka.TopicID{}, number)
+			t := k.topic(requested.Topic)
 			switch at := t.partition(number); {
 			case at != nil:
 				p.ActiveProducers = k.active(&at.Log, seen.ActiveProducers, k.Peak)
 			case t != nil:
 				p.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 			default:
-				p.ErrorCode, p.ErrorMessage = k.noSuchTopic(asked.Topic)
+				p.ErrorCode, p.ErrorMessage = k.noSuchTopic(requested.Topic)
 			}
 			one.Partitions = append(one.Partitions, p)
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	asSeen(answer, x.Seen)
-	return answer
+	asSeen(response, x.Seen)
+	return response
 }
 
 type describedProducers = kmsg.DescribeProducersResponseTopicPartition
 type activeProducer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
 
-// active lists the producers of a log, in the order of the answer that came: Kafka's is that of a
-// hash table. One that is missing may have been forgotten.
+// active lists a log's producers in the observed order, because Kafka uses hash table order. A
+// producer missing from the response may have expired.
 func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []activeProducer {
 	l.learnEnds(seen)
 	for _, p := range l.Producers {
@@ -52,7 +51,7 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 			missing = missing && one.ProducerID != int64(p.ID)
 		}
 		if missing {
-			k.forgetExpired(l, p.ID, now)
+			k.expireProducer(l, p.ID, now)
 		}
 	}
 	var all []activeProducer
@@ -60,9 +59,9 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 		if p.Forgotten {
 			continue
 		}
-		told := slices.IndexFunc(seen, func(s activeProducer) bool { return s.ProducerID == int64(p.ID) })
-		if told >= 0 {
-			p = l.learnProducer(p, &seen[told])
+		at := slices.IndexFunc(seen, func(s activeProducer) bool { return s.ProducerID == int64(p.ID) })
+		if at >= 0 {
+			p = l.learnProducer(p, &seen[at])
 		}
 		one := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
 		one.ProducerID, one.ProducerEpoch = int64(p.ID), int32(p.Epoch)
@@ -84,8 +83,7 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 	return all
 }
 
-// learnEnds takes in that producers are at the epochs of end markers that were to come, or have no
-// transaction any more.
+// learnEnds writes the pending transaction markers that the observed producer states reveal.
 func (l *Log) learnEnds(seen []activeProducer) {
 	for at := 0; at < len(l.Ending); at++ {
 		end := l.Ending[at]
@@ -97,19 +95,19 @@ func (l *Log) learnEnds(seen []activeProducer) {
 	}
 }
 
-// shows reports whether what is told of a producer shows that it has an end marker. p is the
-// producer as it is known, nil for none.
-func (e *End) shows(told *activeProducer, p *Producer) bool {
-	if told.ProducerID != e.Producer || told.ProducerEpoch != int32(e.Epoch) ||
-		told.CurrentTxnStartOffset >= 0 {
+// shows reports whether an observed producer state proves that the marker has been written. p is
+// the model's state for that producer, or nil.
+func (e *End) shows(observed *activeProducer, p *Producer) bool {
+	if observed.ProducerID != e.Producer || observed.ProducerEpoch != int32(e.Epoch) ||
+		observed.CurrentTxnStartOffset >= 0 {
 		return false
 	}
 	return p == nil || p.Open || int16(p.Epoch) < e.Epoch ||
-		!p.Latest.TimeUnknown && told.LastTimestamp != p.Latest.MaxTimestamp
+		!p.Latest.TimeUnknown && observed.LastTimestamp != p.Latest.MaxTimestamp
 }
 
-// learnProducer takes in what the broker has chosen: a time, and a coordinator's epoch. As long as
-// another end marker is to come, nobody knows of which of the two they are.
+// learnProducer records the timestamp and coordinator epoch that the broker chose. While another
+// marker is pending, they could belong to either marker and are not recorded.
 func (l *Log) learnProducer(p *Producer, seen *activeProducer) *Producer {
 	if p.Latest.TimeUnknown && p.Latest == p.Marker && slices.ContainsFunc(l.Ending,
 		func(e End) bool { return e.Producer == int64(p.ID) }) {
@@ -128,7 +126,7 @@ func (l *Log) learnProducer(p *Producer, seen *activeProducer) *Producer {
 	return l.producer(p.ID)
 }
 
-// noSuchTopic says what is wrong with the name of a topic that is not there.
+// noSuchTopic returns the error code and message for a nonexistent topic.
 func (k *Kafka) noSuchTopic(name string) (int16, *string) {
 	reason := "This server does not host this topic-partition."
 	if problem := badName(name); problem != "" {
@@ -137,7 +135,7 @@ func (k *Kafka) noSuchTopic(name string) (int16, *string) {
 	return int16(kafka.ErrUnknownTopicOrPartition), &reason
 }
 
-// badName says why no topic can have a name, "" if one can.
+// badName returns the error message for an invalid topic name, or "" for a valid one.
 func badName(name string) string {
 	const legal = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	switch {

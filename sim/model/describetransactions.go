@@ -10,33 +10,33 @@ import (
 
 type describedTransaction = kmsg.DescribeTransactionsResponseTransactionState
 
-// describeTransactions tells what a coordinator knows of transactional ids: who has each of them,
-// and the partitions of its transaction that have no end marker. Apache Kafka repeats what is asked
-// twice. Source: KIP-664.
+// describeTransactions returns each transactional ID's producer and the partitions of its
+// transaction that have no marker yet (KIP-664). As in Apache Kafka, an ID listed twice is
+// described twice.
 func (k *Kafka) describeTransactions(x *Exchange,
 	q *kmsg.DescribeTransactionsRequest) kmsg.Response {
 	seen, _ := x.Seen.(*kmsg.DescribeTransactionsResponse)
-	answer := kmsg.NewPtrDescribeTransactionsResponse()
+	response := kmsg.NewPtrDescribeTransactionsResponse()
 	for i, id := range q.TransactionalIDs {
 		one := kmsg.NewDescribeTransactionsResponseTransactionState()
 		one.TransactionalID, one.ErrorCode = id, int16(kafka.ErrTransactionalIDNotFound)
-		told := one
+		observed := one
 		if seen != nil && i < len(seen.TransactionStates) {
-			told = seen.TransactionStates[i]
+			observed = seen.TransactionStates[i]
 		}
 		switch t := k.transaction(id); {
 		case id == "":
 			one.ErrorCode = int16(kafka.ErrInvalidRequest)
 		case slices.Contains(k.OtherIDs, id):
-			one = told
-		case k.isLoading(id, kafka.ErrorCode(told.ErrorCode)):
-			one.ErrorCode = told.ErrorCode
+			one = observed
+		case k.isLoading(id, kafka.ErrorCode(observed.ErrorCode)):
+			one.ErrorCode = observed.ErrorCode
 		case t != nil:
-			one = k.describeTransaction(t, &told)
+			one = k.describeTransaction(t, &observed)
 		}
-		answer.TransactionStates = append(answer.TransactionStates, one)
+		response.TransactionStates = append(response.TransactionStates, one)
 	}
-	return answer
+	return response
 }
 
 func (k *Kafka) describeTransaction(t *Transaction,
@@ -45,7 +45,7 @@ func (k *Kafka) describeTransaction(t *Transaction,
 		k.complete(t)
 	}
 	if t.Producer == unknownProducer {
-		t.Producer = k.draw(seen.ProducerID)
+		t.Producer = k.newProducerID(seen.ProducerID)
 	}
 	one := kmsg.NewDescribeTransactionsResponseTransactionState()
 	one.TransactionalID, one.State, one.TimeoutMillis = t.ID, string(t.State), t.TimeoutMillis
@@ -55,15 +55,15 @@ func (k *Kafka) describeTransaction(t *Transaction,
 		at = t.BegunFrom
 	}
 	t.BegunFrom, t.BegunUntil, one.StartTimestamp = at, at, int64(at)
-	told := map[TopicPartition]bool{}
+	observed := map[TopicPartition]bool{}
 	for _, topic := range seen.Topics {
 		for _, number := range topic.Partitions {
-			told[TopicPartition{topic.Topic, number}] = true
+			observed[TopicPartition{topic.Topic, number}] = true
 		}
 	}
 	for _, p := range t.Partitions {
-		if t.prepared() && !told[p] {
-			k.told(t, p)
+		if t.prepared() && !observed[p] {
+			k.applyMarker(t, p)
 			continue
 		}
 		if n := len(one.Topics); n == 0 || one.Topics[n-1].Topic != p.Topic {
@@ -77,7 +77,7 @@ func (k *Kafka) describeTransaction(t *Transaction,
 	return one
 }
 
-// isAnyOf reports whether a list of what is wanted has something, or wants everything.
+// isAnyOf reports whether a filter contains a value. An empty filter matches everything.
 func isAnyOf[T comparable](wanted []T, one T) bool {
 	return len(wanted) == 0 || slices.Contains(wanted, one)
 }

@@ -2,8 +2,7 @@ package model
 
 import "reflect"
 
-// digest is a number that two states have in common if they hold the same. States that differ have
-// different ones, but for a chance of 2^-64.
+// digest is a hash of a state. Different states collide with probability 2^-64.
 type digest uint64
 
 func digestOf[T any](state *T) digest {
@@ -12,7 +11,7 @@ func digestOf[T any](state *T) digest {
 	return d
 }
 
-// add takes a number in. Source: the multiplier and the shift are those of SplitMix64.
+// add mixes in a number. The multiplier and the shift come from SplitMix64.
 func (d *digest) add(n uint64) {
 	x := (uint64(*d) ^ n) * 0x9e3779b97f4a7c15
 	*d = digest(x ^ x>>32)
@@ -27,7 +26,7 @@ func (d *digest) text(s string) {
 	d.add(word(s))
 }
 
-// word is up to eight bytes as a number.
+// word packs up to eight bytes into a number.
 func word(s string) (n uint64) {
 	for i := range len(s) {
 		n = n<<8 | uint64(s[i])
@@ -69,7 +68,7 @@ func (d *digest) value(v reflect.Value) {
 	}
 }
 
-// pointer takes in what is behind a pointer, if there is something.
+// pointer hashes whether a pointer is nil and, if not, its target.
 func (d *digest) pointer(v reflect.Value) {
 	if v.IsNil() {
 		d.add(0)
@@ -80,7 +79,7 @@ func (d *digest) pointer(v reflect.Value) {
 	case *Batch:
 		one.addTo(d)
 	case *Exchange:
-		d.add(uint64(v.Pointer())) // there is one of each
+		d.add(uint64(v.Pointer())) // exchanges are never copied
 	default:
 		d.value(v.Elem())
 	}

@@ -6,28 +6,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// endTxn commits or aborts a transaction. While the last end is not complete it is
-// CONCURRENT_TRANSACTIONS, and the producer has to be the present one.
+// endTxn commits or aborts a transaction. The producer must be the current one. Until the previous
+// commit or abort completes, the result is CONCURRENT_TRANSACTIONS.
 //
-// Until version 4 a producer keeps its epoch, and who asks again is told the same:
+// Up to version 4 the producer keeps its epoch, and a retry gets the same result:
 //
 //	          Empty               Ongoing  CompleteCommit      CompleteAbort
 //	commit    INVALID_TXN_STATE   done     done                INVALID_TXN_STATE
 //	abort     INVALID_TXN_STATE   done     INVALID_TXN_STATE   done
 //
-// Since version 5 each end raises the epoch, and the answer has it. Who asks again has the epoch
-// before (KIP-890). Apache Kafka believes that also of an end that has kept the epoch:
+// From version 5 each EndTxn bumps the epoch and returns it, and a retry carries the previous epoch
+// (KIP-890). Apache Kafka treats that epoch as a retry even if the last EndTxn did not bump it:
 //
 //	          Empty               Ongoing  CompleteCommit      CompleteAbort
 //	commit    INVALID_TXN_STATE   done     INVALID_TXN_STATE   INVALID_TXN_STATE
-//	  again   PRODUCER_FENCED     fenced   done                INVALID_TXN_STATE
+//	  retry   PRODUCER_FENCED     fenced   done                INVALID_TXN_STATE
 //	abort     done                done     done                done
-//	  again   PRODUCER_FENCED     fenced   INVALID_TXN_STATE   done
+//	  retry   PRODUCER_FENCED     fenced   INVALID_TXN_STATE   done
 func (k *Kafka) endTxn(x *Exchange, q *kmsg.EndTxnRequest) kmsg.Response {
-	answer := kmsg.NewPtrEndTxnResponse()
-	seen, answered := x.Seen.(*kmsg.EndTxnResponse)
-	if !answered {
-		seen = answer
+	response := kmsg.NewPtrEndTxnResponse()
+	seen, responded := x.Seen.(*kmsg.EndTxnResponse)
+	if !responded {
+		seen = response
 	}
 	code := kafka.ErrorCode(seen.ErrorCode)
 	t := k.transaction(q.TransactionalID)
@@ -38,24 +38,24 @@ func (k *Kafka) endTxn(x *Exchange, q *kmsg.EndTxnRequest) kmsg.Response {
 	case t == nil:
 		code = kafka.ErrInvalidProducerIDMapping
 	case q.Version < 5:
-		code = k.endKeeping(x, t, q, answered, code)
+		code = k.endKeepingEpoch(x, t, q, responded, code)
 	default:
-		if code = k.endRaising(x, t, q, answered, code); code == kafka.None {
-			answer.ProducerID, answer.ProducerEpoch = t.Producer, t.Epoch
+		if code = k.endBumpingEpoch(x, t, q, responded, code); code == kafka.None {
+			response.ProducerID, response.ProducerEpoch = t.Producer, t.Epoch
 		}
 	}
-	answer.ErrorCode = int16(beforeFencing(code, q.Version < 2))
-	return answer
+	response.ErrorCode = int16(beforeFencing(code, q.Version < 2))
+	return response
 }
 
-// endKeeping ends a transaction whose producer keeps its epoch.
-func (k *Kafka) endKeeping(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, answered bool,
+// endKeepingEpoch ends a transaction without bumping the producer epoch.
+func (k *Kafka) endKeepingEpoch(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, responded bool,
 	seen kafka.ErrorCode) kafka.ErrorCode {
-	if code := t.refuses(q.ProducerID, q.ProducerEpoch); code != kafka.None {
+	if code := t.validateProducer(q.ProducerID, q.ProducerEpoch); code != kafka.None {
 		return code
 	}
 	switch {
-	case k.awaits(t, answered, seen):
+	case k.awaits(t, responded, seen):
 		return kafka.ErrConcurrentTransactions
 	case t.State == ended(q.Commit):
 		return kafka.None
@@ -66,10 +66,10 @@ func (k *Kafka) endKeeping(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, a
 	return kafka.None
 }
 
-// endRaising ends a transaction, and its producer gets the next epoch.
-func (k *Kafka) endRaising(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, answered bool,
+// endBumpingEpoch ends a transaction and bumps the producer epoch.
+func (k *Kafka) endBumpingEpoch(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, responded bool,
 	seen kafka.ErrorCode) kafka.ErrorCode {
-	if k.awaits(t, answered, seen) {
+	if k.awaits(t, responded, seen) {
 		return kafka.ErrConcurrentTransactions
 	}
 	complete := (t.State == CompleteCommit || t.State == CompleteAbort) &&
@@ -80,7 +80,7 @@ func (k *Kafka) endRaising(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, a
 	case again:
 		return kafka.ErrInvalidTxnState
 	}
-	if code := t.refuses(q.ProducerID, q.ProducerEpoch); code != kafka.None {
+	if code := t.validateProducer(q.ProducerID, q.ProducerEpoch); code != kafka.None {
 		return code
 	}
 	if q.Commit && t.State != Ongoing {

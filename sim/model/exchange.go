@@ -6,30 +6,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Exchange is a request and its answer. It is never changed.
+// Exchange is a request and its response. It is immutable.
 type Exchange struct {
 	Request kmsg.Request
-	// Seen is the answer that came; nil if none did, or none is known yet.
+	// Seen is the observed response, or nil if none has arrived.
 	Seen kmsg.Response
-	// Silent is set if the request has no answer, and another one that came shows that it was done.
+	// Silent is set if the request expects no response and a later response proves that it was
+	// processed.
 	Silent bool
-	// Overlapped is set for a Produce that has another one right behind it on its connection. The
-	// broker may write that while this one waits for its transaction.
+	// Overlapped is set for a Produce with another pipelined after it. The broker may append the
+	// second while the first waits for its transaction check.
 	Overlapped bool
-	// Enters is set for the first half of a request without an answer: what it would write is in its
-	// transaction, and not written.
+	// Enters marks the first half of an unanswered request: its partitions are added to the
+	// transaction, but nothing is written.
 	Enters bool
-	// Only is the one group of which it counts what the answer says; "" if all do.
+	// Only restricts checking of the response to one group. If empty, all groups are checked.
 	Only string
-	// Called is when the request was sent, Returned when the answer came, on a clock that does
-	// not jump.
+	// Called and Returned are the monotonic times at which the request was sent and the response
+	// arrived.
 	Called, Returned kafka.Instant
-	// WallFrom and WallUntil are what the broker's clock may have said meanwhile.
+	// WallFrom and WallUntil bound the broker's wall clock during the request.
 	WallFrom, WallUntil kafka.Timestamp
-	// Aged is by how many milliseconds in all that clock had been set or gone forward: 0 if it was
-	// never set back.
+	// Aged is the total forward movement of that clock in milliseconds, including jumps. It is 0 if
+	// the clock was never set back.
 	Aged int64
-	// ClientID and Host are how the broker knows the client.
+	// ClientID and Host identify the client as the broker sees it.
 	ClientID, Host string
 }
 

@@ -8,94 +8,92 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// fetch returns whole batches of some partitions:
+// fetch handles Fetch:
+//  1. An invalid isolation level fails with UNKNOWN_SERVER_ERROR.
+//  2. The session is looked up, updated or created; see fetchsession.go.
+//  3. Each partition is read or fails; see fetchpartition.go.
+//  4. The first batch of a response is complete regardless of the size limits. All others must fit.
+//  5. A fetch waits for min_bytes or until max_wait expires. It does not wait if a partition fails
+//     or no requested partition exists.
 //
-//  1. an isolation level that is none: UNKNOWN_SERVER_ERROR
-//  2. the session is found, changed or begun; see fetchsession.go
-//  3. each partition is read, or has an error; see fetchpartition.go
-//  4. the first batch of an answer is whole, whatever the limits are; all others are within them
-//  5. a fetch that finds less than min_bytes waits until there is more, or max_wait is over; errors
-//     do not wait, and without a partition that is there nobody does
-//
-// How much of a log comes at once, and in which order, is the broker's choice.
+// The broker chooses the amount of data and the order of partitions.
 func (k *Kafka) fetch(x *Exchange, q *kmsg.FetchRequest) kmsg.Response {
-	answer := kmsg.NewPtrFetchResponse()
+	response := kmsg.NewPtrFetchResponse()
 	seen, _ := x.Seen.(*kmsg.FetchResponse)
 	if q.IsolationLevel < 0 || q.IsolationLevel > 1 {
-		answer.ErrorCode = int16(kafka.ErrUnknownServerError)
+		response.ErrorCode = int16(kafka.ErrUnknownServerError)
 		if q.Version < 13 {
-			refuseEach(answer, q)
+			failPartitions(response, q)
 		}
 		if k.Broker.Apache {
-			answer.SessionID = q.SessionID
+			response.SessionID = q.SessionID
 		}
-		asSeen(answer, x.Seen)
-		return answer
+		asSeen(response, x.Seen)
+		return response
 	}
 	if seen == nil {
-		return answer
+		return response
 	}
 	session, members, code := k.openSession(q, seen)
 	if code == kafka.ErrFetchSessionIDNotFound && k.SessionsLost {
-		return seen // there may be one of which the client has lost an answer
+		return seen // the session may exist, if the client lost a response
 	}
 	if code != kafka.None {
-		answer.ErrorCode = int16(code)
-		return answer
+		response.ErrorCode = int16(code)
+		return response
 	}
-	f := fetching{k: k, x: x, q: q, seen: seen, answer: answer, session: session}
+	f := fetching{k: k, x: x, q: q, seen: seen, response: response, session: session}
 	if session != nil {
-		answer.SessionID = session.ID
+		response.SessionID = session.ID
 	}
 	f.read(members)
-	k.breaks(f.limits())
-	k.breaks(f.patience())
-	return answer
+	k.recordViolation(f.limits())
+	k.recordViolation(f.checkWait())
+	return response
 }
 
-// refuseEach has each partition say what is wrong with the request.
-func refuseEach(answer *kmsg.FetchResponse, q *kmsg.FetchRequest) {
+// failPartitions copies the top-level error to every requested partition.
+func failPartitions(response *kmsg.FetchResponse, q *kmsg.FetchRequest) {
 	var members []*Member
 	for _, m := range wantedIn(q) {
 		members = want(members, m)
 	}
 	for _, m := range members {
-		addFetched(answer, m, failedFetch(m, kafka.ErrorCode(answer.ErrorCode)))
+		addFetched(response, m, failedFetch(m, kafka.ErrorCode(response.ErrorCode)))
 	}
 }
 
-// addFetched appends what is told of a partition. One topic's partitions stand together as long as
-// no other's come between them.
-func addFetched(answer *kmsg.FetchResponse, m *Member, p fetched) {
-	last := len(answer.Topics) - 1
-	if last < 0 || answer.Topics[last].Topic != m.Topic || answer.Topics[last].TopicID != m.ID {
+// addFetched appends a partition's result. Consecutive partitions of a topic share one topic entry.
+func addFetched(response *kmsg.FetchResponse, m *Member, p fetched) {
+	last := len(response.Topics) - 1
+	if last < 0 || response.Topics[last].Topic != m.Topic || response.Topics[last].TopicID != m.ID {
 		one := kmsg.NewFetchResponseTopic()
 		one.Topic, one.TopicID = m.Topic, m.ID
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 		last++
 	}
-	answer.Topics[last].Partitions = append(answer.Topics[last].Partitions, p)
+	response.Topics[last].Partitions = append(response.Topics[last].Partitions, p)
 }
 
-// fetching is a fetch that is being answered.
+// fetching is the state of one Fetch request.
 type fetching struct {
-	k       *Kafka
-	x       *Exchange
-	q       *kmsg.FetchRequest
-	seen    *kmsg.FetchResponse
-	answer  *kmsg.FetchResponse
-	session *Session
-	// known counts the partitions that are there, failed those of them that have an error, hungry
-	// those that have more records than came.
-	known, failed, hungry int
-	// maybeMore: some may have more, unless compaction has taken it.
+	k        *Kafka
+	x        *Exchange
+	q        *kmsg.FetchRequest
+	seen     *kmsg.FetchResponse
+	response *kmsg.FetchResponse
+	session  *Session
+	// known counts the existing partitions, failed those with an error, and unfinished those with more
+	// records than were returned.
+	known, failed, unfinished int
+	// maybeMore is set if some partition has more records, unless compaction removed them.
 	maybeMore bool
-	// records are the lengths of what came, and batches how many are in each.
+	// records, batches and most hold each partition's returned bytes, batch count and byte limit.
 	records, batches, most []int
 }
 
-// read answers for all partitions in the order of the answer that came. In a session those that
-// have no news are left out.
+// read builds the partition results in the observed order. An incremental fetch omits unchanged
+// partitions.
 func (f *fetching) read(members []*Member) {
 	incremental := f.session != nil && f.q.SessionEpoch > 0
 	done := make([]bool, len(members))
@@ -109,8 +107,8 @@ func (f *fetching) read(members []*Member) {
 				}
 				done[n] = true
 				p := f.partition(m, &topic.Partitions[j])
-				if m.tell(&p) || !incremental {
-					addFetched(f.answer, m, p)
+				if m.updateSent(&p) || !incremental {
+					addFetched(f.response, m, p)
 				}
 				break
 			}
@@ -120,15 +118,15 @@ func (f *fetching) read(members []*Member) {
 		if done[n] {
 			continue
 		}
-		quiet := m.asTold()
+		quiet := m.unchanged()
 		p := f.partition(m, &quiet)
-		if m.tell(&p) || !incremental {
-			addFetched(f.answer, m, p)
+		if m.updateSent(&p) || !incremental {
+			addFetched(f.response, m, p)
 		}
 	}
 }
 
-// limits says which limit the records break.
+// limits describes the size rule that the response violates, or returns "".
 func (f *fetching) limits() string {
 	total, batches, over := 0, 0, 0
 	for i, bytes := range f.records {
@@ -146,17 +144,17 @@ func (f *fetching) limits() string {
 		return "more than one partition is above its limit"
 	case total > int(f.q.MaxBytes) && batches > 1:
 		return "there is more than one batch, and all are larger than max_bytes"
-	case total == 0 && f.hungry > 0 && f.failed == 0:
+	case total == 0 && f.unfinished > 0 && f.failed == 0:
 		return "there are records, and none came: the first batch comes whatever the limits are"
 	}
 	return ""
 }
 
-// timerSlack is how much earlier than asked a broker's timer may end: it counts milliseconds.
+// timerSlack is how early a broker's timer may fire, given its millisecond resolution.
 const timerSlack = 2 * time.Millisecond
 
-// patience says whether the answer came too early.
-func (f *fetching) patience() string {
+// checkWait describes the violation if the response came too early, or returns "".
+func (f *fetching) checkWait() string {
 	total := 0
 	for _, bytes := range f.records {
 		total += bytes

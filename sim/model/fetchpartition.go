@@ -13,7 +13,7 @@ import (
 
 type fetched = kmsg.FetchResponseTopicPartition
 
-// failedFetch is what is told of a partition that has an error.
+// failedFetch returns a partition result with an error.
 func failedFetch(m *Member, code kafka.ErrorCode) fetched {
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.Partition, p.ErrorCode = m.Partition, int16(code)
@@ -22,15 +22,15 @@ func failedFetch(m *Member, code kafka.ErrorCode) fetched {
 }
 
 // partition reads one partition:
-//
-//  1. is there such a topic? A session that has found it once tells an id that is gone as a name
-//  2. who says that it is a broker is none: NOT_LEADER_OR_FOLLOWER
-//  3. is there such a partition, and does the client know its leader's epoch?
-//  4. does the client's last batch belong to this log? If not, it is told where the two part
-//  5. an offset below the start or above the end: OFFSET_OUT_OF_RANGE
-//  6. below the high watermark, and the limit is negative: UNKNOWN_SERVER_ERROR
-//  7. whole batches from the one that has the offset, up to the high watermark, or up to the last
-//     stable offset for who reads only what is committed
+//  1. The topic must exist. If the session resolved its ID earlier, a deleted topic yields
+//     UNKNOWN_TOPIC_OR_PARTITION instead of UNKNOWN_TOPIC_ID.
+//  2. A fetch with a replica ID fails with NOT_LEADER_OR_FOLLOWER.
+//  3. The partition must exist, and the current leader epoch must match.
+//  4. If the last fetched epoch does not match the log, the result is the diverging epoch.
+//  5. An offset outside the log fails with OFFSET_OUT_OF_RANGE.
+//  6. A negative byte limit below the high watermark fails with UNKNOWN_SERVER_ERROR.
+//  7. The result has whole batches, from the one containing the offset up to the high watermark, or
+//     up to the last stable offset for read_committed.
 func (f *fetching) partition(m *Member, seen *fetched) fetched {
 	t, code := f.k.topicNamed(m.Topic, m.ID, f.q.Version >= 13)
 	m.Found = m.Found || t != nil
@@ -56,18 +56,18 @@ func (f *fetching) partition(m *Member, seen *fetched) fetched {
 		f.failed++
 		p := failedFetch(m, code)
 		if code == kafka.ErrFencedLeaderEpoch && seen.CurrentLeader.LeaderID == int32(f.k.Broker.ID) {
-			// Whose epoch is too old may be told who leads.
+			// FENCED_LEADER_EPOCH may include the current leader.
 			epoch := log.epoch(len(log.Later), kafka.LeaderEpoch(seen.CurrentLeader.LeaderEpoch))
 			p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch = seen.CurrentLeader.LeaderID, int32(epoch)
 			log.bound(log.Acknowledged, epoch)
-			f.answer.Brokers = f.seen.Brokers
+			f.response.Brokers = f.seen.Brokers
 		}
 		return p
 	}
 	return f.log(t, at, m, seen)
 }
 
-// replica is who a request says that it comes from.
+// replica returns the request's replica ID.
 func replica(q *kmsg.FetchRequest) int32 {
 	if q.Version >= 15 {
 		return q.ReplicaState.ID
@@ -83,12 +83,13 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 	if f.q.Version >= 5 {
 		log.startsAt(kafka.Offset(seen.LogStartOffset))
 	}
-	toCome := m.LastFetchedEpoch > log.terms()[len(log.Later)].Least // which is told alike
+	// a future epoch yields the same error
+	toCome := m.LastFetchedEpoch > log.terms()[len(log.Later)].Least
 	if kafka.ErrorCode(seen.ErrorCode) == kafka.ErrOffsetOutOfRange && !toCome {
 		log.startIsAbove(m.Offset)
 	}
 	if p.LogStartOffset = int64(log.Start); f.q.Version >= 5 {
-		p.LogStartOffset = int64(log.toldStart(kafka.Offset(seen.LogStartOffset)))
+		p.LogStartOffset = int64(log.reportedStart(kafka.Offset(seen.LogStartOffset)))
 	}
 	p.HighWatermark = int64(log.readable(kafka.Offset(seen.HighWatermark)))
 	p.LastStableOffset = int64(log.learnStable(kafka.Offset(seen.LastStableOffset)))
@@ -97,14 +98,14 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 		end = kafka.Offset(p.LastStableOffset)
 	}
 	if seen.DivergingEpoch.EndOffset >= 0 {
-		log.reaches(kafka.Offset(seen.DivergingEpoch.EndOffset)) // whatever was asked for
+		log.reaches(kafka.Offset(seen.DivergingEpoch.EndOffset)) // regardless of the fetch offset
 	} else if kafka.ErrorCode(seen.ErrorCode) == kafka.None {
 		log.reaches(m.Offset)
 	}
 	if m.LastFetchedEpoch > kafka.NoLeaderEpoch {
 		log.learnDivergence(m, seen)
 		epoch, end := log.endOf(m.LastFetchedEpoch)
-		if end == kafka.NoOffset || m.Offset < log.Start { // whatever its epoch
+		if end == kafka.NoOffset || m.Offset < log.Start { // regardless of the epoch
 			f.failed++
 			return failedFetch(m, kafka.ErrOffsetOutOfRange)
 		}
@@ -118,14 +119,14 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 		f.failed++
 		return failedFetch(m, kafka.ErrOffsetOutOfRange)
 	}
-	told := kafka.ErrorCode(seen.ErrorCode) == kafka.ErrUnknownServerError && m.Offset < log.End
-	if m.BytesMax < 0 && (m.Offset < end || told) {
+	observed := kafka.ErrorCode(seen.ErrorCode) == kafka.ErrUnknownServerError && m.Offset < log.End
+	if m.BytesMax < 0 && (m.Offset < end || observed) {
 		f.failed++
 		return failedFetch(m, kafka.ErrUnknownServerError)
 	}
-	batches, next, wrong := log.follow(m.Offset, end, seen.RecordBatches)
-	if wrong != "" {
-		f.k.breaks(fmt.Sprintf("%s-%d from %d: %s", t.Name, at.Number, m.Offset, wrong))
+	batches, next, problem := log.matchRecords(m.Offset, end, seen.RecordBatches)
+	if problem != "" {
+		f.k.recordViolation(fmt.Sprintf("%s-%d from %d: %s", t.Name, at.Number, m.Offset, problem))
 	}
 	p.RecordBatches = seen.RecordBatches
 	if f.q.IsolationLevel == readCommitted && len(seen.RecordBatches) > 0 {
@@ -135,54 +136,54 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 	f.batches = append(f.batches, batches)
 	f.most = append(f.most, int(m.BytesMax))
 	if log.hasMore(next, end, true) {
-		f.hungry++
+		f.unfinished++
 	}
 	f.maybeMore = f.maybeMore || log.hasMore(next, end, false)
 	return p
 }
 
-// learnDivergence takes in what an answer tells of the epoch of the client's last batch: where that
-// ends, or that it is to come, or by silence that it is an epoch of this log.
+// learnDivergence records what a response reveals about the last fetched epoch: its end offset,
+// that it is a future epoch, or, if there is no divergence, that it occurs in this log.
 func (l *Log) learnDivergence(m *Member, seen *fetched) {
-	asked, last := m.LastFetchedEpoch, len(l.Later)-1
+	requested, last := m.LastFetchedEpoch, len(l.Later)-1
 	switch {
 	case seen.DivergingEpoch.EndOffset >= 0:
-		l.learnEnd(asked, kafka.LeaderEpoch(seen.DivergingEpoch.Epoch),
+		l.learnEnd(requested, kafka.LeaderEpoch(seen.DivergingEpoch.Epoch),
 			kafka.Offset(seen.DivergingEpoch.EndOffset))
 	case last < 0 || m.Offset < l.Start || m.Offset > l.End:
 	case seen.ErrorCode != 0 && m.Offset < l.StartMost:
 		// The log may start above the offset by now.
 	case seen.ErrorCode != 0:
-		l.learnEnd(asked, kafka.NoLeaderEpoch, kafka.NoOffset)
+		l.learnEnd(requested, kafka.NoLeaderEpoch, kafka.NoOffset)
 	case m.Offset == l.Start:
-		// An epoch before all that the log has ends there, too.
-		if newest := &l.Later[last]; asked <= newest.Most {
-			newest.Least = max(newest.Least, asked)
+		// An epoch older than all epochs in the log also ends at the log start offset.
+		if newest := &l.Later[last]; requested <= newest.Most {
+			newest.Least = max(newest.Least, requested)
 		}
-		if epoch, _ := l.endOf(asked); epoch == asked {
+		if epoch, _ := l.endOf(requested); epoch == requested {
 			return
 		}
 		fallthrough
 	default:
 		end := l.End
 		for i := last; i >= 0 && end >= m.Offset; i-- {
-			if asked >= l.Later[i].Least {
-				l.learnEnd(asked, asked, end)
+			if requested >= l.Later[i].Least {
+				l.learnEnd(requested, requested, end)
 				return
 			}
 			end = l.Later[i].Start
 		}
 		if l.mayBeOfLeaderBefore(m.Offset - 1) { // an unobserved leader may have written that marker
-			l.learnEnd(asked, asked, m.Offset)
+			l.learnEnd(requested, requested, m.Offset)
 		}
 	}
 }
 
-// follow holds records that were fetched from an offset against the log: whole batches, one after
-// the other, byte for byte, up to an end. The last may be cut short. Next is the offset behind
-// them.
-func (l *Log) follow(offset, end kafka.Offset, records []byte) (batches int, next kafka.Offset,
-	wrong string) {
+// matchRecords checks that fetched records equal the log's consecutive batches from offset up to
+// end, byte for byte. The last batch may be truncated. next is the offset after the last complete
+// batch.
+func (l *Log) matchRecords(offset, end kafka.Offset, records []byte) (batches int,
+	next kafka.Offset, problem string) {
 	next = offset
 	for _, b := range l.Batches {
 		if b.Last() < next {
@@ -197,14 +198,14 @@ func (l *Log) follow(offset, end kafka.Offset, records []byte) (batches int, nex
 		}
 		size := wholeBatch(records)
 		if size == 0 {
-			return batches, next, l.cut(b, records)
+			return batches, next, l.matchPrefix(b, records)
 		}
 		if b.Last() >= end {
 			return batches, next, fmt.Sprintf("a batch at %d is above %d, up to where the reader may see",
 				b.FirstOffset, end)
 		}
-		if wrong := l.same(b, records[:size]); wrong != "" {
-			return batches, next, wrong
+		if problem := l.matchBatch(b, records[:size]); problem != "" {
+			return batches, next, problem
 		}
 		batches, next, records = batches+1, b.Last()+1, records[size:]
 	}
@@ -214,7 +215,8 @@ func (l *Log) follow(offset, end kafka.Offset, records []byte) (batches int, nex
 	return batches, next, ""
 }
 
-// hasMore reports whether there is a batch behind an offset and before an end, for sure or perhaps.
+// hasMore reports whether there is a batch between from and end. If surely is set, it ignores
+// batches that compaction may have removed.
 func (l *Log) hasMore(from, end kafka.Offset, surely bool) bool {
 	for _, b := range l.Batches {
 		if b.Last() >= from && b.Last() < end && !(surely && l.mayBeGone(b)) {
@@ -224,7 +226,7 @@ func (l *Log) hasMore(from, end kafka.Offset, surely bool) bool {
 	return false
 }
 
-// wholeBatch is the size of the first batch, 0 if it is cut short.
+// wholeBatch returns the size of the first batch, or 0 if it is truncated.
 func wholeBatch(records []byte) int {
 	if len(records) < batchHeaderBytes {
 		return 0
@@ -236,8 +238,8 @@ func wholeBatch(records []byte) int {
 	return int(size)
 }
 
-// cut holds the beginning of a batch against the log.
-func (l *Log) cut(b *Batch, piece []byte) string {
+// matchPrefix checks a truncated batch against the log.
+func (l *Log) matchPrefix(b *Batch, piece []byte) string {
 	epoch := kafka.NoLeaderEpoch
 	if len(piece) >= 16 {
 		epoch = kafka.LeaderEpoch(binary.BigEndian.Uint32(piece[12:]))
@@ -252,13 +254,13 @@ func (l *Log) cut(b *Batch, piece []byte) string {
 	return ""
 }
 
-// same holds a batch that came against the one that the log has. It says what differs.
-func (l *Log) same(b *Batch, came []byte) string {
+// matchBatch describes how a fetched batch differs from the log's, or returns "".
+func (l *Log) matchBatch(b *Batch, actual []byte) string {
 	var header kmsg.RecordBatch
-	if err := header.ReadFrom(came); err != nil {
+	if err := header.ReadFrom(actual); err != nil {
 		return fmt.Sprintf("the batch at %d cannot be read: %v", b.FirstOffset, err)
 	}
-	if uint32(header.CRC) != checksum(came) {
+	if uint32(header.CRC) != checksum(actual) {
 		return fmt.Sprintf("the batch at %d has a wrong CRC", b.FirstOffset)
 	}
 	b = l.learnWriter(b, kafka.LeaderEpoch(header.PartitionLeaderEpoch))
@@ -270,23 +272,23 @@ func (l *Log) same(b *Batch, came []byte) string {
 		return l.sameMarker(b, &header, epoch)
 	}
 	if stored := b.stored(epoch); stored != nil {
-		if string(stored) == string(came) {
+		if string(stored) == string(actual) {
 			return ""
 		}
 		if b.Last() < l.Compacted {
 			return l.sameRecords(b, &header, epoch)
 		}
-		var right kmsg.RecordBatch
-		if err := right.ReadFrom(stored); err != nil {
+		var expected kmsg.RecordBatch
+		if err := expected.ReadFrom(stored); err != nil {
 			return err.Error()
 		}
 		return fmt.Sprintf("the batch at %d: %s", b.FirstOffset,
-			differ("", reflect.ValueOf(right), reflect.ValueOf(header)))
+			differ("", reflect.ValueOf(expected), reflect.ValueOf(header)))
 	}
 	return l.sameRecords(b, &header, epoch)
 }
 
-// learnTime takes in the time that the broker has given a batch.
+// learnTime records the timestamp that the broker assigned to a batch.
 func (l *Log) learnTime(b *Batch, at int64) *Batch {
 	return l.learn(b, func(b *Batch) {
 		b.MaxTimestamp, b.TimeUnknown = at, false
@@ -296,28 +298,28 @@ func (l *Log) learnTime(b *Batch, at int64) *Batch {
 	})
 }
 
-// sameRecords holds a batch that the broker has packed anew against what its producer has sent: all
-// but the base of its times, and its compressed bytes. Records that compaction may take may be
-// gone, and then a bit may say how long tombstones stay, and the base be that time.
-func (l *Log) sameRecords(b *Batch, came *kmsg.RecordBatch, epoch kafka.LeaderEpoch) string {
-	right := b.RecordBatch
-	right.PartitionLeaderEpoch = int32(epoch)
-	right.CRC, right.Length, right.Records = came.CRC, came.Length, came.Records
-	right.FirstTimestamp = came.FirstTimestamp
+// sameRecords compares a re-encoded batch with the produced one, ignoring the base timestamp and
+// the compressed bytes. Compactable records may be missing. A compacted batch may have the delete
+// horizon bit set, with the horizon as its base timestamp.
+func (l *Log) sameRecords(b *Batch, actual *kmsg.RecordBatch, epoch kafka.LeaderEpoch) string {
+	expected := b.RecordBatch
+	expected.PartitionLeaderEpoch = int32(epoch)
+	expected.CRC, expected.Length, expected.Records = actual.CRC, actual.Length, actual.Records
+	expected.FirstTimestamp = actual.FirstTimestamp
 	if b.Last() < l.Compacted {
-		if came.Attributes&^meaningfulBits == 0 {
-			right.Attributes &= meaningfulBits // who writes the header anew knows no others
+		if actual.Attributes&^meaningfulBits == 0 {
+			expected.Attributes &= meaningfulBits // rewriting the header clears unknown bits
 		}
-		right.Attributes |= came.Attributes & deleteHorizonBit
-		right.NumRecords, right.MaxTimestamp = came.NumRecords, newestLeft(b, came)
-		if came.NumRecords == 0 {
-			right.Attributes &^= codecBits // there is nothing to compress
+		expected.Attributes |= actual.Attributes & deleteHorizonBit
+		expected.NumRecords, expected.MaxTimestamp = actual.NumRecords, newestLeft(b, actual)
+		if actual.NumRecords == 0 {
+			expected.Attributes &^= codecBits // there is nothing to compress
 		}
 	}
-	if d := differ("", reflect.ValueOf(right), reflect.ValueOf(*came)); d != "" {
+	if d := differ("", reflect.ValueOf(expected), reflect.ValueOf(*actual)); d != "" {
 		return fmt.Sprintf("the batch at %d: %s", b.FirstOffset, d)
 	}
-	records, ok := unpack(came)
+	records, ok := unpack(actual)
 	if !ok {
 		return fmt.Sprintf("the records at %d cannot be unpacked", b.FirstOffset)
 	}
@@ -329,7 +331,7 @@ func (l *Log) sameRecords(b *Batch, came *kmsg.RecordBatch, epoch kafka.LeaderEp
 			}
 			return fmt.Sprintf("the record at %d is not there", b.offsetOf(&wanted))
 		}
-		wanted.TimestampDelta64 += b.FirstTimestamp - came.FirstTimestamp
+		wanted.TimestampDelta64 += b.FirstTimestamp - actual.FirstTimestamp
 		wanted.TimestampDelta, wanted.Length = int32(wanted.TimestampDelta64), records[0].Length
 		if d := differ("", reflect.ValueOf(wanted), reflect.ValueOf(records[0])); d != "" {
 			return fmt.Sprintf("the record at %d: %s", b.offsetOf(&wanted), d)
@@ -342,9 +344,9 @@ func (l *Log) sameRecords(b *Batch, came *kmsg.RecordBatch, epoch kafka.LeaderEp
 	return ""
 }
 
-// newestLeft is the greatest timestamp of what compaction has left of a batch: that of its records,
-// or its own if the broker gave it. If no record is left, it is that of those which were there
-// last: they may have gone one after the other.
+// newestLeft returns the expected maximum timestamp of a compacted batch: that of its remaining
+// records, or the log append time. An empty batch may have any original record's timestamp, because
+// the records may have been removed in several passes.
 func newestLeft(b *Batch, left *kmsg.RecordBatch) int64 {
 	records, ok := unpack(left)
 	if !ok || b.Attributes&logAppendTimeBit != 0 {

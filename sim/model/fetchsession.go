@@ -9,27 +9,27 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Fetch sessions (KIP-227): a client names its partitions once, and then says and hears only what
-// changed.
+// In a fetch session (KIP-227) the client lists its partitions once. Later requests and responses
+// contain only changes.
 //
-//	id   epoch   what it means
-//	any     -1   everything, without a session; the one that is named ends
-//	any      0   everything, and a new session begins; the one that is named ends
-//	id    1, 2   what changed; the epoch counts on, and 1 follows 2^31-1
+//	ID   epoch   meaning
+//	any     -1   full fetch without a session; closes the named session
+//	any      0   full fetch that opens a session; closes the named session
+//	ID    1, 2   incremental fetch; the epoch increments and wraps from 2^31-1 to 1
 //
-// A session knows its topics by id (since version 13) or by name, and never both ways.
+// A session identifies topics either by ID (from version 13) or by name, never both.
 
 // Session is a fetch session.
 type Session struct {
 	ID int32
-	// Epoch is what the next request has to say.
+	// Epoch is the epoch expected in the next request.
 	Epoch int32
 	ByID  bool
-	// Members are its partitions.
+	// Members holds the session's partitions.
 	Members []*Member
 }
 
-// Member is a partition that a client fetches, and what it wants of it.
+// Member is a fetched partition and its fetch parameters.
 type Member struct {
 	Topic     string
 	ID        kafka.TopicID
@@ -40,13 +40,13 @@ type Member struct {
 	LastFetchedEpoch   kafka.LeaderEpoch
 	BytesMax           int32
 
-	// Told is what the session has told last; -1 is for nothing.
+	// ToldHighWatermark and ToldStart are the offsets last returned in the session, or -1.
 	ToldHighWatermark, ToldStart kafka.Offset
-	// Found is set once its topic was there.
+	// Found is set once the topic has been resolved.
 	Found bool
 }
 
-// openSession finds out which partitions a fetch is about. The session is nil if there is none.
+// openSession returns a fetch's session, or nil if it has none, and the partitions to read.
 func (k *Kafka) openSession(q *kmsg.FetchRequest, seen *kmsg.FetchResponse) (
 	*Session, []*Member, kafka.ErrorCode) {
 	at := slices.IndexFunc(k.Sessions, func(s *Session) bool { return s.ID == q.SessionID })
@@ -59,7 +59,7 @@ func (k *Kafka) openSession(q *kmsg.FetchRequest, seen *kmsg.FetchResponse) (
 			members = want(members, m)
 		}
 		if q.SessionEpoch == -1 || seen.SessionID == 0 {
-			return nil, members, kafka.None // there is no room for more sessions
+			return nil, members, kafka.None // sessionless, or the session cache is full
 		}
 		s := &Session{ID: seen.SessionID, Epoch: 1, ByID: q.Version >= 13, Members: members}
 		k.Sessions = append(k.Sessions, s)
@@ -86,7 +86,7 @@ func (k *Kafka) openSession(q *kmsg.FetchRequest, seen *kmsg.FetchResponse) (
 	return s, s.Members, kafka.None
 }
 
-// update takes in what a request changes: first what is wanted, then what is forgotten.
+// update applies an incremental request: first its partitions, then its forgotten topics.
 func (s *Session) update(q *kmsg.FetchRequest) {
 	for _, m := range wantedIn(q) {
 		s.Members = want(s.Members, m)
@@ -100,7 +100,7 @@ func (s *Session) update(q *kmsg.FetchRequest) {
 	}
 }
 
-// wantedIn lists the partitions that a request names.
+// wantedIn returns the partitions listed in a request.
 func wantedIn(q *kmsg.FetchRequest) []*Member {
 	var all []*Member
 	for i := range q.Topics {
@@ -115,7 +115,7 @@ func wantedIn(q *kmsg.FetchRequest) []*Member {
 	return all
 }
 
-// want adds a partition, or changes what is wanted of it.
+// want adds a partition or updates its fetch parameters.
 func want(members []*Member, wanted *Member) []*Member {
 	for _, m := range members {
 		if m.Topic == wanted.Topic && m.ID == wanted.ID && m.Partition == wanted.Partition {
@@ -128,21 +128,22 @@ func want(members []*Member, wanted *Member) []*Member {
 	return append(members, wanted)
 }
 
-// tell reports whether a session tells what there is to say of a partition: records, an error, or
-// an offset that has moved since. After an error everything is news.
-func (m *Member) tell(p *fetched) (news bool) {
+// updateSent records a partition result and reports whether an incremental response must include
+// it: it has records, an error, a diverging epoch or a changed offset. The result after an error is
+// always included.
+func (m *Member) updateSent(p *fetched) (changed bool) {
 	highWatermark, start := kafka.Offset(p.HighWatermark), kafka.Offset(p.LogStartOffset)
-	news = p.ErrorCode != 0 || len(p.RecordBatches) > 0 || p.DivergingEpoch.EndOffset >= 0 ||
+	changed = p.ErrorCode != 0 || len(p.RecordBatches) > 0 || p.DivergingEpoch.EndOffset >= 0 ||
 		highWatermark != m.ToldHighWatermark || start != m.ToldStart
 	m.ToldHighWatermark, m.ToldStart = highWatermark, start
 	if p.ErrorCode != 0 {
 		m.ToldHighWatermark = kafka.NoOffset
 	}
-	return news
+	return changed
 }
 
-// asTold is what the silence about a partition says: everything is as it was.
-func (m *Member) asTold() fetched {
+// unchanged returns the result implied by omitting the partition from an incremental response.
+func (m *Member) unchanged() fetched {
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.Partition = m.Partition
 	p.HighWatermark, p.LogStartOffset = int64(m.ToldHighWatermark), int64(m.ToldStart)

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The types of coordinators that FindCoordinator is asked for.
+// FindCoordinator key types.
 const (
 	coordinatorOfGroup       = 0
 	coordinatorOfTransaction = 1
@@ -19,13 +19,13 @@ const invalidRequest = "This most likely occurs because of a request being malfo
 	" client library or the message was sent to an incompatible broker. See the broker logs for" +
 	" more details."
 
-// findCoordinator: the only broker coordinates all groups and transactions, whether they are there
-// or not. Until version 3 one key is asked for, since version 4 many.
+// findCoordinator returns the only broker as the coordinator of every group and transactional ID,
+// existing or not. A request has one key up to version 3 and many from version 4.
 //
-// The first who asks has the topic of the type made, and may be told COORDINATOR_NOT_AVAILABLE
-// meanwhile.
+// The first request for a key type creates its internal topic, and may fail with
+// COORDINATOR_NOT_AVAILABLE until that is ready.
 func (k *Kafka) findCoordinator(x *Exchange, q *kmsg.FindCoordinatorRequest) kmsg.Response {
-	answer := kmsg.NewPtrFindCoordinatorResponse()
+	response := kmsg.NewPtrFindCoordinatorResponse()
 	seen, _ := x.Seen.(*kmsg.FindCoordinatorResponse)
 	if seen == nil {
 		seen = kmsg.NewPtrFindCoordinatorResponse()
@@ -37,21 +37,21 @@ func (k *Kafka) findCoordinator(x *Exchange, q *kmsg.FindCoordinatorRequest) kms
 		if one.ErrorCode == 0 {
 			one.ErrorMessage = kmsg.StringPtr("NONE")
 		}
-		answer.ErrorCode, answer.ErrorMessage = one.ErrorCode, one.ErrorMessage
-		answer.NodeID, answer.Host, answer.Port = one.NodeID, one.Host, one.Port
-		return answer
+		response.ErrorCode, response.ErrorMessage = one.ErrorCode, one.ErrorMessage
+		response.NodeID, response.Host, response.Port = one.NodeID, one.Host, one.Port
+		return response
 	}
 	for i, key := range q.CoordinatorKeys {
 		one := kmsg.NewFindCoordinatorResponseCoordinator()
 		if i < len(seen.Coordinators) {
 			one = seen.Coordinators[i]
 		}
-		answer.Coordinators = append(answer.Coordinators, k.coordinatorOf(q, key, &one))
+		response.Coordinators = append(response.Coordinators, k.coordinatorOf(q, key, &one))
 	}
-	return answer
+	return response
 }
 
-// coordinatorOf is what is said of one key.
+// coordinatorOf returns the result for one key.
 func (k *Kafka) coordinatorOf(q *kmsg.FindCoordinatorRequest, key string,
 	seen *kmsg.FindCoordinatorResponseCoordinator) kmsg.FindCoordinatorResponseCoordinator {
 	no := func(code kafka.ErrorCode, message string) kmsg.FindCoordinatorResponseCoordinator {
@@ -67,10 +67,10 @@ func (k *Kafka) coordinatorOf(q *kmsg.FindCoordinatorRequest, key string,
 		q.CoordinatorType == coordinatorOfShareGroup && q.Version < 4:
 		return no(kafka.ErrInvalidRequest, invalidRequest)
 	case q.CoordinatorType == coordinatorOfShareGroup &&
-		(q.Version < 6 || strings.Count(key, ":") < 2): // a group, the id of a topic and a partition
+		(q.Version < 6 || strings.Count(key, ":") < 2): // group:topicID:partition
 		return no(kafka.ErrInvalidRequest, "")
 	case q.CoordinatorType == coordinatorOfShareGroup:
-		other := *seen // brokers differ in whether they have any
+		other := *seen // not all brokers have a share coordinator
 		other.Key = key
 		return other
 	case kafka.ErrorCode(seen.ErrorCode) == kafka.ErrCoordinatorNotAvailable && !*coordinates:

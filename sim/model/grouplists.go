@@ -9,40 +9,40 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// groupOperations is what a client may do to a group where nobody is forbidden anything: read,
-// delete, describe, describe and alter its settings, as bits.
+// groupOperations is the bit set of authorized group operations without an authorizer: READ,
+// DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS.
 const groupOperations = 1<<3 | 1<<6 | 1<<8 | 1<<10 | 1<<11
 
-// deleteGroups: each group goes on its own, with its offsets, if it is there and has no members.
+// deleteGroups deletes each existing, empty group and its offsets, independently of the others.
 func (k *Kafka) deleteGroups(x *Exchange, q *kmsg.DeleteGroupsRequest) kmsg.Response {
 	type one = kmsg.DeleteGroupsResponseGroup
-	answer := kmsg.NewPtrDeleteGroupsResponse()
+	response := kmsg.NewPtrDeleteGroupsResponse()
 	seen, _ := x.Seen.(*kmsg.DeleteGroupsResponse)
 	if seen == nil {
-		seen = answer
+		seen = response
 	}
 	for i, name := range q.Groups {
 		if slices.Contains(q.Groups[:i], name) {
 			continue
 		}
-		told := named(seen.Groups, one{Group: name}, func(g *one) string { return g.Group })
-		k.settle(name, x, func(g *Group) bool { return int16(g.mayDelete()) == told.ErrorCode })
+		observed := named(seen.Groups, one{Group: name}, func(g *one) string { return g.Group })
+		k.settle(name, x, func(g *Group) bool { return int16(g.mayDelete()) == observed.ErrorCode })
 		g := k.group(name)
 		code := g.mayDelete()
 		switch {
 		case !k.judges(x, name):
-			answer.Groups = append(answer.Groups, told)
+			response.Groups = append(response.Groups, observed)
 			continue
 		case code == kafka.None:
 			k.removeGroup(g)
 		}
-		answer.Groups = append(answer.Groups, one{Group: name, ErrorCode: int16(code)})
+		response.Groups = append(response.Groups, one{Group: name, ErrorCode: int16(code)})
 	}
-	answer.Groups = arrange(answer.Groups, seen.Groups, func(g *one) string { return g.Group })
-	return answer
+	response.Groups = arrange(response.Groups, seen.Groups, func(g *one) string { return g.Group })
+	return response
 }
 
-// mayDelete says whether a group, nil for none, can be deleted.
+// mayDelete returns the error for deleting the group, if any. g may be nil.
 func (g *Group) mayDelete() kafka.ErrorCode {
 	switch {
 	case g == nil:
@@ -58,25 +58,25 @@ func (g *Group) empty() bool {
 	return g.State == Empty && (g.Consumers == nil || len(g.Consumers.Members) == 0)
 }
 
-// listGroups: all groups, or those in certain states (since version 4) and of certain types (since
-// version 5), written in any case. Those of others are told as well.
+// listGroups lists groups, including those of other clients. The filters by state (from version 4)
+// and type (from version 5) are case-insensitive.
 func (k *Kafka) listGroups(x *Exchange, q *kmsg.ListGroupsRequest) kmsg.Response {
 	type one = kmsg.ListGroupsResponseGroup
-	answer := kmsg.NewPtrListGroupsResponse()
+	response := kmsg.NewPtrListGroupsResponse()
 	seen, _ := x.Seen.(*kmsg.ListGroupsResponse)
 	if seen == nil {
-		return answer
+		return response
 	}
 	for _, other := range seen.Groups {
 		if !k.judges(x, other.Group) {
-			answer.Groups = append(answer.Groups, other)
+			response.Groups = append(response.Groups, other)
 		}
 	}
 	wanted := func(filter []string, value string) bool {
 		return len(filter) == 0 || slices.ContainsFunc(filter,
 			func(f string) bool { return strings.EqualFold(strings.TrimSpace(f), value) })
 	}
-	tell := func(g *Group) (told []one) {
+	entriesFor := func(g *Group) (observed []one) {
 		if g == nil {
 			return nil
 		}
@@ -85,10 +85,10 @@ func (k *Kafka) listGroups(x *Exchange, q *kmsg.ListGroupsRequest) kmsg.Response
 			state, kind, protocolType = g.Consumers.state(), "consumer", "consumer"
 		}
 		if wanted(q.StatesFilter, state) && wanted(q.TypesFilter, kind) {
-			told = append(told, one{Group: g.Name, ProtocolType: protocolType, GroupState: state,
+			observed = append(observed, one{Group: g.Name, ProtocolType: protocolType, GroupState: state,
 				GroupType: kind})
 		}
-		return told
+		return observed
 	}
 	for _, name := range k.groupNames() {
 		if !k.judges(x, name) {
@@ -96,66 +96,66 @@ func (k *Kafka) listGroups(x *Exchange, q *kmsg.ListGroupsRequest) kmsg.Response
 		}
 		there := slices.IndexFunc(seen.Groups, func(g one) bool { return g.Group == name })
 		k.settle(name, x, func(g *Group) bool {
-			told := tell(g)
-			if len(told) == 0 || there < 0 {
-				return len(told) == 0 && there < 0
+			observed := entriesFor(g)
+			if len(observed) == 0 || there < 0 {
+				return len(observed) == 0 && there < 0
 			}
 			as := &seen.Groups[there]
-			return told[0].ProtocolType == as.ProtocolType &&
-				(q.Version < 4 || told[0].GroupState == as.GroupState)
+			return observed[0].ProtocolType == as.ProtocolType &&
+				(q.Version < 4 || observed[0].GroupState == as.GroupState)
 		})
-		answer.Groups = append(answer.Groups, tell(k.group(name))...)
+		response.Groups = append(response.Groups, entriesFor(k.group(name))...)
 	}
-	answer.Groups = arrange(answer.Groups, seen.Groups, func(g *one) string { return g.Group })
-	return answer
+	response.Groups = arrange(response.Groups, seen.Groups, func(g *one) string { return g.Group })
+	return response
 }
 
-// describeGroups: groups of the classic protocol. Others are dead, and since version 6 that is an
-// error.
+// describeGroups describes classic groups. Any other group is reported as Dead, from version 6 with
+// GROUP_ID_NOT_FOUND.
 func (k *Kafka) describeGroups(x *Exchange, q *kmsg.DescribeGroupsRequest) kmsg.Response {
 	type one = kmsg.DescribeGroupsResponseGroup
-	answer := kmsg.NewPtrDescribeGroupsResponse()
+	response := kmsg.NewPtrDescribeGroupsResponse()
 	seen, _ := x.Seen.(*kmsg.DescribeGroupsResponse)
 	if seen == nil {
-		return answer
+		return response
 	}
 	for _, name := range q.Groups {
-		right := kmsg.NewDescribeGroupsResponseGroup()
-		right.Group = name
+		expected := kmsg.NewDescribeGroupsResponseGroup()
+		expected.Group = name
 		if !k.judges(x, name) {
-			answer.Groups = append(answer.Groups, named(seen.Groups, right,
+			response.Groups = append(response.Groups, named(seen.Groups, expected,
 				func(g *one) string { return g.Group }))
 			continue
 		}
-		told := named(seen.Groups, right, func(g *one) string { return g.Group })
+		observed := named(seen.Groups, expected, func(g *one) string { return g.Group })
 		k.settle(name, x, func(g *Group) bool {
 			if g == nil || g.Consumers != nil {
-				return told.State == "Dead" &&
-					(told.ErrorMessage == nil || *told.ErrorMessage == g.notClassic(name))
+				return observed.State == "Dead" &&
+					(observed.ErrorMessage == nil || *observed.ErrorMessage == g.notClassic(name))
 			}
-			return string(g.State) == told.State &&
-				len(g.Members) == len(told.Members) && g.ProtocolType == told.ProtocolType
+			return string(g.State) == observed.State &&
+				len(g.Members) == len(observed.Members) && g.ProtocolType == observed.ProtocolType
 		})
 		g := k.group(name)
 		if g == nil || g.Consumers != nil {
-			right.State = "Dead"
+			expected.State = "Dead"
 			if q.Version >= 6 {
-				right.ErrorCode = int16(kafka.ErrGroupIDNotFound)
-				right.ErrorMessage = kmsg.StringPtr(g.notClassic(name))
+				expected.ErrorCode = int16(kafka.ErrGroupIDNotFound)
+				expected.ErrorMessage = kmsg.StringPtr(g.notClassic(name))
 			}
 		} else {
-			g.describe(&right, &told)
+			g.describe(&expected, &observed)
 		}
-		if q.Version >= 3 && q.IncludeAuthorizedOperations && right.ErrorCode == 0 {
-			right.AuthorizedOperations = groupOperations
+		if q.Version >= 3 && q.IncludeAuthorizedOperations && expected.ErrorCode == 0 {
+			expected.AuthorizedOperations = groupOperations
 		}
-		answer.Groups = append(answer.Groups, right)
+		response.Groups = append(response.Groups, expected)
 	}
-	answer.Groups = arrange(answer.Groups, seen.Groups, func(g *one) string { return g.Group })
-	return answer
+	response.Groups = arrange(response.Groups, seen.Groups, func(g *one) string { return g.Group })
+	return response
 }
 
-// notClassic says why a group that is asked for, nil for none, can't be described as a classic one.
+// notClassic returns the error message for describing a missing (nil) or non-classic group.
 func (g *Group) notClassic(name string) string {
 	if g == nil {
 		return "Group " + name + " not found."
@@ -163,7 +163,7 @@ func (g *Group) notClassic(name string) string {
 	return "Group " + name + " is not a classic group."
 }
 
-// named is the entry of a list that has the name of another one; that one if there is none.
+// named returns the list entry with the same name as other, or other itself if there is none.
 func named[T any](list []T, other T, name func(*T) string) T {
 	for i := range list {
 		if name(&list[i]) == name(&other) {
@@ -173,7 +173,7 @@ func named[T any](list []T, other T, name func(*T) string) T {
 	return other
 }
 
-// groupNames are the names of the client's groups.
+// groupNames returns the names of the client's groups.
 func (k *Kafka) groupNames() []string {
 	var names []string
 	for _, g := range k.Groups {

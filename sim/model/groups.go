@@ -8,28 +8,27 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Group is a group of the client's own. It is there from its first committed offset or its first
-// JoinGroup on, until it is deleted, or until a clean-up finds nothing in it.
+// Group is one of the client's groups. It exists from its first offset commit or join until it is
+// deleted or cleaned up for being empty.
 type Group struct {
 	Name string
-	// Offsets are how far the group has read, Open those that were committed in transactions which
-	// have not ended, the oldest first.
+	// Offsets holds the committed offsets. Open holds the offsets of unfinished transactions, oldest
+	// first.
 	Offsets []*GroupOffset
 	Open    []*OpenOffset
-	// Since is when the client first had to do with the group, SinceWall what the broker's clock
-	// said, and SinceAged what Exchange.Aged was: no offset can have expired that is younger.
+	// Since, SinceWall and SinceAged are the monotonic time, the broker's wall clock and Exchange.Aged
+	// when the group was created. They bound the age of its offsets for expiry.
 	Since     kafka.Instant
 	SinceWall kafka.Timestamp
 	SinceAged int64
 	Membership
-	// Consumers is set for a group of the consumer protocol. Its Membership is that of an empty
-	// group.
+	// Consumers is set for a consumer-protocol group, whose Membership is then empty.
 	Consumers *Consumers
-	// Restart is set while it matters what the group was when the broker began anew.
+	// Restart is set while the group's state at the last broker restart is ambiguous.
 	Restart *Restart
 }
 
-// GroupOffset is what a group has committed for a partition.
+// GroupOffset is a group's committed offset for a partition.
 type GroupOffset struct {
 	Topic       string
 	TopicID     kafka.TopicID
@@ -37,14 +36,14 @@ type GroupOffset struct {
 	Offset      int64
 	LeaderEpoch int32
 	Metadata    string
-	// TopicDeleted is set when the topic that it was committed for was deleted: soon it is gone.
+	// TopicDeleted is set once the topic has been deleted. The offset is removed soon after.
 	TopicDeleted bool
-	// KeptMillis is how long the client wishes it to be kept, -1 if it does not say.
+	// KeptMillis is the requested retention time, or -1 for the default.
 	KeptMillis int64
 }
 
-// answerGroups answers what is about groups.
-func (k *Kafka) answerGroups(x *Exchange) kmsg.Response {
+// handleGroups dispatches group requests.
+func (k *Kafka) handleGroups(x *Exchange) kmsg.Response {
 	switch q := x.Request.(type) {
 	case *kmsg.FindCoordinatorRequest:
 		return k.findCoordinator(x, q)
@@ -76,7 +75,7 @@ func (k *Kafka) answerGroups(x *Exchange) kmsg.Response {
 	return nil
 }
 
-// group finds a group; nil if there is none.
+// group returns the named group, or nil.
 func (k *Kafka) group(name string) *Group {
 	for _, g := range k.Groups {
 		if g.Name == name {
@@ -86,18 +85,18 @@ func (k *Kafka) group(name string) *Group {
 	return nil
 }
 
-// follows reports whether the model knows all about a group of that name: it is the client's own,
-// and the client has not lost track of it. What is said of others is taken as it comes.
+// follows reports whether the model tracks a group: the client owns it and has not lost track of
+// it. Responses about other groups are accepted unchecked.
 func (k *Kafka) follows(group string) bool {
 	return k.Owns(group) && !slices.Contains(k.Unfollowed, group)
 }
 
-// judges reports whether what an answer says of a group is judged.
+// judges reports whether the part of x's response about a group is checked.
 func (k *Kafka) judges(x *Exchange, group string) bool {
 	return k.follows(group) && (x.Only == "" || x.Only == group)
 }
 
-// unfollow gives a group up.
+// unfollow stops tracking a group.
 func (k *Kafka) unfollow(group string) {
 	if g := k.group(group); g != nil {
 		k.removeGroup(g)
@@ -107,7 +106,7 @@ func (k *Kafka) unfollow(group string) {
 	}
 }
 
-// groupOrNew finds a group, or makes it for a request.
+// groupOrNew returns the named group, creating it if necessary.
 func (k *Kafka) groupOrNew(x *Exchange, name string) *Group {
 	if g := k.group(name); g != nil {
 		return g
@@ -117,31 +116,29 @@ func (k *Kafka) groupOrNew(x *Exchange, name string) *Group {
 	return k.Groups[len(k.Groups)-1]
 }
 
-// removeGroup removes a group with all that it has.
 func (k *Kafka) removeGroup(gone *Group) {
 	k.Groups = slices.DeleteFunc(k.Groups, func(g *Group) bool { return g == gone })
 }
 
-// arrange puts the entries of a right answer into the order of those that were seen, for lists
-// whose order is nobody's promise. Kafka answers for a name as often as a request has it; a broker
-// may answer once.
-func arrange[T any, K comparable](right, seen []T, key func(*T) K) []T {
+// arrange puts the expected entries in the observed order, for lists whose order is unspecified.
+// Kafka repeats an entry for each duplicate in the request, but a single entry is also accepted.
+func arrange[T any, K comparable](expected, seen []T, key func(*T) K) []T {
 	var arranged []T
-	used := make([]bool, len(right))
+	used := make([]bool, len(expected))
 	has := func(wanted K) bool {
 		return slices.ContainsFunc(arranged, func(one T) bool { return key(&one) == wanted })
 	}
 	for i := range seen {
-		for j := range right {
-			if !used[j] && key(&right[j]) == key(&seen[i]) {
-				used[j], arranged = true, append(arranged, right[j])
+		for j := range expected {
+			if !used[j] && key(&expected[j]) == key(&seen[i]) {
+				used[j], arranged = true, append(arranged, expected[j])
 				break
 			}
 		}
 	}
-	for j := range right {
-		if !used[j] && !has(key(&right[j])) {
-			arranged = append(arranged, right[j])
+	for j := range expected {
+		if !used[j] && !has(key(&expected[j])) {
+			arranged = append(arranged, expected[j])
 		}
 	}
 	return arranged

@@ -9,12 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// memberID is what a broker draws for a client that is called "c".
+// memberID is a generated member ID for client ID "c".
 const memberID = "c-0c4d405c-e199-45fc-b195-fa400df70bec"
 
-// story is what one client asked, and what Apache Kafka answers: a member joins, syncs, commits and
-// leaves.
-func story() []*Exchange {
+// groupScenario returns one client's requests with Apache Kafka's responses: a member joins, syncs,
+// commits and leaves.
+func groupScenario() []*Exchange {
 	topic := func(t *kmsg.OffsetCommitRequestTopic) {
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
 		p.Offset, p.LeaderEpoch, p.Metadata = 7, 2, kmsg.StringPtr("seven")
@@ -52,19 +52,20 @@ func story() []*Exchange {
 	beat.Group, beat.Generation, beat.MemberID = "own-group", 1, memberID
 	leave := kmsg.NewPtrLeaveGroupRequest()
 	leave.Group, leave.MemberID = "own-group", memberID
-	return []*Exchange{asked(join, joined), asked(sync, synced), asked(commit, committed),
-		asked(fetch, fetched), asked(beat, kmsg.NewPtrHeartbeatResponse()),
-		asked(leave, kmsg.NewPtrLeaveGroupResponse())}
+	return []*Exchange{newExchange(join, joined), newExchange(sync, synced),
+		newExchange(commit, committed),
+		newExchange(fetch, fetched), newExchange(beat, kmsg.NewPtrHeartbeatResponse()),
+		newExchange(leave, kmsg.NewPtrLeaveGroupResponse())}
 }
 
-func asked(request kmsg.Request, seen kmsg.Response) *Exchange {
+func newExchange(request kmsg.Request, seen kmsg.Response) *Exchange {
 	seen.SetVersion(request.GetVersion())
 	return &Exchange{Request: request, Seen: seen, ClientID: "c"}
 }
 
-// judgeStory has a story judged, and returns the first thing that is wrong. Each answer takes a
-// millisecond, after the initial delay of a rebalance.
-func judgeStory(all []*Exchange) error {
+// checkScenario checks the exchanges and returns the first mismatch. Each takes 3 seconds, which
+// covers the initial rebalance delay.
+func checkScenario(all []*Exchange) error {
 	j := NewJudge("own-", Broker{ID: 1})
 	topic := &Topic{Name: "own-topic", Partitions: []*Partition{{}}}
 	j.states[0].Topics = append(j.states[0].Topics, topic)
@@ -79,31 +80,31 @@ func judgeStory(all []*Exchange) error {
 	return nil
 }
 
-// TestWrongAnswersAboutGroupsAreFound changes each field of each right answer, one at a time.
-func TestWrongAnswersAboutGroupsAreFound(t *testing.T) {
-	if err := judgeStory(story()); err != nil {
+// TestWrongGroupResponsesAreDetected mutates each field of each correct response in turn.
+func TestWrongGroupResponsesAreDetected(t *testing.T) {
+	if err := checkScenario(groupScenario()); err != nil {
 		t.Fatalf("the right answers: %v", err)
 	}
-	for i, x := range story() {
+	for i, x := range groupScenario() {
 		for field := range fieldsOf(x.Seen) {
-			changed := story()
+			changed := groupScenario()
 			name := alter(&fieldsOf(changed[i].Seen)[field])
-			if judgeStory(changed) == nil {
+			if checkScenario(changed) == nil {
 				t.Errorf("%s: a wrong %s is not found", kmsg.NameForKey(x.Request.Key()), name)
 			}
 		}
 	}
 }
 
-// place is a field of an answer.
-type place struct {
+// responseField is a field of a response.
+type responseField struct {
 	name  string
 	value reflect.Value
 }
 
-// fieldsOf are the fields of an answer that the versions of the story have, at any depth.
-func fieldsOf(answer kmsg.Response) []place {
-	var all []place
+// fieldsOf returns, recursively, the fields of a response that exist in the scenario's versions.
+func fieldsOf(response kmsg.Response) []responseField {
+	var all []responseField
 	var walk func(name string, v reflect.Value)
 	walk = func(name string, v reflect.Value) {
 		switch {
@@ -111,7 +112,7 @@ func fieldsOf(answer kmsg.Response) []place {
 			for i := range v.NumField() {
 				switch field := v.Type().Field(i).Name; field {
 				case "Version", "UnknownTags", "ThrottleMillis", "TopicID", "SkipAssignment":
-				case "ProtocolType", "InstanceID": // of later versions
+				case "ProtocolType", "InstanceID": // only in later versions
 				default:
 					walk(name+"."+field, v.Field(i))
 				}
@@ -121,15 +122,15 @@ func fieldsOf(answer kmsg.Response) []place {
 				walk(name, v.Index(i))
 			}
 		case v.Kind() != reflect.Pointer || !v.IsNil():
-			all = append(all, place{name, v})
+			all = append(all, responseField{name, v})
 		}
 	}
-	walk("", reflect.ValueOf(answer).Elem())
+	walk("", reflect.ValueOf(response).Elem())
 	return all
 }
 
-// alter gives a field another value.
-func alter(p *place) string {
+// alter changes a field's value and returns its name.
+func alter(p *responseField) string {
 	v := reflect.Indirect(p.value)
 	switch v.Kind() {
 	case reflect.String:

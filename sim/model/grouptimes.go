@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timePasses are the states that this one may have become by itself when a request was answered,
-// each by one thing that happened to a group that the request is about, or to others.
+// timePasses returns the states that may result from one background event before x's response. It
+// considers the transactions, logs and groups that the request concerns, and the groups in others.
 func (k *Kafka) timePasses(x *Exchange, others []string) []*Kafka {
 	dependsOn := func(t *Transaction) bool { return k.isAboutTransaction(x.Request, t) }
 	all := slices.Concat(k.transactionsPass(x, dependsOn), k.startsPass(x), k.endsPass(x),
@@ -23,7 +23,7 @@ func (k *Kafka) timePasses(x *Exchange, others []string) []*Kafka {
 	return all
 }
 
-// timePassesIn are the states that follow this one by something that happened to one group.
+// timePassesIn returns the states that result from one background event in a group.
 func (k *Kafka) timePassesIn(group string, x *Exchange) []*Kafka {
 	g := k.group(group)
 	if g == nil {
@@ -40,8 +40,8 @@ func (k *Kafka) timePassesIn(group string, x *Exchange) []*Kafka {
 	return all
 }
 
-// settle lets time pass in one group until it fits what was seen of it. If it never does it stays
-// as it is. A request about many groups at once does so with each.
+// settle applies background events to a group until fits accepts it. If no outcome fits, the state
+// is unchanged. Requests about many groups call it for each one.
 func (k *Kafka) settle(group string, x *Exchange, fits func(*Group) bool) {
 	set := stateSet{all: []*Kafka{k}}
 	for i := 0; i < len(set.all) && len(set.all) <= statesMax; i++ {
@@ -55,8 +55,8 @@ func (k *Kafka) settle(group string, x *Exchange, fits func(*Group) bool) {
 	}
 }
 
-// mayMatter reports whether the answer to a request may depend on whether a late one was done: what
-// a member does is only the business of its group.
+// mayMatter reports whether x's response may depend on a late request. A member's request affects
+// only its own group.
 func mayMatter(late, x *Exchange) bool {
 	group := ""
 	switch q := late.Request.(type) {
@@ -78,7 +78,7 @@ func mayMatter(late, x *Exchange) bool {
 	return depends(x.Request, group)
 }
 
-// depends reports whether the answer to a request may depend on what has happened in a group.
+// depends reports whether a request's response may depend on a group's state.
 func depends(request kmsg.Request, group string) bool {
 	switch request.(type) {
 	case *kmsg.ListGroupsRequest, *kmsg.DescribeGroupsRequest, *kmsg.DeleteGroupsRequest,
@@ -88,7 +88,7 @@ func depends(request kmsg.Request, group string) bool {
 	return isAbout(request, group)
 }
 
-// isAbout reports whether a request is about a group, of those that do not settle each one.
+// isAbout reports whether a request concerns a group. It excludes the requests that call settle.
 func isAbout(request kmsg.Request, name string) bool {
 	switch q := request.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -114,17 +114,15 @@ func isAbout(request kmsg.Request, name string) bool {
 	return false
 }
 
-// due are the things that may have happened to a group by a moment:
-//   - The session of a member that does not wait for an answer is over; that of a new member, also
-//     if it waits. The others rebalance.
-//   - An id that was given out was not joined with in time.
-//   - A rebalance does not wait any longer for members to join, or to ask for what they are
-//     assigned.
-//   - The offsets of a topic that was deleted are gone.
-//   - A group without members and offsets is cleaned up; if somebody came after that, it was made
-//     anew.
+// due returns the background events that may have occurred in a group by now:
+//   - A member's session expires and the others rebalance. A waiting member is exempt unless it is
+//     new.
+//   - A pending member ID expires unused.
+//   - The join or sync phase times out.
+//   - The offsets of a deleted topic are removed.
+//   - A group without members or offsets is cleaned up, and recreated if a request came afterwards.
 func (g *Group) due(now kafka.Instant) []func(*Kafka, *Group) {
-	all := append(g.membersDue(now), g.readElse()...)
+	all := append(g.membersDue(now), g.restartAlternatives()...)
 	offsets := slices.Clone(g.Offsets)
 	for _, o := range g.Open {
 		offsets = append(offsets, &o.Offset)
@@ -133,19 +131,19 @@ func (g *Group) due(now kafka.Instant) []func(*Kafka, *Group) {
 		if o.TopicDeleted && !slices.ContainsFunc(offsets[:i],
 			func(other *GroupOffset) bool { return other.TopicDeleted && other.Topic == o.Topic }) {
 			topic := o.Topic
-			all = append(all, func(_ *Kafka, g *Group) { g.forget(topic) })
+			all = append(all, func(_ *Kafka, g *Group) { g.dropDeletedOffsets(topic) })
 		}
 	}
 	if g.idle() {
 		all = append(all, func(k *Kafka, g *Group) { k.removeGroup(g) })
 	}
 	if m := &g.Membership; m.MayBeNew && m.State == Empty {
-		all = append(all, func(_ *Kafka, g *Group) { g.beginAnew() })
+		all = append(all, func(_ *Kafka, g *Group) { g.reset() })
 	}
 	return all
 }
 
-// membersDue are those of due that are about who is in the group.
+// membersDue returns the events of due that affect membership.
 func (g *Group) membersDue(now kafka.Instant) []func(*Kafka, *Group) {
 	var all []func(*Kafka, *Group)
 	m := &g.Membership
@@ -153,7 +151,7 @@ func (g *Group) membersDue(now kafka.Instant) []func(*Kafka, *Group) {
 		if one.Until <= now && (one.New || one.Join == nil && one.Sync == nil) {
 			id, at := one.ID, one.Until
 			all = append(all, func(k *Kafka, g *Group) {
-				k.sessionOver(&g.Membership, id, at)
+				k.onSessionTimeout(&g.Membership, id, at)
 			})
 		}
 	}
@@ -161,23 +159,23 @@ func (g *Group) membersDue(now kafka.Instant) []func(*Kafka, *Group) {
 		if one.Until <= now {
 			id, at := one.ID, one.Until
 			all = append(all, func(k *Kafka, g *Group) {
-				k.sessionOver(&g.Membership, id, at)
+				k.onSessionTimeout(&g.Membership, id, at)
 			})
 		}
 	}
 	if m.State == PreparingRebalance && m.JoinUntil <= now {
-		all = append(all, func(k *Kafka, g *Group) { k.joinTimePassed(&g.Membership) })
+		all = append(all, func(k *Kafka, g *Group) { k.onJoinTimeout(&g.Membership) })
 	}
 	owes := func(one *GroupMember) bool { return one.OwesSync }
 	if (m.State == CompletingRebalance || m.State == Stable) && m.SyncUntil <= now &&
 		slices.ContainsFunc(m.Members, owes) {
-		all = append(all, func(k *Kafka, g *Group) { k.syncTimePassed(&g.Membership) })
+		all = append(all, func(k *Kafka, g *Group) { k.onSyncTimeout(&g.Membership) })
 	}
 	return all
 }
 
-// expired is what may have happened to the offsets of a group whose time is over: each may be gone,
-// as what the members read stays.
+// expired returns one possible expiry event per offset past its retention. Each is optional,
+// because the offsets of subscribed topics are kept.
 func (k *Kafka) expired(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	lived := max(int64(x.Returned-g.Since)/int64(time.Millisecond), int64(x.WallUntil-g.SinceWall),
 		x.Aged-g.SinceAged)
@@ -196,9 +194,8 @@ func (k *Kafka) expired(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	return all
 }
 
-// syncTimePassed is what happens when the time is over to ask for what is assigned: who has not is
-// out.
-func (k *Kafka) syncTimePassed(m *Membership) {
+// onSyncTimeout removes the members that have not sent SyncGroup and starts a rebalance.
+func (k *Kafka) onSyncTimeout(m *Membership) {
 	for _, one := range append([]*GroupMember{}, m.Members...) {
 		if one.OwesSync {
 			k.remove(m, one.ID)
@@ -207,8 +204,8 @@ func (k *Kafka) syncTimePassed(m *Membership) {
 	k.rebalance(m, m.SyncUntil)
 }
 
-// forget drops the offsets that were committed for a topic before it was deleted.
-func (g *Group) forget(topic string) {
+// dropDeletedOffsets removes the offsets that were committed for a topic before it was deleted.
+func (g *Group) dropDeletedOffsets(topic string) {
 	g.Offsets = slices.DeleteFunc(g.Offsets, func(o *GroupOffset) bool {
 		return o.Topic == topic && o.TopicDeleted
 	})
@@ -217,13 +214,13 @@ func (g *Group) forget(topic string) {
 	})
 }
 
-// idle reports whether a group has nothing that would keep it from being cleaned up.
+// idle reports whether a group is eligible for cleanup.
 func (g *Group) idle() bool {
 	return g.empty() && len(g.Invited) == 0 && len(g.Offsets) == 0 && len(g.Open) == 0
 }
 
-// beginAnew forgets what the group was before it was cleaned up.
-func (m *Membership) beginAnew() {
+// reset clears the state that does not survive the group's cleanup and recreation.
+func (m *Membership) reset() {
 	m.MayBeNew, m.Generation, m.ProtocolType, m.Protocol = false, 0, "", nil
 	m.Subscribed, m.ReadsAny = nil, false
 	m.store()

@@ -6,15 +6,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// heartbeat: the group has to have a name, and the member and its generation to be the group's.
-// Then its session begins again, and it is told if it has to join.
+// heartbeat validates the group ID, member and generation, and then renews the member's session. It
+// returns REBALANCE_IN_PROGRESS if the member must rejoin.
 func (k *Kafka) heartbeat(x *Exchange, q *kmsg.HeartbeatRequest) kmsg.Response {
-	answer := kmsg.NewPtrHeartbeatResponse()
+	response := kmsg.NewPtrHeartbeatResponse()
 	if q.Group != "" && !k.follows(q.Group) {
 		return x.Seen
 	}
-	answer.ErrorCode = int16(k.beat(x, q))
-	return answer
+	response.ErrorCode = int16(k.beat(x, q))
+	return response
 }
 
 func (k *Kafka) beat(x *Exchange, q *kmsg.HeartbeatRequest) kafka.ErrorCode {
@@ -29,27 +29,27 @@ func (k *Kafka) beat(x *Exchange, q *kmsg.HeartbeatRequest) kafka.ErrorCode {
 	if g.Consumers != nil {
 		return g.Consumers.classicCode(q.MemberID, q.InstanceID)
 	}
-	if code := m.known(q.MemberID, q.InstanceID); code != kafka.None {
+	if code := m.validateMember(q.MemberID, q.InstanceID); code != kafka.None {
 		return code
 	}
 	if q.Generation != m.Generation {
 		return kafka.ErrIllegalGeneration
 	}
-	m.member(q.MemberID).heard(x.Called)
+	m.member(q.MemberID).renewSession(x.Called)
 	if m.State == PreparingRebalance {
 		return kafka.ErrRebalanceInProgress
 	}
 	return kafka.None
 }
 
-// leaveGroup: one member leaves until version 2, several since version 3, each with an error of its
-// own. A member is named by its id or, by who administers it, by its instance id alone. Those that
-// are left rebalance.
+// leaveGroup removes one member up to version 2, and from version 3 several, each with its own
+// error code. A member is identified by member ID or, for admin clients, by instance ID alone. The
+// remaining members rebalance.
 func (k *Kafka) leaveGroup(x *Exchange, q *kmsg.LeaveGroupRequest) kmsg.Response {
-	answer := kmsg.NewPtrLeaveGroupResponse()
+	response := kmsg.NewPtrLeaveGroupResponse()
 	if q.Group == "" {
-		answer.ErrorCode = int16(kafka.ErrInvalidGroupID)
-		return answer
+		response.ErrorCode = int16(kafka.ErrInvalidGroupID)
+		return response
 	}
 	if !k.follows(q.Group) {
 		return x.Seen
@@ -73,10 +73,10 @@ func (k *Kafka) leaveGroup(x *Exchange, q *kmsg.LeaveGroupRequest) kmsg.Response
 			left = left || code == kafka.None
 		}
 		if q.Version < 3 {
-			answer.ErrorCode = int16(code)
+			response.ErrorCode = int16(code)
 			continue
 		}
-		answer.Members = append(answer.Members, kmsg.LeaveGroupResponseMember{
+		response.Members = append(response.Members, kmsg.LeaveGroupResponseMember{
 			MemberID: members[i].MemberID, InstanceID: members[i].InstanceID, ErrorCode: int16(code)})
 	}
 	if len(expelled) > 0 {
@@ -85,15 +85,15 @@ func (k *Kafka) leaveGroup(x *Exchange, q *kmsg.LeaveGroupRequest) kmsg.Response
 	if left {
 		k.afterLeaving(&k.group(q.Group).Membership, x.Called)
 	}
-	return answer
+	return response
 }
 
-func (k *Kafka) leave(m *Membership, asked *kmsg.LeaveGroupRequestMember) kafka.ErrorCode {
-	id := asked.MemberID
-	if id == "" && asked.InstanceID != nil && m.instance(*asked.InstanceID) != nil {
-		id = m.instance(*asked.InstanceID).ID
+func (k *Kafka) leave(m *Membership, requested *kmsg.LeaveGroupRequestMember) kafka.ErrorCode {
+	id := requested.MemberID
+	if id == "" && requested.InstanceID != nil && m.instance(*requested.InstanceID) != nil {
+		id = m.instance(*requested.InstanceID).ID
 	} else if !m.invited(id) {
-		if code := m.known(id, asked.InstanceID); code != kafka.None {
+		if code := m.validateMember(id, requested.InstanceID); code != kafka.None {
 			return code
 		}
 	}
@@ -101,7 +101,7 @@ func (k *Kafka) leave(m *Membership, asked *kmsg.LeaveGroupRequestMember) kafka.
 	return kafka.None
 }
 
-// afterLeaving goes on when members are gone, or ids that were given out.
+// afterLeaving starts or advances a rebalance after members or pending IDs were removed.
 func (k *Kafka) afterLeaving(m *Membership, at kafka.Instant) {
 	if m.State != Empty {
 		k.rebalance(m, at)

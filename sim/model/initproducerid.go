@@ -9,33 +9,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// initProducerID gives a producer an id:
-//
-//  1. an empty transactional id: INVALID_REQUEST
-//  2. an id without an epoch, or the other way about: INVALID_REQUEST
-//  3. without a transactional id it is one that nobody has, with epoch 0; the id and epoch that the
-//     producer has do not matter
-//  4. a transaction that may last for no time, or too long: INVALID_TRANSACTION_TIMEOUT
-//  5. the transactional id belongs to whoever asked last: see initialize
+// initProducerID assigns a producer ID:
+//  1. An empty transactional ID is INVALID_REQUEST.
+//  2. A producer ID without an epoch, or an epoch without an ID, is INVALID_REQUEST.
+//  3. Without a transactional ID, the producer gets an unused ID with epoch 0, whatever it had
+//     before.
+//  4. A non-positive or excessive timeout is INVALID_TRANSACTION_TIMEOUT.
+//  5. The latest caller takes over the transactional ID; see initialize.
 func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.Response {
-	answer := kmsg.NewPtrInitProducerIDResponse()
-	answer.ProducerID, answer.ProducerEpoch = int64(kafka.NoProducerID), int16(kafka.NoProducerEpoch)
+	response := kmsg.NewPtrInitProducerIDResponse()
+	response.ProducerID, response.ProducerEpoch =
+		int64(kafka.NoProducerID), int16(kafka.NoProducerEpoch)
 	half := q.Version >= 3 && (q.ProducerID == -1) != (q.ProducerEpoch == -1)
-	seen, answered := x.Seen.(*kmsg.InitProducerIDResponse)
-	if !answered {
-		seen = answer
+	seen, responded := x.Seen.(*kmsg.InitProducerIDResponse)
+	if !responded {
+		seen = response
 	}
 	code := kafka.ErrorCode(seen.ErrorCode)
 	switch {
 	case q.TransactionalID != nil && *q.TransactionalID == "" || half:
 		code = kafka.ErrInvalidRequest
 	case q.TransactionalID == nil:
-		answer.ProducerEpoch = 0
-		if answered {
-			answer.ProducerID = k.draw(seen.ProducerID)
-			k.ProducerIDs = append(k.ProducerIDs, answer.ProducerID)
+		response.ProducerEpoch = 0
+		if responded {
+			response.ProducerID = k.newProducerID(seen.ProducerID)
+			k.ProducerIDs = append(k.ProducerIDs, response.ProducerID)
 		}
-		return answer
+		return response
 	case k.isLoading(*q.TransactionalID, code):
 	case q.TransactionTimeoutMillis <= 0 ||
 		int64(q.TransactionTimeoutMillis) > k.Setting("transaction.max.timeout.ms"):
@@ -44,44 +44,44 @@ func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.
 		t := k.transactionOrNew(*q.TransactionalID)
 		for wanted := code; ; {
 			code = k.initialize(x, t, q)
-			if code != kafka.ErrConcurrentTransactions || k.awaits(t, answered, wanted) {
+			if code != kafka.ErrConcurrentTransactions || k.awaits(t, responded, wanted) {
 				break
 			}
 		}
 		if code == kafka.None {
-			if t.Producer == unknownProducer && answered {
-				t.Producer = k.draw(seen.ProducerID)
+			if t.Producer == unknownProducer && responded {
+				t.Producer = k.newProducerID(seen.ProducerID)
 			}
-			answer.ProducerID, answer.ProducerEpoch = t.Producer, t.Epoch
+			response.ProducerID, response.ProducerEpoch = t.Producer, t.Epoch
 		}
 	}
-	answer.ErrorCode = int16(beforeFencing(code, q.Version < 4))
-	return answer
+	response.ErrorCode = int16(beforeFencing(code, q.Version < 4))
+	return response
 }
 
-// initialize gives a transactional id to whoever asks for it, and fences who had it by a later
+// initialize gives a transactional ID to the caller and fences the previous producer by bumping the
 // epoch:
-//
-//  1. the last transaction is not complete: CONCURRENT_TRANSACTIONS
-//  2. nobody has had the id: a new producer id, epoch 0
-//  3. who goes on as itself has another producer id: PRODUCER_FENCED
-//  4. a transaction is open: it is aborted, and whoever asks has to ask again
-//  5. who does not say who it is, or has the present epoch, gets the next one
-//  6. who has the epoch before that one has not heard: it is told again (KIP-360)
+//  1. If the last transaction is still completing: CONCURRENT_TRANSACTIONS.
+//  2. If the ID is new: a new producer ID with epoch 0.
+//  3. If the caller supplies a different producer ID: PRODUCER_FENCED.
+//  4. If a transaction is open: it is aborted, and the caller must retry.
+//  5. If the caller supplies no producer ID, or the current epoch: the next epoch.
+//  6. If the caller supplies the previous epoch, it missed a response and gets the current one
+//     (KIP-360).
 func (k *Kafka) initialize(x *Exchange, t *Transaction,
 	q *kmsg.InitProducerIDRequest) kafka.ErrorCode {
-	goesOn := q.ProducerID >= 0
+	hasProducerID := q.ProducerID >= 0
 	switch {
 	case t.prepared():
 		return kafka.ErrConcurrentTransactions
 	case t.Epoch < 0:
 		t.Epoch = 0
-	case goesOn && q.ProducerID != t.Producer:
+	case hasProducerID && q.ProducerID != t.Producer:
 		return kafka.ErrProducerFenced
 	case t.State == Ongoing:
 		k.fence(x, t)
 		return kafka.ErrConcurrentTransactions
-	case !goesOn:
+	case !hasProducerID:
 		t.Epoch, t.LastEpoch = t.Epoch+1, -1
 	case q.ProducerEpoch == t.Epoch:
 		t.Epoch, t.LastEpoch = t.Epoch+1, t.Epoch
@@ -94,7 +94,7 @@ func (k *Kafka) initialize(x *Exchange, t *Transaction,
 	return kafka.None
 }
 
-// transactionOrNew finds a transactional id, or has it begin.
+// transactionOrNew returns the state of a transactional ID, creating it if necessary.
 func (k *Kafka) transactionOrNew(id string) *Transaction {
 	if t := k.transaction(id); t != nil {
 		return t
@@ -104,12 +104,13 @@ func (k *Kafka) transactionOrNew(id string) *Transaction {
 	return t
 }
 
-// draw is a producer id that the broker has drawn: that which was seen, if nobody has it.
-func (k *Kafka) draw(seen int64) int64 {
+// newProducerID returns the expected value of a newly allocated producer ID: the observed one, if
+// it is valid and unused.
+func (k *Kafka) newProducerID(seen int64) int64 {
 	taken := slices.Contains(k.ProducerIDs, seen) || slices.ContainsFunc(k.Transactions,
 		func(t *Transaction) bool { return t.Producer == seen })
 	if taken || seen < 0 {
-		return math.MaxInt64 // any but that
+		return math.MaxInt64 // forces a mismatch
 	}
 	return seen
 }

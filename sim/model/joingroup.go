@@ -14,67 +14,67 @@ import (
 // newMemberMillis is how long a new member may wait for its first generation.
 const newMemberMillis = 5 * 60 * 1000
 
-// joinGroup:
-//   - The group has to have a name, and the session time-out to be within bounds.
-//   - Who brings a member's id to a group that there is not has been forgotten. Who brings none
-//     makes the group, whatever becomes of the member.
-//   - There has to be room, and one protocol that all members support, of the same type.
-//   - A static member that comes without its id takes the place of its older self.
-//   - Since version 4 another member is told an id first, and comes again with it (KIP-394).
-//   - Who has nothing new to say is told of the generation that it is in. Else there is a
-//     rebalance, and the answer waits until all have joined.
+// joinGroup handles JoinGroup:
+//   - The group ID must be non-empty and the session timeout within bounds.
+//   - If the group does not exist, a request with a member ID fails with UNKNOWN_MEMBER_ID. One
+//     without creates the group, even if the join then fails.
+//   - The group must not be full, and all members must share the protocol type and a protocol.
+//   - A static member without a member ID replaces its previous incarnation.
+//   - From version 4, a new dynamic member first gets an ID and must rejoin with it (KIP-394).
+//   - A member with unchanged protocols gets the current generation. Otherwise a rebalance starts,
+//     and the response waits until all members have joined.
 func (k *Kafka) joinGroup(x *Exchange, q *kmsg.JoinGroupRequest) kmsg.Response {
 	switch {
 	case q.Group == "":
-		return refusedJoin(q.MemberID, kafka.ErrInvalidGroupID)
+		return joinError(q.MemberID, kafka.ErrInvalidGroupID)
 	case int64(q.SessionTimeoutMillis) < k.Broker.number("group.min.session.timeout.ms"),
 		int64(q.SessionTimeoutMillis) > k.Broker.number("group.max.session.timeout.ms"):
-		return refusedJoin(q.MemberID, kafka.ErrInvalidSessionTimeout)
+		return joinError(q.MemberID, kafka.ErrInvalidSessionTimeout)
 	case !k.follows(q.Group):
 		return x.Seen
 	case k.group(q.Group) != nil && !k.group(q.Group).mayBeClassic():
 		return k.giveUp(x, q.Group) // members of both protocols
 	case (k.group(q.Group) == nil || k.group(q.Group).Consumers != nil) && q.MemberID != "":
-		return refusedJoin(q.MemberID, kafka.ErrUnknownMemberID)
+		return joinError(q.MemberID, kafka.ErrUnknownMemberID)
 	}
 	if g := k.group(q.Group); g != nil && g.Consumers != nil {
 		k.removeGroup(g)
-		anew := k.groupOrNew(x, q.Group)
-		anew.Offsets, anew.Open = g.Offsets, g.Open
+		recreated := k.groupOrNew(x, q.Group)
+		recreated.Offsets, recreated.Open = g.Offsets, g.Open
 		k.group(q.Group).store()
 	}
-	made := k.group(q.Group) == nil
+	created := k.group(q.Group) == nil
 	g := k.groupOrNew(x, q.Group)
 	m := &g.Membership
-	if made {
+	if created {
 		m.store()
 	}
 	m.MayBeNew = m.MayBeNew || q.MemberID == "" && g.idle()
 	switch {
-	case !m.hasRoom(q.MemberID, int(k.Broker.number("group.max.size"))):
+	case !m.hasCapacity(q.MemberID, int(k.Broker.number("group.max.size"))):
 		k.remove(m, q.MemberID)
-		return refusedJoin("", kafka.ErrGroupMaxSizeReached)
+		return joinError("", kafka.ErrGroupMaxSizeReached)
 	case !m.accepts(q):
-		return refusedJoin(q.MemberID, kafka.ErrInconsistentGroupProtocol)
+		return joinError(q.MemberID, kafka.ErrInconsistentGroupProtocol)
 	case q.MemberID == "":
 		return k.joinNew(x, q, m)
 	case m.invited(q.MemberID) && q.InstanceID != nil:
-		return refusedJoin("", kafka.ErrUnknownServerError) // Kafka stumbles over it
+		return joinError("", kafka.ErrUnknownServerError) // Kafka hits an internal error here
 	case m.invited(q.MemberID):
 		return k.joinFirst(x, q, m, q.MemberID)
 	}
-	if code := m.known(q.MemberID, q.InstanceID); code != kafka.None {
-		return refusedJoin(q.MemberID, code)
+	if code := m.validateMember(q.MemberID, q.InstanceID); code != kafka.None {
+		return joinError(q.MemberID, code)
 	}
 	return k.joinAgain(x, q, m, m.member(q.MemberID))
 }
 
-// mayBeClassic reports whether a group can have members of the classic protocol alone.
+// mayBeClassic reports whether a classic member can join without mixing protocols.
 func (g *Group) mayBeClassic() bool { return g.Consumers == nil || g.empty() }
 
-// hasRoom reports whether there is room for who joins. While a rebalance is prepared, those count
-// that have joined.
-func (m *Membership) hasRoom(id string, most int) bool {
+// hasCapacity reports whether the group can accept a member. In PreparingRebalance only members
+// that have rejoined count towards the limit.
+func (m *Membership) hasCapacity(id string, most int) bool {
 	one := m.member(id)
 	switch m.State {
 	case PreparingRebalance:
@@ -91,8 +91,8 @@ func (m *Membership) hasRoom(id string, most int) bool {
 	return true
 }
 
-// accepts reports whether a member can be in the group with what it supports. An empty group takes
-// any that names a type and a protocol.
+// accepts reports whether a member's protocols are compatible with the group. An empty group
+// accepts any protocol type with at least one protocol.
 func (m *Membership) accepts(q *kmsg.JoinGroupRequest) bool {
 	if m.State == Empty {
 		return q.ProtocolType != "" && len(q.Protocols) > 0
@@ -101,42 +101,43 @@ func (m *Membership) accepts(q *kmsg.JoinGroupRequest) bool {
 		func(p kmsg.JoinGroupRequestProtocol) bool { return m.common(p.Name) })
 }
 
-// joinNew is a JoinGroup without a member's id.
+// joinNew handles a JoinGroup without a member ID.
 func (k *Kafka) joinNew(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership) kmsg.Response {
 	name := x.ClientID
 	if q.InstanceID != nil {
 		name = *q.InstanceID
 	}
-	id := m.drawnID(name, x)
+	id := m.generatedID(name, x)
 	switch {
 	case q.InstanceID != nil && m.instance(*q.InstanceID) != nil:
 		return k.joinInPlace(x, q, m, m.instance(*q.InstanceID), id)
 	case q.InstanceID == nil && q.Version >= 4:
 		m.Invited = append(m.Invited, &Invited{id, after(x.Called, q.SessionTimeoutMillis)})
-		return refusedJoin(id, kafka.ErrMemberIDRequired)
+		return joinError(id, kafka.ErrMemberIDRequired)
 	}
 	return k.joinFirst(x, q, m, id)
 }
 
-// drawnID is the id that the broker has drawn for a member: a name, and a random UUID.
-func (m *Membership) drawnID(name string, x *Exchange) string {
+// generatedID returns the member ID that the broker generated: name followed by a random UUID.
+func (m *Membership) generatedID(name string, x *Exchange) string {
 	seen, _ := x.Seen.(*kmsg.JoinGroupResponse)
 	form := "^" + regexp.QuoteMeta(name) +
 		"-[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$"
 	if seen == nil || m.member(seen.MemberID) != nil ||
 		!regexp.MustCompile(form).MatchString(seen.MemberID) {
-		return fmt.Sprint(untold, name, x.Called)
+		return fmt.Sprint(unknownIDPrefix, name, x.Called)
 	}
 	return seen.MemberID
 }
 
-// untold begins the id of a member whose answer was lost, until others tell of it.
-const untold = "an id that the client was not told, of "
+// unknownIDPrefix starts the placeholder ID of a member whose response was lost. It is replaced
+// when another response reveals the real ID.
+const unknownIDPrefix = "an id that the client was not told, of "
 
-// IsTold reports whether the id of a member is one that the client was told.
-func IsTold(id string) bool { return !strings.HasPrefix(id, untold) }
+// IsTold reports whether id is a real member ID rather than a placeholder.
+func IsTold(id string) bool { return !strings.HasPrefix(id, unknownIDPrefix) }
 
-// learn takes in the id of a member that the client was not told.
+// learn replaces the first placeholder with id, unless id is already a member.
 func (m *Membership) learn(id string) {
 	at := slices.IndexFunc(m.Members,
 		func(one *GroupMember) bool { return !IsTold(one.ID) })
@@ -149,7 +150,7 @@ func (m *Membership) learn(id string) {
 	m.Members[at].ID = id
 }
 
-// protocolsOf are the protocols of a JoinGroup. One that is named twice counts once.
+// protocolsOf returns a JoinGroup's protocols without duplicates.
 func protocolsOf(q *kmsg.JoinGroupRequest) []MemberProtocol {
 	var all []MemberProtocol
 	for _, p := range q.Protocols {
@@ -160,7 +161,7 @@ func protocolsOf(q *kmsg.JoinGroupRequest) []MemberProtocol {
 	return all
 }
 
-// joinFirst takes in a new member, which waits.
+// joinFirst adds a new member. Its response waits for the rebalance.
 func (k *Kafka) joinFirst(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 	id string) kmsg.Response {
 	one := &GroupMember{ID: id, InstanceID: q.InstanceID, ClientID: x.ClientID, Host: x.Host,
@@ -178,41 +179,42 @@ func (k *Kafka) joinFirst(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 	return later{}
 }
 
-// joins notes what a member says, and that it waits.
-func (one *GroupMember) joins(x *Exchange, q *kmsg.JoinGroupRequest) {
-	one.Protocols, one.Join = protocolsOf(q), x
-	one.SessionMillis, one.RebalanceMillis = q.SessionTimeoutMillis, q.RebalanceTimeoutMillis
+// joins stores a member's protocols and timeouts, and marks its JoinGroup as waiting.
+func (gm *GroupMember) joins(x *Exchange, q *kmsg.JoinGroupRequest) {
+	gm.Protocols, gm.Join = protocolsOf(q), x
+	gm.SessionMillis, gm.RebalanceMillis = q.SessionTimeoutMillis, q.RebalanceTimeoutMillis
 	if q.Version == 0 {
-		one.RebalanceMillis = q.SessionTimeoutMillis
+		gm.RebalanceMillis = q.SessionTimeoutMillis
 	}
 }
 
-// joinAgain is a JoinGroup of a member. In a Stable group the leader always begins a rebalance: it
-// may have seen topics change.
+// joinAgain handles a JoinGroup from an existing member. In a Stable group the leader always
+// triggers a rebalance, because it may have seen topic changes.
 func (k *Kafka) joinAgain(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 	one *GroupMember) kmsg.Response {
 	leads := m.Leader == one.ID
-	if one.says(protocolsOf(q)) && (m.State == CompletingRebalance || m.State == Stable && !leads) {
+	if one.hasProtocols(protocolsOf(q)) &&
+		(m.State == CompletingRebalance || m.State == Stable && !leads) {
 		return m.joined(one, leads, x)
 	}
-	k.refuseWaiting(one, kafka.ErrRebalanceInProgress)
+	k.failWaiting(one, kafka.ErrRebalanceInProgress)
 	one.joins(x, q)
 	k.rebalance(m, x.Called)
 	return later{}
 }
 
-// joinInPlace gives the place of a static member to itself, started again under another id. If the
-// group is Stable, and its protocol stays, nobody else needs to know.
+// joinInPlace replaces a restarted static member's ID. No rebalance is needed if the group is
+// Stable and its protocol is unchanged.
 func (k *Kafka) joinInPlace(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership, one *GroupMember,
 	id string) kmsg.Response {
-	k.refuseWaiting(one, kafka.ErrFencedInstanceID)
+	k.failWaiting(one, kafka.ErrFencedInstanceID)
 	oldLeader := m.Leader
 	if m.Leader == one.ID {
 		m.Leader = id
 	}
 	one.ID, one.New = id, false
 	one.joins(x, q)
-	one.heard(x.Called)
+	one.renewSession(x.Called)
 	seen, _ := x.Seen.(*kmsg.JoinGroupResponse)
 	if best := m.best(); m.State != Stable || !slices.Contains(best, *m.Protocol) ||
 		len(best) > 1 && seen != nil && seen.Generation != m.Generation {
@@ -223,17 +225,17 @@ func (k *Kafka) joinInPlace(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership
 	m.store()
 	leads := m.Leader == id
 	if q.Version < 9 {
-		answer := m.joined(one, false, x) // who is not told to lead does not divide
-		answer.LeaderID = oldLeader
-		return answer
+		response := m.joined(one, false, x) // as a non-leader it computes no assignment
+		response.LeaderID = oldLeader
+		return response
 	}
-	answer := m.joined(one, leads, x)
-	answer.SkipAssignment = leads
-	return answer
+	response := m.joined(one, leads, x)
+	response.SkipAssignment = leads
+	return response
 }
 
-func refusedJoin(memberID string, code kafka.ErrorCode) *kmsg.JoinGroupResponse {
-	answer := kmsg.NewPtrJoinGroupResponse()
-	answer.MemberID, answer.ErrorCode = memberID, int16(code)
-	return answer
+func joinError(memberID string, code kafka.ErrorCode) *kmsg.JoinGroupResponse {
+	response := kmsg.NewPtrJoinGroupResponse()
+	response.MemberID, response.ErrorCode = memberID, int16(code)
+	return response
 }

@@ -10,51 +10,51 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// statesMax is how many states are followed. More say that the client has lost too many answers.
+// statesMax limits the tracked states. Exceeding it means that the client has lost too many
+// responses.
 const statesMax = 256
 
-// triedMax is how many states are tried, beyond one for each answer, before the judge begins anew.
-// Most clients need some hundred. One that never learns what became of a few requests would need
-// more and more time, and nobody would find out more by it.
+// triedMax limits the states tried, beyond one per response, before the judge must be reset. Most
+// clients need a few hundred. A client that never learns the outcome of some requests would take
+// ever longer without checking anything new.
 const triedMax = 5000
 
-// Judge follows a client, and says whether the answers that it gets are right.
+// Judge checks the responses that one client receives.
 //
-// A client that sends one request after another tells of each when it was answered, by Answered.
-// One that has requests under way at the same time, on several connections, tells of those by Sent
-// as well. What happens until all of them are answered is judged then: only then is it known what
-// each of them has come to, and in which order that is possible.
+// A sequential client calls Answered for each request. A client with concurrent requests on several
+// connections also calls Sent. Checking is then deferred until no request is in flight, because
+// only then are all outcomes and their possible orders known.
 type Judge struct {
 	broker Broker
-	// states are all that explain what came so far.
+	// states holds all states consistent with the responses so far.
 	states []*Kafka
-	// open are the requests that were told by Sent and are under way.
+	// open holds the in-flight requests that were passed to Sent.
 	open []*Exchange
-	// moments are what has happened since all was judged.
+	// moments holds the events that have not been checked yet.
 	moments []moment
-	// heard is a time at which the broker was there: it has answered what was sent then.
+	// heard is the send time of the latest answered request, when the broker is known to have been up.
 	heard kafka.Instant
-	// begun is what heard was when the broker began anew last.
+	// begun is the value of heard at the last broker restart.
 	begun kafka.Instant
-	// past are the last moments that were judged, for lookBack.
+	// past holds the most recently checked moments, for lookBack.
 	past []past
-	// tried is how many states were tried beyond one for each answer.
+	// tried counts the states tried beyond one per response.
 	tried int
-	// lost is set when an answer could not be judged, as too much is possible.
+	// lost is set if a response could not be checked because there were too many possible states.
 	lost bool
 }
 
-// moment is something that happened to a client.
+// moment is one event in a client's history.
 type moment struct {
 	kind momentKind
 	x    *Exchange
-	// after and before are times between which it was, of a restart. again says that nobody has heard
-	// of the process before: it may have come to nothing.
+	// after and before bound the time of a restart. again is set if the client never heard from the
+	// previous process, which may have done nothing.
 	after, before kafka.Instant
 	again         bool
-	// processes is how many have begun between those times.
+	// processes is the number of broker processes started in that interval.
 	processes int
-	// least and most are what the broker's clock said at the two ends of a jump.
+	// least and most are the lower and higher clock readings of a jump.
 	least, most kafka.Timestamp
 }
 
@@ -69,23 +69,23 @@ const (
 	jumped
 )
 
-// NewJudge begins with a broker that has nothing which begins with prefix.
+// NewJudge returns a judge for a broker on which no name starts with prefix.
 func NewJudge(prefix string, broker Broker) *Judge {
 	j := &Judge{broker: broker}
 	j.Anew(prefix)
 	return j
 }
 
-// Anew forgets everything: the client goes on with names that begin otherwise.
+// Anew discards all state. The client continues with a new name prefix.
 func (j *Judge) Anew(prefix string) {
 	j.states = []*Kafka{New(prefix, j.broker)}
 	j.open, j.moments, j.past, j.lost, j.tried = nil, nil, nil, false, 0
 }
 
-// Some is a state that explains all answers that were judged. It must not be changed.
+// Some returns one state consistent with all checked responses. The caller must not modify it.
 func (j *Judge) Some() *Kafka { return j.states[0] }
 
-// Copy is a judge that goes on by itself.
+// Copy returns an independent copy of the judge.
 func (j *Judge) Copy() *Judge {
 	other := &Judge{broker: j.broker, open: slices.Clone(j.open), moments: slices.Clone(j.moments),
 		heard: j.heard, begun: j.begun}
@@ -95,22 +95,23 @@ func (j *Judge) Copy() *Judge {
 	return other
 }
 
-// Open is how many requests are under way.
+// Open returns the number of requests in flight.
 func (j *Judge) Open() int { return len(j.open) }
 
-// Lost reports whether too much is possible for the judge to be of use: it has to begin anew.
+// Lost reports whether there are too many possible states to continue. The caller must then call
+// Anew.
 func (j *Judge) Lost() bool {
 	return j.lost || len(j.states) > statesMax || j.tried > triedMax
 }
 
-// Sent takes in that a request is under way, while the client asks for other things.
+// Sent records that a request is in flight while the client sends others.
 func (j *Judge) Sent(x *Exchange) {
 	j.open = append(j.open, x)
 	j.moments = append(j.moments, moment{kind: sent, x: x})
 }
 
-// Answered takes in an answer. An error says in what it is wrong, or another that came before and
-// could not be judged yet; the judge goes on as if the right one had come.
+// Answered records a response. An error describes a mismatch in this response or in an earlier one
+// whose check was deferred. The judge then continues as if the correct response had arrived.
 func (j *Judge) Answered(x *Exchange) error {
 	j.end(x)
 	j.heard = max(j.heard, x.Called)
@@ -118,8 +119,8 @@ func (j *Judge) Answered(x *Exchange) error {
 	return j.judge()
 }
 
-// Unanswered takes in a request whose answer did not come, or says nothing: it may have been done,
-// may be done later, or never.
+// Unanswered records a request whose response is missing or inconclusive. It may have been applied,
+// may be applied later, or may never be.
 func (j *Judge) Unanswered(x *Exchange) error {
 	j.end(x)
 	if x.Seen != nil {
@@ -136,8 +137,8 @@ func (j *Judge) Unanswered(x *Exchange) error {
 	return j.judge()
 }
 
-// end takes a request from those that are under way. Of one that was not told by Sent nothing was
-// asked meanwhile.
+// end removes a request from open. A request not passed to Sent ran alone, so its sent moment is
+// recorded now.
 func (j *Judge) end(x *Exchange) {
 	if at := slices.Index(j.open, x); at >= 0 {
 		j.open = slices.Delete(j.open, at, at+1)
@@ -146,7 +147,7 @@ func (j *Judge) end(x *Exchange) {
 	j.moments = append(j.moments, moment{kind: sent, x: x})
 }
 
-// Restarted takes in that the broker has begun anew by now, once for each of some processes.
+// Restarted records that the broker has restarted the given number of times by now.
 func (j *Judge) Restarted(now kafka.Instant, processes int) error {
 	j.moments = append(j.moments, moment{kind: settled}, moment{kind: restarted, after: j.heard,
 		before: now, again: j.begun == j.heard, processes: processes})
@@ -154,20 +155,20 @@ func (j *Judge) Restarted(now kafka.Instant, processes int) error {
 	return j.judge()
 }
 
-// ClockJumped takes in that the broker's clock has jumped from one of two readings to the other.
-// No request may be under way.
+// ClockJumped records that the broker's clock jumped between least and most, in either direction.
+// No request may be in flight.
 func (j *Judge) ClockJumped(least, most kafka.Timestamp) error {
 	j.moments = append(j.moments, moment{kind: jumped, least: least, most: most})
 	return j.judge()
 }
 
-// Settled takes in that no request is under way any more: what has not been done never will be.
+// Settled records that no late request can be applied any more.
 func (j *Judge) Settled() error {
 	j.moments = append(j.moments, moment{kind: settled})
 	return j.judge()
 }
 
-// judge judges all that has happened, unless something is under way.
+// judge checks all pending moments, unless a request is in flight.
 func (j *Judge) judge() error {
 	if len(j.open) > 0 {
 		return nil
@@ -175,17 +176,17 @@ func (j *Judge) judge() error {
 	var wrong []error
 	for _, m := range j.moments {
 		if j.Lost() {
-			break // the more is possible, the longer it takes to find nothing out
+			break // further checks would be slow and inconclusive
 		}
 		j.remember(m)
-		wrong = append(wrong, j.take(m))
+		wrong = append(wrong, j.apply(m))
 	}
 	j.moments = nil
 	return errors.Join(wrong...)
 }
 
-// take goes on with the states that there may be after a moment.
-func (j *Judge) take(m moment) error {
+// apply advances the possible states past a moment.
+func (j *Judge) apply(m moment) error {
 	switch m.kind {
 	case sent:
 		for _, k := range j.states {
@@ -195,7 +196,7 @@ func (j *Judge) take(m moment) error {
 		return j.explain(m.x)
 	case lost:
 		for _, k := range j.states {
-			k.Sessions, k.SessionsLost = nil, true // who has lost an answer begins new ones
+			k.Sessions, k.SessionsLost = nil, true // the client must open new sessions
 		}
 		parts := j.partsOf(m.x)
 		for _, k := range j.states {
@@ -228,13 +229,13 @@ func (j *Judge) take(m moment) error {
 	return nil
 }
 
-// afterJump are the states after the broker's clock has said two times. What was old by the later
-// one may be gone, and a request without an answer may have been done at either.
+// afterJump returns the states after a clock jump. Data that is old by the later reading may have
+// expired, and an unanswered request may have been applied at either reading.
 func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
-	wider := map[*Exchange]*Exchange{} // states are alike only if they share their exchanges
+	wider := map[*Exchange]*Exchange{} // equal states must share their exchanges
 	for _, k := range states {
 		next := copyOf(k)
-		next.ages(most)
+		next.advanceClock(most)
 		for i, x := range next.Late {
 			if x.Seen != nil || x.Silent {
 				continue
@@ -251,14 +252,14 @@ func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
 	return all
 }
 
-// explain goes on with the states in which a request has the answer that came.
+// explain keeps the states that are consistent with x's response, or returns the mismatch.
 func (j *Judge) explain(x *Exchange) error {
 	s := search{x: x}
 	s.explain(j.states)
 	j.tried += max(len(s.reached.all)-1, 0)
 	j.lost = j.lost || s.isCut()
-	if len(s.right.all) > 0 {
-		j.states = s.right.all
+	if len(s.consistent.all) > 0 {
+		j.states = s.consistent.all
 		return nil
 	}
 	if j.lost {

@@ -8,97 +8,99 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Kafka is one state that a cluster of one broker may be in, as one client can tell. All fields
-// are exported and hold values, pointers and slices only, so that a state can be copied.
+// Kafka is one possible state of a single-broker cluster, as observable by one client. All fields
+// are exported and hold only values, pointers and slices, so that a state can be copied.
 type Kafka struct {
-	// Prefix begins the names of all that is the client's own.
+	// Prefix starts the names of all resources that the client owns.
 	Prefix string
-	// Broker is the only one.
+	// Broker is the only broker.
 	Broker Broker
-	// Topics are the client's own, in the order in which they were made.
+	// Topics holds the client's topics in creation order.
 	Topics []*Topic
-	// Groups are the client's own.
+	// Groups holds the client's groups.
 	Groups []*Group
-	// GroupSettings are those of single groups.
+	// GroupSettings holds the per-group config overrides.
 	GroupSettings []GroupSettings
-	// Quotas are those that the client has set, in order.
+	// Quotas holds the quotas that the client has set, sorted.
 	Quotas []Quota
-	// Credentials are those of the client's own users.
+	// Credentials holds the SCRAM credentials of the client's users.
 	Credentials []Credential
-	// Unfollowed are names of groups that the client has lost track of: a member of them may have an
-	// id that nobody was told.
+	// Unfollowed names the groups that the model no longer tracks, for example because a member may
+	// have an unknown ID.
 	Unfollowed []string
-	// Now is the latest time of the broker's clock that the client has heard of. Peak is the latest
-	// that the clock has said, also between two requests.
+	// Now is the latest broker clock reading during a request. Peak is the highest reading at any
+	// time, including between requests.
 	Now, Peak kafka.Timestamp
-	// Sessions are the client's fetch sessions. SessionsLost is set when there may be others, as an
-	// answer was lost.
+	// Sessions holds the client's fetch sessions. SessionsLost is set if others may exist because a
+	// response was lost.
 	Sessions     []*Session
 	SessionsLost bool
-	// ProducerIDs are those that the client was given.
+	// ProducerIDs holds the IDs assigned to the client's non-transactional producers.
 	ProducerIDs []int64
-	// Transactions are the transactional ids that a producer has.
+	// Transactions holds the initialized transactional IDs.
 	Transactions []*Transaction
-	// OtherIDs are transactional ids that the client has used and that are not its own.
+	// OtherIDs holds transactional IDs that the client has used but does not own.
 	OtherIDs []string
-	// Late are requests that were sent and may be done at any time.
+	// Late holds requests that were sent and may be applied at any time.
 	Late []*Exchange
-	// Told are answers that were given, and that the client has not taken in yet.
+	// Told holds responses that the broker has sent and the judge has not consumed yet.
 	Told []Told
-	// Broken is the rule that the last answer breaks where Kafka is free within a rule.
+	// Broken describes a rule that the last response violates in a part where Kafka is
+	// nondeterministic.
 	Broken string
-	// GaveUp: the last answer is of something that is not followed any more, and any would be right.
+	// GaveUp is set if the last response concerns an untracked group, so that any response is
+	// accepted.
 	GaveUp bool
-	// KeepsOwed: end markers that are owed after the next answer stay so for one more.
+	// KeepsOwed keeps the transaction markers in Transaction.Owed pending for one more response.
 	KeepsOwed bool
 }
 
-// breaks takes note of a rule that an answer breaks, "" for none. The first one counts.
-func (k *Kafka) breaks(rule string) {
+// recordViolation records a rule that the response violates. It keeps the first and ignores "".
+func (k *Kafka) recordViolation(rule string) {
 	if k.Broken == "" {
 		k.Broken = rule
 	}
 }
 
-// New is the state of a broker that has nothing which begins with prefix.
+// New returns the state of a broker on which no name starts with prefix.
 func New(prefix string, broker Broker) *Kafka { return &Kafka{Prefix: prefix, Broker: broker} }
 
-// Answer returns the right answer to a request in this state, and changes the state as the request
-// does. It is nil for an API that the model does not know, and later for a request that waits.
+// Answer applies a request and returns the expected response. It returns nil for an API that is not
+// modelled, and a value of type later for a request that waits.
 func (k *Kafka) Answer(x *Exchange) kmsg.Response {
 	k.Broken, k.Now = "", max(k.Now, x.WallUntil)
-	k.ages(x.WallUntil)
-	defer k.isAnswered()
-	for _, part := range []func(*Exchange) kmsg.Response{k.answerTopics, k.answerRecords,
-		k.answerGroups} {
-		if answer := part(x); answer != nil {
-			return answer
+	k.advanceClock(x.WallUntil)
+	defer k.finishRequest()
+	for _, part := range []func(*Exchange) kmsg.Response{k.handleTopics, k.handleRecords,
+		k.handleGroups} {
+		if response := part(x); response != nil {
+			return response
 		}
 	}
 	return nil
 }
 
-// isAnswered ends what has happened while a request was answered.
-func (k *Kafka) isAnswered() {
+// finishRequest writes the transaction markers that are due by the end of a request.
+func (k *Kafka) finishRequest() {
 	if k.KeepsOwed {
 		k.KeepsOwed = false
 		return
 	}
 	for _, t := range k.Transactions {
 		for _, p := range t.Owed {
-			k.told(t, p)
+			k.applyMarker(t, p)
 		}
 		t.Meanwhile, t.Owed = false, nil
 	}
 }
 
-// Setting is the value of a setting of the broker that is a whole number.
+// Setting returns the value of an integer broker setting.
 func (k *Kafka) Setting(name string) int64 { return k.Broker.number(name) }
 
 // Owns reports whether a name is one that only this client uses.
 func (k *Kafka) Owns(name string) bool { return strings.HasPrefix(name, k.Prefix) }
 
-// changes reports whether a request may change something.
+// changes reports whether a request may modify state.
 func changes(request kmsg.Request) bool {
 	switch request.(type) {
 	case *kmsg.ApiVersionsRequest, *kmsg.MetadataRequest, *kmsg.FetchRequest,

@@ -6,48 +6,48 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// electLeaders elects leaders of partitions. Of one broker there is nobody else to elect: each
-// partition is told so. Who asks for all partitions (null) hears only of those that need a leader,
-// under the names of all topics.
+// electLeaders returns ELECTION_NOT_NEEDED for each existing partition, because there is only one
+// broker. A request for all partitions (null) reports only those that need an election, so every
+// topic has an empty list.
 func (k *Kafka) electLeaders(x *Exchange, q *kmsg.ElectLeadersRequest) kmsg.Response {
-	answer := kmsg.NewPtrElectLeadersResponse()
-	var why *refusal
+	response := kmsg.NewPtrElectLeadersResponse()
+	var err *apiError
 	switch {
 	case q.Version >= 1 && q.ElectionType != 0 && q.ElectionType != 1:
-		why = refuse(kafka.ErrInvalidRequest, "Unknown election type %d", q.ElectionType)
+		err = errorf(kafka.ErrInvalidRequest, "Unknown election type %d", q.ElectionType)
 	case q.TimeoutMillis <= 0:
-		why = refuseBriefly(kafka.ErrRequestTimedOut)
+		err = codeError(kafka.ErrRequestTimedOut)
 	}
-	answer.ErrorCode, _ = why.answer()
+	response.ErrorCode, _ = err.fields()
 	if q.Topics == nil {
-		if why == nil {
-			answer.Topics = k.namesOfAll(x)
+		if err == nil {
+			response.Topics = k.namesOfAll(x)
 		}
-		return answer
+		return response
 	}
-	for _, asked := range q.Topics {
+	for _, requested := range q.Topics {
 		one := kmsg.NewElectLeadersResponseTopic()
-		one.Topic = asked.Topic
-		t := k.topic(asked.Topic)
-		for _, number := range asked.Partitions {
-			reason := why
+		one.Topic = requested.Topic
+		t := k.topic(requested.Topic)
+		for _, number := range requested.Partitions {
+			reason := err
 			switch {
-			case why != nil:
+			case err != nil:
 			case t == nil:
-				reason = refuse(kafka.ErrUnknownTopicOrPartition, "No such topic as %s", asked.Topic)
+				reason = errorf(kafka.ErrUnknownTopicOrPartition, "No such topic as %s", requested.Topic)
 			case t.partition(number) == nil:
-				reason = refuse(kafka.ErrUnknownTopicOrPartition, "No such partition as %s-%d", t.Name, number)
+				reason = errorf(kafka.ErrUnknownTopicOrPartition, "No such partition as %s-%d", t.Name, number)
 			default:
-				reason = refuse(kafka.ErrElectionNotNeeded, "Leader election not needed for topic partition.")
+				reason = errorf(kafka.ErrElectionNotNeeded, "Leader election not needed for topic partition.")
 			}
 			p := kmsg.NewElectLeadersResponseTopicPartition()
 			p.Partition = number
-			p.ErrorCode, p.ErrorMessage = reason.answer()
+			p.ErrorCode, p.ErrorMessage = reason.fields()
 			one.Partitions = append(one.Partitions, p)
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	return answer
+	return response
 }
 
 func (k *Kafka) namesOfAll(x *Exchange) []kmsg.ElectLeadersResponseTopic {
@@ -65,51 +65,51 @@ func (k *Kafka) namesOfAll(x *Exchange) []kmsg.ElectLeadersResponseTopic {
 		func(t *kmsg.ElectLeadersResponseTopic) bool { return k.Owns(t.Topic) })
 }
 
-// alterReassignments moves partitions to other brokers. There are none: a partition can stay where
-// it is, and nothing is ever on the move that could be called back (null).
+// alterReassignments validates reassignments. With one broker a partition can only stay where it
+// is, and there is never a reassignment to cancel (null replicas).
 func (k *Kafka) alterReassignments(q *kmsg.AlterPartitionAssignmentsRequest) kmsg.Response {
-	answer := kmsg.NewPtrAlterPartitionAssignmentsResponse()
-	answer.AllowReplicationFactorChange = q.AllowReplicationFactorChange
+	response := kmsg.NewPtrAlterPartitionAssignmentsResponse()
+	response.AllowReplicationFactorChange = q.AllowReplicationFactorChange
 	if q.TimeoutMillis <= 0 {
-		answer.ErrorCode = int16(kafka.ErrRequestTimedOut)
+		response.ErrorCode = int16(kafka.ErrRequestTimedOut)
 	}
 	if len(q.Topics) == 0 {
-		answer.ErrorMessage = new(string) // empty, not null
+		response.ErrorMessage = new(string) // empty, not null
 	}
-	for _, asked := range q.Topics {
+	for _, requested := range q.Topics {
 		one := kmsg.NewAlterPartitionAssignmentsResponseTopic()
-		one.Topic = asked.Topic
-		for i := range asked.Partitions {
+		one.Topic = requested.Topic
+		for i := range requested.Partitions {
 			p := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
-			p.Partition = asked.Partitions[i].Partition
-			why := refuseBriefly(kafka.ErrRequestTimedOut)
+			p.Partition = requested.Partitions[i].Partition
+			err := codeError(kafka.ErrRequestTimedOut)
 			if q.TimeoutMillis > 0 {
-				why = k.refuseReassignment(asked.Topic, &asked.Partitions[i])
+				err = k.validateReassignment(requested.Topic, &requested.Partitions[i])
 			}
-			p.ErrorCode, p.ErrorMessage = why.answer()
+			p.ErrorCode, p.ErrorMessage = err.fields()
 			one.Partitions = append(one.Partitions, p)
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	return answer
+	return response
 }
 
-func (k *Kafka) refuseReassignment(name string,
-	asked *kmsg.AlterPartitionAssignmentsRequestTopicPartition) *refusal {
+func (k *Kafka) validateReassignment(name string,
+	requested *kmsg.AlterPartitionAssignmentsRequestTopicPartition) *apiError {
 	t := k.topic(name)
 	switch {
 	case t == nil:
-		return refuse(kafka.ErrUnknownTopicOrPartition, "Unable to find a topic named %s.", name)
-	case t.partition(asked.Partition) == nil:
-		return refuse(kafka.ErrUnknownTopicOrPartition, "Unable to find partition %s:%d.", name,
-			asked.Partition)
-	case asked.Replicas == nil:
-		return refuseBriefly(kafka.ErrNoReassignmentInProgress)
+		return errorf(kafka.ErrUnknownTopicOrPartition, "Unable to find a topic named %s.", name)
+	case t.partition(requested.Partition) == nil:
+		return errorf(kafka.ErrUnknownTopicOrPartition, "Unable to find partition %s:%d.", name,
+			requested.Partition)
+	case requested.Replicas == nil:
+		return codeError(kafka.ErrNoReassignmentInProgress)
 	}
-	return k.refuseReplicas(asked.Replicas)
+	return k.validateReplicas(requested.Replicas)
 }
 
-// listReassignments lists partitions that are on the move: there are none.
+// listReassignments returns an empty list, because no reassignment is ever in progress.
 func (k *Kafka) listReassignments() kmsg.Response {
 	return kmsg.NewPtrListPartitionReassignmentsResponse()
 }

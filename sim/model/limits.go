@@ -5,22 +5,22 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// Limits of our broker, which Apache Kafka has not, or finds when it writes.
+// Odradek's limits. Apache Kafka lacks them or only hits them when it writes.
 const (
-	// valueBytesMax is how long the value of a setting may be, as any string. A list may become
-	// longer.
+	// valueBytesMax limits a setting's value to the length of a protocol string. Appending to a list
+	// can exceed it.
 	valueBytesMax = 1<<15 - 1
-	// brokerSettingsMax is how many settings a broker may have been given while it runs.
+	// brokerSettingsMax limits the number of dynamic broker settings.
 	brokerSettingsMax = 999
 )
 
-func tooLong(code kafka.ErrorCode, name string) *refusal {
-	return refuse(code, "The value of %s is longer than %d bytes", name, valueBytesMax)
+func tooLong(code kafka.ErrorCode, name string) *apiError {
+	return errorf(code, "The value of %s is longer than %d bytes", name, valueBytesMax)
 }
 
-// refuseTogether refuses settings of a broker that are within their own bounds, and not within
-// those that Kafka looks at once it has all of them.
-func refuseTogether(settings Settings) *refusal {
+// validateCombined rejects broker settings that are within their own bounds but fail Kafka's
+// validation of the complete config.
+func validateCombined(settings Settings) *apiError {
 	for _, never := range []struct{ name, value, want string }{
 		{"log.roll.ms", "0", "must be greater than or equal to 1"},
 		{"log.retention.ms", "0", "must be unlimited (-1) or, greater than or equal to 1"},
@@ -28,7 +28,7 @@ func refuseTogether(settings Settings) *refusal {
 			"can be set to zero only if max.connections.per.ip.overrides property is set."},
 	} {
 		if value, _ := valueIn(settings, never.name); value == never.value {
-			return refuse(kafka.ErrInvalidRequest, "requirement failed: %s %s", never.name, never.want)
+			return errorf(kafka.ErrInvalidRequest, "requirement failed: %s %s", never.name, never.want)
 		}
 	}
 	return nil

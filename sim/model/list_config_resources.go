@@ -9,19 +9,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// listConfigResources lists what can have settings, of the kinds that are asked for or of all:
-// topics, brokers, and groups that have some. Version 0 asks for client metrics only, which there
-// are none of.
+// listConfigResources lists the config resources of the requested types, or of all types: topics,
+// the broker, its loggers, and groups with overrides. Version 0 lists only client metrics
+// subscriptions, of which there are none.
 func (k *Kafka) listConfigResources(x *Exchange, q *kmsg.ListConfigResourcesRequest) kmsg.Response {
-	answer := kmsg.NewPtrListConfigResourcesResponse()
+	response := kmsg.NewPtrListConfigResourcesResponse()
 	if q.Version == 0 {
-		return answer
+		return response
 	}
 	kinds := []int8{ofTopic, ofBroker, ofLogger, ofClientMetrics, ofGroup}
 	for _, kind := range q.ResourceTypes {
 		if !slices.Contains(kinds, kind) {
-			answer.ErrorCode = int16(kafka.ErrUnsupportedVersion)
-			return answer
+			response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
+			return response
 		}
 	}
 	var own []kmsg.ListConfigResourcesResponseConfigResource
@@ -40,11 +40,11 @@ func (k *Kafka) listConfigResources(x *Exchange, q *kmsg.ListConfigResourcesRequ
 	}
 	seen, _ := x.Seen.(*kmsg.ListConfigResourcesResponse)
 	if seen == nil {
-		seen = answer
+		seen = response
 	}
-	answer.ConfigResources = amongOthers(seen.ConfigResources, own,
+	response.ConfigResources = amongOthers(seen.ConfigResources, own,
 		func(r *kmsg.ListConfigResourcesResponseConfigResource) bool {
 			return r.Type != ofTopic && r.Type != ofGroup || k.Owns(r.Name)
 		})
-	return answer
+	return response
 }

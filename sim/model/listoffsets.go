@@ -8,34 +8,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// listOffsets finds offsets by time, in each partition:
+// listOffsets looks up an offset by timestamp in each partition:
+//  1. An invalid isolation level is UNKNOWN_SERVER_ERROR.
+//  2. A duplicated partition gets a single INVALID_REQUEST.
+//  3. A special timestamp that the version lacks is UNSUPPORTED_VERSION.
+//  4. The partition must exist, and the current leader epoch must match.
+//  5. Special timestamps select the latest offset, the earliest offset or the maximum timestamp.
+//  6. Any other timestamp selects the first record at or after it.
 //
-//  1. an isolation level that is none: UNKNOWN_SERVER_ERROR
-//  2. named twice: INVALID_REQUEST, once
-//  3. a special time that the version does not know: UNSUPPORTED_VERSION
-//  4. is there such a partition, and does the client know its leader's epoch?
-//  5. special times: the end, the start, the greatest time
-//  6. any other time: the first record that is not older
-//
-// Nothing above the high watermark is found, and nothing above the last stable offset for who reads
-// only what is committed. Nothing found is -1.
+// The search stops at the high watermark, or at the last stable offset for read_committed. Without
+// a match the offset is -1.
 func (k *Kafka) listOffsets(x *Exchange, q *kmsg.ListOffsetsRequest) kmsg.Response {
-	answer := kmsg.NewPtrListOffsetsResponse()
+	response := kmsg.NewPtrListOffsetsResponse()
 	named := mentions{}
 	for i := range q.Topics {
-		asked := &q.Topics[i]
+		requested := &q.Topics[i]
 		badIsolation := q.IsolationLevel < 0 || q.IsolationLevel > 1
-		if len(asked.Partitions) == 0 && !(badIsolation && k.Broker.Apache) {
+		if len(requested.Partitions) == 0 && !(badIsolation && k.Broker.Apache) {
 			continue
 		}
 		one := kmsg.NewListOffsetsResponseTopic()
-		one.Topic = asked.Topic
+		one.Topic = requested.Topic
 		times := map[int32]int{}
-		for _, p := range asked.Partitions {
+		for _, p := range requested.Partitions {
 			times[p.Partition]++
 		}
-		for j := range asked.Partitions {
-			from := &asked.Partitions[j]
+		for j := range requested.Partitions {
+			from := &requested.Partitions[j]
 			count := times[from.Partition]
 			if count == 0 {
 				continue
@@ -43,10 +42,10 @@ func (k *Kafka) listOffsets(x *Exchange, q *kmsg.ListOffsetsRequest) kmsg.Respon
 			times[from.Partition] = 0
 			p := kmsg.NewListOffsetsResponseTopicPartition()
 			p.Partition = from.Partition
-			l := lookup{k: k, x: x, version: q.Version, answer: &p,
+			l := lookup{k: k, x: x, version: q.Version, result: &p,
 				committed: q.IsolationLevel == readCommitted}
-			l.seen, _ = toldAgain[listedOffset](x.Seen, asked.Topic, kafka.TopicID{}, from.Partition,
-				named.count(asked.Topic, kafka.TopicID{}, from.Partition))
+			l.seen, _ = nthResultFor[listedOffset](x.Seen, requested.Topic, kafka.TopicID{}, from.Partition,
+				named.count(requested.Topic, kafka.TopicID{}, from.Partition))
 			switch {
 			case badIsolation:
 				p.ErrorCode = int16(kafka.ErrUnknownServerError)
@@ -55,14 +54,14 @@ func (k *Kafka) listOffsets(x *Exchange, q *kmsg.ListOffsetsRequest) kmsg.Respon
 			case q.Version < knownSince(kafka.Timestamp(from.Timestamp)):
 				p.ErrorCode = int16(kafka.ErrUnsupportedVersion)
 			default:
-				l.do(k.topic(asked.Topic), from)
+				l.do(k.topic(requested.Topic), from)
 			}
 			one.Partitions = append(one.Partitions, p)
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	asSeen(answer, x.Seen)
-	return answer
+	asSeen(response, x.Seen)
+	return response
 }
 
 type listedOffset = kmsg.ListOffsetsResponseTopicPartition
@@ -73,23 +72,23 @@ type lookup struct {
 	x            *Exchange
 	version      int16
 	committed    bool
-	answer, seen *listedOffset
+	result, seen *listedOffset
 }
 
-func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
-	at := t.partition(asked.Partition)
+func (l *lookup) do(t *Topic, requested *kmsg.ListOffsetsRequestTopicPartition) {
+	at := t.partition(requested.Partition)
 	if at == nil {
-		l.answer.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+		l.result.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 		return
 	}
-	log, wanted := &at.Log, kafka.Timestamp(asked.Timestamp)
+	log, wanted := &at.Log, kafka.Timestamp(requested.Timestamp)
 	code := kafka.None
 	if l.version >= 4 {
-		code = log.checkEpoch(kafka.LeaderEpoch(asked.CurrentLeaderEpoch),
+		code = log.checkEpoch(kafka.LeaderEpoch(requested.CurrentLeaderEpoch),
 			kafka.ErrorCode(l.seen.ErrorCode))
 	}
 	if code != kafka.None {
-		l.answer.ErrorCode = int16(code)
+		l.result.ErrorCode = int16(code)
 		return
 	}
 	switch wanted {
@@ -99,9 +98,9 @@ func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
 			end = log.learnStable(kafka.Offset(l.seen.Offset))
 		}
 		l.found(log, end, kafka.NoTimestamp, len(log.Later))
-		log.bound(end, kafka.LeaderEpoch(l.answer.LeaderEpoch))
+		log.bound(end, kafka.LeaderEpoch(l.result.LeaderEpoch))
 	case kafka.EarliestTimestamp, kafka.EarliestLocalTimestamp:
-		start := log.toldStart(kafka.Offset(l.seen.Offset))
+		start := log.reportedStart(kafka.Offset(l.seen.Offset))
 		for _, b := range log.Batches {
 			if b.FirstOffset == int64(start) && l.version >= 4 {
 				log.learnWriter(b, kafka.LeaderEpoch(l.seen.LeaderEpoch))
@@ -110,7 +109,7 @@ func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
 		}
 		l.found(log, start, kafka.NoTimestamp, log.termAt(start))
 		if start < max(log.Start, log.StartMost) && l.seen.LeaderEpoch == int32(kafka.NoLeaderEpoch) {
-			l.answer.LeaderEpoch = l.seen.LeaderEpoch // it is forgotten with the records
+			l.result.LeaderEpoch = l.seen.LeaderEpoch // the epoch was deleted with the records
 		}
 	case kafka.LatestTieredTimestamp, kafka.EarliestPendingUpload:
 		// nothing is tiered
@@ -128,8 +127,8 @@ func (l *lookup) do(t *Topic, asked *kmsg.ListOffsetsRequestTopicPartition) {
 	}
 }
 
-// hides reports whether a batch before the log's start is not older than a time. As long as its
-// segment is there, Apache Kafka looks for the time in that segment, and finds nothing.
+// hides reports whether a batch below the log start offset has a timestamp at or after wanted.
+// While its segment exists, Apache Kafka searches only that segment and finds nothing.
 func (l *Log) hides(wanted kafka.Timestamp) bool {
 	for _, b := range l.Batches {
 		if b.Last() < l.Start && b.MaxTimestamp >= int64(wanted) {
@@ -139,15 +138,15 @@ func (l *Log) hides(wanted kafka.Timestamp) bool {
 	return false
 }
 
-// found fills in the answer. Versions before 4 do not tell the epoch.
+// found fills in the result. The leader epoch is included from version 4.
 func (l *lookup) found(log *Log, offset kafka.Offset, at kafka.Timestamp, term int) {
-	l.answer.Offset, l.answer.Timestamp = int64(offset), int64(at)
+	l.result.Offset, l.result.Timestamp = int64(offset), int64(at)
 	if l.version >= 4 {
-		l.answer.LeaderEpoch = int32(log.epoch(term, kafka.LeaderEpoch(l.seen.LeaderEpoch)))
+		l.result.LeaderEpoch = int32(log.epoch(term, kafka.LeaderEpoch(l.seen.LeaderEpoch)))
 	}
 }
 
-// first finds the first record that matches. The answer tells a time that the client did not know.
+// first finds the first matching record. It learns unknown timestamps from the response.
 func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) bool) bool {
 	for _, b := range in {
 		for j := range b.Entries {
@@ -165,8 +164,8 @@ func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) b
 					log.startIsAbove(at) || at < log.Start && log.startIsAbove(b.Last()) {
 					continue
 				}
-				// The answer is about another record, and tells nothing of this one.
-				l.answer.Offset, l.answer.Timestamp = int64(at), int64(b.timeOf(r))
+				// The response names another record and reveals nothing about this one.
+				l.result.Offset, l.result.Timestamp = int64(at), int64(b.timeOf(r))
 				return true
 			}
 			if b.TimeUnknown {
@@ -183,14 +182,15 @@ func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) b
 	return false
 }
 
-// newest finds the first record with the greatest time. Kafka asks the segments, which may still
-// hold batches from before the log's start. A batch whose time nobody has told may have it, too.
+// newest finds the first record with the maximum timestamp. Kafka searches segments, which may
+// still hold batches below the log start offset. A batch with an unknown timestamp may also be the
+// match.
 func (l *lookup) newest(log *Log) {
 	if l.seen.Offset < 0 && log.hidesNewest(l.x.WallUntil) {
 		return
 	}
 	for from, b := range log.Batches {
-		l.answer.Offset, l.answer.Timestamp, l.answer.LeaderEpoch = -1, -1, -1
+		l.result.Offset, l.result.Timestamp, l.result.LeaderEpoch = -1, -1, -1
 		greatest, unknown := int64(math.MinInt64), false
 		for _, later := range log.Batches[from:] {
 			if unknown = unknown || later.TimeUnknown; !later.TimeUnknown {
@@ -198,21 +198,21 @@ func (l *lookup) newest(log *Log) {
 			}
 		}
 		if greatest >= 0 || unknown {
-			newer := unknown && l.seen.Timestamp > greatest // than all whose time is known
+			newer := unknown && l.seen.Timestamp > greatest // newer than all known timestamps
 			l.first(log, log.Batches[from:], func(b *Batch, r *kmsg.Record) bool {
 				return b.TimeUnknown && l.seen.Timestamp >= greatest ||
 					!newer && int64(b.timeOf(r)) == greatest
 			})
 		}
-		if l.answer.Offset == l.seen.Offset || b.Last() >= log.Start {
+		if l.result.Offset == l.seen.Offset || b.Last() >= log.Start {
 			return
 		}
 	}
-	l.answer.Offset, l.answer.Timestamp, l.answer.LeaderEpoch = -1, -1, -1
+	l.result.Offset, l.result.Timestamp, l.result.LeaderEpoch = -1, -1, -1
 }
 
-// newestIn is the greatest time in a batch. Compaction has taken the records that are newer than
-// the one that was told, if it may have.
+// newestIn returns a batch's maximum timestamp. It assumes that compactable records newer than the
+// observed timestamp have been removed.
 func (l *lookup) newestIn(log *Log, b *Batch) int64 {
 	if l.seen.Offset < 0 || b.MaxTimestamp <= l.seen.Timestamp || b.Last() >= log.Compacted {
 		return b.MaxTimestamp
@@ -227,7 +227,7 @@ func (l *lookup) newestIn(log *Log, b *Batch) int64 {
 	return newest
 }
 
-// knownSince is the first version that knows a special time.
+// knownSince returns the first version that supports a special timestamp.
 func knownSince(at kafka.Timestamp) int16 {
 	switch {
 	case at >= kafka.EarliestTimestamp:
@@ -241,10 +241,11 @@ func knownSince(at kafka.Timestamp) int16 {
 	case at == kafka.EarliestPendingUpload:
 		return 11
 	}
-	return math.MaxInt16 // nobody knows it
+	return math.MaxInt16 // no version supports it
 }
 
-// readable is the high watermark: that which was seen, if it may be, and else the least.
+// readable returns the high watermark: the observed value if that is possible, and otherwise the
+// known lower bound.
 func (l *Log) readable(seen kafka.Offset) kafka.Offset {
 	l.reaches(seen)
 	if seen > l.HighWatermark && seen <= l.End {

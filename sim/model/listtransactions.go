@@ -9,22 +9,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// listTransactions lists transactional ids. Source: KIP-664, KIP-994, KIP-1152.
+// listTransactions lists transactional IDs (KIP-664, KIP-994, KIP-1152):
+//  1. An invalid ID pattern is INVALID_REGULAR_EXPRESSION.
+//  2. Each unknown state filter is reported once.
+//  3. An ID is listed if it passes the state, producer ID and duration filters and fully matches
+//     the pattern.
 //
-//  1. a pattern of ids that cannot be read: INVALID_REGULAR_EXPRESSION
-//  2. states that no transaction can have are told, each once
-//  3. an id is listed if it has one of the states and one of the producer ids, if its transaction
-//     lasts for longer than the time, and if the pattern is that of all of it
-//
-// What is said of the ids of others is taken as it comes.
+// Entries for other clients' IDs are accepted unchecked.
 func (k *Kafka) listTransactions(x *Exchange, q *kmsg.ListTransactionsRequest) kmsg.Response {
-	answer := kmsg.NewPtrListTransactionsResponse()
+	response := kmsg.NewPtrListTransactionsResponse()
 	var pattern *regexp.Regexp
 	if q.TransactionalIDPattern != nil && *q.TransactionalIDPattern != "" {
 		read, err := regexp.Compile(`^(?:` + *q.TransactionalIDPattern + `)$`)
 		if err != nil {
-			answer.ErrorCode = int16(kafka.ErrInvalidRegularExpression)
-			return answer
+			response.ErrorCode = int16(kafka.ErrInvalidRegularExpression)
+			return response
 		}
 		pattern = read
 	}
@@ -32,16 +31,16 @@ func (k *Kafka) listTransactions(x *Exchange, q *kmsg.ListTransactionsRequest) k
 		"CompleteAbort", "Dead", "PrepareEpochFence"}
 	for i, state := range q.StateFilters {
 		if !slices.Contains(states, state) && !slices.Contains(q.StateFilters[:i], state) {
-			answer.UnknownStateFilters = append(answer.UnknownStateFilters, state)
+			response.UnknownStateFilters = append(response.UnknownStateFilters, state)
 		}
 	}
 	seen, _ := x.Seen.(*kmsg.ListTransactionsResponse)
 	if seen == nil {
-		return answer
+		return response
 	}
-	if isElsewhere(seen.ErrorCode) && len(k.Transactions) == 0 {
-		answer.ErrorCode = seen.ErrorCode
-		return answer
+	if isCoordinatorError(seen.ErrorCode) && len(k.Transactions) == 0 {
+		response.ErrorCode = seen.ErrorCode
+		return response
 	}
 	var own []listedTransaction
 	for _, t := range k.Transactions {
@@ -51,26 +50,26 @@ func (k *Kafka) listTransactions(x *Exchange, q *kmsg.ListTransactionsRequest) k
 		if at >= 0 {
 			one = seen.TransactionStates[at]
 		}
-		if (pattern == nil || pattern.MatchString(t.ID)) && k.lists(x, q, t, &one, at >= 0) {
+		if (pattern == nil || pattern.MatchString(t.ID)) && k.passesFilters(x, q, t, &one, at >= 0) {
 			own = append(own, listedTransaction{TransactionalID: t.ID, ProducerID: t.Producer,
 				TransactionState: string(t.State)})
 		}
 	}
 	own = arrange(own, seen.TransactionStates,
 		func(t *listedTransaction) string { return t.TransactionalID })
-	answer.TransactionStates = amongOthers(seen.TransactionStates, own,
+	response.TransactionStates = amongOthers(seen.TransactionStates, own,
 		func(t *listedTransaction) bool { return k.Owns(t.TransactionalID) })
-	return answer
+	return response
 }
 
 type listedTransaction = kmsg.ListTransactionsResponseTransactionState
 
-// lists reports whether an id is listed. The answer tells whether its transaction is complete, and
-// how long it has lasted where that is open.
-func (k *Kafka) lists(x *Exchange, q *kmsg.ListTransactionsRequest, t *Transaction,
+// passesFilters reports whether a transactional ID is listed. Where its duration or completion is
+// uncertain, the observed response decides.
+func (k *Kafka) passesFilters(x *Exchange, q *kmsg.ListTransactionsRequest, t *Transaction,
 	seen *listedTransaction, there bool) bool {
 	if t.Producer == unknownProducer && there {
-		t.Producer = k.draw(seen.ProducerID)
+		t.Producer = k.newProducerID(seen.ProducerID)
 	}
 	fits := func() bool {
 		least, most := int64(x.WallFrom-t.BegunUntil), int64(x.WallUntil-t.BegunFrom)
@@ -87,8 +86,9 @@ func (k *Kafka) lists(x *Exchange, q *kmsg.ListTransactionsRequest, t *Transacti
 	return listed
 }
 
-// isElsewhere reports whether a coordinator is not there, or not yet.
-func isElsewhere(code int16) bool {
+// isCoordinatorError reports whether code means that the coordinator is elsewhere, loading or
+// unavailable.
+func isCoordinatorError(code int16) bool {
 	switch kafka.ErrorCode(code) {
 	case kafka.ErrNotCoordinator, kafka.ErrCoordinatorLoadInProgress, kafka.ErrCoordinatorNotAvailable:
 		return true

@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// describeLogDirs tells what lies in the broker's one log directory: the partitions that are asked
-// for, each once, or all. Topics of which none is there are left out.
+// describeLogDirs describes the requested partitions, without duplicates, or all partitions in the
+// only log directory. Topics with no existing requested partition are omitted.
 func (k *Kafka) describeLogDirs(x *Exchange, q *kmsg.DescribeLogDirsRequest) kmsg.Response {
-	answer := kmsg.NewPtrDescribeLogDirsResponse()
+	response := kmsg.NewPtrDescribeLogDirsResponse()
 	seen := kmsg.NewDescribeLogDirsResponseDir()
-	if told, ok := x.Seen.(*kmsg.DescribeLogDirsResponse); ok && len(told.Dirs) > 0 {
-		seen = told.Dirs[0]
+	if observed, ok := x.Seen.(*kmsg.DescribeLogDirsResponse); ok && len(observed.Dirs) > 0 {
+		seen = observed.Dirs[0]
 	}
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	if k.Broker.LogDir == "" {
@@ -51,22 +51,22 @@ func (k *Kafka) describeLogDirs(x *Exchange, q *kmsg.DescribeLogDirsRequest) kms
 			}
 		}
 	}
-	answer.Dirs = append(answer.Dirs, dir)
-	return answer
+	response.Dirs = append(response.Dirs, dir)
+	return response
 }
 
-// inLogDir is what a log directory has of a topic. How much that is depends on when segments are
-// dropped and compacted: it is at least nothing.
-func (t *Topic) inLogDir(asked []int32,
+// inLogDir returns a topic's log directory entry. Any non-negative size is accepted, because size
+// depends on the timing of retention and compaction.
+func (t *Topic) inLogDir(requested []int32,
 	seen *kmsg.DescribeLogDirsResponseDir) kmsg.DescribeLogDirsResponseDirTopic {
 	one := kmsg.NewDescribeLogDirsResponseDirTopic()
 	one.Topic = t.Name
-	var told []int32
-	for _, number := range asked {
-		if t.partition(number) == nil || slices.Contains(told, number) {
+	var listed []int32
+	for _, number := range requested {
+		if t.partition(number) == nil || slices.Contains(listed, number) {
 			continue
 		}
-		told = append(told, number)
+		listed = append(listed, number)
 		p := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
 		p.Partition = number
 		for i := range seen.Topics {
@@ -81,27 +81,27 @@ func (t *Topic) inLogDir(asked []int32,
 	return one
 }
 
-// alterReplicaLogDirs moves partitions to another log directory. There is one: whoever is there
-// stays. Who is named again goes where it is named last.
+// alterReplicaLogDirs validates moves between log directories. There is only one, so nothing moves.
+// If a partition is listed twice, the last entry applies.
 func (k *Kafka) alterReplicaLogDirs(q *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
-	answer := kmsg.NewPtrAlterReplicaLogDirsResponse()
+	response := kmsg.NewPtrAlterReplicaLogDirsResponse()
 	for _, dir := range q.Dirs {
-		for _, asked := range dir.Topics {
-			if len(asked.Partitions) == 0 {
+		for _, requested := range dir.Topics {
+			if len(requested.Partitions) == 0 {
 				continue
 			}
-			at := slices.IndexFunc(answer.Topics,
-				func(t kmsg.AlterReplicaLogDirsResponseTopic) bool { return t.Topic == asked.Topic })
+			at := slices.IndexFunc(response.Topics,
+				func(t kmsg.AlterReplicaLogDirsResponseTopic) bool { return t.Topic == requested.Topic })
 			if at < 0 {
-				at = len(answer.Topics)
+				at = len(response.Topics)
 				one := kmsg.NewAlterReplicaLogDirsResponseTopic()
-				one.Topic = asked.Topic
-				answer.Topics = append(answer.Topics, one)
+				one.Topic = requested.Topic
+				response.Topics = append(response.Topics, one)
 			}
-			one := &answer.Topics[at]
-			for _, number := range asked.Partitions {
+			one := &response.Topics[at]
+			for _, number := range requested.Partitions {
 				code := kafka.None
-				if t := k.topic(asked.Topic); dir.Dir == "" || dir.Dir != k.Broker.LogDir {
+				if t := k.topic(requested.Topic); dir.Dir == "" || dir.Dir != k.Broker.LogDir {
 					code = kafka.ErrLogDirNotFound
 				} else if t == nil || t.partition(number) == nil {
 					code = kafka.ErrUnknownTopicOrPartition
@@ -119,5 +119,5 @@ func (k *Kafka) alterReplicaLogDirs(q *kmsg.AlterReplicaLogDirsRequest) kmsg.Res
 			}
 		}
 	}
-	return answer
+	return response
 }

@@ -14,26 +14,26 @@ import (
 
 var logLevels = []string{"DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"}
 
-func (a *alteration) alterLogger(name string, changes []change) *refusal {
+func (a *alteration) alterLogger(name string, changes []change) *apiError {
 	const code = kafka.ErrInvalidRequest
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return refuse(code, "Node id must be an integer, but it is: %s", name)
+		return errorf(code, "Node id must be an integer, but it is: %s", name)
 	}
 	if id != int64(a.Broker.ID) {
-		return refuse(code, "Unexpected node id. Expected %d, but received %d", a.Broker.ID, id)
+		return errorf(code, "Unexpected node id. Expected %d, but received %d", a.Broker.ID, id)
 	}
 	for _, c := range changes {
 		deletes := c.op == kmsg.IncrementalAlterConfigOpDelete
 		switch {
 		case !deletes && c.op != kmsg.IncrementalAlterConfigOpSet:
-			return refuse(code, "%s operation is not allowed for the BROKER_LOGGER resource", c.op)
+			return errorf(code, "%s operation is not allowed for the BROKER_LOGGER resource", c.op)
 		case c.name != "root":
-			return refuse(kafka.ErrInvalidConfig, "Logger %s does not exist!", c.name)
+			return errorf(kafka.ErrInvalidConfig, "Logger %s does not exist!", c.name)
 		case deletes:
-			return refuse(code, "Removing the log level of the root logger is not allowed")
+			return errorf(code, "Removing the log level of the root logger is not allowed")
 		case !slices.Contains(logLevels, *c.value):
-			return refuse(kafka.ErrInvalidConfig, "Cannot set the log level of root to %s as it is not a "+
+			return errorf(kafka.ErrInvalidConfig, "Cannot set the log level of root to %s as it is not a "+
 				"supported log level. Valid log levels are %s", *c.value, strings.Join(logLevels, ", "))
 		}
 	}
@@ -41,7 +41,7 @@ func (a *alteration) alterLogger(name string, changes []change) *refusal {
 }
 
 func (d *description) describeLogger() {
-	if names := d.asked.ConfigNames; len(names) > 0 && !slices.Contains(names, "root") {
+	if names := d.requested.ConfigNames; len(names) > 0 && !slices.Contains(names, "root") {
 		return
 	}
 	level := new("INFO")

@@ -6,38 +6,37 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What happens by itself, as the end of a session or of a transaction whose time is over, is taken
-// to have happened only when an answer needs it. A later answer may prove that it had happened
-// before: then the judge looks back, and goes through the last moments again with all that may have
-// happened in the group, or to the transaction.
+// The judge assumes a background event, such as a session or transaction timeout, only when a
+// response requires it. A later response may prove that it happened earlier. The judge then looks
+// back: it replays the recent moments with every event possible in that group or transaction.
 
 const (
-	// pastMax is how many moments a judge can look back, or twice as many.
+	// pastMax is the minimum history kept, in moments. The history grows to twice that before it is
+	// trimmed.
 	pastMax = 1024
-	// againMax is how many states are followed on the way from there.
-	againMax = statesMax
+	// replayStatesMax limits the states tracked during a replay.
+	replayStatesMax = statesMax
 )
 
-// past is a moment that was judged, with the states before it.
+// past is a checked moment and the states before it.
 type past struct {
 	moment
 	states []*Kafka
-	// groups are those in which all was tried that may have happened. Transactional ids are among
-	// them.
+	// groups names the groups and transactional IDs for which all background events were tried.
 	groups []string
 }
 
-// remember notes what comes next.
+// remember adds a moment to the history before it is applied.
 func (j *Judge) remember(m moment) {
 	if len(j.past) == 2*pastMax {
 		j.past = slices.Delete(j.past, 0, pastMax)
 	}
-	j.past = append(j.past, past{moment: m, states: sameStates(j.states)})
+	j.past = append(j.past, past{moment: m, states: shallowCopies(j.states)})
 }
 
-// sameStates are states that can be judged without a change of the others. What a judge changes in
-// place is not deep.
-func sameStates(states []*Kafka) []*Kafka {
+// shallowCopies returns copies of states that can be checked without affecting the originals. The
+// judge modifies only top-level fields, Late and Told in place.
+func shallowCopies(states []*Kafka) []*Kafka {
 	same := make([]*Kafka, len(states))
 	for i, k := range states {
 		one := *k
@@ -47,21 +46,21 @@ func sameStates(states []*Kafka) []*Kafka {
 	return same
 }
 
-// lookBack looks for an explanation of the last answer in what may have happened before. It reports
-// whether there is one, or too much is possible to tell.
+// lookBack tries to explain the last response by earlier background events. It reports whether it
+// succeeded or there are too many states to decide.
 func (j *Judge) lookBack(x *Exchange) bool {
-	names := j.groupsBehind(x)
+	names := j.relatedGroups(x)
 	if j.lookBackInEach(names, x) {
 		return true
 	}
-	ids := j.transactionsBehind(x)
+	ids := j.relatedTransactions(x)
 	if len(ids) == 0 || !j.lookBackAt(union(names, ids), x, x) {
 		return false
 	}
-	return j.goOnWith(x)
+	return j.resume(x)
 }
 
-// lookBackInEach looks in each of the groups that the answer depends on, one after the other.
+// lookBackInEach looks back in each of the groups that the response depends on, in turn.
 func (j *Judge) lookBackInEach(names []string, x *Exchange) bool {
 	var groups []string
 	for _, name := range names {
@@ -77,20 +76,20 @@ func (j *Judge) lookBackInEach(names []string, x *Exchange) bool {
 			return false
 		}
 	}
-	return j.goOnWith(x)
+	return j.resume(x)
 }
 
-// goOnWith goes on with the states of the last moment that explain its answer.
-func (j *Judge) goOnWith(x *Exchange) bool {
-	states := eachExplained(sameStates(j.past[len(j.past)-1].states), x)
+// resume continues with the states of the last moment that explain its response.
+func (j *Judge) resume(x *Exchange) bool {
+	states := eachExplained(shallowCopies(j.past[len(j.past)-1].states), x)
 	if len(states) > 0 {
 		j.states = states
 	}
 	return j.lost || len(states) > 0
 }
 
-// transactionsBehind are the transactional ids that an answer may depend on.
-func (j *Judge) transactionsBehind(x *Exchange) []string {
+// relatedTransactions returns the transactional IDs that a response may depend on.
+func (j *Judge) relatedTransactions(x *Exchange) []string {
 	var ids []string
 	for _, p := range j.past {
 		for _, k := range p.states {
@@ -104,17 +103,17 @@ func (j *Judge) transactionsBehind(x *Exchange) []string {
 	return ids
 }
 
-// isBehind reports whether the answer to a request may depend on a group, or on what becomes of a
-// transactional id, whichever has the name.
-func isBehind(states []*Kafka, request kmsg.Request, name string) bool {
+// isAffected reports whether a request's response may depend on the group or transactional ID with
+// the given name.
+func isAffected(states []*Kafka, request kmsg.Request, name string) bool {
 	return depends(request, name) || slices.ContainsFunc(states, func(k *Kafka) bool {
 		t := k.transaction(name)
 		return t != nil && k.isAboutTransaction(request, t)
 	})
 }
 
-// groupsBehind are the groups that an answer depends on, also those that there may have been.
-func (j *Judge) groupsBehind(x *Exchange) []string {
+// relatedGroups returns the groups that a response depends on, including those of past states.
+func (j *Judge) relatedGroups(x *Exchange) []string {
 	var names []string
 	for _, p := range j.past {
 		for _, k := range p.states {
@@ -128,20 +127,21 @@ func (j *Judge) groupsBehind(x *Exchange) []string {
 	return names
 }
 
-// lookBackAt looks further and further back for states that explain a part of the last answer, by
-// what may have happened in some groups, and goes on with those.
+// lookBackAt replays ever longer parts of the history, with background events in the given groups,
+// until some states explain part of the last response. It then replaces the history with the
+// replayed one.
 func (j *Judge) lookBackAt(groups []string, x, part *Exchange) bool {
 	last := len(j.past) - 1
 	for back := 2; ; back *= 2 {
 		from := max(last+1-back, 0)
-		again, states := slices.Clone(j.past[from:]), j.past[from].states
-		for i := 0; i < len(again)-1 && len(states) > 0 && !j.lost; i++ {
-			again[i].states, again[i].groups = states, union(groups, again[i].groups)
-			states = j.again(sameStates(states), again[i:])
+		replayed, states := slices.Clone(j.past[from:]), j.past[from].states
+		for i := 0; i < len(replayed)-1 && len(states) > 0 && !j.lost; i++ {
+			replayed[i].states, replayed[i].groups = states, union(groups, replayed[i].groups)
+			states = j.replay(shallowCopies(states), replayed[i:])
 		}
 		if states = explaining(states, x, part); j.lost || len(states) > 0 {
-			again[len(again)-1].states = states
-			copy(j.past[from:], again)
+			replayed[len(replayed)-1].states = states
+			copy(j.past[from:], replayed)
 			return true
 		}
 		if from == 0 {
@@ -150,14 +150,14 @@ func (j *Judge) lookBackAt(groups []string, x, part *Exchange) bool {
 	}
 }
 
-// union are the names that are in one list or the other.
+// union returns the sorted union of a and b.
 func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// explaining are the states that explain a part of an answer.
+// explaining returns the states that explain part of x's response.
 func explaining(states []*Kafka, x, part *Exchange) (all []*Kafka) {
-	for i, k := range sameStates(states) {
+	for i, k := range shallowCopies(states) {
 		for at := range k.Late {
 			if k.Late[at] == x {
 				k.Late[at] = part
@@ -175,18 +175,19 @@ func explaining(states []*Kafka, x, part *Exchange) (all []*Kafka) {
 	return all
 }
 
-// again takes states through the first of some moments, with all that may have happened in its
-// groups until then. None is left if they do not explain it.
-func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
+// replay advances states through moments[0], trying every background event in its groups. It
+// returns no states if none is consistent with the moment.
+func (j *Judge) replay(states []*Kafka, moments []past) []*Kafka {
 	m, groups := moments[0].moment, moments[0].groups
 	switch m.kind {
 	case answered:
-		if !slices.ContainsFunc(groups, func(g string) bool { return isBehind(states, m.x.Request, g) }) {
-			next := eachExplained(sameStates(states), m.x)
+		if !slices.ContainsFunc(groups,
+			func(g string) bool { return isAffected(states, m.x.Request, g) }) {
+			next := eachExplained(shallowCopies(states), m.x)
 			if len(next) == 0 || !topicsChanged(states[0], next[0], groups) {
 				return next
 			}
-			end := *m.x // the change may have come as late as its answer
+			end := *m.x // the change may have been as late as its response
 			end.Called, end.WallFrom = m.x.Returned, m.x.WallUntil
 			states = allTimes(states, groups, &end)
 		}
@@ -198,27 +199,28 @@ func (j *Judge) again(states []*Kafka, moments []past) []*Kafka {
 		}
 		s.withOtherLogs()
 		j.lost = j.lost || s.isCut()
-		return s.right.all
+		return s.consistent.all
 	case settled:
-		states = lateAmidTimes(withMarkersFirst(states), groups, nextAnswered(moments))
+		states = interleaveLate(withMarkersFirst(states), groups, nextAnswered(moments))
 	case restarted:
 		states = allTimes(states, groups, nextAnswered(moments))
 	}
 	other := &Judge{states: states}
-	_ = other.take(m)
+	_ = other.apply(m)
 	return other.states
 }
 
-// nextAnswered is the first exchange with an answer: it tells the time of the moments before it.
+// nextAnswered returns the first answered exchange. Its times bound those of the moments before it.
 func nextAnswered(moments []past) *Exchange {
 	return moments[slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })].x
 }
 
-// lateAmidTimes adds what the states may have become before an exchange, if late requests are about
-// some groups or transactions: those requests and what happens there by itself, in any order.
-func lateAmidTimes(states []*Kafka, groups []string, next *Exchange) []*Kafka {
+// interleaveLate adds the states reachable before next by interleaving late requests with
+// background events, where those requests concern the given groups or transactions.
+func interleaveLate(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	isAbout := func(x *Exchange) bool {
-		return slices.ContainsFunc(groups, func(g string) bool { return isBehind(states, x.Request, g) })
+		return slices.ContainsFunc(groups,
+			func(g string) bool { return isAffected(states, x.Request, g) })
 	}
 	s := search{}
 	s.from(states)
@@ -230,10 +232,10 @@ func lateAmidTimes(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	return s.reached.all
 }
 
-// topicsChanged reports whether, between two states, a topic was made, grown or deleted that one of
-// some consumer groups reads or one of some transactions writes to. Then it matters whether a
-// timeout came before that: a group's new epoch accounts for the topics as they are at the time,
-// and end markers go to the partitions that are there at the time.
+// topicsChanged reports whether a topic used by the named consumer groups or transactions was
+// created, grown or deleted between two states. If so, it matters whether a timeout came first: a
+// group's new epoch reflects the topics at that time, and transaction markers go to the partitions
+// that exist then.
 func topicsChanged(before, after *Kafka, names []string) bool {
 	var topics []string
 	for _, name := range names {
@@ -251,11 +253,11 @@ func topicsChanged(before, after *Kafka, names []string) bool {
 	return !slices.Equal(before.topicsOf(topics), after.topicsOf(topics))
 }
 
-// withMarkersFirst adds the states in which a partition gets an end marker that is due before it
-// gets the batch of a Produce without an answer. No offset has told in which order they came.
+// withMarkersFirst adds the states in which a pending transaction marker is written before the
+// batch of an unanswered Produce. No observed offset has fixed their order.
 func withMarkersFirst(states []*Kafka) []*Kafka {
 	set := stateSet{all: states}
-	for i := 0; i < len(set.all) && len(set.all) <= againMax; i++ {
+	for i := 0; i < len(set.all) && len(set.all) <= replayStatesMax; i++ {
 		k := set.all[i]
 		for _, x := range k.Late {
 			if _, writes := x.Request.(*kmsg.ProduceRequest); !writes {
@@ -273,27 +275,27 @@ func withMarkersFirst(states []*Kafka) []*Kafka {
 	return set.all
 }
 
-// eachExplained goes on with each state by itself, with as little that happened by itself as can
-// be.
+// eachExplained explains x from each state separately, assuming as few background events as
+// possible.
 func eachExplained(states []*Kafka, x *Exchange) []*Kafka {
-	var right stateSet
+	var consistent stateSet
 	for _, k := range states {
 		s := search{x: x}
 		s.explain([]*Kafka{k})
-		for _, next := range s.right.all {
-			right.add(next)
+		for _, next := range s.consistent.all {
+			consistent.add(next)
 		}
 	}
-	return right.all
+	return consistent.all
 }
 
-// allTimes adds what the states may have become by what happens in groups, or to transactions,
-// before an exchange.
+// allTimes adds the states reachable before next through background events in the given groups or
+// transactions.
 func allTimes(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	before := *next
 	before.Returned, before.WallUntil = next.Called, next.WallFrom
 	set := stateSet{all: states}
-	for i := 0; i < len(set.all) && len(set.all) <= againMax; i++ {
+	for i := 0; i < len(set.all) && len(set.all) <= replayStatesMax; i++ {
 		for _, group := range groups {
 			named := func(t *Transaction) bool { return t.ID == group }
 			for _, k := range slices.Concat(set.all[i].timePassesIn(group, &before),

@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// partsOf are the parts of a request without an answer, each of which may have been done or not: a
-// crash may come when some partitions are written and others are not. There is none if the request
-// changes nothing, or nothing that the model knows.
+// partsOf splits an unanswered request into parts that may each have been applied or not, because a
+// crash can leave only some partitions written. It returns nil if the request changes nothing that
+// is modelled.
 func (j *Judge) partsOf(x *Exchange) []*Exchange {
 	if !changes(x.Request) || copyOf(j.states[0]).Answer(x) == nil {
 		return nil
@@ -23,7 +23,7 @@ func (j *Judge) partsOf(x *Exchange) []*Exchange {
 	return []*Exchange{x}
 }
 
-// with is the exchange with another request.
+// with returns a copy of the exchange with another request.
 func (x *Exchange) with(request kmsg.Request) *Exchange {
 	part := *x
 	part.Request = request
@@ -32,7 +32,7 @@ func (x *Exchange) with(request kmsg.Request) *Exchange {
 
 func partsOfProduce(x *Exchange, q *kmsg.ProduceRequest) (parts []*Exchange) {
 	if q.TransactionID == nil && hasTransactions(q) {
-		return nil // all of it is refused
+		return nil // the whole request is rejected
 	}
 	for _, topic := range q.Topics {
 		for _, p := range topic.Partitions {
@@ -60,8 +60,8 @@ func partsOfDeletion(x *Exchange, q *kmsg.DeleteRecordsRequest) (parts []*Exchan
 	return parts
 }
 
-// mayMatterToLogs reports whether it may make a difference to an answer if a late request was done
-// before. One that is about records does not matter to what is about other partitions.
+// mayMatterToLogs reports whether applying a late request first may change x's response. Produce
+// and DeleteRecords cannot affect record requests for other partitions.
 func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	switch late.Request.(type) {
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest:
@@ -71,7 +71,7 @@ func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	switch q := x.Request.(type) {
 	case *kmsg.FetchRequest:
 		if q.SessionEpoch > 0 {
-			return true // the session knows more partitions
+			return true // the session includes unlisted partitions
 		}
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest, *kmsg.ListOffsetsRequest,
 		*kmsg.OffsetForLeaderEpochRequest, *kmsg.DescribeProducersRequest:
@@ -80,20 +80,20 @@ func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	default:
 		return true
 	}
-	asked := k.partitionsIn(x.Request)
+	requested := k.partitionsIn(x.Request)
 	return slices.ContainsFunc(k.partitionsIn(late.Request), func(p *Partition) bool {
-		return slices.Contains(asked, p)
+		return slices.Contains(requested, p)
 	})
 }
 
-// partitionsIn are the partitions that a request about records names, of those that are there.
+// partitionsIn returns the existing partitions that a record request lists.
 func (k *Kafka) partitionsIn(request kmsg.Request) (all []*Partition) {
 	topics := reflect.ValueOf(request).Elem().FieldByName("Topics")
 	for i := range topics.Len() {
-		asked := nameOf(topics.Index(i))
-		t := k.topic(asked.name)
+		requested := nameOf(topics.Index(i))
+		t := k.topic(requested.name)
 		if t == nil {
-			t = k.topicByID(asked.id)
+			t = k.topicByID(requested.id)
 		}
 		partitions := topics.Index(i).FieldByName("Partitions")
 		for j := range partitions.Len() {

@@ -10,38 +10,38 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The end of a transaction is in each of its partitions as a batch with a single control record,
-// the end marker:
+// A transaction ends with a transaction marker in each of its partitions. The marker is a batch
+// with a single control record (KIP-98):
 //
 //	key    version int16 0 | type int16: 0 abort, 1 commit
 //	value  version int16 0 | coordinatorEpoch int32
 //
-// Its time and its coordinator's epoch are the broker's choice. Source: KIP-98.
+// The broker chooses the timestamp and the coordinator epoch.
 
-// End is an end marker that a log gets soon.
+// End is a transaction marker that is about to be written to a log.
 type End struct {
-	// Transaction is the transactional id, "" for one that was asked for by WriteTxnMarkers.
+	// Transaction is the transactional ID, or "" for a marker requested with WriteTxnMarkers.
 	Transaction string
 	Producer    int64
 	Epoch       int16
 	Commit      bool
-	// CoordinatorEpoch is that of who ends it, -1 if the client has not been told.
+	// CoordinatorEpoch is -1 until the client observes it.
 	CoordinatorEpoch int32
-	// After is the least that the broker's clock may say by then.
+	// After is a lower bound on the marker's timestamp.
 	After kafka.Timestamp
-	// Again is set for a marker that comes once more, if at all: each coordinator that begins anew
-	// does not know which partitions were told.
+	// Again marks a possible duplicate. A restarted coordinator does not know which partitions already
+	// have the marker.
 	Again bool
 }
 
-// Ended is a transaction that has an end marker behind its records: they are in [First, Marker).
+// Ended is a transaction whose marker has been written. Its records are in [First, Marker).
 type Ended struct {
 	Producer      int64
 	First, Marker kafka.Offset
 	Aborted       bool
 }
 
-// write writes an end marker.
+// write appends a transaction marker.
 func (l *Log) write(end End) {
 	id := kafka.ProducerID(end.Producer)
 	b := &Batch{TimeUnknown: true, Repacked: true, End: &end, Before: l.producer(id),
@@ -62,10 +62,10 @@ func (l *Log) write(end End) {
 				!end.Commit})
 		}
 	}
-	l.know(now)
+	l.putProducer(now)
 }
 
-// writeEnd writes the end marker of a transactional id, unless it is there already.
+// writeEnd writes the pending marker of a transactional ID, if there is one.
 func (l *Log) writeEnd(transaction string) {
 	at := slices.IndexFunc(l.Ending,
 		func(e End) bool { return e.Transaction == transaction && !e.Again })
@@ -74,7 +74,7 @@ func (l *Log) writeEnd(transaction string) {
 	}
 }
 
-// writeNext writes an end marker that is to come. One that may come again is the last choice.
+// writeNext writes the next pending marker, preferring those that are not duplicates.
 func (l *Log) writeNext() {
 	l.writeAt(max(0, slices.IndexFunc(l.Ending, func(e End) bool { return !e.Again })))
 }
@@ -84,13 +84,13 @@ func (l *Log) writeAt(at int) {
 	l.Ending = slices.Delete(l.Ending, at, at+1)
 	if p := l.producer(kafka.ProducerID(end.Producer)); p != nil &&
 		int16(p.Epoch) > end.Epoch {
-		return // it is refused, as the producer has gone on
+		return // rejected: the producer has a newer epoch
 	}
 	l.write(end)
 }
 
-// recallEnds takes in that a broker has begun anew: the last end markers, if nobody has seen that
-// they are safe, may be lost. Their coordinator then has them written again.
+// recallEnds handles a restart. Trailing markers not known to be durable may be lost, so they
+// become pending again for the coordinator to rewrite.
 func (l *Log) recallEnds() {
 	for n := len(l.Batches) - 1; n >= 0 && l.Batches[n].isMarker() &&
 		l.Batches[n].FirstOffset >= int64(l.HighWatermark) && l.Batches[n].End.Transaction != ""; n-- {
@@ -100,7 +100,7 @@ func (l *Log) recallEnds() {
 		l.Producers = slices.DeleteFunc(l.Producers,
 			func(p *Producer) bool { return int64(p.ID) == b.ProducerID })
 		if b.Before != nil {
-			l.know(*b.Before)
+			l.putProducer(*b.Before)
 		}
 		end := *b.End
 		end.CoordinatorEpoch, end.Again = -1, false
@@ -108,24 +108,24 @@ func (l *Log) recallEnds() {
 	}
 }
 
-// reaches takes in that a log is so long: that shows that end markers were written.
+// reaches writes pending markers until the log reaches an observed end offset.
 func (l *Log) reaches(end kafka.Offset) {
 	for len(l.Ending) > 0 && l.End < end {
 		l.writeNext()
 	}
 }
 
-// endsPass are the states in which a log has an end marker that no reader sees yet, where an answer
-// says that there is no newest record.
+// endsPass returns the states in which a log has a marker that is not yet readable. They can
+// explain a ListOffsets response that finds no offset.
 func (k *Kafka) endsPass(x *Exchange) []*Kafka {
-	answer, is := x.Seen.(*kmsg.ListOffsetsResponse)
+	response, is := x.Seen.(*kmsg.ListOffsetsResponse)
 	if !is {
 		return nil
 	}
 	var all []*Kafka
 	for i, t := range k.Topics {
 		for j, p := range t.Partitions {
-			one, named := told[listedOffset](answer, t.Name, kafka.TopicID{}, int32(j))
+			one, named := resultFor[listedOffset](response, t.Name, kafka.TopicID{}, int32(j))
 			next := slices.IndexFunc(p.Log.Ending, func(e End) bool { return !e.Again })
 			if named && one.Offset < 0 && next >= 0 {
 				other := copyOf(k)
@@ -137,8 +137,8 @@ func (k *Kafka) endsPass(x *Exchange) []*Kafka {
 	return all
 }
 
-// hidesNewest reports whether the newest record may be an end marker that no reader sees yet: then
-// none is found. now is the latest that the broker's clock may say.
+// hidesNewest reports whether the maximum timestamp may belong to a marker that is not yet
+// readable, in which case ListOffsets finds nothing. now is the upper bound of the broker's clock.
 func (l *Log) hidesNewest(now kafka.Timestamp) bool {
 	hidden := false
 	for _, b := range l.Batches {
@@ -152,8 +152,8 @@ func (l *Log) hidesNewest(now kafka.Timestamp) bool {
 	return hidden
 }
 
-// learnWriter takes in under which epoch a batch was written, if that is an end marker. Where one
-// leader has ended and the next begun, nobody may have been told yet which of them wrote it.
+// learnWriter records the observed leader epoch of a transaction marker. Until then, a marker at an
+// epoch boundary may belong to either leader.
 func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
 	if !l.mayBeOfLeaderBefore(kafka.Offset(b.FirstOffset)) || seen < 0 {
 		return b
@@ -161,7 +161,7 @@ func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
 	for i := len(l.Later) - 1; i >= 0; i-- {
 		if t := &l.Later[i]; int64(t.Start) == b.FirstOffset && seen < t.Least {
 			t.Start++
-			if seen > l.terms()[i].Most { // there was another leader between the two
+			if seen > l.terms()[i].Most { // there was another leader in between
 				between := Term{Start: kafka.Offset(b.FirstOffset), Least: seen, Most: seen}
 				l.Later = slices.Insert(l.Later, i, between)
 			}
@@ -171,17 +171,17 @@ func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
 	return l.learn(b, func(b *Batch) { b.PartitionLeaderEpoch = int32(seen) })
 }
 
-// writersPossible are the later epochs as they may be if a leader before has written end markers
-// that are taken for the next one's: the one that is known, or one in between that was heard of.
-func (l *Log) writersPossible(asked, heard kafka.LeaderEpoch) (all [][]Term) {
+// writersPossible returns the candidates for Later in which markers attributed to one leader were
+// written by an earlier one: its known predecessor, or a newly observed leader in between.
+func (l *Log) writersPossible(requested, heard kafka.LeaderEpoch) (all [][]Term) {
 	for i, t := range l.Later {
 		for ; l.mayBeOfLeaderBefore(t.Start); t.Start++ {
 			next := slices.Clone(l.Later)
 			next[i].Start = t.Start + 1
 			all = append(all, withRecords(slices.Clone(next)))
-			if heard > l.terms()[i].Most && asked < t.Most {
+			if heard > l.terms()[i].Most && requested < t.Most {
 				next = slices.Insert(slices.Clone(next), i, Term{Start: t.Start, Least: heard, Most: heard})
-				next[i+1].Least = max(next[i+1].Least, asked+1)
+				next[i+1].Least = max(next[i+1].Least, requested+1)
 				all = append(all, withRecords(next))
 			}
 		}
@@ -189,30 +189,30 @@ func (l *Log) writersPossible(asked, heard kafka.LeaderEpoch) (all [][]Term) {
 	return all
 }
 
-// mayBeOfLeaderBefore reports whether there is an end marker at an offset of which nobody was told
-// who wrote it.
+// mayBeOfLeaderBefore reports whether offset holds a transaction marker with an unknown leader
+// epoch.
 func (l *Log) mayBeOfLeaderBefore(offset kafka.Offset) bool {
 	return slices.ContainsFunc(l.Batches, func(b *Batch) bool {
 		return b.FirstOffset == int64(offset) && b.isMarker() && b.PartitionLeaderEpoch < 0
 	})
 }
 
-// isMarker reports whether a batch is an end marker.
+// isMarker reports whether a batch is a transaction marker.
 func (b *Batch) isMarker() bool { return b.Attributes&controlBit != 0 }
 
-// markerBytes is how large an end marker is in a log.
+// markerBytes is the size of a transaction marker in a log.
 const markerBytes = 78
 
-// sameMarker holds an end marker that came against the one that the log has, and takes in what the
-// broker has chosen. What compaction has left of one need not have a record.
-func (l *Log) sameMarker(b *Batch, came *kmsg.RecordBatch, epoch kafka.LeaderEpoch) string {
-	if b.Last() < l.Compacted && came.ProducerID == b.ProducerID {
+// sameMarker compares a fetched marker with the log's, and records the values that the broker
+// chose. A compacted marker may have no record.
+func (l *Log) sameMarker(b *Batch, actual *kmsg.RecordBatch, epoch kafka.LeaderEpoch) string {
+	if b.Last() < l.Compacted && actual.ProducerID == b.ProducerID {
 		return ""
 	}
 	wrong := func(what string) string {
 		return fmt.Sprintf("the end marker at %d: %s", b.FirstOffset, what)
 	}
-	records, ok := unpack(came)
+	records, ok := unpack(actual)
 	if !ok || len(records) != 1 || len(records[0].Value) != 6 {
 		return wrong("it is not one record with an epoch")
 	}
@@ -222,21 +222,22 @@ func (l *Log) sameMarker(b *Batch, came *kmsg.RecordBatch, epoch kafka.LeaderEpo
 	}
 	coordinator := int32(binary.BigEndian.Uint32(records[0].Value[2:]))
 	b = l.learnCoordinator(b, coordinator)
-	right := b.RecordBatch
-	right.PartitionLeaderEpoch, right.FirstTimestamp = int32(epoch), b.MaxTimestamp
-	right.Attributes |= came.Attributes & logAppendTimeBit
+	expected := b.RecordBatch
+	expected.PartitionLeaderEpoch, expected.FirstTimestamp = int32(epoch), b.MaxTimestamp
+	expected.Attributes |= actual.Attributes & logAppendTimeBit
 	record := kmsg.Record{Key: []byte{0, 0, 0, kind}, Value: make([]byte, 6)}
 	binary.BigEndian.PutUint32(record.Value[2:], uint32(b.End.CoordinatorEpoch))
 	record.Length = int32(len(record.AppendTo(nil)) - 1)
-	right.Records = record.AppendTo(nil)
-	right.Length, right.CRC = int32(batchHeaderBytes-beforeLengthBytes+len(right.Records)), came.CRC
-	if string(right.AppendTo(nil)) != string(came.AppendTo(nil)) {
-		return wrong(Show(came) + ", and should be " + Show(right))
+	expected.Records = record.AppendTo(nil)
+	expected.Length, expected.CRC =
+		int32(batchHeaderBytes-beforeLengthBytes+len(expected.Records)), actual.CRC
+	if string(expected.AppendTo(nil)) != string(actual.AppendTo(nil)) {
+		return wrong(Show(actual) + ", and should be " + Show(expected))
 	}
 	return ""
 }
 
-// learnCoordinator takes in the epoch of the coordinator that has ended a transaction.
+// learnCoordinator records the observed coordinator epoch of a marker.
 func (l *Log) learnCoordinator(marker *Batch, seen int32) *Batch {
 	if marker.End.CoordinatorEpoch >= 0 || seen < 0 {
 		return marker
@@ -247,7 +248,7 @@ func (l *Log) learnCoordinator(marker *Batch, seen int32) *Batch {
 	})
 }
 
-// learn replaces a batch by one of which more is known.
+// learn replaces a batch with a copy that more has updated.
 func (l *Log) learn(b *Batch, more func(*Batch)) *Batch {
 	known := *b
 	more(&known)
@@ -269,7 +270,7 @@ func (l *Log) learn(b *Batch, more func(*Batch)) *Batch {
 			if p.Marker == b {
 				other.Marker = &known
 			}
-			l.know(other)
+			l.putProducer(other)
 		}
 	}
 	return &known

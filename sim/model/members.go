@@ -21,34 +21,33 @@ const (
 	Stable              GroupState = "Stable"
 )
 
-// Membership is who is in a group of the classic protocol, and how far its rebalance is.
+// Membership holds a classic group's members and rebalance state.
 type Membership struct {
 	State      GroupState
 	Generation int32
-	// ProtocolType is of the first member of all; it outlives the members.
+	// ProtocolType is set by the first member and remains when the group becomes empty.
 	ProtocolType string
-	// Protocol is what the members of this generation chose; nil if there is none.
+	// Protocol is the protocol selected for this generation, or nil.
 	Protocol *string
-	// Leader is the id of the member that divides: the first that joined. If it has left, it is empty
-	// until the next generation.
+	// Leader is the ID of the member that computes the assignment, initially the first to join. If it
+	// leaves, Leader is empty until the next generation.
 	Leader string
 	// Members are in the order in which they joined.
 	Members []*GroupMember
-	// Invited are ids that were given out and not joined with yet (KIP-394).
+	// Invited holds the pending member IDs, which were issued but not yet used to join (KIP-394).
 	Invited []*Invited
-	// Subscribed are the topics that the consumers of this generation read; ReadsAny is set if that
-	// is not known.
+	// Subscribed holds the topics that this generation's consumers subscribe to. ReadsAny is set if
+	// they are unknown.
 	Subscribed []string
 	ReadsAny   bool
-	// Delay is of the rebalance of a group that was empty.
+	// Delay is the initial rebalance delay of a previously empty group.
 	Delay InitialDelay
-	// JoinUntil and SyncUntil are the first moments at which a rebalance may stop waiting for members
-	// to join, and to ask for what they are assigned.
+	// JoinUntil and SyncUntil are the earliest times at which the join and sync phases can time out.
 	JoinUntil, SyncUntil kafka.Instant
-	// MayBeNew is set while nobody knows whether the group was cleaned up and made anew in between.
+	// MayBeNew is set while it is unknown whether the group was cleaned up and recreated.
 	MayBeNew bool
-	// Stored is what the coordinator has written last: the last generation that was divided, or that
-	// there are no members. Nil if it has written nothing.
+	// Stored is the state that the coordinator last persisted: the last generation with an assignment,
+	// or the empty group. It is nil if nothing was persisted.
 	Stored *Membership
 }
 
@@ -61,30 +60,30 @@ type GroupMember struct {
 	SessionMillis, RebalanceMillis int32
 	Protocols                      []MemberProtocol
 	Assignment                     []byte
-	// Join and Sync are its requests that wait.
+	// Join and Sync are the member's requests that await a response.
 	Join, Sync *Exchange
-	// New is true until the first generation that the member is in.
+	// New is true until the member's first generation.
 	New bool
 	// OwesSync is true from the beginning of a generation until the member has sent its SyncGroup.
 	OwesSync bool
-	// Until is the first moment at which its session may be over.
+	// Until is the earliest time at which the session can expire.
 	Until kafka.Instant
 }
 
-// MemberProtocol is a protocol that a member supports, and what it says for it.
+// MemberProtocol is a protocol that a member supports, with its metadata.
 type MemberProtocol struct {
 	Name     string
 	Metadata []byte
 }
 
-// Invited is a member's id that was given out.
+// Invited is a pending member ID.
 type Invited struct {
 	ID    string
 	Until kafka.Instant
 }
 
-// store takes note that the coordinator writes the group: of each member what it said for the
-// protocol, and what it was assigned.
+// store records that the coordinator persists the group, with each member's assignment and its
+// metadata for the selected protocol.
 func (m *Membership) store() {
 	m.Stored = nil
 	written := copyOf(m)
@@ -96,8 +95,8 @@ func (m *Membership) store() {
 	m.Stored = written
 }
 
-// restarted takes in that another coordinator has read what the last one wrote, no earlier than at.
-// Who had left since is a member again, and all sessions begin anew.
+// restarted reloads the persisted state, no earlier than at. Members that left since it was written
+// are back, and all sessions restart.
 func (m *Membership) restarted(at kafka.Instant) {
 	if m.Stored == nil {
 		*m = Membership{State: Empty}
@@ -107,16 +106,16 @@ func (m *Membership) restarted(at kafka.Instant) {
 	*m = *copyOf(written)
 	m.Stored = written
 	for _, one := range m.Members {
-		one.heard(at)
+		one.renewSession(at)
 	}
 }
 
-// after is a moment some milliseconds later.
+// after returns from plus millis milliseconds.
 func after(from kafka.Instant, millis int32) kafka.Instant {
 	return from.Plus(time.Duration(millis) * time.Millisecond)
 }
 
-// member finds a member by its id; nil if there is none.
+// member returns the member with the given ID, or nil.
 func (m *Membership) member(id string) *GroupMember {
 	at := slices.IndexFunc(m.Members, func(one *GroupMember) bool { return one.ID == id })
 	if at < 0 {
@@ -125,7 +124,7 @@ func (m *Membership) member(id string) *GroupMember {
 	return m.Members[at]
 }
 
-// instance finds a static member; nil if there is none.
+// instance returns the static member with the given instance ID, or nil.
 func (m *Membership) instance(id string) *GroupMember {
 	at := slices.IndexFunc(m.Members, func(one *GroupMember) bool {
 		return one.InstanceID != nil && *one.InstanceID == id
@@ -136,14 +135,14 @@ func (m *Membership) instance(id string) *GroupMember {
 	return m.Members[at]
 }
 
-// invited reports whether an id was given out and not joined with yet.
+// invited reports whether id is a pending member ID.
 func (m *Membership) invited(id string) bool {
 	return slices.ContainsFunc(m.Invited, func(one *Invited) bool { return one.ID == id })
 }
 
-// known says whether a request is from who it says it is from: the member that has its instance id,
-// if it names one, and else any member.
-func (m *Membership) known(id string, instanceID *string) kafka.ErrorCode {
+// validateMember checks that id is a member and, if instanceID is set, that it owns that instance
+// ID.
+func (m *Membership) validateMember(id string, instanceID *string) kafka.ErrorCode {
 	if instanceID != nil {
 		static := m.instance(*instanceID)
 		if static == nil {
@@ -159,12 +158,12 @@ func (m *Membership) known(id string, instanceID *string) kafka.ErrorCode {
 	return kafka.None
 }
 
-// heard lets the session of a member begin again.
-func (one *GroupMember) heard(at kafka.Instant) { one.Until = after(at, one.SessionMillis) }
+// renewSession restarts a member's session timeout.
+func (gm *GroupMember) renewSession(at kafka.Instant) { gm.Until = after(at, gm.SessionMillis) }
 
-// metadata is what a member says for a protocol; nil if it does not support it.
-func (one *GroupMember) metadata(protocol string) []byte {
-	for _, p := range one.Protocols {
+// metadata returns a member's metadata for a protocol, or nil if it does not support it.
+func (gm *GroupMember) metadata(protocol string) []byte {
+	for _, p := range gm.Protocols {
 		if p.Name == protocol {
 			return p.Metadata
 		}
@@ -172,50 +171,50 @@ func (one *GroupMember) metadata(protocol string) []byte {
 	return nil
 }
 
-// supports reports whether a member supports a protocol.
-func (one *GroupMember) supports(protocol string) bool {
-	return slices.ContainsFunc(one.Protocols,
+func (gm *GroupMember) supports(protocol string) bool {
+	return slices.ContainsFunc(gm.Protocols,
 		func(p MemberProtocol) bool { return p.Name == protocol })
 }
 
-// says reports whether a member supports just these protocols, and says the same for them.
-func (one *GroupMember) says(protocols []MemberProtocol) bool {
-	return slices.EqualFunc(one.Protocols, protocols, func(a, b MemberProtocol) bool {
+// hasProtocols reports whether a member has exactly these protocols and metadata.
+func (gm *GroupMember) hasProtocols(protocols []MemberProtocol) bool {
+	return slices.EqualFunc(gm.Protocols, protocols, func(a, b MemberProtocol) bool {
 		return a.Name == b.Name && bytes.Equal(a.Metadata, b.Metadata)
 	})
 }
 
-// remove takes a member out of its group, or an id that was given out. If it led, another one
-// leads: the next answer tells who.
+// remove removes a member or a pending member ID. If it was the leader, the next JoinGroup response
+// reveals the new one.
 func (k *Kafka) remove(m *Membership, id string) {
 	m.Invited = slices.DeleteFunc(m.Invited, func(one *Invited) bool { return one.ID == id })
 	one := m.member(id)
 	if one == nil {
 		return
 	}
-	k.refuseWaiting(one, kafka.ErrUnknownMemberID)
+	k.failWaiting(one, kafka.ErrUnknownMemberID)
 	m.Members = slices.DeleteFunc(m.Members, func(other *GroupMember) bool { return other == one })
 	if m.Leader == id {
 		m.Leader = ""
 	}
 }
 
-// refuseWaiting answers what a member waits for with an error.
-func (k *Kafka) refuseWaiting(one *GroupMember, code kafka.ErrorCode) {
+// failWaiting completes a member's waiting JoinGroup and SyncGroup with an error.
+func (k *Kafka) failWaiting(one *GroupMember, code kafka.ErrorCode) {
 	if one.Join != nil {
 		id := one.ID
 		if code == kafka.ErrUnknownMemberID {
 			id = ""
 		}
-		k.tell(one.Join, refusedJoin(id, code))
+		k.respond(one.Join, joinError(id, code))
 	}
 	if one.Sync != nil {
-		k.tell(one.Sync, refusedSync(code))
+		k.respond(one.Sync, syncError(code))
 	}
 	one.Join, one.Sync = nil, nil
 }
 
-// describe is what DescribeGroups tells. What members say is told only when they have agreed.
+// describe fills in a DescribeGroups result. The protocol and member metadata are included only if
+// the group is Stable.
 func (m *Membership) describe(into, seen *kmsg.DescribeGroupsResponseGroup) {
 	into.State, into.ProtocolType = string(m.State), m.ProtocolType
 	if m.State == Stable {
@@ -226,18 +225,18 @@ func (m *Membership) describe(into, seen *kmsg.DescribeGroupsResponseGroup) {
 	}
 	id := func(one *kmsg.DescribeGroupsResponseGroupMember) string { return one.MemberID }
 	for _, one := range m.Members {
-		told := kmsg.NewDescribeGroupsResponseGroupMember()
-		told.MemberID = one.ID
-		if one.Host == "" { // the client does not know how it is known
-			one.Host = named(seen.Members, told, id).ClientHost
+		member := kmsg.NewDescribeGroupsResponseGroupMember()
+		member.MemberID = one.ID
+		if one.Host == "" { // the client does not know its host as the broker sees it
+			one.Host = named(seen.Members, member, id).ClientHost
 		}
-		told.InstanceID = one.InstanceID
-		told.ClientID, told.ClientHost = one.ClientID, one.Host
-		told.MemberAssignment = one.Assignment
+		member.InstanceID = one.InstanceID
+		member.ClientID, member.ClientHost = one.ClientID, one.Host
+		member.MemberAssignment = one.Assignment
 		if m.State == Stable {
-			told.ProtocolMetadata = one.metadata(*m.Protocol)
+			member.ProtocolMetadata = one.metadata(*m.Protocol)
 		}
-		into.Members = append(into.Members, told)
+		into.Members = append(into.Members, member)
 	}
 	into.Members = arrange(into.Members, seen.Members, id)
 }

@@ -9,44 +9,43 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Authorized operations, as bits, of one who may do everything, and Kafka's way to say that nobody
-// asked for them. Source: KIP-430.
+// Bit sets of authorized operations for an unrestricted client, and the value that Kafka returns if
+// they were not requested (KIP-430).
 const (
 	clusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
 	topicOperations   = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11
-	operationsUnasked = -1 << 31
+	operationsOmitted = -1 << 31
 )
 
-// metadata tells of the broker and of topics:
+// metadata describes the broker and one of these sets of topics:
+//   - All topics, if the list is null (or empty, in version 0).
+//   - The named topics, without duplicates. Missing ones are created, unless the request (from
+//     version 4) or auto.create.topics.enable forbids it.
+//   - From version 12, the topics with the given IDs. If there is any ID, names are ignored.
 //
-//   - of all, if none are named (an empty list before version 1, null since);
-//   - or of those that are named, each once; who is not there is made, unless the request (from
-//     version 4 on) or auto.create.topics.enable forbids that;
-//   - or, from version 12 on, of those whose ids are given. Names count only if there is no id.
-//
-// A topic with neither name nor id is refused, and with it the whole request.
+// A topic with neither name nor ID fails the whole request.
 func (k *Kafka) metadata(x *Exchange, q *kmsg.MetadataRequest) kmsg.Response {
-	if code := refuseMetadata(q); code != kafka.None {
-		return metadataRefused(q, code)
+	if code := validateMetadata(q); code != kafka.None {
+		return metadataError(q, code)
 	}
 	seen, _ := x.Seen.(*kmsg.MetadataResponse)
 	if seen == nil {
 		seen = kmsg.NewPtrMetadataResponse()
 	}
-	answer := kmsg.NewPtrMetadataResponse()
+	response := kmsg.NewPtrMetadataResponse()
 	if len(seen.Brokers) > 0 {
 		k.Broker.learnAddress(seen.Brokers[0].Host, seen.Brokers[0].Port)
 	}
 	if seen.Version >= 2 {
-		answer.ClusterID = k.Broker.learnCluster(seen.ClusterID)
+		response.ClusterID = k.Broker.learnCluster(seen.ClusterID)
 	}
-	answer.ControllerID = int32(k.Broker.ID)
-	answer.Brokers = []kmsg.MetadataResponseBroker{{NodeID: int32(k.Broker.ID), Host: k.Broker.Host,
+	response.ControllerID = int32(k.Broker.ID)
+	response.Brokers = []kmsg.MetadataResponseBroker{{NodeID: int32(k.Broker.ID), Host: k.Broker.Host,
 		Port: k.Broker.Port, Rack: k.Broker.rack()}}
 	if q.IncludeClusterAuthorizedOperations && q.Version >= 8 && q.Version <= 10 {
-		answer.AuthorizedOperations = clusterOperations
+		response.AuthorizedOperations = clusterOperations
 	}
-	operations := int32(operationsUnasked)
+	operations := int32(operationsOmitted)
 	if q.IncludeTopicAuthorizedOperations && q.Version >= 8 {
 		operations = topicOperations
 	}
@@ -62,102 +61,102 @@ func (k *Kafka) metadata(x *Exchange, q *kmsg.MetadataRequest) kmsg.Response {
 		for _, t := range k.topicsByName() {
 			own = append(own, describe(t))
 		}
-		answer.Topics = amongOthers(seen.Topics, own, func(t *kmsg.MetadataResponseTopic) bool {
+		response.Topics = amongOthers(seen.Topics, own, func(t *kmsg.MetadataResponseTopic) bool {
 			return t.Topic != nil && k.Owns(*t.Topic)
 		})
 	case slices.ContainsFunc(q.Topics, hasID):
-		answer.Topics = k.topicsOfIDs(q, describe)
+		response.Topics = k.topicsOfIDs(q, describe)
 	default:
-		answer.Topics = k.topicsNamed(q, operations, describe)
+		response.Topics = k.topicsNamed(q, operations, describe)
 	}
-	return answer
+	return response
 }
 
-// topicsOfIDs describes topics by id, each once.
+// topicsOfIDs describes topics by ID, without duplicates.
 func (k *Kafka) topicsOfIDs(q *kmsg.MetadataRequest,
 	describe func(*Topic) kmsg.MetadataResponseTopic) []kmsg.MetadataResponseTopic {
-	var answers []kmsg.MetadataResponseTopic
-	var told []kafka.TopicID
+	var results []kmsg.MetadataResponseTopic
+	var listed []kafka.TopicID
 	for i := range q.Topics {
 		id := kafka.TopicID(q.Topics[i].TopicID)
-		if id.IsZero() || slices.Contains(told, id) {
+		if id.IsZero() || slices.Contains(listed, id) {
 			continue
 		}
-		told = append(told, id)
+		listed = append(listed, id)
 		if t := k.topicByID(id); t != nil {
-			answers = append(answers, describe(t))
+			results = append(results, describe(t))
 			continue
 		}
 		one := kmsg.NewMetadataResponseTopic()
 		one.TopicID, one.ErrorCode = id, int16(kafka.ErrUnknownTopicID)
-		answers = append(answers, one)
+		results = append(results, one)
 	}
-	return answers
+	return results
 }
 
-// topicsNamed describes topics by name, each once, and makes those that are missing.
+// topicsNamed describes topics by name, without duplicates, and auto-creates missing ones.
 func (k *Kafka) topicsNamed(q *kmsg.MetadataRequest, operations int32,
 	describe func(*Topic) kmsg.MetadataResponseTopic) []kmsg.MetadataResponseTopic {
-	var answers []kmsg.MetadataResponseTopic
-	var told []string
+	var results []kmsg.MetadataResponseTopic
+	var listed []string
 	for i := range q.Topics {
 		name := *q.Topics[i].Topic
-		if slices.Contains(told, name) {
+		if slices.Contains(listed, name) {
 			continue
 		}
-		told = append(told, name)
-		why := refuseBriefly(kafka.ErrUnknownTopicOrPartition)
+		listed = append(listed, name)
+		err := codeError(kafka.ErrUnknownTopicOrPartition)
 		t := k.topic(name)
 		if t == nil && k.Broker.value(config.AutoCreateTopicsEnable) == "true" &&
 			(q.Version < 4 || q.AllowAutoTopicCreation) {
-			asked := kmsg.NewCreateTopicsRequestTopic()
-			asked.Topic, asked.NumPartitions, asked.ReplicationFactor = name, -1, -1
-			if t, why = k.newTopic(&asked); t != nil {
+			requested := kmsg.NewCreateTopicsRequestTopic()
+			requested.Topic, requested.NumPartitions, requested.ReplicationFactor = name, -1, -1
+			if t, err = k.newTopic(&requested); t != nil {
 				k.Topics = append(k.Topics, t)
 			}
 		}
 		if t != nil {
-			answers = append(answers, describe(t))
+			results = append(results, describe(t))
 			continue
 		}
-		if refuseName(name) != nil || name == kafka.MetadataTopic {
-			why = refuseBriefly(kafka.ErrInvalidTopicException)
+		if validateName(name) != nil || name == kafka.MetadataTopic {
+			err = codeError(kafka.ErrInvalidTopicException)
 		}
 		one := kmsg.NewMetadataResponseTopic()
-		one.Topic, one.ErrorCode = &name, int16(why.code)
-		one.AuthorizedOperations = operations // what one might do if it were there
-		answers = append(answers, one)
+		one.Topic, one.ErrorCode = &name, int16(err.code)
+		one.AuthorizedOperations = operations // reported even for a missing topic
+		results = append(results, one)
 	}
-	return answers
+	return results
 }
 
-// describeTopic is what Metadata tells of a topic that there is.
+// describeTopic returns the Metadata entry of an existing topic.
 func (k *Kafka) describeTopic(t *Topic, seen *kmsg.MetadataResponse) kmsg.MetadataResponseTopic {
 	one := kmsg.NewMetadataResponseTopic()
 	one.Topic = &t.Name
-	told := kmsg.NewMetadataResponseTopic()
+	observed := kmsg.NewMetadataResponseTopic()
 	for i := range seen.Topics {
 		if name := seen.Topics[i].Topic; name != nil && *name == t.Name {
-			told = seen.Topics[i]
+			observed = seen.Topics[i]
 		}
 	}
 	if seen.Version >= 10 {
-		one.TopicID = k.learnID(t, told.TopicID)
+		one.TopicID = k.learnID(t, observed.TopicID)
 	}
 	self := []int32{int32(k.Broker.ID)}
 	for i, p := range t.Partitions {
 		about := kmsg.MetadataResponseTopicPartition{Partition: int32(i), Leader: self[0],
 			Replicas: self, ISR: self}
-		if seen.Version >= 7 && i < len(told.Partitions) {
-			about.LeaderEpoch = p.learnEpoch(told.Partitions[i].LeaderEpoch)
+		if seen.Version >= 7 && i < len(observed.Partitions) {
+			about.LeaderEpoch = p.learnEpoch(observed.Partitions[i].LeaderEpoch)
 		}
 		one.Partitions = append(one.Partitions, about)
 	}
 	return one
 }
 
-// refuseMetadata finds what makes a request wrong as a whole.
-func refuseMetadata(q *kmsg.MetadataRequest) kafka.ErrorCode {
+// validateMetadata returns the error that fails the whole request, if any.
+func validateMetadata(q *kmsg.MetadataRequest) kafka.ErrorCode {
 	for i := range q.Topics {
 		noID := q.Topics[i].TopicID == [16]byte{}
 		switch {
@@ -170,17 +169,17 @@ func refuseMetadata(q *kmsg.MetadataRequest) kafka.ErrorCode {
 	return kafka.None
 }
 
-// metadataRefused has the error at every topic that was asked for.
-func metadataRefused(q *kmsg.MetadataRequest, code kafka.ErrorCode) kmsg.Response {
-	answer := kmsg.NewPtrMetadataResponse()
-	answer.ControllerID = -1
+// metadataError returns a response with the same error for every requested topic.
+func metadataError(q *kmsg.MetadataRequest, code kafka.ErrorCode) kmsg.Response {
+	response := kmsg.NewPtrMetadataResponse()
+	response.ControllerID = -1
 	for i := range q.Topics {
 		one := kmsg.NewMetadataResponseTopic()
 		one.Topic, one.TopicID, one.ErrorCode = q.Topics[i].Topic, q.Topics[i].TopicID, int16(code)
 		if one.Topic == nil {
 			one.Topic = new(string)
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	return answer
+	return response
 }

@@ -9,17 +9,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// metadataCharsMax is offset.metadata.max.bytes, which counts characters of 16 bits.
+// metadataCharsMax is offset.metadata.max.bytes, which Kafka counts in UTF-16 code units.
 const metadataCharsMax = 4096
 
-// offsetCommit:
-//   - A topic or partition that there is not is refused by itself.
-//   - If anything is left, the group says whether the client may commit. If not, all of it is
-//     refused.
-//   - Metadata may be too long. What is left then is committed, and makes the group if need be.
-//   - All of it is one batch. If that is larger than message.max.bytes, nothing is committed.
+// offsetCommit handles OffsetCommit:
+//   - An unknown topic or partition fails individually.
+//   - If any partitions remain, the group validates the committer. An error applies to all of them.
+//   - Oversized metadata fails individually. The rest is committed, creating the group if
+//     necessary.
+//   - All offsets go into one batch. If it exceeds message.max.bytes, nothing is committed.
 //
-// What was refused first is told first.
+// Unknown partitions come first in the response.
 func (k *Kafka) offsetCommit(x *Exchange, q *kmsg.OffsetCommitRequest) kmsg.Response {
 	if !k.follows(q.Group) {
 		return x.Seen
@@ -28,77 +28,77 @@ func (k *Kafka) offsetCommit(x *Exchange, q *kmsg.OffsetCommitRequest) kmsg.Resp
 	c.may = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
 		return k.mayCommit(x, q, topics)
 	}
-	return c.answer()
+	return c.run()
 }
 
-// committing is a commit that is being answered.
+// committing is the state of one offset commit.
 type committing struct {
 	k *Kafka
 	x *Exchange
 	q *kmsg.OffsetCommitRequest
-	// within is the transaction that the commit belongs to, nil if there is none.
+	// within is the commit's transaction, or nil.
 	within *Transaction
-	// may says whether the client may commit topics that are there.
+	// may validates the committer, given the topics that exist.
 	may func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode
 }
 
-func (c *committing) answer() *kmsg.OffsetCommitResponse {
+func (c *committing) run() *kmsg.OffsetCommitResponse {
 	k, x, q := c.k, c.x, c.q
-	answer := kmsg.NewPtrOffsetCommitResponse()
-	answer.Version = q.Version
+	response := kmsg.NewPtrOffsetCommitResponse()
+	response.Version = q.Version
 	var left []kmsg.OffsetCommitRequestTopic
-	for _, asked := range q.Topics {
-		topic, unknown := k.topicAsked(q.Version >= 10, asked.Topic, asked.TopicID)
-		there := asked
+	for _, requested := range q.Topics {
+		topic, unknown := k.resolveTopic(q.Version >= 10, requested.Topic, requested.TopicID)
+		there := requested
 		there.Partitions = nil
-		refused := committedTopic(&asked)
-		for _, p := range asked.Partitions {
+		rejected := committedTopic(&requested)
+		for _, p := range requested.Partitions {
 			if topic != nil && topic.has(p.Partition) {
 				there.Partitions = append(there.Partitions, p)
 				continue
 			}
-			refused.Partitions = append(refused.Partitions, committedPartition(p.Partition, unknown))
+			rejected.Partitions = append(rejected.Partitions, committedPartition(p.Partition, unknown))
 		}
-		if len(refused.Partitions) > 0 || topic == nil {
-			addCommitted(answer, refused)
+		if len(rejected.Partitions) > 0 || topic == nil {
+			addCommitted(response, rejected)
 		}
 		if len(there.Partitions) > 0 {
 			left = append(left, there)
 		}
 	}
 	if len(left) == 0 {
-		return answer
+		return response
 	}
-	apart := len(answer.Topics) == 0 // a topic that is named twice is answered twice
+	apart := len(response.Topics) == 0 // a duplicated topic gets two entries
 	code := c.may(left)
-	if code == kafka.None && k.isTooMuchAtOnce(x, q, left) {
+	if code == kafka.None && k.commitTooLarge(x, q, left) {
 		code = kafka.ErrUnknownServerError
 	}
-	for _, asked := range left {
-		one := committedTopic(&asked)
-		for _, p := range asked.Partitions {
+	for _, requested := range left {
+		one := committedTopic(&requested)
+		for _, p := range requested.Partitions {
 			one.Partitions = append(one.Partitions, committedPartition(p.Partition,
-				c.commit(&asked, &p, code)))
+				c.commit(&requested, &p, code)))
 		}
 		if apart {
-			answer.Topics = append(answer.Topics, one)
+			response.Topics = append(response.Topics, one)
 			continue
 		}
-		addCommitted(answer, one)
+		addCommitted(response, one)
 	}
-	return answer
+	return response
 }
 
-// mayCommit says whether the group takes a commit of the client:
-//   - Who names no generation is no member, and may while there is none.
-//   - A member may in its own generation, but not while the leader divides. Its session begins
-//     again.
+// mayCommit validates the committer:
+//   - A client without a generation is not a member, and may commit only if the group is empty.
+//   - A member may commit in the current generation, except in CompletingRebalance. That renews its
+//     session.
 func (k *Kafka) mayCommit(x *Exchange, q *kmsg.OffsetCommitRequest,
 	topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
 	g := k.group(q.Group)
 	switch {
 	case g == nil && q.Generation < 0:
-		return kafka.None // who is no member commits to a group that there is not, and makes it
+		return kafka.None // a non-member's commit creates the group
 	case g == nil && q.Version >= 9:
 		return kafka.ErrGroupIDNotFound
 	case g == nil:
@@ -110,7 +110,7 @@ func (k *Kafka) mayCommit(x *Exchange, q *kmsg.OffsetCommitRequest,
 	case q.Generation < 0 && q.MemberID == "" && q.InstanceID == nil:
 		return kafka.ErrUnknownMemberID
 	}
-	if code := g.known(q.MemberID, q.InstanceID); code != kafka.None {
+	if code := g.validateMember(q.MemberID, q.InstanceID); code != kafka.None {
 		return code
 	}
 	switch {
@@ -119,15 +119,15 @@ func (k *Kafka) mayCommit(x *Exchange, q *kmsg.OffsetCommitRequest,
 	case g.State == CompletingRebalance:
 		return kafka.ErrRebalanceInProgress
 	}
-	g.member(q.MemberID).heard(x.Called)
+	g.member(q.MemberID).renewSession(x.Called)
 	return kafka.None
 }
 
-// partsOf are the partitions that a commit names.
+// partsOf returns the partitions of a commit.
 func (k *Kafka) partsOf(q *kmsg.OffsetCommitRequest,
 	topics []kmsg.OffsetCommitRequestTopic) (parts []Part) {
 	for _, t := range topics {
-		topic, _ := k.topicAsked(q.Version >= 10, t.Topic, t.TopicID)
+		topic, _ := k.resolveTopic(q.Version >= 10, t.Topic, t.TopicID)
 		for _, p := range t.Partitions {
 			parts = append(parts, Part{topic.ID, p.Partition})
 		}
@@ -135,20 +135,20 @@ func (k *Kafka) partsOf(q *kmsg.OffsetCommitRequest,
 	return parts
 }
 
-// committedOverheadLeast and committedOverheadMost are how many bytes a record of a committed
-// offset has beside its texts: it has several versions.
+// Bounds on the size of an offset commit record without its strings. The size depends on the record
+// version.
 const (
 	committedOverheadLeast = 30
 	committedOverheadMost  = 70
 )
 
-// isTooMuchAtOnce reports whether a commit makes a batch that is too large. Where that hangs on the
-// version of the records, the answer tells.
-func (k *Kafka) isTooMuchAtOnce(x *Exchange, q *kmsg.OffsetCommitRequest,
+// commitTooLarge reports whether a commit's batch exceeds the size limit. If that depends on the
+// record version, the observed response decides.
+func (k *Kafka) commitTooLarge(x *Exchange, q *kmsg.OffsetCommitRequest,
 	topics []kmsg.OffsetCommitRequestTopic) bool {
 	least, most := int64(batchHeaderBytes), int64(batchHeaderBytes)
 	for _, t := range topics {
-		topic, _ := k.topicAsked(q.Version >= 10, t.Topic, t.TopicID)
+		topic, _ := k.resolveTopic(q.Version >= 10, t.Topic, t.TopicID)
 		for _, p := range t.Partitions {
 			if p.Metadata != nil && isMetadataTooLong(*p.Metadata) {
 				continue
@@ -162,14 +162,14 @@ func (k *Kafka) isTooMuchAtOnce(x *Exchange, q *kmsg.OffsetCommitRequest,
 		}
 	}
 	limit := k.Number(&Topic{}, "max.message.bytes")
-	seen, answered := x.Seen.(*kmsg.OffsetCommitResponse)
-	if answered && slices.ContainsFunc(seen.Topics, isRefusedAtOnce) {
+	seen, responded := x.Seen.(*kmsg.OffsetCommitResponse)
+	if responded && slices.ContainsFunc(seen.Topics, hasServerError) {
 		return most > limit
 	}
 	return least > limit
 }
 
-func isRefusedAtOnce(t kmsg.OffsetCommitResponseTopic) bool {
+func hasServerError(t kmsg.OffsetCommitResponseTopic) bool {
 	return slices.ContainsFunc(t.Partitions, func(p kmsg.OffsetCommitResponseTopicPartition) bool {
 		return kafka.ErrorCode(p.ErrorCode) == kafka.ErrUnknownServerError
 	})
@@ -179,7 +179,7 @@ func isMetadataTooLong(text string) bool {
 	return len(utf16.Encode([]rune(text))) > metadataCharsMax
 }
 
-// commit commits an offset, unless there is an error already, or it has one of its own.
+// commit commits one offset, unless code is already an error or the metadata is too long.
 func (c *committing) commit(t *kmsg.OffsetCommitRequestTopic,
 	p *kmsg.OffsetCommitRequestTopicPartition, code kafka.ErrorCode) kafka.ErrorCode {
 	k, x, q := c.k, c.x, c.q
@@ -197,12 +197,12 @@ func (c *committing) commit(t *kmsg.OffsetCommitRequestTopic,
 	if isMetadataTooLong(one.Metadata) {
 		return kafka.ErrOffsetMetadataTooLarge
 	}
-	topic, _ := k.topicAsked(q.Version >= 10, t.Topic, t.TopicID)
+	topic, _ := k.resolveTopic(q.Version >= 10, t.Topic, t.TopicID)
 	one.Topic, one.TopicID = topic.Name, topic.ID
 	g := k.groupOrNew(x, q.Group)
 	g.MayBeNew = g.MayBeNew || g.idle()
 	if q.Version < 6 {
-		one.LeaderEpoch = -1 // it is not said
+		one.LeaderEpoch = -1 // not in the request
 	}
 	if c.within != nil {
 		g.commitOpen(c.within.ID, one)
@@ -215,8 +215,9 @@ func (c *committing) commit(t *kmsg.OffsetCommitRequestTopic,
 	return kafka.None
 }
 
-// topicAsked finds a topic by name or by id, or says how it is refused.
-func (k *Kafka) topicAsked(byID bool, name string, id [16]byte) (*Topic, kafka.ErrorCode) {
+// resolveTopic finds a topic by name or ID. It also returns the error to use if the topic or one of
+// its partitions is missing.
+func (k *Kafka) resolveTopic(byID bool, name string, id [16]byte) (*Topic, kafka.ErrorCode) {
 	if byID {
 		t := k.topicByID(id)
 		if t == nil {
@@ -227,8 +228,8 @@ func (k *Kafka) topicAsked(byID bool, name string, id [16]byte) (*Topic, kafka.E
 	return k.topic(name), kafka.ErrUnknownTopicOrPartition
 }
 
-// offsetsOutlive notes that topics are deleted: what was committed for them is gone soon.
-func (k *Kafka) offsetsOutlive(deleted []*Topic) {
+// markOffsetsDeleted marks the offsets of deleted topics for removal.
+func (k *Kafka) markOffsetsDeleted(deleted []*Topic) {
 	for _, g := range k.Groups {
 		for _, o := range g.Offsets {
 			o.TopicDeleted = o.TopicDeleted || slices.ContainsFunc(deleted,
@@ -246,7 +247,7 @@ func (t *Topic) has(partition int32) bool {
 	return partition >= 0 && int(partition) < len(t.Partitions)
 }
 
-// offset finds what the group has committed for a partition; nil if it has not.
+// offset returns the group's committed offset for a partition, or nil.
 func (g *Group) offset(topic string, partition int32) *GroupOffset {
 	for _, o := range g.Offsets {
 		if o.Topic == topic && o.Partition == partition {
@@ -257,26 +258,26 @@ func (g *Group) offset(topic string, partition int32) *GroupOffset {
 }
 
 func committedTopic(q *kmsg.OffsetCommitRequestTopic) kmsg.OffsetCommitResponseTopic {
-	answer := kmsg.NewOffsetCommitResponseTopic()
-	answer.Topic, answer.TopicID = q.Topic, q.TopicID
-	return answer
+	result := kmsg.NewOffsetCommitResponseTopic()
+	result.Topic, result.TopicID = q.Topic, q.TopicID
+	return result
 }
 
 func committedPartition(number int32,
 	code kafka.ErrorCode) kmsg.OffsetCommitResponseTopicPartition {
-	answer := kmsg.NewOffsetCommitResponseTopicPartition()
-	answer.Partition, answer.ErrorCode = number, int16(code)
-	return answer
+	result := kmsg.NewOffsetCommitResponseTopicPartition()
+	result.Partition, result.ErrorCode = number, int16(code)
+	return result
 }
 
-// addCommitted adds partitions to those of the same topic, if there are.
-func addCommitted(answer *kmsg.OffsetCommitResponse, more kmsg.OffsetCommitResponseTopic) {
-	for i := range answer.Topics {
-		t := &answer.Topics[i]
-		if t.TopicID == more.TopicID && (answer.Version >= 10 || t.Topic == more.Topic) {
+// addCommitted adds a topic's results to the response, merging them with an existing entry.
+func addCommitted(response *kmsg.OffsetCommitResponse, more kmsg.OffsetCommitResponseTopic) {
+	for i := range response.Topics {
+		t := &response.Topics[i]
+		if t.TopicID == more.TopicID && (response.Version >= 10 || t.Topic == more.Topic) {
 			t.Partitions = append(t.Partitions, more.Partitions...)
 			return
 		}
 	}
-	answer.Topics = append(answer.Topics, more)
+	response.Topics = append(response.Topics, more)
 }

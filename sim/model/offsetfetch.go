@@ -8,68 +8,68 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The short names of a long answer's parts.
+// Short names for the parts of an OffsetFetch response.
 type (
 	fetchedGroup     = kmsg.OffsetFetchResponseGroup
 	fetchedTopic     = kmsg.OffsetFetchResponseGroupTopic
 	fetchedPartition = kmsg.OffsetFetchResponseGroupTopicPartition
 )
 
-// offsetFetch: one group until version 7, several since version 8; topics by id since version 10.
-// A group that there is not has read nothing, and so has a partition that there is not: both are
-// no error.
+// offsetFetch returns committed offsets of one group up to version 7, and of several from version
+// 8. From version 10 topics are identified by ID. An unknown group or partition has no offset and
+// is not an error.
 func (k *Kafka) offsetFetch(x *Exchange, q *kmsg.OffsetFetchRequest) kmsg.Response {
-	answer := kmsg.NewPtrOffsetFetchResponse()
+	response := kmsg.NewPtrOffsetFetchResponse()
 	seen, _ := x.Seen.(*kmsg.OffsetFetchResponse)
 	if seen == nil {
-		return answer
+		return response
 	}
 	if q.Version < 8 {
-		asked := kmsg.OffsetFetchRequestGroup{Group: q.Group}
+		requested := kmsg.OffsetFetchRequestGroup{Group: q.Group}
 		if q.Topics != nil {
-			asked.Topics = []kmsg.OffsetFetchRequestGroupTopic{}
+			requested.Topics = []kmsg.OffsetFetchRequestGroupTopic{}
 		}
 		for _, t := range q.Topics {
-			asked.Topics = append(asked.Topics,
+			requested.Topics = append(requested.Topics,
 				kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
 		}
-		one := k.fetchGroup(x, q, &asked, whole(seen))
-		answer.ErrorCode = one.ErrorCode
+		one := k.fetchGroup(x, q, &requested, asGroupResult(seen))
+		response.ErrorCode = one.ErrorCode
 		for _, t := range one.Topics {
 			topic := kmsg.OffsetFetchResponseTopic{Topic: t.Topic}
 			for _, p := range t.Partitions {
 				topic.Partitions = append(topic.Partitions, kmsg.OffsetFetchResponseTopicPartition(p))
 			}
-			answer.Topics = append(answer.Topics, topic)
+			response.Topics = append(response.Topics, topic)
 		}
-		return answer
+		return response
 	}
 	for i := range q.Groups {
-		told := &fetchedGroup{Group: q.Groups[i].Group}
-		before := 0 // how often the request has named it before
+		observed := &fetchedGroup{Group: q.Groups[i].Group}
+		before := 0 // earlier occurrences of the group in the request
 		for _, g := range q.Groups[:i] {
-			if g.Group == told.Group {
+			if g.Group == observed.Group {
 				before++
 			}
 		}
 		for j := range seen.Groups {
-			if seen.Groups[j].Group != told.Group {
+			if seen.Groups[j].Group != observed.Group {
 				continue
 			}
-			told = &seen.Groups[j]
+			observed = &seen.Groups[j]
 			if before--; before < 0 {
 				break
 			}
 		}
-		answer.Groups = append(answer.Groups, k.fetchGroup(x, q, &q.Groups[i], told))
+		response.Groups = append(response.Groups, k.fetchGroup(x, q, &q.Groups[i], observed))
 	}
-	answer.Groups = arrange(answer.Groups, seen.Groups,
+	response.Groups = arrange(response.Groups, seen.Groups,
 		func(g *fetchedGroup) string { return g.Group })
-	return answer
+	return response
 }
 
-// whole is an answer of before version 8 as one of a group.
-func whole(seen *kmsg.OffsetFetchResponse) *fetchedGroup {
+// asGroupResult converts a response older than version 8 to the per-group form.
+func asGroupResult(seen *kmsg.OffsetFetchResponse) *fetchedGroup {
 	one := &fetchedGroup{ErrorCode: seen.ErrorCode}
 	for _, t := range seen.Topics {
 		topic := fetchedTopic{Topic: t.Topic}
@@ -81,30 +81,30 @@ func whole(seen *kmsg.OffsetFetchResponse) *fetchedGroup {
 	return one
 }
 
-// fetchGroup answers for one group: what it was asked for, topics whose id nobody knows last, or,
-// if no topics are named, all that it has.
+// fetchGroup returns one group's requested offsets, with unknown topic IDs last. If the topic list
+// is null, it returns all of them.
 func (k *Kafka) fetchGroup(x *Exchange, q *kmsg.OffsetFetchRequest,
-	asked *kmsg.OffsetFetchRequestGroup, seen *fetchedGroup) fetchedGroup {
-	if !k.judges(x, asked.Group) {
+	requested *kmsg.OffsetFetchRequestGroup, seen *fetchedGroup) fetchedGroup {
+	if !k.judges(x, requested.Group) {
 		return *seen
 	}
-	answer := fetchedGroup{Group: asked.Group}
-	g := k.group(asked.Group)
+	result := fetchedGroup{Group: requested.Group}
+	g := k.group(requested.Group)
 	if g != nil && g.Consumers != nil && q.Version >= 9 {
-		code := g.Consumers.mayFetch(asked.MemberID, asked.MemberEpoch)
+		code := g.Consumers.mayFetch(requested.MemberID, requested.MemberEpoch)
 		if code != kafka.None {
-			answer.ErrorCode = int16(code)
-			return answer
+			result.ErrorCode = int16(code)
+			return result
 		}
 	}
 	stable := q.Version >= 7 && q.RequireStable
-	if asked.Topics == nil {
-		answer.Topics = k.fetchAll(q.Version, stable, g, seen)
-		return answer
+	if requested.Topics == nil {
+		result.Topics = k.fetchAll(q.Version, stable, g, seen)
+		return result
 	}
 	var unknown []fetchedTopic
-	var told []GroupOffset // what is told at length: who names it again need not be told again
-	for _, t := range asked.Topics {
+	var returned []GroupOffset // offsets with metadata, whose duplicates the broker may omit
+	for _, t := range requested.Topics {
 		name, id := t.Topic, kafka.TopicID(t.TopicID)
 		if q.Version >= 10 {
 			topic := k.topicByID(id)
@@ -116,40 +116,40 @@ func (k *Kafka) fetchGroup(x *Exchange, q *kmsg.OffsetFetchRequest,
 		}
 		one := fetchedTopic{Topic: name, TopicID: id}
 		var next []fetchedPartition
-		if len(answer.Topics) < len(seen.Topics) {
-			next = seen.Topics[len(answer.Topics)].Partitions
+		if len(result.Topics) < len(seen.Topics) {
+			next = seen.Topics[len(result.Topics)].Partitions
 		}
 		for _, number := range t.Partitions {
-			k.learnCommits(g, name, number, stable, toldOffset(seen, t.Topic, id, number))
+			k.learnCommits(g, name, number, stable, observedOffset(seen, t.Topic, id, number))
 			o := g.read(name, id, number)
 			at := len(one.Partitions)
-			if slices.Contains(told, o) && (at >= len(next) || next[at].Partition != number) {
+			if slices.Contains(returned, o) && (at >= len(next) || next[at].Partition != number) {
 				continue
 			}
 			if o.Metadata != "" {
-				told = append(told, o)
+				returned = append(returned, o)
 			}
-			one.Partitions = append(one.Partitions, g.answer(&o, stable))
+			one.Partitions = append(one.Partitions, g.offsetResult(&o, stable))
 		}
-		answer.Topics = append(answer.Topics, one)
+		result.Topics = append(result.Topics, one)
 	}
-	answer.Topics = append(answer.Topics, unknown...)
-	return answer
+	result.Topics = append(result.Topics, unknown...)
+	return result
 }
 
 func unknownTopic(t *kmsg.OffsetFetchRequestGroupTopic) fetchedTopic {
-	answer := fetchedTopic{TopicID: t.TopicID}
+	result := fetchedTopic{TopicID: t.TopicID}
 	for _, number := range t.Partitions {
 		one := (*Group)(nil).read("", kafka.TopicID{}, number)
-		p := one.answer()
+		p := one.result()
 		p.ErrorCode = int16(kafka.ErrUnknownTopicID)
-		answer.Partitions = append(answer.Partitions, p)
+		result.Partitions = append(result.Partitions, p)
 	}
-	return answer
+	return result
 }
 
-// read is how far a group has read a partition. What it committed for another topic, which had the
-// name before, does not count if the client names the id.
+// read returns a group's offset for a partition, or offset -1. If id is set, offsets committed for
+// an earlier topic of the same name are ignored.
 func (g *Group) read(topic string, id kafka.TopicID, partition int32) GroupOffset {
 	if g != nil {
 		o := g.offset(topic, partition)
@@ -160,13 +160,13 @@ func (g *Group) read(topic string, id kafka.TopicID, partition int32) GroupOffse
 	return GroupOffset{Topic: topic, Partition: partition, Offset: -1, LeaderEpoch: -1}
 }
 
-func (o *GroupOffset) answer() fetchedPartition {
+func (o *GroupOffset) result() fetchedPartition {
 	return fetchedPartition{Partition: o.Partition, Offset: o.Offset, LeaderEpoch: o.LeaderEpoch,
 		Metadata: &o.Metadata}
 }
 
-// fetchAll are all offsets of a group, in any order. Version 10 has no place for a topic that is no
-// longer there.
+// fetchAll returns all offsets of a group in the observed order. Version 10 cannot represent
+// deleted topics.
 func (k *Kafka) fetchAll(version int16, stable bool, g *Group, seen *fetchedGroup) []fetchedTopic {
 	if g == nil {
 		return nil
@@ -177,7 +177,7 @@ func (k *Kafka) fetchAll(version int16, stable bool, g *Group, seen *fetchedGrou
 			topic, id = "", o.Offset.TopicID
 		}
 		k.learnCommits(g, o.Offset.Topic, o.Offset.Partition, stable,
-			toldOffset(seen, topic, id, o.Offset.Partition))
+			observedOffset(seen, topic, id, o.Offset.Partition))
 	}
 	var all []fetchedTopic
 	for _, o := range g.Offsets {
@@ -190,13 +190,13 @@ func (k *Kafka) fetchAll(version int16, stable bool, g *Group, seen *fetchedGrou
 					continue
 				}
 				if topic.ID.IsZero() {
-					return seen.Topics // the client cannot tell which is which
+					return seen.Topics // topics with unknown IDs cannot be distinguished
 				}
 				one.TopicID = topic.ID
 			}
 			i, all = len(all), append(all, one)
 		}
-		all[i].Partitions = append(all[i].Partitions, g.answer(o, stable))
+		all[i].Partitions = append(all[i].Partitions, g.offsetResult(o, stable))
 	}
 	all = arrange(all, seen.Topics, func(t *fetchedTopic) string {
 		if version >= 10 {

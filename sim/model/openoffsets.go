@@ -6,18 +6,18 @@ import (
 	"odradek/core/kafka"
 )
 
-// OpenOffset is an offset that was committed in a transaction which has no end marker here. Until
-// then readers have the offset before, and who wants a stable one is told to ask again. What was
-// committed last counts, whatever is ended last.
+// OpenOffset is an offset committed in a transaction whose marker has not been written yet. Until
+// then, OffsetFetch returns the previous offset, or UNSTABLE_OFFSET_COMMIT if it requires stable
+// offsets. The latest commit wins, regardless of the order in which transactions end.
 type OpenOffset struct {
-	// Transaction is the transactional id.
+	// Transaction is the transactional ID.
 	Transaction string
 	Offset      GroupOffset
-	// Overtaken is set when a later commit counts instead.
+	// Overtaken is set once a later commit has superseded this one.
 	Overtaken bool
 }
 
-// open finds the open offsets of a partition.
+// open returns a partition's pending transactional offsets.
 func (g *Group) open(topic string, partition int32) (all []*OpenOffset) {
 	for _, o := range g.Open {
 		if o.Offset.Topic == topic && o.Offset.Partition == partition {
@@ -27,7 +27,8 @@ func (g *Group) open(topic string, partition int32) (all []*OpenOffset) {
 	return all
 }
 
-// commitOpen takes in an offset of a transaction, in the place of what that has committed before.
+// commitOpen adds a transactional offset, replacing that transaction's earlier one for the
+// partition.
 func (g *Group) commitOpen(transaction string, one GroupOffset) {
 	g.Open = slices.DeleteFunc(g.Open, func(o *OpenOffset) bool {
 		return o.Transaction == transaction && o.Offset.Topic == one.Topic &&
@@ -36,7 +37,7 @@ func (g *Group) commitOpen(transaction string, one GroupOffset) {
 	g.Open = append(g.Open, &OpenOffset{Transaction: transaction, Offset: one})
 }
 
-// put takes in an offset that counts.
+// put stores a committed offset.
 func (g *Group) put(one GroupOffset) {
 	if before := g.offset(one.Topic, one.Partition); before != nil {
 		*before = one
@@ -45,7 +46,7 @@ func (g *Group) put(one GroupOffset) {
 	g.Offsets = append(g.Offsets, &one)
 }
 
-// endCommits has the offsets of a transaction count, or forgets them.
+// endCommits applies or discards a transaction's offsets.
 func (g *Group) endCommits(transaction string, commit bool) {
 	for _, o := range slices.Clone(g.Open) {
 		if o.Transaction != transaction {
@@ -64,8 +65,8 @@ func (g *Group) endCommits(transaction string, commit bool) {
 	}
 }
 
-// learnCommits takes in what an answer says of a group's offset, nil for nothing: if it is not what
-// holds as long as transactions have no end marker here, they have it.
+// learnCommits infers transaction markers from an observed offset (nil if absent). If it differs
+// from the result expected while the transactions are pending, their markers have been written.
 func (k *Kafka) learnCommits(g *Group, topic string, partition int32, stable bool,
 	seen *fetchedPartition) {
 	if g == nil {
@@ -86,13 +87,13 @@ func (k *Kafka) learnCommits(g *Group, topic string, partition int32, stable boo
 			}
 		}
 		if !holds {
-			k.told(t, k.offsetsPartition(g.Name))
+			k.applyMarker(t, k.offsetsPartition(g.Name))
 		}
 	}
 }
 
-// toldOffset is what an answer says of a group's offset, nil for nothing.
-func toldOffset(seen *fetchedGroup, topic string, id kafka.TopicID,
+// observedOffset returns a partition's entry in an observed group result, or nil.
+func observedOffset(seen *fetchedGroup, topic string, id kafka.TopicID,
 	partition int32) *fetchedPartition {
 	for i := range seen.Topics {
 		t := &seen.Topics[i]
@@ -105,13 +106,14 @@ func toldOffset(seen *fetchedGroup, topic string, id kafka.TopicID,
 	return nil
 }
 
-// answer is what is told of an offset. Who wants a stable one gets none while another is open.
-func (g *Group) answer(o *GroupOffset, stable bool) fetchedPartition {
+// offsetResult returns the OffsetFetch result for an offset. If stable is set and a transactional
+// offset is pending, it is UNSTABLE_OFFSET_COMMIT.
+func (g *Group) offsetResult(o *GroupOffset, stable bool) fetchedPartition {
 	if g == nil || !stable || len(g.open(o.Topic, o.Partition)) == 0 {
-		return o.answer()
+		return o.result()
 	}
 	unstable := GroupOffset{Partition: o.Partition, Offset: -1, LeaderEpoch: -1}
-	answer := unstable.answer()
-	answer.ErrorCode = int16(kafka.ErrUnstableOffsetCommit)
-	return answer
+	result := unstable.result()
+	result.ErrorCode = int16(kafka.ErrUnstableOffsetCommit)
+	return result
 }

@@ -8,18 +8,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Answers about partitions are all built alike: Topics, each with a name or an id and Partitions,
-// each with a number. Kafka keeps them in hash tables, so their order is free.
+// Per-partition responses share one shape: Topics, each with a name or ID and numbered Partitions.
+// Kafka keeps them in hash tables, so their order is unspecified.
 
-// told finds what an answer says about a partition: as if nothing were said, if there is no answer
-// or it does not name the partition.
-func told[P any](seen kmsg.Response, topic string, id kafka.TopicID, partition int32) (p *P,
+// resultFor returns a partition's entry in a response. If the response or the entry is missing, it
+// returns a default entry and false.
+func resultFor[P any](seen kmsg.Response, topic string, id kafka.TopicID, partition int32) (p *P,
 	ok bool) {
-	return toldAgain[P](seen, topic, id, partition, 0)
+	return nthResultFor[P](seen, topic, id, partition, 0)
 }
 
-// toldAgain is told about a partition that a request has named some times before.
-func toldAgain[P any](seen kmsg.Response, topic string, id kafka.TopicID, partition int32,
+// nthResultFor is like resultFor, but skips the first before entries for the partition.
+func nthResultFor[P any](seen kmsg.Response, topic string, id kafka.TopicID, partition int32,
 	before int) (p *P, ok bool) {
 	p = new(P)
 	any(p).(interface{ Default() }).Default()
@@ -46,8 +46,8 @@ func toldAgain[P any](seen kmsg.Response, topic string, id kafka.TopicID, partit
 	return p, false
 }
 
-// mentions counts how often a request has named each partition so far. Some requests have an answer
-// to each mention.
+// mentions counts the occurrences of each partition in a request so far. Some APIs return one
+// result per occurrence.
 type mentions map[mention]int
 
 type mention struct {
@@ -55,14 +55,14 @@ type mention struct {
 	partition int32
 }
 
-// count is how often a partition was named before.
+// count records an occurrence and returns the number of earlier ones.
 func (m mentions) count(topic string, id kafka.TopicID, partition int32) int {
 	one := mention{topicKey{topic, id}, partition}
 	m[one]++
 	return m[one] - 1
 }
 
-// topicKey is a topic's name or its id, whichever an answer has.
+// topicKey is a topic's name or ID, whichever the message has.
 type topicKey struct {
 	name string
 	id   kafka.TopicID
@@ -76,13 +76,12 @@ func nameOf(topic reflect.Value) topicKey {
 	return key
 }
 
-// asSeen puts the right answer's topics and partitions in the order of the answer that came. What
-// did not come goes to the end.
-func asSeen(right, seen kmsg.Response) {
+// asSeen puts the expected topics and partitions in the observed order. Unobserved entries go last.
+func asSeen(expected, seen kmsg.Response) {
 	if seen == nil {
 		return
 	}
-	to := reflect.ValueOf(right).Elem().FieldByName("Topics")
+	to := reflect.ValueOf(expected).Elem().FieldByName("Topics")
 	from := reflect.ValueOf(seen).Elem().FieldByName("Topics")
 	sortAs(to, from, func(v reflect.Value) any { return nameOf(v) })
 	for i := range min(to.Len(), from.Len()) {
@@ -91,16 +90,16 @@ func asSeen(right, seen kmsg.Response) {
 	}
 }
 
-// sortAs sorts a list like another one, by a key of its elements.
-func sortAs(right, seen reflect.Value, key func(reflect.Value) any) {
-	rest := make([]reflect.Value, right.Len())
+// sortAs puts a list in the order of another, matching elements by key.
+func sortAs(expected, seen reflect.Value, key func(reflect.Value) any) {
+	rest := make([]reflect.Value, expected.Len())
 	for i := range rest {
-		rest[i] = reflect.New(right.Type().Elem()).Elem()
-		rest[i].Set(right.Index(i))
+		rest[i] = reflect.New(expected.Type().Elem()).Elem()
+		rest[i].Set(expected.Index(i))
 	}
 	at := 0
 	take := func(i int) {
-		right.Index(at).Set(rest[i])
+		expected.Index(at).Set(rest[i])
 		rest = append(rest[:i:i], rest[i+1:]...)
 		at++
 	}

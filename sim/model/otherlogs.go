@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// otherLogs are the states that differ from this one by one thing that no answer has shown, in a
-// log that a request is about.
+// otherLogs returns the states that differ from k by one unobserved event in a log that the request
+// concerns.
 func (k *Kafka) otherLogs(x *Exchange) (all []*Kafka) {
 	for i, t := range k.Topics {
 		for j, p := range t.Partitions {
@@ -25,12 +25,12 @@ func (k *Kafka) otherLogs(x *Exchange) (all []*Kafka) {
 	return all
 }
 
-// isAboutLog reports whether the answer to a request may tell offsets of a partition.
+// isAboutLog reports whether a request's response may contain offsets of a partition.
 func (k *Kafka) isAboutLog(request kmsg.Request, p *Partition) bool {
 	switch q := request.(type) {
 	case *kmsg.FetchRequest:
 		if q.SessionEpoch > 0 {
-			return true // the session knows more partitions
+			return true // the session includes unlisted partitions
 		}
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest, *kmsg.ListOffsetsRequest,
 		*kmsg.OffsetForLeaderEpochRequest:

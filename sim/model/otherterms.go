@@ -10,21 +10,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The terms of a log are the fewest that explain the answers so far. There may have been more: that
-// of a process that the client has never heard of, or a new epoch that a broker got without a word.
-// An answer shows one by an offset at which the epoch changes:
+// The model keeps the fewest terms that explain the responses so far. There may have been more,
+// from a broker process that the client never saw or from an unobserved epoch bump. A response
+// reveals such a term by an offset at which the epoch changes:
 //
 //	known     |---- 4 ----------|---- 6 or more
-//	answer          4   5
+//	response        4   5
 //	then      |---- 4 --|-- 5 --|---- 6 or more
 
-// Bound says that no offset below End was written under a later epoch than Epoch.
+// Bound records that every offset below End was written in Epoch or earlier.
 type Bound struct {
 	End   kafka.Offset
 	Epoch kafka.LeaderEpoch
 }
 
-// bound takes note of a Bound, if an epoch was told.
+// bound records a Bound. It ignores a negative epoch.
 func (l *Log) bound(end kafka.Offset, epoch kafka.LeaderEpoch) {
 	if epoch < 0 {
 		return
@@ -37,10 +37,10 @@ func (l *Log) bound(end kafka.Offset, epoch kafka.LeaderEpoch) {
 	l.Bounds[at].End = max(l.Bounds[at].End, end)
 }
 
-// withOtherTerms are the logs in which a term begins where an answer says that one does, and this
-// log has none.
+// withOtherTerms returns variants of the log that have a term boundary which the response shows and
+// the log lacks.
 func (l *Log) withOtherTerms(seen kmsg.Response, t *Topic, partition int32) (all []*Log) {
-	for _, start := range l.termsTold(seen, t, partition) {
+	for _, start := range l.observedTermStarts(seen, t, partition) {
 		for _, begins := range []func(*Log, kafka.Offset) bool{(*Log).splitTerm, (*Log).delayTerm} {
 			other := copyOf(l)
 			if other.reaches(start); start <= other.End && begins(other, start) {
@@ -51,16 +51,17 @@ func (l *Log) withOtherTerms(seen kmsg.Response, t *Topic, partition int32) (all
 	return all
 }
 
-// termsTold are the offsets at which an answer shows the beginning of a term that the log has not.
-func (l *Log) termsTold(seen kmsg.Response, t *Topic, partition int32) []kafka.Offset {
+// observedTermStarts returns the offsets at which a response shows a term boundary that the log
+// lacks.
+func (l *Log) observedTermStarts(seen kmsg.Response, t *Topic, partition int32) []kafka.Offset {
 	var starts, ends []kafka.Offset
-	switch answer := seen.(type) {
+	switch response := seen.(type) {
 	case *kmsg.FetchResponse:
-		one := toldFetched(answer, t, partition)
+		one := observedFetch(response, t, partition)
 		starts = l.termsIn(one.RecordBatches)
 		ends = append(ends, kafka.Offset(one.DivergingEpoch.EndOffset))
 	case *kmsg.ListOffsetsResponse:
-		one, _ := told[listedOffset](answer, t.Name, kafka.TopicID{}, partition)
+		one, _ := resultFor[listedOffset](response, t.Name, kafka.TopicID{}, partition)
 		for _, b := range l.Batches {
 			if first := kafka.Offset(b.FirstOffset); b.FirstOffset <= one.Offset &&
 				kafka.Offset(one.Offset) <= b.Last() &&
@@ -70,7 +71,7 @@ func (l *Log) termsTold(seen kmsg.Response, t *Topic, partition int32) []kafka.O
 		}
 	case *kmsg.OffsetForLeaderEpochResponse:
 		for mention := 0; ; mention++ {
-			one, named := toldAgain[epochEnd](answer, t.Name, kafka.TopicID{}, partition, mention)
+			one, named := nthResultFor[epochEnd](response, t.Name, kafka.TopicID{}, partition, mention)
 			if !named {
 				break
 			}
@@ -85,8 +86,8 @@ func (l *Log) termsTold(seen kmsg.Response, t *Topic, partition int32) []kafka.O
 	return starts
 }
 
-// termsIn are the first offsets of those batches whose epoch is later than that of their term: than
-// the most that it may be, or than that of the batch before.
+// termsIn returns the base offsets of the batches whose epoch exceeds their term's upper bound or
+// the previous batch's epoch.
 func (l *Log) termsIn(records []byte) (starts []kafka.Offset) {
 	terms := l.terms()
 	for size := wholeBatch(records); size > 0; size = wholeBatch(records) {
@@ -101,8 +102,8 @@ func (l *Log) termsIn(records []byte) (starts []kafka.Offset) {
 	return starts
 }
 
-// splitTerm has another term begin at an offset. It reports whether there are epochs left for that
-// one and those behind it, and whether a batch begins there.
+// splitTerm starts a new term at an offset. It reports whether the offset is a batch boundary and
+// all terms still have a possible epoch.
 func (l *Log) splitTerm(start kafka.Offset) bool {
 	if slices.ContainsFunc(l.Batches,
 		func(b *Batch) bool { return kafka.Offset(b.FirstOffset) < start && start <= b.Last() }) {
@@ -123,8 +124,8 @@ func (l *Log) splitTerm(start kafka.Offset) bool {
 	return !slices.ContainsFunc(l.Later, func(t Term) bool { return t.Least > t.Most })
 }
 
-// delayTerm has the term of an offset begin only there. It reports whether all that the term had
-// before are end markers that the leader before may have written.
+// delayTerm moves the start of a term forward to start. It reports whether the skipped offsets are
+// all markers that the previous leader may have written.
 func (l *Log) delayTerm(start kafka.Offset) bool {
 	at := l.termAt(start) - 1
 	if at < 0 || l.Later[at].Start == start {

@@ -8,34 +8,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// produce writes one batch to each partition, or refuses it, each on its own. The questions are, in
-// this order:
+// produce appends or rejects one batch per partition, independently. It checks, in order, that:
+//  1. a request with transactional batches has a transactional ID, or else all partitions fail;
+//  2. the topic and partition exist;
+//  3. acks is -1, 0 or 1;
+//  4. the records are one valid batch (accept.go);
+//  5. the batch follows its producer's previous one (producers.go).
 //
-//  1. are transactions allowed, if there are any? This is for the whole request
-//  2. is there such a topic and partition?
-//  3. is acks one of -1, 0 and 1?
-//  4. are the bytes one batch that the topic takes? See accept.go.
-//  5. does the batch follow what its producer has written before? See producers.go.
-//
-// What is written is told with its first offset; a batch that was sent again with the offset that
-// it has, and with its greatest timestamp as if that were a LogAppendTime.
+// The result has the batch's base offset. For a duplicate it has the original offset, and the
+// maximum timestamp as LogAppendTime.
 func (k *Kafka) produce(x *Exchange, q *kmsg.ProduceRequest) kmsg.Response {
-	answer := kmsg.NewPtrProduceResponse()
+	response := kmsg.NewPtrProduceResponse()
 	forbidden := hasTransactions(q) && q.TransactionID == nil
 	named := mentions{}
 	for i := range q.Topics {
-		asked := &q.Topics[i]
-		if len(asked.Partitions) == 0 {
+		requested := &q.Topics[i]
+		if len(requested.Partitions) == 0 {
 			continue
 		}
-		t, code := k.topicNamed(asked.Topic, asked.TopicID, q.Version >= 13)
+		t, code := k.topicNamed(requested.Topic, requested.TopicID, q.Version >= 13)
 		if forbidden {
 			code = kafka.ErrTransactionalIDAuthorizationFailed
 		}
 		one := kmsg.NewProduceResponseTopic()
-		one.Topic, one.TopicID = asked.Topic, asked.TopicID
-		for j := range asked.Partitions {
-			to := &asked.Partitions[j]
+		one.Topic, one.TopicID = requested.Topic, requested.TopicID
+		for j := range requested.Partitions {
+			to := &requested.Partitions[j]
 			p := kmsg.NewProduceResponseTopicPartition()
 			p.Partition, p.BaseOffset, p.LogStartOffset = to.Partition, -1, -1
 			switch at := t.partition(to.Partition); {
@@ -46,22 +44,24 @@ func (k *Kafka) produce(x *Exchange, q *kmsg.ProduceRequest) kmsg.Response {
 			case q.Acks < -1 || q.Acks > 1:
 				p.ErrorCode = int16(kafka.ErrInvalidRequiredAcks)
 			default:
-				w := appending{k: k, x: x, topic: t, at: at, version: q.Version, answer: &p,
+				w := appending{k: k, x: x, topic: t, at: at, version: q.Version, result: &p,
 					transaction: q.TransactionID}
-				w.seen, w.answered = toldAgain[produced](x.Seen, asked.Topic, asked.TopicID, to.Partition,
-					named.count(asked.Topic, asked.TopicID, to.Partition))
+				w.seen, w.responded = nthResultFor[produced](x.Seen, requested.Topic,
+					requested.TopicID, to.Partition,
+
+					named.count(requested.Topic, requested.TopicID, to.Partition))
 				w.do(to.Records)
 			}
 			one.Partitions = append(one.Partitions, p)
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
-	asSeen(answer, x.Seen)
-	return answer
+	asSeen(response, x.Seen)
+	return response
 }
 
-// hasTransactions reports whether any batch belongs to a transaction. Nobody is authorized to write
-// those without a transactional id.
+// hasTransactions reports whether any batch is transactional. Such batches are unauthorized without
+// a transactional ID.
 func hasTransactions(q *kmsg.ProduceRequest) bool {
 	for i := range q.Topics {
 		for _, p := range q.Topics[i].Partitions {
@@ -74,7 +74,7 @@ func hasTransactions(q *kmsg.ProduceRequest) bool {
 	return false
 }
 
-// topicNamed finds a topic by its id or its name.
+// topicNamed finds a topic by ID or name.
 func (k *Kafka) topicNamed(name string, id kafka.TopicID, byID bool) (*Topic, kafka.ErrorCode) {
 	if byID {
 		if t := k.topicByID(id); t != nil {
@@ -90,117 +90,116 @@ func (k *Kafka) topicNamed(name string, id kafka.TopicID, byID bool) (*Topic, ka
 
 type produced = kmsg.ProduceResponseTopicPartition
 
-// appending is one batch on its way into a partition.
+// appending is the state for appending one batch to a partition.
 type appending struct {
 	k       *Kafka
 	x       *Exchange
 	topic   *Topic
 	at      *Partition
 	version int16
-	// transaction is the transactional id of the request. entered is set when a batch was let into
-	// its transaction.
+	// transaction is the request's transactional ID. entered is set once the batch has passed the
+	// transaction check.
 	transaction *string
 	entered     bool
-	// answer is to be filled in; seen is what came, if it was answered.
-	answer, seen *produced
-	answered     bool
+	// result is the expected result being built. seen is the observed one, if responded is set.
+	result, seen *produced
+	responded    bool
 }
 
-func (w *appending) do(records []byte) {
-	log := &w.at.Log
-	if w.answered && w.seen.ErrorCode == int16(kafka.None) {
-		log.reaches(kafka.Offset(w.seen.BaseOffset))
+func (a *appending) do(records []byte) {
+	log := &a.at.Log
+	if a.responded && a.seen.ErrorCode == int16(kafka.None) {
+		log.reaches(kafka.Offset(a.seen.BaseOffset))
 	}
-	v := w.accept(records)
-	if w.x.Enters {
+	v := a.accept(records)
+	if a.x.Enters {
 		return
 	}
 	if v.code != kafka.None {
-		w.refuse(&v)
+		a.reject(&v)
 		return
 	}
 	b := v.batch
-	again, code := w.checkProducer(b)
-	// Whether a lost request was done is open; if it was, the batch has been written.
-	otherwise := !w.x.Silent && (code != kafka.None || again != nil)
-	if w.answered {
-		otherwise = !w.isAsSeen(again, code)
+	duplicate, code := a.checkProducer(b)
+	// A lost request may also never be applied, so here assume that its batch is written.
+	otherwise := !a.x.Silent && (code != kafka.None || duplicate != nil)
+	if a.responded {
+		otherwise = !a.isAsSeen(duplicate, code)
 	}
-	fits := func() bool { return !w.answered || w.isAsSeen(w.checkProducer(b)) }
-	if otherwise && w.k.forgetUntil(log, kafka.ProducerID(b.ProducerID), w.k.Peak, fits) {
-		again, code = w.checkProducer(b)
+	fits := func() bool { return !a.responded || a.isAsSeen(a.checkProducer(b)) }
+	if otherwise && a.k.expireToFit(log, kafka.ProducerID(b.ProducerID), a.k.Peak, fits) {
+		duplicate, code = a.checkProducer(b)
 	}
 	if code != kafka.None {
-		w.refuse(&verdict{code: code})
+		a.reject(&verdict{code: code})
 		return
 	}
-	w.answer.LogStartOffset = int64(w.start())
-	if again != nil {
-		if again.TimeUnknown && w.answered {
-			again = log.learnTime(again, w.seen.LogAppendTime)
+	a.result.LogStartOffset = int64(a.start())
+	if duplicate != nil {
+		if duplicate.TimeUnknown && a.responded {
+			duplicate = log.learnTime(duplicate, a.seen.LogAppendTime)
 		}
-		w.answer.BaseOffset, w.answer.LogAppendTime = again.FirstOffset, again.MaxTimestamp
+		a.result.BaseOffset, a.result.LogAppendTime = duplicate.FirstOffset, duplicate.MaxTimestamp
 		return
 	}
 	b.FirstOffset = int64(log.End)
-	w.answer.BaseOffset = b.FirstOffset
+	a.result.BaseOffset = b.FirstOffset
 	if b.Attributes&logAppendTimeBit != 0 {
-		w.stamp(b)
+		a.stamp(b)
 	}
 	log.Batches = append(log.Batches, b)
 	log.End = b.Last() + 1
 	log.remember(b)
-	if w.answered {
+	if a.responded {
 		log.Ending = slices.DeleteFunc(log.Ending,
-			func(e End) bool { return e.Again && !w.k.transaction(e.Transaction).prepared() })
-		log.HighWatermark = log.End // what is acknowledged can be read
+			func(e End) bool { return e.Again && !a.k.transaction(e.Transaction).prepared() })
+		log.HighWatermark = log.End // acknowledged records are readable
 		log.Acknowledged = log.End
-		w.k.agesAtOnce(w.topic, log, w.x.WallUntil)
+		a.k.updateRetention(a.topic, log, a.x.WallUntil)
 	}
 }
 
-// isAsSeen reports whether the answer agrees with what checkProducer says.
-func (w *appending) isAsSeen(again *Batch, code kafka.ErrorCode) bool {
-	if code != kafka.ErrorCode(w.seen.ErrorCode) {
+// isAsSeen reports whether the observed result agrees with the result of checkProducer.
+func (a *appending) isAsSeen(duplicate *Batch, code kafka.ErrorCode) bool {
+	if code != kafka.ErrorCode(a.seen.ErrorCode) {
 		return false
 	}
-	return again == nil || again.FirstOffset == w.seen.BaseOffset
+	return duplicate == nil || duplicate.FirstOffset == a.seen.BaseOffset
 }
 
-// stamp gives a batch the time at which the broker has written it: some time between the question
-// and the answer.
-func (w *appending) stamp(b *Batch) {
-	if !w.answered {
+// stamp sets a batch's log append time, which must lie between the request and the response.
+func (a *appending) stamp(b *Batch) {
+	if !a.responded {
 		b.TimeUnknown = true
 		return
 	}
-	at := kafka.Timestamp(w.seen.LogAppendTime)
-	if at < w.x.WallFrom || at > w.x.WallUntil {
-		at = w.x.WallUntil
+	at := kafka.Timestamp(a.seen.LogAppendTime)
+	if at < a.x.WallFrom || at > a.x.WallUntil {
+		at = a.x.WallUntil
 	}
-	b.MaxTimestamp, w.answer.LogAppendTime = int64(at), int64(at)
+	b.MaxTimestamp, a.result.LogAppendTime = int64(at), int64(at)
 }
 
-// start is the first offset of the partition.
-func (w *appending) start() kafka.Offset {
-	if !w.answered || w.version < 5 {
-		return w.at.Log.Start
+// start returns the log start offset.
+func (a *appending) start() kafka.Offset {
+	if !a.responded || a.version < 5 {
+		return a.at.Log.Start
 	}
-	return w.at.Log.toldStart(kafka.Offset(w.seen.LogStartOffset))
+	return a.at.Log.reportedStart(kafka.Offset(a.seen.LogStartOffset))
 }
 
-// refuse answers with an error. The log's start is told with it, unless the bytes themselves are
-// bad.
-func (w *appending) refuse(v *verdict) {
-	w.answer.ErrorCode, w.answer.ErrorRecords = int16(v.code), v.records
+// reject sets an error result. It includes the log start offset unless the batch is malformed or
+// too large.
+func (a *appending) reject(v *verdict) {
+	a.result.ErrorCode, a.result.ErrorRecords = int16(v.code), v.records
 	if v.message != "" {
-		w.answer.ErrorMessage = &v.message
+		a.result.ErrorMessage = &v.message
 	}
 	switch v.code {
 	case kafka.ErrCorruptMessage, kafka.ErrMessageTooLarge, kafka.ErrRecordListTooLarge:
 	default:
 		if !v.outright {
-			w.answer.LogStartOffset = int64(w.start())
+			a.result.LogStartOffset = int64(a.start())
 		}
 	}
 }

@@ -6,32 +6,31 @@ import (
 	"odradek/core/kafka"
 )
 
-// batchesRemembered is how many batches of a producer a log remembers: as many as the producer may
-// have in flight, so that each may be sent again. Source: KIP-98.
+// batchesRemembered is the number of batches that a log retains per producer for deduplication. It
+// equals the producer's in-flight limit (KIP-98).
 const batchesRemembered = 5
 
-// Producer is an idempotent producer as a log knows it. It is never changed: a log that knows more
-// has another one.
+// Producer is a log's state for an idempotent producer. It is immutable: updates replace it.
 type Producer struct {
 	ID    kafka.ProducerID
 	Epoch kafka.ProducerEpoch
-	// Newest are its last batches under this epoch.
+	// Newest holds the most recent batches in this epoch.
 	Newest []*Batch
-	// Marker is its last end marker, nil if it has none. Latest is the last of all: a batch or that.
+	// Marker is the last transaction marker, or nil. Latest is the last batch or marker.
 	Marker, Latest *Batch
-	// Open is set while it has a transaction here, and First the offset at which that begins.
+	// Open is set while the producer has an open transaction in this log, which starts at First.
 	Open  bool
 	First kafka.Offset
-	// Forgotten is set once the log has expired the producer. A broker that begins anew reads what
-	// it knows from the log, and may know the producer again.
+	// Forgotten is set once the producer has expired. A restarted broker rebuilds producer state from
+	// the log, which may bring the producer back.
 	Forgotten bool
 }
 
 // constant implements sharable.
 func (*Producer) constant() {}
 
-// know has the log know a producer as it is now, in the place of what it knew before.
-func (l *Log) know(p Producer) {
+// putProducer adds or replaces a producer's state.
+func (l *Log) putProducer(p Producer) {
 	for i := range l.Producers {
 		if l.Producers[i].ID == p.ID {
 			l.Producers[i] = &p
@@ -41,7 +40,7 @@ func (l *Log) know(p Producer) {
 	l.Producers = append(l.Producers, &p)
 }
 
-// producer finds a producer; nil if the log does not know it.
+// producer returns a producer's state, or nil if it is unknown or expired.
 func (l *Log) producer(id kafka.ProducerID) *Producer {
 	for _, p := range l.Producers {
 		if p.ID == id && !p.Forgotten {
@@ -51,15 +50,14 @@ func (l *Log) producer(id kafka.ProducerID) *Producer {
 	return nil
 }
 
-// checkProducer holds a producer's batch against what it wrote before:
-//
-//  1. nobody is known by that id: it may begin with any sequence
-//  2. one of the last five batches has the same sequences: it is that batch, sent again
-//  3. its transaction is open, and the batch does not belong to it: INVALID_TXN_STATE
-//  4. the epoch is older: INVALID_PRODUCER_EPOCH
-//  5. the epoch is newer, or began with an end marker: the sequence begins with 0 again
-//  6. the sequence follows the last one; 0 follows 2^31-1
-func (l *Log) checkProducer(b *Batch) (again *Batch, code kafka.ErrorCode) {
+// checkProducer checks a batch against its producer's state:
+//  1. An unknown producer may start at any sequence.
+//  2. A batch with the same sequences as one of the last five is a duplicate.
+//  3. A non-transactional batch during an open transaction is INVALID_TXN_STATE.
+//  4. An older epoch is INVALID_PRODUCER_EPOCH.
+//  5. A newer epoch, or one that began with a marker, must start at sequence 0.
+//  6. Otherwise the sequence must follow the last one, wrapping from 2^31-1 to 0.
+func (l *Log) checkProducer(b *Batch) (duplicate *Batch, code kafka.ErrorCode) {
 	p := l.producer(kafka.ProducerID(b.ProducerID))
 	if p == nil {
 		return nil, kafka.None
@@ -86,7 +84,7 @@ func (l *Log) checkProducer(b *Batch) (again *Batch, code kafka.ErrorCode) {
 	return nil, kafka.None
 }
 
-// remember takes note of a batch that was written.
+// remember updates the producer state for an appended batch.
 func (l *Log) remember(b *Batch) {
 	if b.ProducerID < 0 {
 		return
@@ -102,19 +100,19 @@ func (l *Log) remember(b *Batch) {
 	if b.Attributes&transactionalBit != 0 && !now.Open {
 		now.Open, now.First = true, kafka.Offset(b.FirstOffset)
 	}
-	l.know(now)
+	l.putProducer(now)
 }
 
-// forgetExpired forgets a producer, if that is what an answer says and it may be true: Kafka
-// forgets one whose last batch is older than producer.id.expiration.ms, by the batch's own time. It
-// may have been so before the producer wrote again: then the batches before that are forgotten.
-// Whose transaction is open stays.
-func (k *Kafka) forgetExpired(l *Log, id kafka.ProducerID, now kafka.Timestamp) bool {
-	return k.forgetUntil(l, id, now, func() bool { return true })
+// expireProducer expires a producer if that is possible, and reports whether it did. Kafka expires
+// a producer whose last batch has a timestamp older than producer.id.expiration.ms, unless it has
+// an open transaction. If it expired before writing again, only the earlier batches are dropped.
+func (k *Kafka) expireProducer(l *Log, id kafka.ProducerID, now kafka.Timestamp) bool {
+	return k.expireToFit(l, id, now, func() bool { return true })
 }
 
-// forgetUntil is forgetExpired for the latest moment of expiry after which the log fits an answer.
-func (k *Kafka) forgetUntil(l *Log, id kafka.ProducerID, now kafka.Timestamp,
+// expireToFit is like expireProducer, but picks the latest expiry point for which fits returns
+// true.
+func (k *Kafka) expireToFit(l *Log, id kafka.ProducerID, now kafka.Timestamp,
 	fits func() bool) bool {
 	p := l.producer(id)
 	if p == nil {
@@ -134,10 +132,10 @@ func (k *Kafka) forgetUntil(l *Log, id kafka.ProducerID, now kafka.Timestamp,
 			if forgotten.Forgotten = i == last; i < last {
 				forgotten.Newest = p.Newest[min(i+1, len(p.Newest)):]
 			}
-			if l.know(forgotten); fits() {
+			if l.putProducer(forgotten); fits() {
 				return true
 			}
-			l.know(*p)
+			l.putProducer(*p)
 		}
 	}
 	return false

@@ -12,20 +12,21 @@ import (
 //
 //	Empty --join--> PreparingRebalance --all joined--> CompletingRebalance --leader synced--> Stable
 //	                     ^                                    |                                 |
-//	                     +------ somebody joins, leaves, is silent too long --------------------+
+//	                     +------ a member joins, leaves or misses heartbeats -------------------+
 
-// InitialDelay is the wait of a group that was empty for its members, most of which come at once.
+// InitialDelay is the delay before an empty group's first rebalance, which lets members that start
+// together join one generation.
 type InitialDelay struct {
-	// Running is true while a rebalance waits for it.
+	// Running is true during the delay.
 	Running bool
-	// Extended is true when a member has come since the wait began: then it begins again.
+	// Extended is true if a member joined during the delay, which then restarts.
 	Extended bool
-	// Millis is how long the wait is, LeftMillis by how much all may be longer together.
+	// Millis is the length of the current delay, and LeftMillis the total remaining for extensions.
 	Millis, LeftMillis int32
 }
 
-// rebalance begins a rebalance. If one has begun it ends, if this was the last member it waited
-// for.
+// rebalance starts a rebalance. If one is in progress, it completes the join phase once all members
+// have joined.
 func (k *Kafka) rebalance(m *Membership, at kafka.Instant) {
 	if m.State == PreparingRebalance {
 		k.endJoinIfAll(m, at)
@@ -35,8 +36,8 @@ func (k *Kafka) rebalance(m *Membership, at kafka.Instant) {
 		for _, one := range m.Members {
 			one.Assignment = nil
 			if one.Sync != nil {
-				k.refuseWaiting(one, kafka.ErrRebalanceInProgress)
-				one.heard(at)
+				k.failWaiting(one, kafka.ErrRebalanceInProgress)
+				one.renewSession(at)
 			}
 		}
 	}
@@ -56,7 +57,7 @@ func (k *Kafka) rebalance(m *Membership, at kafka.Instant) {
 	k.endJoinIfAll(m, at)
 }
 
-// rebalanceMillis is the longest that a member may take to join.
+// rebalanceMillis returns the members' largest rebalance timeout.
 func (m *Membership) rebalanceMillis() int32 {
 	longest := int32(0)
 	for _, one := range m.Members {
@@ -65,25 +66,23 @@ func (m *Membership) rebalanceMillis() int32 {
 	return longest
 }
 
-// endJoinIfAll ends the wait for members when nobody is missing. A group that was empty waits for
-// its delay in any case.
+// endJoinIfAll completes the join phase if all members have joined and no initial delay is running.
 func (k *Kafka) endJoinIfAll(m *Membership, at kafka.Instant) {
 	if !m.Delay.Running && m.allJoined() {
 		k.endJoin(m, at)
 	}
 }
 
-// allJoined reports whether the wait for members has nobody to wait for, and no id that was given
-// out.
+// allJoined reports whether the join phase has no missing members and no pending member IDs.
 func (m *Membership) allJoined() bool {
 	return m.State == PreparingRebalance && len(m.Invited) == 0 &&
 		!slices.ContainsFunc(m.Members, func(one *GroupMember) bool { return one.Join == nil })
 }
 
-// sessionOver takes out a member that was not heard of, or an id that was not joined with. If
-// nobody else is missing the wait for members ends, other than when somebody leaves also that of a
-// group that was empty. Source: Kafka, removeMemberAndUpdateClassicGroup.
-func (k *Kafka) sessionOver(m *Membership, id string, at kafka.Instant) {
+// onSessionTimeout removes an expired member or pending member ID. If all others have joined, the
+// join phase completes. Unlike after LeaveGroup, that also cuts the initial delay short. Source:
+// Kafka, removeMemberAndUpdateClassicGroup.
+func (k *Kafka) onSessionTimeout(m *Membership, id string, at kafka.Instant) {
 	wasMember := m.member(id) != nil
 	k.remove(m, id)
 	switch {
@@ -94,8 +93,9 @@ func (k *Kafka) sessionOver(m *Membership, id string, at kafka.Instant) {
 	}
 }
 
-// joinTimePassed is what happens when the time to join is over.
-func (k *Kafka) joinTimePassed(m *Membership) {
+// onJoinTimeout extends the initial delay if a member joined during it, and otherwise completes the
+// join phase.
+func (k *Kafka) onJoinTimeout(m *Membership) {
 	at := m.JoinUntil
 	if d := &m.Delay; d.Running && d.Extended && d.LeftMillis > 0 {
 		millis := min(int32(k.Broker.number("group.initial.rebalance.delay.ms")), d.LeftMillis)
@@ -106,8 +106,8 @@ func (k *Kafka) joinTimePassed(m *Membership) {
 	k.endJoin(m, at)
 }
 
-// endJoin ends the wait for members. Who has not joined is out, but for static members, which may
-// be about to come back. Who is there makes the next generation.
+// endJoin completes the join phase and starts the next generation. It removes members that have not
+// rejoined, except static members, which may be restarting.
 func (k *Kafka) endJoin(m *Membership, at kafka.Instant) {
 	m.Delay = InitialDelay{}
 	for _, one := range append([]*GroupMember{}, m.Members...) {
@@ -116,7 +116,7 @@ func (k *Kafka) endJoin(m *Membership, at kafka.Instant) {
 		}
 	}
 	if len(m.Members) > 0 && !m.leaderJoined() {
-		m.JoinUntil = after(at, m.rebalanceMillis()) // only static members are left, and none has come
+		m.JoinUntil = after(at, m.rebalanceMillis()) // only absent static members are left
 		return
 	}
 	m.Generation++
@@ -137,16 +137,16 @@ func (k *Kafka) endJoin(m *Membership, at kafka.Instant) {
 					m.learn(seen.Members[i].MemberID)
 				}
 			}
-			k.tell(one.Join, m.joined(one, one.ID == m.Leader, one.Join))
+			k.respond(one.Join, m.joined(one, one.ID == m.Leader, one.Join))
 		}
 		one.Join, one.New, one.OwesSync = nil, false, true
-		one.heard(at)
+		one.renewSession(at)
 	}
 	m.SyncUntil = after(at, m.rebalanceMillis())
 }
 
-// leaderJoined makes sure that the leader is one who has joined, and reports whether anybody has.
-// Which one leads when the old leader is not there is Kafka's to decide.
+// leaderJoined ensures that the leader has joined, and reports whether any member has. If the old
+// leader is absent, any joined member is a valid choice.
 func (m *Membership) leaderJoined() bool {
 	joined := func(id string) bool { return m.member(id) != nil && m.member(id).Join != nil }
 	if joined(m.Leader) {
@@ -159,7 +159,7 @@ func (m *Membership) leaderJoined() bool {
 	return joined(m.Leader)
 }
 
-// seen is what a member that waits to join was answered, if the client knows.
+// seen returns a successful observed response to a waiting JoinGroup, or an empty response.
 func (m *Membership) seen() *kmsg.JoinGroupResponse {
 	for _, one := range m.Members {
 		if one.Join == nil {
@@ -182,8 +182,8 @@ func (m *Membership) common(protocol string) bool {
 	return true
 }
 
-// best lets every member vote for the one it likes best of the protocols that all support, and
-// returns those with the most votes.
+// best returns the protocols with the most votes. Each member votes for its preferred protocol
+// among those that all support.
 func (m *Membership) best() []string {
 	votes := map[string]int{}
 	most := 0
@@ -204,7 +204,7 @@ func (m *Membership) best() []string {
 	return best
 }
 
-// choose is the protocol with the most votes. Of several it is Kafka's to decide.
+// choose returns the protocol with the most votes. The observed response breaks ties.
 func (m *Membership) choose(seen *kmsg.JoinGroupResponse) string {
 	best := m.best()
 	if seen.Protocol != nil && slices.Contains(best, *seen.Protocol) {
@@ -213,28 +213,30 @@ func (m *Membership) choose(seen *kmsg.JoinGroupResponse) string {
 	return best[0]
 }
 
-// joined tells a member of the present generation. Who divides is told of all members.
-func (m *Membership) joined(one *GroupMember, divides bool,
+// joined returns a member's JoinGroup response for the current generation. The leader also gets the
+// member list.
+func (m *Membership) joined(one *GroupMember, isLeader bool,
 	x *Exchange) *kmsg.JoinGroupResponse {
-	answer := kmsg.NewPtrJoinGroupResponse()
+	response := kmsg.NewPtrJoinGroupResponse()
 	protocolType := m.ProtocolType
-	answer.Generation, answer.ProtocolType, answer.Protocol = m.Generation, &protocolType, m.Protocol
+	response.Generation, response.ProtocolType, response.Protocol =
+		m.Generation, &protocolType, m.Protocol
 	if x.Request.GetVersion() >= 7 && *m.Protocol == "" {
-		answer.Protocol = nil
+		response.Protocol = nil
 	}
-	answer.LeaderID, answer.MemberID = m.Leader, one.ID
+	response.LeaderID, response.MemberID = m.Leader, one.ID
 	for _, other := range m.Members {
-		if !divides {
+		if !isLeader {
 			break
 		}
-		told := kmsg.NewJoinGroupResponseMember()
-		told.MemberID, told.InstanceID = other.ID, other.InstanceID
-		told.ProtocolMetadata = other.metadata(*m.Protocol)
-		answer.Members = append(answer.Members, told)
+		member := kmsg.NewJoinGroupResponseMember()
+		member.MemberID, member.InstanceID = other.ID, other.InstanceID
+		member.ProtocolMetadata = other.metadata(*m.Protocol)
+		response.Members = append(response.Members, member)
 	}
 	if seen, ok := x.Seen.(*kmsg.JoinGroupResponse); ok {
-		answer.Members = arrange(answer.Members, seen.Members,
+		response.Members = arrange(response.Members, seen.Members,
 			func(m *kmsg.JoinGroupResponseMember) string { return m.MemberID })
 	}
-	return answer
+	return response
 }

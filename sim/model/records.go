@@ -9,44 +9,45 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Log is what a partition holds. The zero Log is that of a new partition.
+// Log is a partition's log. The zero value is the log of a new partition.
 //
-//	Start <= HighWatermark <= End
+// Invariant: Start <= HighWatermark <= End.
 type Log struct {
-	// Batches are all that were written, also those before Start.
+	// Batches holds every batch ever written, including those before Start.
 	Batches []*Batch
-	// Start is the first offset that can be read, End that of the next record.
+	// Start is the log start offset and End the log end offset.
 	Start, End kafka.Offset
-	// StartMost is how far retention may have moved the start, StartTold what was said of it last:
-	// that comes later, when it is on disk. Below Compacted, compaction may have taken records away.
+	// StartMost is the furthest that retention may have advanced Start. StartTold is the last start
+	// offset that a response reported, which lags until it is durable. Below Compacted, compaction may
+	// have removed records.
 	StartMost, StartTold, Compacted kafka.Offset
-	// StartAtRestart is what Start was at the last restart, if no answer had told it; else 0.
+	// StartAtRestart is Start at the last restart if no response had reported it, and otherwise 0.
 	StartAtRestart kafka.Offset
-	// HighWatermark is the least that it may be: it never moves down.
+	// HighWatermark is a lower bound on the real high watermark, which never decreases.
 	HighWatermark kafka.Offset
-	// Later are the leader epochs after the first, which is 0 and begins with the log.
+	// Later holds the terms after the first, which has epoch 0 and starts at offset 0.
 	Later []Term
-	// Bounds are what answers have shown of the epochs, whichever terms there were. Acknowledged is
-	// the end of the last batch whose Produce was answered.
+	// Bounds holds observed limits on the epochs, which apply however the terms are divided.
+	// Acknowledged is the end of the last batch whose Produce was answered.
 	Bounds       []Bound
 	Acknowledged kafka.Offset
-	// Producers are those that the log remembers, in the order in which they came.
+	// Producers holds the producer states in order of first appearance.
 	Producers []*Producer
-	// Ending are end markers that the log gets soon, in the order in which they were decided on.
-	// Ended are the transactions that have theirs, and had records.
+	// Ending holds the pending transaction markers in the order of their decisions. Ended holds the
+	// transactions that have records and a marker.
 	Ending []End
 	Ended  []Ended
 }
 
-// Term is the time of one leader. Its epoch is Least or more, and Most or less: a client learns it
-// from answers.
+// Term is the part of the log written in one leader epoch. The epoch is in [Least, Most], and
+// responses narrow that range.
 type Term struct {
 	Start       kafka.Offset
 	Least, Most kafka.LeaderEpoch
 }
 
-// answerRecords answers what is about records.
-func (k *Kafka) answerRecords(x *Exchange) kmsg.Response {
+// handleRecords dispatches requests about records.
+func (k *Kafka) handleRecords(x *Exchange) kmsg.Response {
 	switch q := x.Request.(type) {
 	case *kmsg.ProduceRequest:
 		return k.produce(x, q)
@@ -61,11 +62,11 @@ func (k *Kafka) answerRecords(x *Exchange) kmsg.Response {
 	case *kmsg.DescribeProducersRequest:
 		return k.describeProducers(x, q)
 	}
-	return k.answerTransactions(x)
+	return k.handleTransactions(x)
 }
 
-// answerTransactions answers what is about producers and their transactions.
-func (k *Kafka) answerTransactions(x *Exchange) kmsg.Response {
+// handleTransactions dispatches requests about producers and transactions.
+func (k *Kafka) handleTransactions(x *Exchange) kmsg.Response {
 	if changes(x.Request) && k.namesOthers(x.Request) {
 		return nil
 	}
@@ -88,7 +89,7 @@ func (k *Kafka) answerTransactions(x *Exchange) kmsg.Response {
 	return nil
 }
 
-// partition finds a partition by number; nil if there is none, or no topic.
+// partition returns a partition by number, or nil. t may be nil.
 func (t *Topic) partition(number int32) *Partition {
 	if t == nil || number < 0 || int(number) >= len(t.Partitions) {
 		return nil
@@ -96,11 +97,10 @@ func (t *Topic) partition(number int32) *Partition {
 	return t.Partitions[number]
 }
 
-// terms are the leader epochs, the first one first.
+// terms returns all terms, oldest first.
 func (l *Log) terms() []Term { return append([]Term{{}}, l.Later...) }
 
-// newLeader begins a leader epoch: it is higher than those before. One that has written nothing
-// leaves no trace.
+// newLeader starts a term with a higher epoch. It drops the previous term if that is empty.
 func (l *Log) newLeader() {
 	all := l.terms()
 	last := all[len(all)-1]
@@ -111,8 +111,7 @@ func (l *Log) newLeader() {
 	l.Later = append(l.Later, next)
 }
 
-// withRecords leaves out terms of which the next one has taken the place before anything was
-// written: they leave no trace.
+// withRecords removes empty terms other than the last.
 func withRecords(later []Term) []Term {
 	for i := len(later) - 2; i >= 0; i-- {
 		if later[i].Start >= later[i+1].Start {
@@ -122,7 +121,7 @@ func withRecords(later []Term) []Term {
 	return later
 }
 
-// termAt is the index in terms of the leader that wrote an offset, or will write it.
+// termAt returns the index in terms of the term that contains an offset, or will contain it.
 func (l *Log) termAt(offset kafka.Offset) int {
 	at := 0
 	for i, term := range l.terms() {
@@ -133,8 +132,9 @@ func (l *Log) termAt(offset kafka.Offset) int {
 	return at
 }
 
-// epoch is the epoch of a term: that which was seen, if it may be, and else one that may. The last
-// one may have ended without a word: a broker that was too slow for a while has a new epoch, too.
+// epoch returns a term's epoch: the observed one if that is possible, and otherwise the lowest
+// possible. The last term may have ended unobserved, because a broker that stalls also gets a new
+// epoch.
 func (l *Log) epoch(term int, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 	t := l.terms()[term]
 	switch {
@@ -153,8 +153,8 @@ func (l *Log) epoch(term int, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 	return t.Least
 }
 
-// epochAt is the epoch under which an offset was written. It may be the first that is seen of a
-// leader who began there or earlier.
+// epochAt returns the epoch in which an offset was written. The observed epoch may be the first
+// evidence of a term that starts at or before the offset.
 func (l *Log) epochAt(offset kafka.Offset, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 	l.bound(offset+1, seen)
 	l.learnSuccessor(offset, seen)
@@ -171,31 +171,31 @@ func (l *Log) epochAt(offset kafka.Offset, seen kafka.LeaderEpoch) kafka.LeaderE
 	return l.epoch(term, seen)
 }
 
-// checkEpoch holds what a client believes to be the leader's epoch against the truth. Where the
-// client has not been told yet, the answer tells.
-func (l *Log) checkEpoch(asked kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.ErrorCode {
-	if asked == kafka.NoLeaderEpoch {
+// checkEpoch validates a request's current leader epoch. Where the real epoch is uncertain, the
+// observed error code decides and narrows it.
+func (l *Log) checkEpoch(requested kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.ErrorCode {
+	if requested == kafka.NoLeaderEpoch {
 		return kafka.None
 	}
-	if asked < 0 {
+	if requested < 0 {
 		return kafka.ErrFencedLeaderEpoch
 	}
 	last := l.terms()[len(l.Later)]
-	if seen == kafka.ErrFencedLeaderEpoch && asked >= last.Most {
-		l.newLeader() // it has a new epoch without a word
+	if seen == kafka.ErrFencedLeaderEpoch && requested >= last.Most {
+		l.newLeader() // the epoch was bumped unobserved
 		last = l.Later[len(l.Later)-1]
-		last.Least = max(last.Least, asked+1)
+		last.Least = max(last.Least, requested+1)
 	}
-	code := compareEpochs(asked, last.Least, last.Most, seen)
+	code := compareEpochs(requested, last.Least, last.Most, seen)
 	switch code {
 	case kafka.ErrFencedLeaderEpoch:
-		last.Least = max(last.Least, asked+1)
+		last.Least = max(last.Least, requested+1)
 	case kafka.ErrUnknownLeaderEpoch:
-		last.Most = min(last.Most, asked-1)
-		l.bound(l.Acknowledged, asked-1)
+		last.Most = min(last.Most, requested-1)
+		l.bound(l.Acknowledged, requested-1)
 	default:
-		last.Least, last.Most = asked, asked
-		l.bound(l.Acknowledged, asked)
+		last.Least, last.Most = requested, requested
+		l.bound(l.Acknowledged, requested)
 	}
 	if n := len(l.Later); n > 0 {
 		l.Later[n-1] = last
@@ -203,14 +203,14 @@ func (l *Log) checkEpoch(asked kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.Er
 	return code
 }
 
-// compareEpochs says what comes of an epoch if the true one is in [least, most]. If that leaves
-// several answers, it is the one that was seen.
-func compareEpochs(asked, least, most kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.ErrorCode {
-	older, newer := asked < most, asked > least
+// compareEpochs returns the error for a requested epoch if the real one is in [least, most]. If
+// several results are possible, it picks the observed one.
+func compareEpochs(requested, least, most kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.ErrorCode {
+	older, newer := requested < most, requested > least
 	switch {
-	case asked < least || older && seen == kafka.ErrFencedLeaderEpoch:
+	case requested < least || older && seen == kafka.ErrFencedLeaderEpoch:
 		return kafka.ErrFencedLeaderEpoch
-	case asked > most || newer && seen == kafka.ErrUnknownLeaderEpoch:
+	case requested > most || newer && seen == kafka.ErrUnknownLeaderEpoch:
 		return kafka.ErrUnknownLeaderEpoch
 	}
 	return kafka.None

@@ -6,16 +6,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// A batch that the topic keeps with another codec may be too large only then. How large it is
-// depends on the broker's compressor, so the model knows bounds, and the answer tells.
+// A batch may exceed the size limit only after conversion to the topic's codec. That size depends
+// on the broker's compressor, so the model computes bounds and lets the observed response decide.
 
-// recordSlack is how many bytes a record may take more or less when its batch is written anew: its
-// time counts from another base.
+// recordSlack is how many bytes a record may grow or shrink when re-encoding changes the base
+// timestamp.
 const recordSlack = 10
 
-// sizeAnew is how large a batch may be that was packed anew, with its header. A compressor can do
-// little about what is random, and adds frames and tables of its own.
-func (b *Batch) sizeAnew() (least, most int64) {
+// repackedSize returns bounds on the size of a re-encoded batch, including its header. Random data
+// barely compresses, and a compressor adds its own frames and tables.
+func (b *Batch) repackedSize() (least, most int64) {
 	plain, slack := int64(batchHeaderBytes), int64(len(b.Entries)*recordSlack)
 	for i := range b.Entries {
 		plain += int64(len(b.Entries[i].AppendTo(nil)))
@@ -26,26 +26,26 @@ func (b *Batch) sizeAnew() (least, most int64) {
 	return batchHeaderBytes, plain + slack + plain/6 + 64
 }
 
-// tooLargeAnew reports whether a batch is larger than the topic allows once it is packed anew.
-func (w *appending) tooLargeAnew(b *Batch) bool {
+// tooLargeRepacked reports whether a batch exceeds max.message.bytes after re-encoding.
+func (a *appending) tooLargeRepacked(b *Batch) bool {
 	if !b.Repacked {
 		return false
 	}
-	least, most := b.sizeAnew()
-	if w.answered && kafka.ErrorCode(w.seen.ErrorCode) == kafka.ErrMessageTooLarge {
-		return most > w.k.Number(w.topic, "max.message.bytes")
+	least, most := b.repackedSize()
+	if a.responded && kafka.ErrorCode(a.seen.ErrorCode) == kafka.ErrMessageTooLarge {
+		return most > a.k.Number(a.topic, "max.message.bytes")
 	}
-	return least > w.k.Number(w.topic, "max.message.bytes")
+	return least > a.k.Number(a.topic, "max.message.bytes")
 }
 
-// refuseAnew refuses a batch that is too large only as the topic keeps it. Our broker says so, as a
-// client can not know; Apache Kafka gives no reason.
-func (w *appending) refuseAnew() verdict {
+// rejectRepacked rejects a batch that is too large only after re-encoding. Odradek adds a message,
+// because the client cannot know the cause. Apache Kafka sends none.
+func (a *appending) rejectRepacked() verdict {
 	v := verdict{code: kafka.ErrMessageTooLarge}
-	if !w.k.Broker.Apache {
+	if !a.k.Broker.Apache {
 		v.message = fmt.Sprintf("The batch is larger than the topic's max.message.bytes (%s) with its "+
-			"compression.type (%s)", w.k.Value(w.topic, "max.message.bytes"),
-			w.k.Value(w.topic, "compression.type"))
+			"compression.type (%s)", a.k.Value(a.topic, "max.message.bytes"),
+			a.k.Value(a.topic, "compression.type"))
 	}
 	return v
 }

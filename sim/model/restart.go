@@ -8,18 +8,18 @@ import (
 	"odradek/core/kafka"
 )
 
-// Restart is what a group may have been when the broker began anew, since time had passed that
-// nobody saw.
+// Restart holds the possible states of a group after a broker restart, given that timeouts may have
+// fired unobserved before it.
 type Restart struct {
-	// Read is what the new process read if nothing had happened by itself, Else what it may have read
-	// instead.
+	// Read is the state that the new process loaded if no timeout had fired. Else holds the
+	// alternatives.
 	Read *Group
 	Else []*Group
 }
 
-// newLeaders gives every partition a new leader epoch, when the broker has begun anew. If that was
-// again, since nobody has heard of the process in between, that one may have led nothing:
-// partitions that it was to lead have one new epoch or more as it is, unless it has written there.
+// newLeaders gives every partition a new leader epoch after a restart. If again is set, the client
+// never heard from the previous process, which may not have led anything. A last term that is still
+// empty and unbounded then covers this restart too.
 func (k *Kafka) newLeaders(again bool) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
@@ -32,8 +32,8 @@ func (k *Kafka) newLeaders(again bool) {
 	}
 }
 
-// restarted takes in that the broker has begun anew, between two moments: fetch sessions are
-// forgotten, and producers may be known again. Groups are what was written of them.
+// restarted applies a broker restart that happened between from and until. Fetch sessions are lost,
+// expired producers may return, and groups revert to their persisted state.
 func (k *Kafka) restarted(from, until kafka.Instant) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
@@ -43,14 +43,14 @@ func (k *Kafka) restarted(from, until kafka.Instant) {
 			for _, producer := range p.Log.Producers {
 				known := *producer
 				known.Forgotten = false
-				p.Log.know(known)
+				p.Log.putProducer(known)
 			}
 		}
 	}
 	k.Sessions, k.SessionsLost = nil, false
 	for _, g := range k.Groups {
 		var read distinct[Group]
-		for _, one := range k.became(g, until) {
+		for _, one := range k.possibleMemberships(g, until) {
 			one.Membership.restarted(from)
 			if one.Consumers != nil {
 				one.Consumers.restarted(k, g.Name, from)
@@ -65,9 +65,9 @@ func (k *Kafka) restarted(from, until kafka.Instant) {
 	}
 }
 
-// became is who may have been in a group by a moment: those that are known, and what may have
-// become of them by itself, one thing after the other as its time came. Only members are looked at.
-func (k *Kafka) became(g *Group, until kafka.Instant) []*Group {
+// possibleMemberships returns a group's known memberships and those that timeouts, applied in
+// order, may have produced by until.
+func (k *Kafka) possibleMemberships(g *Group, until kafka.Instant) []*Group {
 	var groups distinct[Group]
 	groups.add(g.membersOnly())
 	if g.restartMatters() {
@@ -77,7 +77,7 @@ func (k *Kafka) became(g *Group, until kafka.Instant) []*Group {
 	}
 	for i := 0; i < len(groups.all) && len(groups.all) < statesMax; i++ {
 		one := groups.all[i]
-		for _, happens := range append(one.firstDue(until), k.firstSilent(one, until)...) {
+		for _, happens := range append(one.firstDue(until), k.firstExpirations(one, until)...) {
 			next := copyOf(one)
 			happens(copyOf(k), next)
 			groups.add(next)
@@ -86,37 +86,38 @@ func (k *Kafka) became(g *Group, until kafka.Instant) []*Group {
 	return groups.all
 }
 
-// firstDue is the first of the things that are due in a group of the classic protocol. In which
-// order its members are lost makes no difference to what is written.
+// firstDue returns the first due membership event of a classic group. The order in which members
+// expire does not affect the persisted state.
 func (g *Group) firstDue(until kafka.Instant) []func(*Kafka, *Group) {
 	due := g.membersDue(until)
 	return due[:min(1, len(due))]
 }
 
-// firstSilent is what may have become of the member of a consumer group that was silent first.
-func (k *Kafka) firstSilent(g *Group, until kafka.Instant) []func(*Kafka, *Group) {
+// firstExpirations returns the ways in which the consumer with the earliest session deadline may
+// have timed out.
+func (k *Kafka) firstExpirations(g *Group, until kafka.Instant) []func(*Kafka, *Group) {
 	if g.Consumers == nil || len(g.Consumers.Members) == 0 {
 		return nil
 	}
 	first := slices.MinFunc(g.Consumers.Members,
 		func(a, b *Consumer) int { return cmp.Compare(a.Until, b.Until) })
-	return g.Consumers.silent(first, until)
+	return g.Consumers.expirations(first, until)
 }
 
-// membersOnly is a copy of a group that knows only who is in it.
+// membersOnly returns a copy of a group with only its name and membership.
 func (g *Group) membersOnly() *Group {
 	return &Group{Name: g.Name, Membership: copyOf(g.Membership), Consumers: copyOf(g.Consumers)}
 }
 
-// setMembers lets those be in a group who are in another one. Ids that were given out since stay.
+// setMembers copies the membership of other, but keeps g's pending member IDs.
 func (g *Group) setMembers(other *Group) {
 	invited, mayBeNew := g.Invited, g.MayBeNew
 	g.Membership, g.Consumers = copyOf(other.Membership), copyOf(other.Consumers)
 	g.Invited, g.MayBeNew = invited, mayBeNew || other.MayBeNew
 }
 
-// restartMatters reports whether nothing has happened to a group since the broker began anew that
-// would tell what it was then: an id that was given out does not.
+// restartMatters reports whether the group's state at the last restart is still ambiguous, because
+// nothing but pending member IDs has changed since.
 func (g *Group) restartMatters() bool {
 	if g.Restart == nil {
 		return false
@@ -126,16 +127,17 @@ func (g *Group) restartMatters() bool {
 	return digestOf(now) == digestOf(g.Restart.Read)
 }
 
-// readElse are the other things that a group may have been since the broker began anew.
-func (g *Group) readElse() []func(*Kafka, *Group) {
+// restartAlternatives returns events that switch the group to each of its other possible states
+// after the restart.
+func (g *Group) restartAlternatives() []func(*Kafka, *Group) {
 	if !g.restartMatters() {
 		return nil
 	}
 	var all []func(*Kafka, *Group)
 	for i := range g.Restart.Else {
-		all = append(all, func(_ *Kafka, g *Group) {
-			g.setMembers(g.Restart.Else[i])
-			g.Restart = nil
+		all = append(all, func(_ *Kafka, group *Group) {
+			group.setMembers(group.Restart.Else[i])
+			group.Restart = nil
 		})
 	}
 	return all

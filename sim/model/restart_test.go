@@ -8,9 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestAMemberMayHaveBeenLostBeforeARestart: a coordinator that finds its last member silent writes
-// down that the group is empty. If it ends before anybody has asked, only the next one tells.
-func TestAMemberMayHaveBeenLostBeforeARestart(t *testing.T) {
+// A coordinator persists an empty group when its last member expires. If the broker restarts before
+// any request observes that, only the next generation reveals it.
+func TestMemberMayExpireBeforeRestart(t *testing.T) {
 	const session = 10_000
 	for _, c := range []struct {
 		name       string
@@ -21,11 +21,11 @@ func TestAMemberMayHaveBeenLostBeforeARestart(t *testing.T) {
 		{"the member came back", 2 * session, 2, true},
 		{"the member was lost first", 2 * session, 3, true},
 		{"the group was lost", 2 * session, 1, false},
-		{"no time for that", 0, 3, false},
+		{"too soon to expire", 0, 3, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := NewJudge("own-", Broker{ID: 1})
-			began := story()[:3] // joins, syncs, commits
+			began := groupScenario()[:3] // join, sync, commit
 			j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
 			now := kafka.Instant(0)
 			for _, x := range began {
@@ -48,12 +48,12 @@ func TestAMemberMayHaveBeenLostBeforeARestart(t *testing.T) {
 	}
 }
 
-// joinsAgain is a new member's request, and its answer: it is alone in a generation.
+// joinsAgain returns the exchange of a new member that is alone in the given generation.
 func joinsAgain(generation int32) *Exchange {
 	const id = "c-1b1d5bf6-52fd-4d86-bd4a-3fe8b4ad4a59"
-	join := *story()[0].Request.(*kmsg.JoinGroupRequest)
-	joined := *story()[0].Seen.(*kmsg.JoinGroupResponse)
+	join := *groupScenario()[0].Request.(*kmsg.JoinGroupRequest)
+	joined := *groupScenario()[0].Seen.(*kmsg.JoinGroupResponse)
 	joined.Generation, joined.LeaderID, joined.MemberID = generation, id, id
 	joined.Members = []kmsg.JoinGroupResponseMember{{MemberID: id, ProtocolMetadata: []byte("m")}}
-	return asked(&join, &joined)
+	return newExchange(&join, &joined)
 }

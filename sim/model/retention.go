@@ -9,23 +9,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What disappears from a log by itself. When the broker looks, and where a segment ends, is its
-// business; so the model knows what may be gone by now, and an answer tells what is.
+// The timing of retention and compaction, and the segment boundaries, are up to the broker. The
+// model tracks what may have been removed, and responses reveal what was.
 //
-// Retention (cleanup.policy has delete) takes batches from the front, if
+// Retention (cleanup.policy includes delete) removes leading batches if:
+//   - each is older than retention.ms, by its maximum timestamp after compaction, or
+//   - the remaining log is at least retention.bytes.
 //
-//   - each of them is older than retention.ms, by the greatest timestamp in it that compaction has
-//     left, or
-//   - what stays behind it is at least retention.bytes
-//
-// Compaction (cleanup.policy has compact) takes a record if
-//
-//   - there is a newer one with its key, or
-//   - it says that its key was deleted, or has no key
-//   - its transaction was aborted, or it is an end marker
+// Compaction (cleanup.policy includes compact) removes a record if:
+//   - a newer record has the same key,
+//   - it is a tombstone or has no key, or
+//   - it belongs to an aborted transaction or is a transaction marker.
 
-// ages takes note of what may have disappeared by a time. It is called before settings change.
-func (k *Kafka) ages(now kafka.Timestamp) {
+// advanceClock records what retention and compaction may have removed by now. It is called before
+// settings change.
+func (k *Kafka) advanceClock(now kafka.Timestamp) {
 	k.Peak = max(k.Peak, now)
 	for _, t := range k.Transactions {
 		t.Clock = max(t.Clock, now)
@@ -43,15 +41,15 @@ func (k *Kafka) ages(now kafka.Timestamp) {
 	}
 }
 
-// agesAtOnce is ages for records that were just written to a log, which the same request may name
-// again.
-func (k *Kafka) agesAtOnce(t *Topic, l *Log, now kafka.Timestamp) {
+// updateRetention is like advanceClock for one log. It covers newly written records, whose
+// partition the same request may list again.
+func (k *Kafka) updateRetention(t *Topic, l *Log, now kafka.Timestamp) {
 	if strings.Contains(k.Value(t, "cleanup.policy"), "delete") {
 		k.mayRetain(t, l, now)
 	}
 }
 
-// mayRetain moves up how far the start of a log may be.
+// mayRetain advances StartMost as far as retention allows.
 func (k *Kafka) mayRetain(t *Topic, l *Log, now kafka.Timestamp) {
 	ms, bytes := k.Number(t, "retention.ms"), k.Number(t, "retention.bytes")
 	if ms < 0 && bytes < 0 {
@@ -75,24 +73,24 @@ func (k *Kafka) mayRetain(t *Topic, l *Log, now kafka.Timestamp) {
 	}
 }
 
-// withEndRetained is a log with as many of the end markers that are to come as let retention take
-// more of it by a time; none if they do not.
+// withEndRetained returns a copy of the log with just enough pending markers written for retention
+// to remove more by now, or nil if markers make no difference.
 func (k *Kafka) withEndRetained(t *Topic, l *Log, now kafka.Timestamp) []*Log {
 	if len(l.Ending) == 0 {
 		return nil
 	}
 	other := copyOf(l)
-	k.agesAtOnce(t, other, now)
+	k.updateRetention(t, other, now)
 	for most := other.StartMost; len(other.Ending) > 0; {
 		other.writeNext()
-		if k.agesAtOnce(t, other, now); other.StartMost > most {
+		if k.updateRetention(t, other, now); other.StartMost > most {
 			return []*Log{other}
 		}
 	}
 	return nil
 }
 
-// mayBeOld reports whether all that compaction must have left of a batch is from before a time.
+// mayBeOld reports whether every record of a batch that compaction must keep is older than before.
 func (l *Log) mayBeOld(b *Batch, before int64) bool {
 	if b.TimeUnknown || b.MaxTimestamp < before {
 		return true
@@ -102,18 +100,19 @@ func (l *Log) mayBeOld(b *Batch, before int64) bool {
 	})
 }
 
-// sizeMost is how large a batch may be in the log.
+// sizeMost returns an upper bound on a batch's size in the log.
 func (b *Batch) sizeMost() int64 {
 	if b.isMarker() {
 		return markerBytes
 	}
 	if b.Repacked {
-		return 10 * int64(len(b.Whole)) // what it is without compression, or with a bad one
+		return 10 * int64(len(b.Whole)) // allows for no or poor compression
 	}
 	return int64(len(b.Whole))
 }
 
-// startsAt is the first offset of a log: that which was seen, if retention may have moved it there.
+// startsAt returns the log start offset, first advancing it to the observed value if retention
+// allows that.
 func (l *Log) startsAt(seen kafka.Offset) kafka.Offset {
 	if seen > l.Start && seen <= l.StartMost && slices.ContainsFunc(l.Batches,
 		func(b *Batch) bool { return b.Last()+1 == seen }) {
@@ -123,9 +122,10 @@ func (l *Log) startsAt(seen kafka.Offset) kafka.Offset {
 	return l.Start
 }
 
-// toldStart is what an answer says of the start: that which was seen, if it may be. What retention
-// has taken is gone for readers before it is gone for good, and only then answers speak of it.
-func (l *Log) toldStart(seen kafka.Offset) kafka.Offset {
+// reportedStart returns the log start offset expected in a response: the observed one, if possible.
+// Retention hides records from readers before the deletion is durable, and responses report the new
+// start only afterwards.
+func (l *Log) reportedStart(seen kafka.Offset) kafka.Offset {
 	if l.startsAt(seen); seen < l.StartTold || seen > l.Start {
 		return l.Start
 	}
@@ -133,8 +133,8 @@ func (l *Log) toldStart(seen kafka.Offset) kafka.Offset {
 	return seen
 }
 
-// startsFallBack are the states in which a restart has undone what retention had not yet made
-// durable. No answer had told that start, and a log never starts below one that was told.
+// startsFallBack returns the states in which a restart undid retention that was not yet durable.
+// The log start offset never falls below a reported one.
 func (k *Kafka) startsFallBack(x *Exchange) (all []*Kafka) {
 	switch x.Request.(type) {
 	case *kmsg.FetchRequest, *kmsg.ListOffsetsRequest, *kmsg.OffsetForLeaderEpochRequest,
@@ -155,7 +155,8 @@ func (k *Kafka) startsFallBack(x *Exchange) (all []*Kafka) {
 	return all
 }
 
-// startIsAbove reports whether retention may have taken an offset, and takes in that it has.
+// startIsAbove reports whether retention may have removed an offset. If so, it advances the log
+// start offset past it.
 func (l *Log) startIsAbove(offset kafka.Offset) bool {
 	if offset < l.Start || offset >= l.StartMost {
 		return false
@@ -169,7 +170,7 @@ func (l *Log) startIsAbove(offset kafka.Offset) bool {
 	return false
 }
 
-// mayBeCompacted reports whether compaction may have taken a record away.
+// mayBeCompacted reports whether compaction may have removed a record.
 func (l *Log) mayBeCompacted(b *Batch, r *kmsg.Record) bool {
 	at := b.offsetOf(r)
 	if at >= l.Compacted {
@@ -189,7 +190,7 @@ func (l *Log) mayBeCompacted(b *Batch, r *kmsg.Record) bool {
 	return false
 }
 
-// mayBeGone reports whether compaction may have taken all records of a batch away.
+// mayBeGone reports whether compaction may have removed all records of a batch.
 func (l *Log) mayBeGone(b *Batch) bool {
 	for i := range b.Entries {
 		if !l.mayBeCompacted(b, &b.Entries[i]) {

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Credential is what can be told of a user's password. Source: KIP-554.
+// Credential is the describable part of a SCRAM credential (KIP-554).
 type Credential struct {
 	User string
 	// Mechanism is 1 for SCRAM-SHA-256 and 2 for SCRAM-SHA-512.
@@ -16,18 +16,18 @@ type Credential struct {
 	Iterations int32
 }
 
-// credential is the place of one in Credentials, or -1.
+// credential returns the index of a credential in Credentials, or -1.
 func (k *Kafka) credential(user string, mechanism int8) int {
 	return slices.IndexFunc(k.Credentials, func(c Credential) bool {
 		return c.User == user && c.Mechanism == mechanism
 	})
 }
 
-// describeUserSCRAMCredentials lists the users who are named, each once, or all of them.
+// describeUserSCRAMCredentials describes the requested users, without duplicates, or all users.
 func (k *Kafka) describeUserSCRAMCredentials(x *Exchange,
 	q *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
-	answer := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
-	answer.ErrorMessage = new(string) // empty, not null
+	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
+	response.ErrorMessage = new(string) // empty, not null
 	var names []string
 	for _, user := range q.Users {
 		names = append(names, user.Name)
@@ -51,10 +51,10 @@ func (k *Kafka) describeUserSCRAMCredentials(x *Exchange,
 			one = k.describeUser(name, slices.Contains(twice, name))
 		}
 		if !slices.Contains(names[:i], name) {
-			answer.Results = append(answer.Results, one)
+			response.Results = append(response.Results, one)
 		}
 	}
-	return answer
+	return response
 }
 
 func (k *Kafka) describeUser(name string,
@@ -68,17 +68,18 @@ func (k *Kafka) describeUser(name string,
 		}
 	}
 	if twice {
-		one.ErrorCode, one.ErrorMessage = refuse(kafka.ErrDuplicateResource,
+		one.ErrorCode, one.ErrorMessage = errorf(kafka.ErrDuplicateResource,
 			"Cannot describe SCRAM credentials for the same user twice in a single request: %s",
-			name).answer()
+			name).fields()
 	} else if one.CredentialInfos == nil {
-		one.ErrorCode, one.ErrorMessage = refuse(kafka.ErrResourceNotFound,
-			"Attempt to describe a user credential that does not exist: %s", name).answer()
+		one.ErrorCode, one.ErrorMessage = errorf(kafka.ErrResourceNotFound,
+			"Attempt to describe a user credential that does not exist: %s", name).fields()
 	}
 	return one
 }
 
-// alterUserSCRAMCredentials deletes and sets credentials. Each user is told what is wrong first.
+// alterUserSCRAMCredentials deletes and sets credentials. Each user gets one result, with the first
+// error.
 func (k *Kafka) alterUserSCRAMCredentials(q *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
 	var changes []Credential
 	var names []string
@@ -89,33 +90,33 @@ func (k *Kafka) alterUserSCRAMCredentials(q *kmsg.AlterUserSCRAMCredentialsReque
 		changes = append(changes, Credential{u.Name, u.Mechanism, u.Iterations})
 		names = append(names, u.Name)
 	}
-	answer := kmsg.NewPtrAlterUserSCRAMCredentialsResponse()
+	response := kmsg.NewPtrAlterUserSCRAMCredentialsResponse()
 	for i, c := range changes {
 		if !slices.Contains(names[:i], c.User) {
 			one := kmsg.AlterUserSCRAMCredentialsResponseResult{User: c.User}
 			again := slices.Contains(names[i+1:], c.User)
-			one.ErrorCode, one.ErrorMessage = k.alterCredential(c, i < len(q.Deletions), again).answer()
-			answer.Results = append(answer.Results, one)
+			one.ErrorCode, one.ErrorMessage = k.alterCredential(c, i < len(q.Deletions), again).fields()
+			response.Results = append(response.Results, one)
 		}
 	}
-	return answer
+	return response
 }
 
-func (k *Kafka) alterCredential(c Credential, deletes, namedAgain bool) *refusal {
+func (k *Kafka) alterCredential(c Credential, deletes, namedAgain bool) *apiError {
 	switch at := k.credential(c.User, c.Mechanism); {
 	case c.User == "":
-		return refuse(kafka.ErrUnacceptableCredential, "Username must not be empty")
+		return errorf(kafka.ErrUnacceptableCredential, "Username must not be empty")
 	case c.Mechanism != 1 && c.Mechanism != 2:
-		return refuse(kafka.ErrUnsupportedSASLMechanism, "Unknown SCRAM mechanism")
+		return errorf(kafka.ErrUnsupportedSASLMechanism, "Unknown SCRAM mechanism")
 	case deletes && at < 0:
-		return refuse(kafka.ErrResourceNotFound,
+		return errorf(kafka.ErrResourceNotFound,
 			"Attempt to delete a user credential that does not exist")
 	case !deletes && c.Iterations < 4096:
-		return refuse(kafka.ErrUnacceptableCredential, "Too few iterations")
+		return errorf(kafka.ErrUnacceptableCredential, "Too few iterations")
 	case c.Iterations > 16384:
-		return refuse(kafka.ErrUnacceptableCredential, "Too many iterations")
+		return errorf(kafka.ErrUnacceptableCredential, "Too many iterations")
 	case namedAgain:
-		return refuse(kafka.ErrDuplicateResource,
+		return errorf(kafka.ErrDuplicateResource,
 			"A user credential cannot be altered twice in the same request")
 	case deletes:
 		k.Credentials = slices.Delete(k.Credentials, at, at+1)

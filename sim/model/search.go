@@ -6,33 +6,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timesMax is how many things may have happened by themselves, between two answers, that a client
-// sees only by what comes of all.
+// timesMax limits the number of background events assumed between two responses.
 const timesMax = 8
 
-// search looks for the states in which an answer is right.
+// search finds the states that are consistent with a response.
 type search struct {
 	x *Exchange
-	// groups are those in which everything may have happened that can.
+	// groups names the groups in which every background event is tried.
 	groups []string
-	// reached are the states that there may be before x is answered, right those behind it.
-	reached, right stateSet
-	// wrong says in what the answer is wrong in the first state that was tried; instead is what
-	// follows it.
+	// reached holds the possible states before x's response. consistent holds the states after it in
+	// which the response is correct.
+	reached, consistent stateSet
+	// wrong describes the mismatch in the first state tried. instead is the state after the correct
+	// response.
 	wrong   string
 	instead *Kafka
-	// timed is how many of those reached have been looked at by afterTime.
+	// timed is the number of reached states that afterTime has expanded.
 	timed int
-	// certain is set when a state that is right would not be so with any other answer.
+	// certain is set if a consistent state really checked the response rather than accepting any.
 	certain bool
 }
 
-// explain looks for the states that explain the answer, with as little that happened by itself as
-// can be. Those that would explain any answer do not keep it from looking for others.
+// explain finds the states that explain the response with the fewest background events. States that
+// accept any response do not end the search.
 func (s *search) explain(states []*Kafka) {
 	s.from(states)
 	for range timesMax {
-		if len(s.right.all) > 0 && (s.certain || s.wrong == "") {
+		if len(s.consistent.all) > 0 && (s.certain || s.wrong == "") {
 			break
 		}
 		s.afterTime()
@@ -40,14 +40,13 @@ func (s *search) explain(states []*Kafka) {
 	s.withOtherLogs()
 }
 
-// withOtherLogs tries what logs may have come to that no answer has shown, if nothing else explains
-// this one.
+// withOtherLogs tries unobserved log changes if nothing else explains the response.
 func (s *search) withOtherLogs() {
 	tried := 0
 	for range timesMax {
 		var next stateSet
 		reached := s.reached.all
-		for ; len(s.right.all) == 0 && tried < len(reached) &&
+		for ; len(s.consistent.all) == 0 && tried < len(reached) &&
 			len(reached)+len(next.all) <= s.most(); tried++ {
 			for _, k := range reached[tried].otherLogs(s.x) {
 				next.add(k)
@@ -60,27 +59,26 @@ func (s *search) withOtherLogs() {
 	}
 }
 
-// most is how many states are tried.
+// most returns the limit on the states to try.
 func (s *search) most() int {
 	if len(s.groups) > 0 {
-		return againMax
+		return replayStatesMax
 	}
 	return statesMax
 }
 
-// from tries what may have become of some states by now: with some of the late requests done, in
-// any order.
+// from explores the given states and those reached by applying late requests in any order.
 func (s *search) from(states []*Kafka) {
 	at := len(s.reached.all)
 	for _, k := range states {
-		s.take(k)
+		s.classify(k)
 	}
 	for ; at < len(s.reached.all) && !s.isCut(); at++ {
 		k := s.reached.all[at]
 		for i, x := range k.Late {
 			if x != s.x && s.x != nil && !(mayMatter(x, s.x) && k.mayMatterToLogs(x, s.x) &&
 				k.mayMatterToTransactions(x, s.x)) {
-				continue // it may as well be done later
+				continue // it can equally be applied later
 			}
 			next := copyOf(k)
 			next.Late = slices.Delete(next.Late, i, i+1)
@@ -89,7 +87,7 @@ func (s *search) from(states []*Kafka) {
 				for _, one := range []*Kafka{next, ended, next.withMarkersOwed(x)} {
 					if one != nil {
 						one.do(x)
-						s.take(one)
+						s.classify(one)
 					}
 				}
 				continue
@@ -100,51 +98,52 @@ func (s *search) from(states []*Kafka) {
 				if next.mayDoAgain(x) {
 					again := copyOf(next)
 					again.Late = append(again.Late, x)
-					s.take(again)
+					s.classify(again)
 				}
-				s.take(next) // otherwise it may as well be done later
+				s.classify(next) // a request that changes nothing can be applied later
 			}
 			for _, other := range []*Kafka{young, ended} {
 				if other != nil {
 					other.do(x)
-					s.take(other)
+					s.classify(other)
 				}
 			}
 			if entered := k.withOnlyEntered(x); entered != nil {
-				s.take(entered)
+				s.classify(entered)
 			}
 		}
 	}
 }
 
-// isCut reports whether too much is possible to try all of it.
+// isCut reports whether the search has exceeded its state limit.
 func (s *search) isCut() bool { return len(s.reached.all) > s.most() }
 
-// take sorts a state by what was told in it.
-func (s *search) take(k *Kafka) {
+// classify adds a state to consistent if it answered x correctly, and to reached if it has not
+// answered x. It drops a state with a mismatch.
+func (s *search) classify(k *Kafka) {
 	found := false
-	for _, told := range k.Told {
-		if told.Wrong != "" {
-			if told.To == s.x && s.wrong == "" {
-				s.wrong, s.instead = told.Wrong, k
+	for _, sentResponse := range k.Told {
+		if sentResponse.Wrong != "" {
+			if sentResponse.To == s.x && s.wrong == "" {
+				s.wrong, s.instead = sentResponse.Wrong, k
 				k.Told = slices.DeleteFunc(k.Told, func(t Told) bool { return t.Wrong != "" })
 			}
 			return
 		}
-		if told.To == s.x {
-			found, s.certain = true, s.certain || !told.GaveUp
+		if sentResponse.To == s.x {
+			found, s.certain = true, s.certain || !sentResponse.GaveUp
 		}
 	}
 	if found {
 		k.Told = slices.DeleteFunc(k.Told, func(t Told) bool { return t.To == s.x })
-		s.right.add(k)
+		s.consistent.add(k)
 		return
 	}
 	s.reached.add(k)
 }
 
-// afterTime tries what may have happened by itself. It is asked for only if nothing else explains
-// an answer: what nobody has seen may as well happen later.
+// afterTime tries one more background event. It is used only if nothing else explains a response,
+// because an unobserved event can equally happen later.
 func (s *search) afterTime() {
 	var next stateSet
 	reached := s.reached.all
@@ -156,38 +155,40 @@ func (s *search) afterTime() {
 	s.from(next.all)
 }
 
-// Told is that a request was answered.
+// Told records that the broker responded to a request.
 type Told struct {
 	To *Exchange
-	// Wrong says how the answer that came differs from the right one.
+	// Wrong describes how the observed response differs from the expected one.
 	Wrong string
 	// GaveUp is as in Kafka.
 	GaveUp bool
 }
 
-// later is what Answer returns for a request that waits for others. It is told when they have come.
+// later is Answer's result for a request that waits for other requests. The response is sent when
+// they arrive.
 type later struct{ kmsg.Response }
 
-// do does a request.
+// do applies a request and responds to it, unless it waits.
 func (k *Kafka) do(x *Exchange) {
-	right := k.Answer(x)
-	if _, waits := right.(later); !waits {
-		k.tell(x, right)
+	expected := k.Answer(x)
+	if _, waits := expected.(later); !waits {
+		k.respond(x, expected)
 	}
 }
 
-// tell answers a request. Of an API that the model does not know every answer is right.
-func (k *Kafka) tell(x *Exchange, right kmsg.Response) {
+// respond compares the expected response with the observed one and appends the outcome to Told. Any
+// response is accepted for an API that is not modelled.
+func (k *Kafka) respond(x *Exchange, expected kmsg.Response) {
 	switch {
-	case x.Silent, x.Seen != nil && right == nil:
+	case x.Silent, x.Seen != nil && expected == nil:
 		k.Told = append(k.Told, Told{To: x})
 	case x.Seen != nil:
 		seen := x.Seen
 		if k.Broker.Apache {
-			right.SetVersion(seen.GetVersion())
-			right, seen = inOneOrder(right), inOneOrder(seen)
+			expected.SetVersion(seen.GetVersion())
+			expected, seen = sortedResponse(expected), sortedResponse(seen)
 		}
-		wrong := difference(right, seen)
+		wrong := difference(expected, seen)
 		if wrong == "" {
 			wrong = k.Broken
 		}
@@ -196,18 +197,18 @@ func (k *Kafka) tell(x *Exchange, right kmsg.Response) {
 	k.Broken, k.GaveUp = "", false
 }
 
-// drop forgets a request that is under way.
+// drop removes a request from Late.
 func (k *Kafka) drop(x *Exchange) {
 	k.Late = slices.DeleteFunc(k.Late, func(late *Exchange) bool { return late == x })
 }
 
-// stateSet has states of which no two are alike.
+// stateSet is a set of distinct states.
 type stateSet = distinct[Kafka]
 
-// distinct has values of which no two hold the same.
+// distinct is a set of values, compared by digest.
 type distinct[T any] struct {
 	all []*T
-	// digests are those of all; nil as long as there was nothing to compare.
+	// digests holds the digests of all. It is nil until a second value is added.
 	digests map[digest]bool
 }
 

@@ -9,8 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// fullState is a state of which every part that a copy could share or a digest could miss has
-// something in it.
+// fullState returns a state with data in every part that a copy could share or a digest could miss.
 func fullState() *Kafka {
 	k := New("own-", Broker{ID: 1})
 	b := &Batch{Whole: []byte("batch")}
@@ -28,9 +27,9 @@ func fullState() *Kafka {
 	return k
 }
 
-// TestADigestTellsStatesApart changes every number, text and truth in a state, one at a time, in a
-// copy: its digest has to change, and the state that was copied must not.
-func TestADigestTellsStatesApart(t *testing.T) {
+// TestDigestDistinguishesStates changes each scalar field of a copy in turn. The copy's digest must
+// change, and the original's must not.
+func TestDigestDistinguishesStates(t *testing.T) {
 	state := fullState()
 	whole := digestOf(state)
 	if digestOf(copyOf(state)) != whole {
@@ -57,7 +56,7 @@ func TestADigestTellsStatesApart(t *testing.T) {
 	}
 }
 
-// changeOne changes the field that comes after so many others, and returns where it is.
+// changeOne skips *left scalar fields, changes the next one and returns its path.
 func changeOne(v reflect.Value, path string, left *int) string {
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -98,9 +97,9 @@ func changeOne(v reflect.Value, path string, left *int) string {
 	return path
 }
 
-// TestALostProduceMayBeDoneInPart: a crash may come when one partition is written and the other is
-// not. What is not there when the broker begins anew never will be.
-func TestALostProduceMayBeDoneInPart(t *testing.T) {
+// A crash may leave only some partitions of a Produce written. The rest are never written after the
+// restart.
+func TestLostProduceMayBePartlyApplied(t *testing.T) {
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks = 9, -1
 	topic := kmsg.NewProduceRequestTopic()
@@ -130,7 +129,7 @@ func TestALostProduceMayBeDoneInPart(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i, end := range c.ends {
-				err := j.Answered(endAsked(int32(i), end))
+				err := j.Answered(latestOffset(int32(i), end))
 				if wrong := err != nil; wrong == c.legal {
 					t.Fatalf("partition %d ends at %d: %v", i, end, err)
 				} else if wrong {
@@ -141,22 +140,22 @@ func TestALostProduceMayBeDoneInPart(t *testing.T) {
 	}
 }
 
-// endAsked is the question for the end of a partition, and an answer.
-func endAsked(partition int32, end int64) *Exchange {
-	q, answer := kmsg.NewPtrListOffsetsRequest(), kmsg.NewPtrListOffsetsResponse()
-	q.ReplicaID, q.Version, answer.Version = -1, 1, 1
+// latestOffset returns a ListOffsets exchange that reports a partition's end offset.
+func latestOffset(partition int32, end int64) *Exchange {
+	q, response := kmsg.NewPtrListOffsetsRequest(), kmsg.NewPtrListOffsetsResponse()
+	q.ReplicaID, q.Version, response.Version = -1, 1, 1
 	from, to := kmsg.NewListOffsetsRequestTopic(), kmsg.NewListOffsetsResponseTopic()
 	from.Topic, to.Topic = "own-topic", "own-topic"
-	asked, told := kmsg.NewListOffsetsRequestTopicPartition(),
+	requested, result := kmsg.NewListOffsetsRequestTopicPartition(),
 		kmsg.NewListOffsetsResponseTopicPartition()
-	asked.Partition, asked.Timestamp = partition, int64(kafka.LatestTimestamp)
-	told.Partition, told.Offset = partition, end
-	from.Partitions, to.Partitions = append(from.Partitions, asked), append(to.Partitions, told)
-	q.Topics, answer.Topics = append(q.Topics, from), append(answer.Topics, to)
-	return &Exchange{Request: q, Seen: answer, ClientID: "c"}
+	requested.Partition, requested.Timestamp = partition, int64(kafka.LatestTimestamp)
+	result.Partition, result.Offset = partition, end
+	from.Partitions, to.Partitions = append(from.Partitions, requested), append(to.Partitions, result)
+	q.Topics, response.Topics = append(q.Topics, from), append(response.Topics, to)
+	return &Exchange{Request: q, Seen: response, ClientID: "c"}
 }
 
-// oneRecord is a batch of one record.
+// oneRecord returns a batch with one record.
 func oneRecord() []byte {
 	record := kmsg.Record{Value: []byte("value")}
 	record.Length = int32(len(record.AppendTo(nil)) - 1)

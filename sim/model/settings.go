@@ -9,21 +9,20 @@ import (
 	"odradek/core/order"
 )
 
-// Setting is a name and a value, as somebody has set it.
+// Setting is a config name and its value as written.
 type Setting struct{ Name, Value string }
 
-// Settings is a list of settings that is never changed in place: with and without make another.
+// Settings is an immutable list of settings. with and without return modified copies.
 type Settings []Setting
 
 // constant implements sharable.
 func (Settings) constant() {}
 
-// Value is the value that a setting of a topic has, in the one way to write it. It is the first of
-//
-//	what was set for the topic itself
-//	the node's setting that stands in for it, if anybody has set that
-//	the next one that stands in (log.retention.ms, then .minutes, then .hours)
-//	the default
+// Value returns the effective value of a topic setting in canonical form. In order of precedence,
+// that is:
+//   - the topic's override;
+//   - the first broker synonym that is set (log.retention.ms, then .minutes, then .hours);
+//   - the default.
 func (k *Kafka) Value(t *Topic, name string) string {
 	definition, known := config.Topic(name)
 	if !known {
@@ -32,28 +31,28 @@ func (k *Kafka) Value(t *Topic, name string) string {
 	if own, ok := valueIn(t.Settings, name); ok {
 		return canonical(definition, own)
 	}
-	for _, standIn := range definition.Synonyms {
-		if set := k.Broker.sets(standIn.Name); len(set) > 0 {
-			return inUnitOf(standIn, set[0].Value)
+	for _, synonym := range definition.Synonyms {
+		if set := k.Broker.sets(synonym.Name); len(set) > 0 {
+			return inUnitOf(synonym, set[0].Value)
 		}
 	}
 	return definition.Default
 }
 
-// source is the place that the value of a topic's setting comes from.
+// source returns the source of a topic setting's effective value.
 func (k *Kafka) source(t *Topic, definition *config.Definition) config.Source {
 	if _, ok := valueIn(t.Settings, definition.Name); ok {
 		return config.FromTopic
 	}
-	for _, standIn := range definition.Synonyms {
-		if set := k.Broker.sets(standIn.Name); len(set) > 0 {
+	for _, synonym := range definition.Synonyms {
+		if set := k.Broker.sets(synonym.Name); len(set) > 0 {
 			return set[0].source
 		}
 	}
 	return config.FromDefault
 }
 
-// Number is Value, of a setting that is a whole number.
+// Number is like Value for an integer setting.
 func (k *Kafka) Number(t *Topic, name string) int64 {
 	number, err := strconv.ParseInt(k.Value(t, name), 10, 64)
 	if err != nil {
@@ -62,10 +61,10 @@ func (k *Kafka) Number(t *Topic, name string) int64 {
 	return number
 }
 
-// inUnitOf converts the value of a node's setting to the unit of the topic's: hours to
-// milliseconds, for example. -1 is for ever in all of them.
-func inUnitOf(standIn config.Synonym, value string) string {
-	if standIn.Times == 1 {
+// inUnitOf converts a broker synonym's value to the topic setting's unit, such as hours to
+// milliseconds. -1 means unlimited in every unit.
+func inUnitOf(synonym config.Synonym, value string) string {
+	if synonym.Times == 1 {
 		return value
 	}
 	number, err := strconv.ParseInt(value, 10, 64)
@@ -75,18 +74,17 @@ func inUnitOf(standIn config.Synonym, value string) string {
 	if number < 0 {
 		return "-1"
 	}
-	return strconv.FormatInt(number*standIn.Times, 10)
+	return strconv.FormatInt(number*synonym.Times, 10)
 }
 
-// set is a value of one of a node's settings, and who has set it.
+// set is a broker setting's value and its source.
 type set struct {
 	Setting
 	source config.Source
 }
 
-// sets are the values that a setting of the node was given, the one that holds first: what was set
-// for this broker, for all brokers, and when the node was started. There is none if nobody has set
-// it: the default holds.
+// sets returns the explicit values of a broker setting in order of precedence: per-broker,
+// cluster-wide and static. If there are none, the default applies.
 func (b *Broker) sets(name string) []set {
 	definition, known := config.Broker(name)
 	if !known {
@@ -105,7 +103,7 @@ func (b *Broker) sets(name string) []set {
 	return all
 }
 
-// valueIn finds what a setting was set to.
+// valueIn looks up a setting's value.
 func valueIn(settings Settings, name string) (value string, ok bool) {
 	at := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == name })
 	if at < 0 {
@@ -114,19 +112,19 @@ func valueIn(settings Settings, name string) (value string, ok bool) {
 	return settings[at].Value, true
 }
 
-// with is a list of settings in which one has a value, in the order of their names.
+// with returns a sorted copy of settings with name set to value.
 func with(settings Settings, name, value string) Settings {
-	changed := append(without(settings, name), Setting{name, value}) // to a copy
+	changed := append(without(settings, name), Setting{name, value}) // without returns a copy
 	order.Sort(changed, func(a, b Setting) int { return strings.Compare(a.Name, b.Name) })
 	return changed
 }
 
-// without is a list of settings in which one is not set.
+// without returns a copy of settings with name removed.
 func without(settings Settings, name string) Settings {
 	return slices.DeleteFunc(slices.Clone(settings), func(s Setting) bool { return s.Name == name })
 }
 
-// canonical is a value that was checked when it was set, in the one way to write it.
+// canonical returns the canonical form of an already validated value.
 func canonical(definition *config.Definition, value string) string {
 	written, err := definition.Canonical(value)
 	if err != nil {

@@ -2,8 +2,8 @@ package model
 
 import "testing"
 
-// TestWhatHoldsForATopic: its own value, then the node's by who set it, then the default.
-func TestWhatHoldsForATopic(t *testing.T) {
+// A topic's override takes precedence, then the broker's values by source, then the default.
+func TestTopicSettingPrecedence(t *testing.T) {
 	const name = "retention.ms"
 	k, topic := New("", Broker{}), &Topic{}
 	check := func(what, want string) {
@@ -18,9 +18,9 @@ func TestWhatHoldsForATopic(t *testing.T) {
 	k.Broker.Static = append(k.Broker.Static, Setting{"log.retention.minutes", "-1"})
 	check("minutes count before hours", "-1")
 	k.Broker.Defaults = []Setting{{"log.retention.ms", " +5 "}}
-	check("all brokers are told", "5")
+	check("cluster-wide default", "5")
 	k.Broker.Dynamic = []Setting{{"log.retention.ms", "6"}}
-	check("the broker is told", "6")
+	check("per-broker override", "6")
 	topic.Settings = []Setting{{name, "7"}}
 	check("the topic has its own", "7")
 }

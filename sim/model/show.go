@@ -8,13 +8,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// shownMax is how many characters of a part of a message are shown.
+// shownMax is the length at which formatted text is truncated.
 const shownMax = 600
 
-// Show writes a message for a person.
+// Show formats a message for display.
 func Show(message any) string { return show(reflect.Indirect(reflect.ValueOf(message))) }
 
-// show writes a part of a message as the scripts of jepsen/oracle do. Empty fields are left out.
+// show formats part of a message in the syntax of the jepsen/oracle scripts, omitting empty fields.
 func show(v reflect.Value) string {
 	text := strings.TrimSpace(write(v))
 	if len(text) > shownMax {

@@ -8,15 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What readers with isolation level 1, read_committed, see of a log: all up to where the first
-// transaction begins that is not decided, and with it a list of the aborted transactions of which
-// records are among it.
+// A read_committed consumer sees a log up to the start of the first undecided transaction. It also
+// gets the aborted transactions that overlap the returned records.
 
-// readCommitted is the isolation level of those readers.
+// readCommitted is the isolation level read_committed.
 const readCommitted = 1
 
-// stable is the last stable offset, if the high watermark is there: a transaction is decided once
-// its end marker is below it. The beginning of a transaction may have been deleted.
+// stable returns the last stable offset for a given high watermark. A transaction is decided once
+// its marker is below the high watermark. Its first records may have been deleted.
 func (l *Log) stable(highWatermark kafka.Offset) kafka.Offset {
 	end := highWatermark
 	for _, p := range l.Producers {
@@ -32,8 +31,8 @@ func (l *Log) stable(highWatermark kafka.Offset) kafka.Offset {
 	return end
 }
 
-// learnStable takes in the last stable offset that an answer has. It may show that an end marker
-// was written, and that the high watermark has passed it.
+// learnStable returns the last stable offset, given the observed one. The observation may prove
+// that a marker was written and that the high watermark has passed it.
 func (l *Log) learnStable(seen kafka.Offset) kafka.Offset {
 	l.readable(seen)
 	for l.stable(l.HighWatermark) < seen && seen <= l.End+kafka.Offset(len(l.Ending)) {
@@ -50,14 +49,14 @@ func (l *Log) learnStable(seen kafka.Offset) kafka.Offset {
 	return l.stable(l.HighWatermark)
 }
 
-// startsPass are the states in which retention has moved the start of a log to the last stable
-// offset that an answer tells: it speaks of the start itself only later, or not at all. The
-// transaction that would keep the offset back may have ended as well.
+// startsPass returns the states in which retention has advanced a log's start to the observed last
+// stable offset. Responses report the new start later, if at all. Alternatively, the transaction
+// that held the offset back may have ended.
 func (k *Kafka) startsPass(x *Exchange) []*Kafka {
 	var all []*Kafka
 	for i, t := range k.Topics {
 		for j, p := range t.Partitions {
-			seen := toldStable(x.Seen, t, int32(j))
+			seen := observedStable(x.Seen, t, int32(j))
 			if seen > p.Log.stable(seen) && seen <= p.Log.StartMost {
 				next := copyOf(k)
 				next.Topics[i].Partitions[j].Log.startsAt(seen)
@@ -68,33 +67,33 @@ func (k *Kafka) startsPass(x *Exchange) []*Kafka {
 	return all
 }
 
-// toldStable is the last stable offset that an answer tells of a partition.
-func toldStable(seen kmsg.Response, t *Topic, partition int32) kafka.Offset {
-	switch answer := seen.(type) {
+// observedStable returns a partition's last stable offset in a response.
+func observedStable(seen kmsg.Response, t *Topic, partition int32) kafka.Offset {
+	switch response := seen.(type) {
 	case *kmsg.FetchResponse:
-		return kafka.Offset(toldFetched(answer, t, partition).LastStableOffset)
+		return kafka.Offset(observedFetch(response, t, partition).LastStableOffset)
 	case *kmsg.ListOffsetsResponse:
-		one, _ := told[listedOffset](answer, t.Name, kafka.TopicID{}, partition)
+		one, _ := resultFor[listedOffset](response, t.Name, kafka.TopicID{}, partition)
 		return kafka.Offset(one.Offset)
 	}
 	return kafka.NoOffset
 }
 
-// toldFetched is what the answer to a Fetch says about a partition.
-func toldFetched(answer *kmsg.FetchResponse, t *Topic, partition int32) *fetched {
+// observedFetch returns a partition's entry in a Fetch response.
+func observedFetch(response *kmsg.FetchResponse, t *Topic, partition int32) *fetched {
 	name, id := t.Name, kafka.TopicID{}
-	if answer.Version >= 13 {
+	if response.Version >= 13 {
 		name, id = "", t.ID
 	}
-	one, _ := told[fetched](answer, name, id, partition)
+	one, _ := resultFor[fetched](response, name, id, partition)
 	return one
 }
 
 type abortedTransaction = kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// aborted lists the aborted transactions of which something is in [from, to), in the order of their
-// end markers. Apache Kafka may list some that begin later. Compaction forgets those of which it
-// has left nothing, and what it has taken behind the last batch may count as read.
+// aborted lists the aborted transactions that overlap [from, to), in marker order. Apache Kafka may
+// also list some that start later. Fully compacted transactions may be omitted, and compacted
+// batches after the last returned one may count as read.
 func (k *Kafka) aborted(l *Log, from, to kafka.Offset,
 	seen []abortedTransaction) (list []abortedTransaction) {
 	most := to
@@ -106,11 +105,11 @@ func (k *Kafka) aborted(l *Log, from, to kafka.Offset,
 	for _, t := range l.Ended {
 		one := kmsg.NewFetchResponseTopicPartitionAbortedTransaction()
 		one.ProducerID, one.FirstOffset = t.Producer, int64(t.First)
-		told := slices.ContainsFunc(seen, func(s abortedTransaction) bool {
+		listed := slices.ContainsFunc(seen, func(s abortedTransaction) bool {
 			return s.ProducerID == one.ProducerID && s.FirstOffset == one.FirstOffset
 		})
 		open := t.Marker < l.Compacted || t.First >= to
-		if t.Aborted && t.Marker >= from && (t.First < most || k.Broker.Apache) && (told || !open) {
+		if t.Aborted && t.Marker >= from && (t.First < most || k.Broker.Apache) && (listed || !open) {
 			list = append(list, one)
 		}
 	}

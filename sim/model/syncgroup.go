@@ -6,31 +6,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// syncGroup:
-//   - Since version 5 a type and a protocol have to be named (KIP-559).
-//   - The group has to have a name, and to be there; the member, its generation, and the type and
-//     protocol have to be the group's.
-//   - While a rebalance is prepared the member has to join first.
-//   - The leader brings what each member is assigned, and the others wait for it. A member that it
-//     forgot is assigned nothing.
-//   - In a Stable group the answer is what was assigned, whatever is said.
+// syncGroup handles SyncGroup:
+//   - From version 5, the protocol type and name are required (KIP-559).
+//   - The group must exist, and the member, generation, protocol type and name must match it.
+//   - In PreparingRebalance the member must rejoin first.
+//   - The leader supplies the assignments, and the other members wait for them. An omitted member
+//     gets an empty assignment.
+//   - In a Stable group the response is the current assignment, whatever the request contains.
 func (k *Kafka) syncGroup(x *Exchange, q *kmsg.SyncGroupRequest) kmsg.Response {
 	switch {
 	case q.Version >= 5 && (q.ProtocolType == nil || q.Protocol == nil):
-		return refusedSync(kafka.ErrInconsistentGroupProtocol)
+		return syncError(kafka.ErrInconsistentGroupProtocol)
 	case q.Group == "":
-		return refusedSync(kafka.ErrInvalidGroupID)
+		return syncError(kafka.ErrInvalidGroupID)
 	case !k.follows(q.Group):
 		return x.Seen
 	case k.group(q.Group) == nil:
-		return refusedSync(kafka.ErrUnknownMemberID)
+		return syncError(kafka.ErrUnknownMemberID)
 	}
 	if c := k.group(q.Group).Consumers; c != nil {
-		return refusedSync(c.classicCode(q.MemberID, q.InstanceID))
+		return syncError(c.classicCode(q.MemberID, q.InstanceID))
 	}
 	m := &k.group(q.Group).Membership
 	if code := m.maySync(q); code != kafka.None {
-		return refusedSync(code)
+		return syncError(code)
 	}
 	one := m.member(q.MemberID)
 	one.OwesSync = false
@@ -38,17 +37,17 @@ func (k *Kafka) syncGroup(x *Exchange, q *kmsg.SyncGroupRequest) kmsg.Response {
 		return m.assigned(one)
 	}
 	if one.Sync != nil {
-		k.refuseWaiting(one, kafka.ErrRebalanceInProgress)
+		k.failWaiting(one, kafka.ErrRebalanceInProgress)
 	}
 	one.Sync = x
 	if m.Leader == one.ID {
-		k.divide(x, q, m)
+		k.applyAssignment(x, q, m)
 	}
 	return later{}
 }
 
 func (m *Membership) maySync(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
-	if code := m.known(q.MemberID, q.InstanceID); code != kafka.None {
+	if code := m.validateMember(q.MemberID, q.InstanceID); code != kafka.None {
 		return code
 	}
 	switch {
@@ -63,8 +62,9 @@ func (m *Membership) maySync(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
 	return kafka.None
 }
 
-// divide gives every member its part. Of a member that is named twice the last part counts.
-func (k *Kafka) divide(x *Exchange, q *kmsg.SyncGroupRequest, m *Membership) {
+// applyAssignment stores the leader's assignments and completes the waiting requests. If a member
+// is listed twice, the last entry applies.
+func (k *Kafka) applyAssignment(x *Exchange, q *kmsg.SyncGroupRequest, m *Membership) {
 	m.State = Stable
 	for _, one := range m.Members {
 		one.Assignment = nil
@@ -74,25 +74,25 @@ func (k *Kafka) divide(x *Exchange, q *kmsg.SyncGroupRequest, m *Membership) {
 			}
 		}
 		if one.Sync != nil {
-			k.tell(one.Sync, m.assigned(one))
+			k.respond(one.Sync, m.assigned(one))
 			one.Sync = nil
-			one.heard(x.Called)
+			one.renewSession(x.Called)
 		}
 	}
 	m.store()
 }
 
-// assigned tells a member its part.
+// assigned returns the SyncGroup response with a member's assignment.
 func (m *Membership) assigned(one *GroupMember) *kmsg.SyncGroupResponse {
-	answer := kmsg.NewPtrSyncGroupResponse()
+	response := kmsg.NewPtrSyncGroupResponse()
 	protocolType := m.ProtocolType
-	answer.ProtocolType, answer.Protocol = &protocolType, m.Protocol
-	answer.MemberAssignment = one.Assignment
-	return answer
+	response.ProtocolType, response.Protocol = &protocolType, m.Protocol
+	response.MemberAssignment = one.Assignment
+	return response
 }
 
-func refusedSync(code kafka.ErrorCode) *kmsg.SyncGroupResponse {
-	answer := kmsg.NewPtrSyncGroupResponse()
-	answer.ErrorCode = int16(code)
-	return answer
+func syncError(code kafka.ErrorCode) *kmsg.SyncGroupResponse {
+	response := kmsg.NewPtrSyncGroupResponse()
+	response.ErrorCode = int16(code)
+	return response
 }

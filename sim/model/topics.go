@@ -7,12 +7,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// Topic is a topic of the client's own.
+// Topic is one of the client's topics.
 type Topic struct {
 	Name string
-	// ID is zero as long as the client has not been told.
+	// ID is zero until the client observes it.
 	ID kafka.TopicID
-	// Settings are those that were set for the topic itself, as they were written, by name.
+	// Settings holds the topic's overrides as written, sorted by name.
 	Settings   Settings
 	Partitions []*Partition
 }
@@ -23,7 +23,7 @@ type Partition struct {
 	Log    Log
 }
 
-// topic finds a topic by name; nil if there is none.
+// topic returns the named topic, or nil.
 func (k *Kafka) topic(name string) *Topic {
 	for _, t := range k.Topics {
 		if t.Name == name {
@@ -33,7 +33,7 @@ func (k *Kafka) topic(name string) *Topic {
 	return nil
 }
 
-// topicByID finds a topic by an id that the client has been told.
+// topicByID returns the topic with the given observed ID, or nil.
 func (k *Kafka) topicByID(id kafka.TopicID) *Topic {
 	for _, t := range k.Topics {
 		if t.ID == id && !id.IsZero() {
@@ -43,14 +43,14 @@ func (k *Kafka) topicByID(id kafka.TopicID) *Topic {
 	return nil
 }
 
-// topicsByName are the client's topics in the order in which they are listed.
+// topicsByName returns the client's topics sorted by name.
 func (k *Kafka) topicsByName() []*Topic {
 	return slices.SortedFunc(slices.Values(k.Topics),
 		func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// learnID takes in the id that an answer has for a topic. The first one is right, if it is one and
-// no other topic has it; then it stays.
+// learnID returns a topic's expected ID. The first observed ID is adopted if it is non-zero and
+// unique, and must not change afterwards.
 func (k *Kafka) learnID(t *Topic, seen kafka.TopicID) kafka.TopicID {
 	if t.ID.IsZero() && k.topicByID(seen) == nil {
 		t.ID = seen
@@ -59,27 +59,27 @@ func (k *Kafka) learnID(t *Topic, seen kafka.TopicID) kafka.TopicID {
 		}
 	}
 	if t.ID.IsZero() {
-		return kafka.TopicID{1} // any but the one that was seen
+		return kafka.TopicID{1} // forces a mismatch
 	}
 	return t.ID
 }
 
-// learnEpoch takes in the leader epoch that an answer has for a partition.
+// learnEpoch returns a partition's expected leader epoch, given the observed one.
 func (p *Partition) learnEpoch(seen int32) int32 {
 	return int32(p.Log.epoch(len(p.Log.Later), kafka.LeaderEpoch(seen)))
 }
 
-// grow adds partitions until there are so many.
+// grow adds partitions until there are count.
 func (t *Topic) grow(count int) {
 	for i := len(t.Partitions); i < count; i++ {
 		t.Partitions = append(t.Partitions, &Partition{Number: kafka.Partition(i)})
 	}
 }
 
-// refuseName says why no topic can have a name.
-func refuseName(name string) *refusal {
-	invalid := func(format string, arguments ...any) *refusal {
-		return refuse(kafka.ErrInvalidTopicException, "Topic name is invalid: "+format, arguments...)
+// validateName checks a topic name.
+func validateName(name string) *apiError {
+	invalid := func(format string, arguments ...any) *apiError {
+		return errorf(kafka.ErrInvalidTopicException, "Topic name is invalid: "+format, arguments...)
 	}
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 	switch {
@@ -97,15 +97,15 @@ func refuseName(name string) *refusal {
 	return nil
 }
 
-// WhyNoTopic says why no topic can have a name: "" if one can.
+// WhyNoTopic returns the error message for an invalid topic name, or "" for a valid one.
 func WhyNoTopic(name string) string {
-	if why := refuseName(name); why != nil {
-		return *why.reason
+	if err := validateName(name); err != nil {
+		return *err.reason
 	}
 	return ""
 }
 
-// repeated are the names that come more than once, in order.
+// repeated returns the duplicated names, sorted.
 func repeated(names []string) []string {
 	var twice []string
 	sorted := slices.Sorted(slices.Values(names))
@@ -117,8 +117,8 @@ func repeated(names []string) []string {
 	return slices.Compact(twice)
 }
 
-// amongOthers is a list as it should be that has what belongs to others, too: that is taken as it
-// was seen, and where it was. The client's own must all be there, in their order.
+// amongOthers returns the expected form of a list that includes other clients' entries. Those are
+// copied from seen and keep their positions. The client's own entries must all appear, in order.
 func amongOthers[T any](seen, own []T, isOwn func(*T) bool) []T {
 	var list []T
 	for i := range seen {

@@ -11,53 +11,52 @@ import (
 	"odradek/core/order"
 )
 
-// Transaction is a transactional id with the producer that has it, and the state of the producer's
-// present or last transaction:
+// Transaction is a transactional ID with its producer and the state of the current or last
+// transaction:
 //
 //	Empty ----> Ongoing --> PrepareCommit --> CompleteCommit --> Ongoing
 //	                    \-> PrepareAbort ---> CompleteAbort ---> Ongoing
 //
-// A prepared one is decided: each of its partitions gets an end marker, at a time that nobody is
-// told, and then it is complete. The model has that happen when an answer shows it.
+// A prepared transaction is decided. It completes at an unknown time, once each partition has a
+// marker. The model completes it when a response shows that.
 //
-// No client of the model begins so many transactions that the epochs of a producer id are used up.
+// Epoch exhaustion is not modelled, because no client runs that many transactions.
 type Transaction struct {
 	ID string
-	// Producer is the producer id, unknownProducer as long as the client has not been told.
+	// Producer is the producer ID, or unknownProducer until the client observes it.
 	Producer int64
-	// Epoch is the producer's. LastEpoch is the one before if the producer itself asked for this
-	// one, and else -1.
+	// Epoch is the producer epoch. LastEpoch is the previous one if the producer requested the bump
+	// itself, and otherwise -1.
 	Epoch, LastEpoch int16
-	// Raised is set if the last end has raised the epoch.
+	// Raised is set if the last commit or abort bumped the epoch.
 	Raised        bool
 	State         TransactionState
 	TimeoutMillis int32
-	// Partitions are those that get an end marker, in order. Those of __consumer_offsets are among
-	// them.
+	// Partitions holds the sorted partitions that get a marker, including those of __consumer_offsets.
 	Partitions []TopicPartition
-	// Last are those of the last transaction, once that is complete. Meanwhile is set while a request
-	// is answered during which it came to that.
+	// Last holds the partitions of the last completed transaction. Meanwhile is set if it completed
+	// during the current request.
 	Last      []TopicPartition
 	Meanwhile bool
-	// Owed are partitions that get their end marker while a request is answered: some of what that
-	// writes may be before the marker.
+	// Owed holds the partitions that get their marker during the current request. Some of that
+	// request's writes may precede the marker.
 	Owed []TopicPartition
-	// Committed are the partitions of __consumer_offsets where it has committed offsets, under
-	// CommittedEpoch, and where its end is not told yet.
+	// Committed holds the __consumer_offsets partitions with offsets committed in CommittedEpoch and
+	// no marker yet.
 	Committed      []TopicPartition
 	CommittedEpoch int16
-	// BegunFrom and BegunUntil are what the broker's clock may have said when it began, -1 if none
-	// has.
+	// BegunFrom and BegunUntil bound the broker's clock at the start of the transaction. They are -1
+	// if none has started.
 	BegunFrom, BegunUntil kafka.Timestamp
-	// Until is the first moment at which its time may be over. It may be so earlier if the broker's
-	// clock has jumped: Clock is the latest that it has said since the transaction began.
+	// Until is the earliest monotonic time at which the transaction can time out. A wall clock jump
+	// can end it sooner, so Clock tracks the highest reading since it began.
 	Until kafka.Instant
 	Clock kafka.Timestamp
-	// UsedWall is the least that the broker's clock can have said when the id was used last.
+	// UsedWall is a lower bound on the broker's clock when the ID was last used.
 	UsedWall kafka.Timestamp
 }
 
-// TransactionState is a state of a transaction, by Kafka's name.
+// TransactionState is Kafka's name for a transaction state.
 type TransactionState string
 
 // The states of a transaction.
@@ -70,7 +69,7 @@ const (
 	CompleteAbort  TransactionState = "CompleteAbort"
 )
 
-// unknownProducer stands for a producer id that was given to somebody who had no answer.
+// unknownProducer stands for a producer ID whose InitProducerId response was lost.
 const unknownProducer = -2
 
 // TopicPartition names a partition.
@@ -79,7 +78,7 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// transaction finds a transactional id; nil if nobody has it.
+// transaction returns the state of a transactional ID, or nil.
 func (k *Kafka) transaction(id string) *Transaction {
 	for _, t := range k.Transactions {
 		if t.ID == id {
@@ -89,7 +88,7 @@ func (k *Kafka) transaction(id string) *Transaction {
 	return nil
 }
 
-// prepared reports whether it is decided what becomes of a transaction, and it is not complete.
+// prepared reports whether a transaction is decided but not complete. t may be nil.
 func (t *Transaction) prepared() bool {
 	return t != nil && (t.State == PrepareCommit || t.State == PrepareAbort)
 }
@@ -97,7 +96,7 @@ func (t *Transaction) prepared() bool {
 // has reports whether the transaction writes to a partition.
 func (t *Transaction) has(p TopicPartition) bool { return slices.Contains(t.Partitions, p) }
 
-// begin begins a transaction, if none is open, and has it write to more partitions.
+// begin adds partitions to the transaction, starting one if none is open.
 func (t *Transaction) begin(x *Exchange, partitions []TopicPartition) {
 	if t.State != Ongoing {
 		t.State, t.Partitions, t.Committed = Ongoing, nil, nil
@@ -115,7 +114,7 @@ func (t *Transaction) begin(x *Exchange, partitions []TopicPartition) {
 	t.UsedWall = x.WallFrom
 }
 
-// decide says what becomes of a transaction. With raised its end has an epoch of its own.
+// decide prepares a commit or abort and queues its markers. If raised is set, it bumps the epoch.
 func (k *Kafka) decide(x *Exchange, t *Transaction, commit, raised bool) {
 	if t.State != Ongoing {
 		t.Partitions, t.Committed = nil, nil
@@ -137,26 +136,26 @@ func (k *Kafka) decide(x *Exchange, t *Transaction, commit, raised bool) {
 	}
 }
 
-// fence aborts an open transaction under an epoch that no client is told.
+// fence aborts an open transaction with a bumped epoch that no client receives.
 func (k *Kafka) fence(x *Exchange, t *Transaction) {
 	k.decide(x, t, false, true)
 	t.LastEpoch = -1
 }
 
-// complete takes in that all partitions of a transaction have been told of its end.
+// complete writes a prepared transaction's markers and completes it.
 func (k *Kafka) complete(t *Transaction) {
 	for _, p := range t.Partitions {
-		k.told(t, p)
+		k.applyMarker(t, p)
 	}
 	t.State, t.Partitions, t.Last = ended(t.State == PrepareCommit), nil, t.Partitions
 }
 
-// completeMeanwhile takes in that a transaction is complete when a request is answered. What the
-// request itself writes to other partitions may have come there before the end marker.
+// completeMeanwhile completes a transaction during the current request. The request's own writes to
+// other partitions may precede the markers.
 func (k *Kafka) completeMeanwhile(t *Transaction) {
 	for _, p := range t.Partitions {
 		if p.Topic == kafka.ConsumerOffsetsTopic {
-			k.told(t, p)
+			k.applyMarker(t, p)
 			continue
 		}
 		t.Owed = append(t.Owed, p)
@@ -164,8 +163,9 @@ func (k *Kafka) completeMeanwhile(t *Transaction) {
 	t.State, t.Partitions, t.Last = ended(t.State == PrepareCommit), nil, t.Partitions
 }
 
-// isEnded reports whether an answer says that a partition, where the producer has written within
-// its transaction, has the end marker by now. The high watermark need not have passed it.
+// isEnded reports whether an observed error proves that a partition with the producer's open
+// transaction now has its marker, and writes the marker if so. The high watermark may still be
+// below it.
 func (k *Kafka) isEnded(t *Transaction, p TopicPartition, seen kafka.ErrorCode) bool {
 	if t == nil || !(t.prepared() && t.has(p)) && !slices.Contains(t.Owed, p) {
 		return false
@@ -179,8 +179,8 @@ func (k *Kafka) isEnded(t *Transaction, p TopicPartition, seen kafka.ErrorCode) 
 	return false
 }
 
-// told takes in that one partition of a transaction has its end marker.
-func (k *Kafka) told(t *Transaction, p TopicPartition) {
+// applyMarker writes a transaction's marker to one partition and makes it visible.
+func (k *Kafka) applyMarker(t *Transaction, p TopicPartition) {
 	if at := k.topic(p.Topic).partition(p.Partition); at != nil {
 		at.Log.writeEnd(t.ID)
 		if one := at.Log.producer(kafka.ProducerID(t.Producer)); one != nil && one.Marker != nil {
@@ -198,7 +198,7 @@ func (k *Kafka) told(t *Transaction, p TopicPartition) {
 	}
 }
 
-// ended is the state of a transaction that is complete.
+// ended returns the state of a completed transaction.
 func ended(commit bool) TransactionState {
 	if commit {
 		return CompleteCommit
@@ -206,24 +206,24 @@ func ended(commit bool) TransactionState {
 	return CompleteAbort
 }
 
-// awaits reports whether a request is refused as the last transaction is not complete yet. Who
-// waits long enough is not: so any other answer shows that it is. Without an answer the request may
-// be done later as well.
-func (k *Kafka) awaits(t *Transaction, answered bool, seen kafka.ErrorCode) bool {
+// awaits reports whether a request fails with CONCURRENT_TRANSACTIONS because the last transaction
+// is still completing. Any other observed result proves that it has completed. An unanswered
+// request counts as failed, because it can equally be applied later.
+func (k *Kafka) awaits(t *Transaction, responded bool, seen kafka.ErrorCode) bool {
 	if !t.prepared() {
 		return false
 	}
-	if !answered || seen == kafka.ErrConcurrentTransactions {
+	if !responded || seen == kafka.ErrConcurrentTransactions {
 		return true
 	}
 	k.completeMeanwhile(t)
 	return false
 }
 
-// offsetsPartition is the partition of __consumer_offsets that has a group. Source: Kafka,
+// offsetsPartition returns a group's partition of __consumer_offsets. Source: Kafka,
 // GroupMetadataManager.partitionFor; Java's String.hashCode.
 func (k *Kafka) offsetsPartition(group string) TopicPartition {
-	hash := int32(0) // which wraps
+	hash := int32(0) // overflow is intended
 	for _, unit := range utf16.Encode([]rune(group)) {
 		hash = 31*hash + int32(unit)
 	}
@@ -234,13 +234,13 @@ func (k *Kafka) offsetsPartition(group string) TopicPartition {
 	return TopicPartition{kafka.ConsumerOffsetsTopic, int32(number)}
 }
 
-// isLoading reports whether an answer says that the coordinator of an id is not there yet. That is
-// right as long as nobody has the id.
+// isLoading reports whether seen is an acceptable coordinator error. Such errors are accepted only
+// until the transactional ID is initialized.
 func (k *Kafka) isLoading(id string, seen kafka.ErrorCode) bool {
-	return isElsewhere(int16(seen)) && k.transaction(id) == nil
+	return isCoordinatorError(int16(seen)) && k.transaction(id) == nil
 }
 
-// beforeFencing is a code as clients know it that are older than PRODUCER_FENCED.
+// beforeFencing maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for old request versions.
 func beforeFencing(code kafka.ErrorCode, old bool) kafka.ErrorCode {
 	if old && code == kafka.ErrProducerFenced {
 		return kafka.ErrInvalidProducerEpoch
@@ -248,8 +248,8 @@ func beforeFencing(code kafka.ErrorCode, old bool) kafka.ErrorCode {
 	return code
 }
 
-// refuses says what a request is refused with that is not the present producer's.
-func (t *Transaction) refuses(producer int64, epoch int16) kafka.ErrorCode {
+// validateProducer checks that a request has the current producer ID and epoch. t may be nil.
+func (t *Transaction) validateProducer(producer int64, epoch int16) kafka.ErrorCode {
 	switch {
 	case t == nil || t.Producer != producer:
 		return kafka.ErrInvalidProducerIDMapping

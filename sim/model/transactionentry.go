@@ -6,80 +6,80 @@ import (
 	"odradek/core/kafka"
 )
 
-// How a transactional batch gets into a partition. Once a producer has written there within its
-// transaction, all that follows is taken. Before that the coordinator is asked:
+// A producer's first transactional batch in a partition is checked with the coordinator. Later
+// batches of the transaction are not.
 //
-//	until version 11   is the partition in the transaction? AddPartitionsToTxn has to come first
-//	since version 12   the partition enters the transaction, which begins if none is open (KIP-890)
+//	up to version 11   the partition must have been added with AddPartitionsToTxn
+//	from version 12    the partition is added, starting a transaction if needed (KIP-890)
 //
-// The coordinator's codes are not those that a producer is told:
+// The coordinator's error codes are translated for the producer:
 //
-//	                          until 10           11                     since 12
+//	                          up to 10           11                     from 12
 //	PRODUCER_FENCED           INVALID_PRODUCER_EPOCH
 //	TRANSACTION_ABORTABLE     INVALID_TXN_STATE  TRANSACTION_ABORTABLE
 //	CONCURRENT_TRANSACTIONS   NOT_ENOUGH_REPLICAS                       CONCURRENT_TRANSACTIONS
 //	no coordinator            NOT_ENOUGH_REPLICAS
 
-// enter lets a batch into its producer's transaction, or says why not.
-func (w *appending) enter(b *Batch) verdict {
-	if w.version < 12 && !w.k.verifies() {
+// enter verifies that a batch's partition is in the transaction, or adds it.
+func (a *appending) enter(b *Batch) verdict {
+	if a.version < 12 && !a.k.verifies() {
 		return verdict{}
 	}
-	if t := w.k.transaction(*w.transaction); w.answered && t.endsMeanwhile(w.x, b) &&
-		kafka.ErrorCode(w.seen.ErrorCode) == kafka.ErrInvalidProducerEpoch {
+	if t := a.k.transaction(*a.transaction); a.responded && t.endsMeanwhile(a.x, b) &&
+		kafka.ErrorCode(a.seen.ErrorCode) == kafka.ErrInvalidProducerEpoch {
 		return verdict{code: kafka.ErrInvalidProducerEpoch, outright: true}
 	}
-	place := TopicPartition{w.topic.Name, int32(w.at.Number)}
-	if w.answered && w.seen.ErrorMessage == nil && w.k.isOvertaken(w.x, *w.transaction, place,
-		b.ProducerEpoch, w.version >= 12, kafka.ErrorCode(w.seen.ErrorCode)) {
+	place := TopicPartition{a.topic.Name, int32(a.at.Number)}
+	if a.responded && a.seen.ErrorMessage == nil && a.k.isOvertaken(a.x, *a.transaction, place,
+		b.ProducerEpoch, a.version >= 12, kafka.ErrorCode(a.seen.ErrorCode)) {
 		return verdict{code: kafka.ErrInvalidTxnState, outright: true}
 	}
-	seen := kafka.ErrorCode(w.seen.ErrorCode)
-	p := w.at.Log.producer(kafka.ProducerID(b.ProducerID))
+	seen := kafka.ErrorCode(a.seen.ErrorCode)
+	p := a.at.Log.producer(kafka.ProducerID(b.ProducerID))
 	if p != nil && p.Open && int16(p.Epoch) == b.ProducerEpoch &&
-		!(w.answered && w.k.isEnded(w.k.transaction(*w.transaction), place, seen)) {
+		!(a.responded && a.k.isEnded(a.k.transaction(*a.transaction), place, seen)) {
 		return verdict{}
 	}
 	if seen == kafka.ErrNotEnoughReplicas {
-		if w.k.transaction(*w.transaction) == nil {
+		if a.k.transaction(*a.transaction) == nil {
 			return verdict{code: seen, outright: true}
 		}
-		if w.version < 12 {
+		if a.version < 12 {
 			seen = kafka.ErrConcurrentTransactions
 		}
 	}
-	code := w.k.enter(w.x, entering{id: *w.transaction, producer: b.ProducerID,
-		epoch: b.ProducerEpoch, places: []TopicPartition{place}, add: w.version >= 12,
-		answered: w.answered, seen: seen})
-	w.entered = code == kafka.None
+	code := a.k.enter(a.x, entering{id: *a.transaction, producer: b.ProducerID,
+		epoch: b.ProducerEpoch, places: []TopicPartition{place}, add: a.version >= 12,
+		responded: a.responded, seen: seen})
+	a.entered = code == kafka.None
 	v := verdict{code: code, outright: true}
 	switch {
 	case code == kafka.ErrProducerFenced:
 		v.code = kafka.ErrInvalidProducerEpoch
-	case code == kafka.ErrTransactionAbortable && w.version <= 10:
+	case code == kafka.ErrTransactionAbortable && a.version <= 10:
 		v.code, v.message = kafka.ErrInvalidTxnState, "Partition was not added to the transaction"
-	case code == kafka.ErrConcurrentTransactions && w.version <= 11:
+	case code == kafka.ErrConcurrentTransactions && a.version <= 11:
 		v.code = kafka.ErrNotEnoughReplicas
 	}
 	return v
 }
 
-// verifies reports whether the coordinator is asked about a partition that the client itself has to
-// add to a transaction.
+// verifies reports whether the broker checks with the coordinator that the client has added a
+// partition.
 func (k *Kafka) verifies() bool {
 	return k.Broker.value("transaction.partition.verification.enable") == "true"
 }
 
-// endsMeanwhile reports whether the time of a batch's transaction may have been over when the batch
-// came, as others of the same request did not.
+// endsMeanwhile reports whether the transaction may have timed out just before this batch, after
+// accepting others of the same request.
 func (t *Transaction) endsMeanwhile(x *Exchange, b *Batch) bool {
-	return t != nil && t.State == Ongoing && t.isOver(x) && t.refuses(b.ProducerID,
+	return t != nil && t.State == Ongoing && t.isOver(x) && t.validateProducer(b.ProducerID,
 		b.ProducerEpoch) == kafka.None
 }
 
-// isOvertaken reports whether an answer says that the end marker of the last transaction has come
-// while the coordinator was asked. Who adds the partition may have it in the next transaction by
-// then. A marker of a later epoch is told as INVALID_PRODUCER_EPOCH instead.
+// isOvertaken reports whether the observed error shows that the previous transaction's marker
+// arrived during the coordinator check. If add is set, the partition may already be in the next
+// transaction. A marker with a later epoch yields INVALID_PRODUCER_EPOCH instead.
 func (k *Kafka) isOvertaken(x *Exchange, id string, place TopicPartition, epoch int16, add bool,
 	seen kafka.ErrorCode) bool {
 	t := k.transaction(id)
@@ -98,41 +98,41 @@ func (k *Kafka) isOvertaken(x *Exchange, id string, place TopicPartition, epoch 
 	return false
 }
 
-// entering is a producer who is about to write to partitions for the first time in a transaction.
+// entering is a request to add partitions to a transaction, or to verify them.
 type entering struct {
 	id       string
 	producer int64
 	epoch    int16
 	places   []TopicPartition
-	// add has the partitions enter the transaction, else they must be there.
+	// add is set to add the partitions. Otherwise they must already be in the transaction.
 	add bool
-	// seen is the coordinator's code as far as it shows, if the client was answered.
-	answered bool
-	seen     kafka.ErrorCode
+	// seen is the coordinator's error code as inferred from the response, if responded is set.
+	responded bool
+	seen      kafka.ErrorCode
 }
 
-// enter is what the coordinator says of it:
-//
-//  1. no id: INVALID_REQUEST
-//  2. the last transaction is not complete: CONCURRENT_TRANSACTIONS, for who just asks behind 3
-//  3. the producer is not the present one: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED
-//  4. some of them should be there and are not: TRANSACTION_ABORTABLE
+// enter returns the coordinator's result for e:
+//  1. An empty ID is INVALID_REQUEST.
+//  2. If the last transaction is still completing: CONCURRENT_TRANSACTIONS. Verification checks
+//     this after step 3.
+//  3. A stale producer gets INVALID_PRODUCER_ID_MAPPING or PRODUCER_FENCED.
+//  4. Verifying a partition outside the transaction is TRANSACTION_ABORTABLE.
 func (k *Kafka) enter(x *Exchange, e entering) kafka.ErrorCode {
 	t := k.transaction(e.id)
 	switch {
 	case e.id == "":
 		return kafka.ErrInvalidRequest
-	case e.answered && k.isLoading(e.id, e.seen):
+	case e.responded && k.isLoading(e.id, e.seen):
 		return e.seen
 	}
-	if e.add && k.awaits(t, e.answered, e.seen) {
+	if e.add && k.awaits(t, e.responded, e.seen) {
 		return kafka.ErrConcurrentTransactions
 	}
-	if code := t.refuses(e.producer, e.epoch); code != kafka.None {
+	if code := t.validateProducer(e.producer, e.epoch); code != kafka.None {
 		return code
 	}
 	switch {
-	case k.awaits(t, e.answered, e.seen):
+	case k.awaits(t, e.responded, e.seen):
 		return kafka.ErrConcurrentTransactions
 	case e.add:
 		t.begin(x, e.places)
@@ -142,12 +142,12 @@ func (k *Kafka) enter(x *Exchange, e entering) kafka.ErrorCode {
 	return kafka.None
 }
 
-// checkProducer holds a batch against what its producer wrote before. One that has just entered its
-// transaction begins at sequence 0 where nobody knows it, since version 12.
-func (w *appending) checkProducer(b *Batch) (again *Batch, code kafka.ErrorCode) {
-	if w.entered && w.version >= 12 && b.FirstSequence != 0 &&
-		w.at.Log.producer(kafka.ProducerID(b.ProducerID)) == nil {
+// checkProducer extends Log.checkProducer: from version 12, an unknown producer that has just added
+// the partition must start at sequence 0.
+func (a *appending) checkProducer(b *Batch) (duplicate *Batch, code kafka.ErrorCode) {
+	if a.entered && a.version >= 12 && b.FirstSequence != 0 &&
+		a.at.Log.producer(kafka.ProducerID(b.ProducerID)) == nil {
 		return nil, kafka.ErrOutOfOrderSequenceNumber
 	}
-	return w.at.Log.checkProducer(b)
+	return a.at.Log.checkProducer(b)
 }

@@ -8,15 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionsPass are the states that this one may have become by itself when a request was
-// answered, each by one thing that happened to one of the transactions that are looked at:
-//   - All partitions have been told of its end.
-//   - Its time is over: it is aborted, and its producer fenced.
-//   - Nobody has used the id for transactional.id.expiration.ms: it is forgotten.
-func (k *Kafka) transactionsPass(x *Exchange, looksAt func(*Transaction) bool) []*Kafka {
+// transactionsPass returns the states that may result from one background event, before x's
+// response, in a transaction that include selects:
+//   - Its markers are written and it completes.
+//   - It times out: it is aborted and its producer is fenced.
+//   - Its ID expires after transactional.id.expiration.ms without use.
+func (k *Kafka) transactionsPass(x *Exchange, include func(*Transaction) bool) []*Kafka {
 	var all []*Kafka
 	for i, t := range k.Transactions {
-		if happens := k.transactionDue(i, x); happens != nil && looksAt(t) {
+		if happens := k.transactionDue(i, x); happens != nil && include(t) {
 			next := copyOf(k)
 			happens(next)
 			all = append(all, next)
@@ -25,7 +25,7 @@ func (k *Kafka) transactionsPass(x *Exchange, looksAt func(*Transaction) bool) [
 	return all
 }
 
-// transactionDue is what may have become of a transaction by itself; nil if nothing can.
+// transactionDue returns the background event that may have occurred in a transaction, or nil.
 func (k *Kafka) transactionDue(i int, x *Exchange) func(*Kafka) {
 	switch t := k.Transactions[i]; {
 	case t.prepared():
@@ -39,7 +39,7 @@ func (k *Kafka) transactionDue(i int, x *Exchange) func(*Kafka) {
 	return nil
 }
 
-// commitsDue is what may have become of the transactions that have committed offsets in a group.
+// commitsDue returns the background events of the transactions with pending offsets in a group.
 func (k *Kafka) commitsDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	var all []func(*Kafka, *Group)
 	for i, t := range k.Transactions {
@@ -52,13 +52,13 @@ func (k *Kafka) commitsDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	return all
 }
 
-// isOver reports whether the time of a transaction may be over when a request is answered.
+// isOver reports whether a transaction may have timed out before x's response.
 func (t *Transaction) isOver(x *Exchange) bool {
-	clock := max(t.Clock, x.WallUntil) // which may have jumped since the last answer
+	clock := max(t.Clock, x.WallUntil) // it may have jumped since the last response
 	return t.Until <= x.Returned || int64(clock-t.BegunFrom) >= int64(t.TimeoutMillis)
 }
 
-// idsIn are the transactional ids that a request names. all is set for one about all there are.
+// idsIn returns the transactional IDs in a request. all is set if the request concerns every ID.
 func idsIn(request kmsg.Request) (ids []string, all bool) {
 	switch q := request.(type) {
 	case *kmsg.InitProducerIDRequest:
@@ -88,8 +88,8 @@ func idsIn(request kmsg.Request) (ids []string, all bool) {
 	return ids, false
 }
 
-// namesOthers reports whether a request names a transactional id that is not the client's own. What
-// is said of that from then on is not judged.
+// namesOthers reports whether a request names a transactional ID that the client does not own. Such
+// IDs are added to OtherIDs and no longer checked.
 func (k *Kafka) namesOthers(request kmsg.Request) (some bool) {
 	ids, _ := idsIn(request)
 	for _, id := range ids {
@@ -103,8 +103,8 @@ func (k *Kafka) namesOthers(request kmsg.Request) (some bool) {
 	return some
 }
 
-// isAboutTransaction reports whether the answer to a request may depend on what becomes of a
-// transaction: it names the id, or something that the transaction writes to.
+// isAboutTransaction reports whether a request's response may depend on a transaction's outcome: it
+// names the transactional ID, or a partition or group that the transaction writes to.
 func (k *Kafka) isAboutTransaction(request kmsg.Request, t *Transaction) bool {
 	if ids, all := idsIn(request); all || slices.Contains(ids, t.ID) {
 		return true
@@ -122,17 +122,17 @@ func (k *Kafka) isAboutTransaction(request kmsg.Request, t *Transaction) bool {
 		return false
 	}
 	if fetch, is := request.(*kmsg.FetchRequest); is && fetch.SessionEpoch > 0 {
-		return true // the session knows more partitions
+		return true // the session includes unlisted partitions
 	}
-	asked := k.partitionsIn(request)
+	requested := k.partitionsIn(request)
 	return slices.ContainsFunc(t.Partitions, func(p TopicPartition) bool {
 		at := k.topic(p.Topic).partition(p.Partition)
-		return at != nil && slices.Contains(asked, at)
+		return at != nil && slices.Contains(requested, at)
 	})
 }
 
-// mayMatterToTransactions reports whether it may make a difference to an answer if a late request
-// about a transactional id was done before.
+// mayMatterToTransactions reports whether applying a late transactional request first may change
+// x's response.
 func (k *Kafka) mayMatterToTransactions(late, x *Exchange) bool {
 	switch late.Request.(type) {
 	case *kmsg.InitProducerIDRequest, *kmsg.AddPartitionsToTxnRequest, *kmsg.AddOffsetsToTxnRequest,
@@ -141,24 +141,24 @@ func (k *Kafka) mayMatterToTransactions(late, x *Exchange) bool {
 		return true
 	}
 	ids, _ := idsIn(late.Request)
-	asked, all := idsIn(x.Request)
+	requested, all := idsIn(x.Request)
 	return all || slices.ContainsFunc(ids, func(id string) bool {
 		t := k.transaction(id)
-		return slices.Contains(asked, id) || t != nil && k.isAboutTransaction(x.Request, t)
+		return slices.Contains(requested, id) || t != nil && k.isAboutTransaction(x.Request, t)
 	})
 }
 
-// mayDoAgain reports whether a request without an answer may be done once more, after it has
-// aborted a transaction: the broker waits for that.
+// mayDoAgain reports whether an unanswered InitProducerId may be applied again. After aborting a
+// transaction, the broker waits for the abort and retries.
 func (k *Kafka) mayDoAgain(x *Exchange) bool {
 	q, inits := x.Request.(*kmsg.InitProducerIDRequest)
 	return inits && x.Seen == nil && q.TransactionalID != nil &&
 		k.transaction(*q.TransactionalID).prepared()
 }
 
-// withLastEnded is the same state with the producer's last transaction complete, before it writes
-// again; nil if that is not open. A batch that comes again belongs to the one transaction or the
-// next, and the answer is the same.
+// withLastEnded returns a copy of the state in which the producer's last transaction completes
+// before x writes, or nil if it is not completing. A duplicate batch gets the same response in
+// either transaction, so the response cannot decide.
 func (k *Kafka) withLastEnded(x *Exchange) *Kafka {
 	switch x.Request.(type) {
 	case *kmsg.ProduceRequest, *kmsg.TxnOffsetCommitRequest:
@@ -176,8 +176,8 @@ func (k *Kafka) withLastEnded(x *Exchange) *Kafka {
 	return other
 }
 
-// withMarkersOwed is the same state, in which the Produce behind this one may come to a partition
-// before an end marker that this one waits for; nil if that is not open.
+// withMarkersOwed returns a copy of the state in which the next pipelined Produce may reach a
+// partition before a marker that x waits for, or nil if that is impossible.
 func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	ids, _ := idsIn(x.Request)
 	if !x.Overlapped || !slices.ContainsFunc(k.Transactions, func(t *Transaction) bool {
@@ -190,8 +190,8 @@ func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	return other
 }
 
-// entriesPass are the states in which a request that was answered has only had one more partition
-// enter its transaction so far, if the time of that may be over before the request goes on.
+// entriesPass returns the states in which an answered request has so far only added one more
+// partition to its transaction, if the transaction may time out before the request continues.
 func (k *Kafka) entriesPass(x *Exchange) (all []*Kafka) {
 	ids, _ := idsIn(x.Request)
 	if len(ids) == 0 || !slices.Contains(k.Late, x) {
@@ -215,9 +215,9 @@ func (k *Kafka) entriesPass(x *Exchange) (all []*Kafka) {
 	return all
 }
 
-// withOnlyEntered is the same state with the first half of a request without an answer done, and
-// the request still under way: what it is about to write is in its transaction. The broker may end
-// before it is written. It is nil for a request that has no such half.
+// withOnlyEntered returns a copy of the state in which an unanswered request has added its
+// partitions to the transaction but written nothing, since the broker may crash in between. The
+// request stays in flight. It returns nil if the request has no such step.
 func (k *Kafka) withOnlyEntered(x *Exchange) *Kafka {
 	switch q := x.Request.(type) {
 	case *kmsg.ProduceRequest:
@@ -242,9 +242,8 @@ func (k *Kafka) withOnlyEntered(x *Exchange) *Kafka {
 	return other
 }
 
-// reloadTransactions takes in that a process of the broker has begun: which epoch came before a
-// producer's is not written down, and that the last transaction is complete may be lost. Then it is
-// ended once more.
+// reloadTransactions applies a broker restart. The last producer epoch is not persisted, and the
+// completion of the last transaction may be lost, in which case its markers are written again.
 func (k *Kafka) reloadTransactions() {
 	for _, t := range k.Transactions {
 		t.LastEpoch = int16(kafka.NoProducerEpoch)

@@ -9,54 +9,52 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// txnOffsetCommit commits offsets that count when a transaction is committed. It is an OffsetCommit
-// but for these:
-//
-//   - The partition of __consumer_offsets enters the transaction as that of a Produce does: by
-//     itself since version 5, before that by AddOffsetsToTxn.
-//   - A producer need not be a member of the group. One that says it is may commit while the group
-//     rebalances (KIP-447).
+// txnOffsetCommit commits offsets that take effect when the transaction commits. It differs from
+// OffsetCommit in two ways:
+//   - The __consumer_offsets partition must be in the transaction, as for Produce. It is added
+//     implicitly from version 5, and by AddOffsetsToTxn before that.
+//   - The producer need not be a group member. A member may commit during a rebalance (KIP-447).
 func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	plain := plainCommit(q)
 	c := committing{k: k, x: x, q: plain, within: k.transactionOf(q.ProducerID)}
 	c.may = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
-		seen, answered := told[committedInTransaction](x.Seen, topics[0].Topic, kafka.TopicID{},
+		seen, responded := resultFor[committedInTransaction](x.Seen, topics[0].Topic, kafka.TopicID{},
 			topics[0].Partitions[0].Partition)
 		code := kafka.ErrorCode(seen.ErrorCode)
 		switch {
 		case q.Group == "":
 			return kafka.ErrInvalidGroupID
-		case answered && isElsewhere(seen.ErrorCode) && !k.Broker.Coordinates:
+		case responded && isCoordinatorError(seen.ErrorCode) && !k.Broker.Coordinates:
 			return code
 		}
-		if refused := k.enterOffsets(x, q, answered, code); refused != kafka.None || x.Enters {
-			return cmp.Or(refused, kafka.ErrRequestTimedOut) // nothing is committed
+		if errorCode := k.enterOffsets(x, q, responded, code); errorCode != kafka.None || x.Enters {
+			return cmp.Or(errorCode, kafka.ErrRequestTimedOut) // nothing is committed
 		}
-		refused := k.mayCommitInTransaction(plain, topics)
-		if refused == kafka.None {
+		errorCode := k.mayCommitInTransaction(plain, topics)
+		if errorCode == kafka.None {
 			c.within.commits(k.offsetsPartition(q.Group), q.ProducerEpoch)
 		}
-		return refused
+		return errorCode
 	}
-	answer := kmsg.NewPtrTxnOffsetCommitResponse()
-	for _, t := range c.answer().Topics {
+	response := kmsg.NewPtrTxnOffsetCommitResponse()
+	for _, t := range c.run().Topics {
 		one := kmsg.NewTxnOffsetCommitResponseTopic()
 		one.Topic = t.Topic
 		for _, p := range t.Partitions {
 			one.Partitions = append(one.Partitions, committedInTransaction(p))
 		}
-		answer.Topics = append(answer.Topics, one)
+		response.Topics = append(response.Topics, one)
 	}
 	if q.Group != "" && !k.follows(q.Group) {
 		return x.Seen
 	}
-	asSeen(answer, x.Seen)
-	return answer
+	asSeen(response, x.Seen)
+	return response
 }
 
 type committedInTransaction = kmsg.TxnOffsetCommitResponseTopicPartition
 
-// plainCommit is the same commit without a transaction.
+// plainCommit converts a TxnOffsetCommit to an OffsetCommit.
 func plainCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	plain := kmsg.NewPtrOffsetCommitRequest()
 	plain.Version, plain.Group, plain.Generation = 9, q.Group, q.Generation
@@ -75,7 +73,7 @@ func plainCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	return plain
 }
 
-// transactionOf finds the transactional id that a producer has.
+// transactionOf returns the transaction with the given producer ID, or nil.
 func (k *Kafka) transactionOf(producer int64) *Transaction {
 	for _, t := range k.Transactions {
 		if t.Producer == producer {
@@ -85,16 +83,16 @@ func (k *Kafka) transactionOf(producer int64) *Transaction {
 	return nil
 }
 
-// commits takes in that a transaction has committed offsets in a partition of __consumer_offsets.
+// commits records that the transaction has committed offsets to a __consumer_offsets partition.
 func (t *Transaction) commits(p TopicPartition, epoch int16) {
 	if t.CommittedEpoch = epoch; !slices.Contains(t.Committed, p) {
 		t.Committed = append(t.Committed, p)
 	}
 }
 
-// enterOffsets has the group's partition enter the transaction, unless the producer has written
-// there in it.
-func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, answered bool,
+// enterOffsets adds or verifies the group's offsets partition, unless the transaction has already
+// written to it.
+func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, responded bool,
 	seen kafka.ErrorCode) kafka.ErrorCode {
 	if q.Version < 5 && !k.verifies() {
 		return kafka.None
@@ -102,17 +100,17 @@ func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, answer
 	place := k.offsetsPartition(q.Group)
 	t := k.transactionOf(q.ProducerID)
 	if t != nil && t.CommittedEpoch == q.ProducerEpoch && slices.Contains(t.Committed, place) {
-		if !t.prepared() || !answered || seen == kafka.None {
+		if !t.prepared() || !responded || seen == kafka.None {
 			return kafka.None
 		}
-		k.told(t, place)
+		k.applyMarker(t, place)
 	}
-	if answered &&
+	if responded &&
 		k.isOvertaken(x, q.TransactionalID, place, q.ProducerEpoch, q.Version >= 5, seen) {
 		return kafka.ErrInvalidTxnState
 	}
 	code := k.enter(x, entering{id: q.TransactionalID, producer: q.ProducerID, epoch: q.ProducerEpoch,
-		places: []TopicPartition{place}, add: q.Version >= 5, answered: answered, seen: seen})
+		places: []TopicPartition{place}, add: q.Version >= 5, responded: responded, seen: seen})
 	switch {
 	case code == kafka.ErrProducerFenced:
 		return kafka.ErrInvalidProducerEpoch
@@ -122,15 +120,15 @@ func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, answer
 	return code
 }
 
-// mayCommitInTransaction says whether the group takes a producer's commit.
+// mayCommitInTransaction validates a transactional committer against the group.
 func (k *Kafka) mayCommitInTransaction(q *kmsg.OffsetCommitRequest,
 	topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
 	g := k.group(q.Group)
-	nobody := q.Generation < 0 && q.MemberID == "" && q.InstanceID == nil
+	anonymous := q.Generation < 0 && q.MemberID == "" && q.InstanceID == nil
 	switch {
 	case g == nil && q.Generation >= 0:
 		return kafka.ErrIllegalGeneration
-	case nobody, g == nil:
+	case anonymous, g == nil:
 		return kafka.None
 	case g.Consumers != nil:
 		code := g.Consumers.mayCommit(q, k.partsOf(q, topics))
@@ -141,7 +139,7 @@ func (k *Kafka) mayCommitInTransaction(q *kmsg.OffsetCommitRequest,
 	case q.Generation < 0 && g.State == Empty:
 		return kafka.None
 	}
-	if code := g.known(q.MemberID, q.InstanceID); code != kafka.None {
+	if code := g.validateMember(q.MemberID, q.InstanceID); code != kafka.None {
 		return code
 	}
 	if q.Generation != g.Generation {

@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// oneTopic is a judge that knows a topic of one partition, and has judged some answers.
-func oneTopic(t *testing.T, story ...*Exchange) *Judge {
+// oneTopic returns a judge with one single-partition topic that has checked the given exchanges.
+func oneTopic(t *testing.T, scenario ...*Exchange) *Judge {
 	t.Helper()
 	j := NewJudge("own-", Broker{ID: 1})
 	j.states[0].Topics = []*Topic{{Name: "own-topic", Partitions: []*Partition{{}}}}
-	for _, x := range story {
+	for _, x := range scenario {
 		if err := j.Answered(x); err != nil {
 			t.Fatal(err)
 		}
@@ -24,49 +24,50 @@ func oneTopic(t *testing.T, story ...*Exchange) *Judge {
 	return j
 }
 
-// writes has one record written at an offset.
-func writes(offset int64) *Exchange {
+// produceAt returns a Produce exchange that writes one record at offset.
+func produceAt(offset int64) *Exchange {
 	builder := batch.NewBuilder()
 	builder.Append(0, nil, []byte("value"))
-	q, answer := kmsg.NewPtrProduceRequest(), kmsg.NewPtrProduceResponse()
+	q, response := kmsg.NewPtrProduceRequest(), kmsg.NewPtrProduceResponse()
 	q.Version, q.Acks = 3, 1
 	q.Topics = []kmsg.ProduceRequestTopic{{Topic: "own-topic",
 		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: slices.Clone(builder.Build())}}}}
 	one := kmsg.NewProduceResponseTopicPartition()
 	one.BaseOffset = offset
-	answer.Topics = []kmsg.ProduceResponseTopic{{Topic: "own-topic", Partitions: []produced{one}}}
-	return asked(q, answer)
+	response.Topics = []kmsg.ProduceResponseTopic{{Topic: "own-topic", Partitions: []produced{one}}}
+	return newExchange(q, response)
 }
 
-// endsEpoch asks where an epoch ends, and hears of an epoch and its end.
-func endsEpoch(epoch, heard int32, end int64) *Exchange {
-	q, answer := kmsg.NewPtrOffsetForLeaderEpochRequest(), kmsg.NewPtrOffsetForLeaderEpochResponse()
+// epochLookup returns an OffsetForLeaderEpoch exchange with the given result.
+func epochLookup(epoch, returned int32, end int64) *Exchange {
+	q, response := kmsg.NewPtrOffsetForLeaderEpochRequest(), kmsg.NewPtrOffsetForLeaderEpochResponse()
 	one := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	q.Version, one.LeaderEpoch = 3, epoch
 	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: "own-topic",
 		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{one}}}
-	answer.Topics = []kmsg.OffsetForLeaderEpochResponseTopic{{Topic: "own-topic",
-		Partitions: []epochEnd{{LeaderEpoch: heard, EndOffset: end}}}}
-	return asked(q, answer)
+	response.Topics = []kmsg.OffsetForLeaderEpochResponseTopic{{Topic: "own-topic",
+		Partitions: []epochEnd{{LeaderEpoch: returned, EndOffset: end}}}}
+	return newExchange(q, response)
 }
 
-// TestAJumpOfTheClockMayEndATransaction, also if the clock is right again by the next request.
-func TestAJumpOfTheClockMayEndATransaction(t *testing.T) {
+// A clock jump may time out a transaction, even if the clock is correct again by the next request.
+func TestClockJumpMayAbortTransaction(t *testing.T) {
 	for _, by := range []kafka.Timestamp{transactionMillis - 1, transactionMillis} {
-		j := oneTopic(t, begins(0), enters(0))
-		err := errors.Join(j.ClockJumped(0, by), j.Answered(ends(0, true, kafka.ErrInvalidTxnState, 0)))
+		j := oneTopic(t, initTxn(0), addToTxn(0))
+		err := errors.Join(j.ClockJumped(0, by),
+			j.Answered(finishTxn(0, true, kafka.ErrInvalidTxnState, 0)))
 		if (err == nil) != (by == transactionMillis) {
 			t.Errorf("after a jump by %d ms: %v", by, err)
 		}
 	}
 }
 
-// TestEachProcessMayRepeatAnEndMarker, and only once.
-func TestEachProcessMayRepeatAnEndMarker(t *testing.T) {
+// Each restarted process may repeat a transaction marker, but only once.
+func TestEachRestartMayRepeatMarker(t *testing.T) {
 	for processes := 1; processes <= 2; processes++ {
 		for markers := 1; markers <= 4; markers++ {
-			j := oneTopic(t, begins(0), enters(0), ends(0, true, kafka.None, 1))
-			err := errors.Join(j.Restarted(0, processes), j.Answered(measures(int64(markers))))
+			j := oneTopic(t, initTxn(0), addToTxn(0), finishTxn(0, true, kafka.None, 1))
+			err := errors.Join(j.Restarted(0, processes), j.Answered(listEnd(int64(markers))))
 			if (err == nil) != (markers <= 1+processes) {
 				t.Errorf("%d markers after %d processes: %v", markers, processes, err)
 			}
@@ -74,24 +75,24 @@ func TestEachProcessMayRepeatAnEndMarker(t *testing.T) {
 	}
 }
 
-// TestAnEpochMayHaveEndedUnseen: a log has three records from before a restart. Their epoch may
-// have changed among them, but for where an answer has said that it did not.
-func TestAnEpochMayHaveEndedUnseen(t *testing.T) {
+// The log has three records from before a restart. The epoch may have changed between any of them,
+// unless an earlier response rules that out.
+func TestEpochMayEndUnobserved(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		then  []*Exchange
 		legal bool
 	}{
-		{"at the restart", []*Exchange{endsEpoch(0, 0, 3)}, true},
-		{"before", []*Exchange{endsEpoch(0, 0, 2), endsEpoch(1, 1, 3)}, true},
-		{"behind the log", []*Exchange{endsEpoch(0, 0, 4)}, false},
-		{"earlier than was said", []*Exchange{endsEpoch(0, 0, 3), endsEpoch(0, 0, 2)}, false},
-		{"later than was said", []*Exchange{endsEpoch(0, 0, 2), endsEpoch(0, 0, 3)}, false},
-		{"with no epoch left", []*Exchange{endsEpoch(1, 1, 3), endsEpoch(0, 0, 1),
-			endsEpoch(1, 1, 2)}, false},
+		{"at the restart", []*Exchange{epochLookup(0, 0, 3)}, true},
+		{"before", []*Exchange{epochLookup(0, 0, 2), epochLookup(1, 1, 3)}, true},
+		{"past the log end", []*Exchange{epochLookup(0, 0, 4)}, false},
+		{"earlier than reported", []*Exchange{epochLookup(0, 0, 3), epochLookup(0, 0, 2)}, false},
+		{"later than reported", []*Exchange{epochLookup(0, 0, 2), epochLookup(0, 0, 3)}, false},
+		{"with no epoch left", []*Exchange{epochLookup(1, 1, 3), epochLookup(0, 0, 1),
+			epochLookup(1, 1, 2)}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			j := oneTopic(t, writes(0), writes(1), writes(2))
+			j := oneTopic(t, produceAt(0), produceAt(1), produceAt(2))
 			err := j.Restarted(0, 1)
 			for _, x := range c.then {
 				err = errors.Join(err, j.Answered(x))

@@ -6,51 +6,52 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// feature is something that all brokers of a cluster do at one level.
+// feature is a cluster-wide feature flag.
 type feature struct {
 	name string
-	// least and most are the levels that it can have. A new cluster has the highest one.
+	// least and most bound the supported levels. A new cluster starts at most.
 	least, most int16
 }
 
-// features are those that there are. Source: Kafka 4.3, Feature.
+// features returns the supported features. Source: Kafka 4.3, Feature.
 func features() []feature {
 	return []feature{{"group.version", 0, 1}, {"metadata.version", 7, 30},
 		{"share.version", 0, 1}, {"streams.version", 0, 1}, {"transaction.version", 0, 2}}
 }
 
-// Kinds of updates. Source: KIP-778.
+// Upgrade types (KIP-778).
 const (
 	upgrade         = 1
 	unsafeDowngrade = 3
 )
 
-// updateFeatures changes the levels of features, all or none. They have the highest ones already,
-// and are never lowered: Kafka could not read what it has written.
+// updateFeatures validates feature updates, which succeed or fail together. All features are
+// already at their highest level. Downgrades are rejected, because Kafka could not read the
+// existing metadata.
 func (k *Kafka) updateFeatures(q *kmsg.UpdateFeaturesRequest) kmsg.Response {
-	answer := kmsg.NewPtrUpdateFeaturesResponse()
+	response := kmsg.NewPtrUpdateFeaturesResponse()
 	for _, update := range q.FeatureUpdates {
 		kind := update.UpgradeType
 		if q.Version == 0 {
-			kind = upgrade // whatever AllowDowngrade says
+			kind = upgrade // AllowDowngrade is ignored
 		}
-		if why := k.refuseLevel(update.Feature, update.MaxVersionLevel, kind); why != nil {
-			answer.ErrorCode, answer.ErrorMessage = why.answer()
-			answer.Results = nil
-			return answer
+		if err := k.validateLevel(update.Feature, update.MaxVersionLevel, kind); err != nil {
+			response.ErrorCode, response.ErrorMessage = err.fields()
+			response.Results = nil
+			return response
 		}
 		one := kmsg.NewUpdateFeaturesResponseResult()
 		one.Feature, one.ErrorMessage = update.Feature, kmsg.StringPtr("NONE")
-		answer.Results = append(answer.Results, one)
+		response.Results = append(response.Results, one)
 	}
-	return answer
+	return response
 }
 
-// refuseLevel refuses a level that a feature cannot have.
-func (k *Kafka) refuseLevel(name string, level int16, kind int8) *refusal {
+// validateLevel checks one feature update.
+func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 	const all = "The update failed for all features since the following feature had an error: "
-	invalid := func(format string, arguments ...any) *refusal {
-		return refuse(kafka.ErrInvalidUpdateVersion, all+"Invalid update version %d for feature %s. "+
+	invalid := func(format string, arguments ...any) *apiError {
+		return errorf(kafka.ErrInvalidUpdateVersion, all+"Invalid update version %d for feature %s. "+
 			format, append([]any{level, name}, arguments...)...)
 	}
 	var known *feature
@@ -83,6 +84,6 @@ func (k *Kafka) refuseLevel(name string, level int16, kind int8) *refusal {
 	if kind == unsafeDowngrade {
 		reason = "Unsafe metadata downgrade is not supported in this version."
 	}
-	return refuse(kafka.ErrInvalidUpdateVersion, all+"Unsupported metadata.version downgrade from %d "+
+	return errorf(kafka.ErrInvalidUpdateVersion, all+"Unsupported metadata.version downgrade from %d "+
 		"to %d. %s", known.most, level, reason)
 }

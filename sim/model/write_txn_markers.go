@@ -6,43 +6,44 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// writeTxnMarkers ends transactions in partitions, whatever a coordinator knows of them:
+// writeTxnMarkers writes transaction markers without consulting the coordinator:
+//  1. The partition must exist.
+//  2. A negative producer ID is INVALID_PRODUCER_ID_MAPPING.
+//  3. A stale producer epoch is INVALID_PRODUCER_EPOCH. With transaction.version 2, the marker's
+//     epoch must exceed that of the open transaction.
+//  4. A coordinator epoch below that of the producer's last marker is
+//     TRANSACTION_COORDINATOR_FENCED.
 //
-//  1. is there such a partition?
-//  2. nobody has an id below 0: INVALID_PRODUCER_ID_MAPPING
-//  3. the producer has a later epoch there: INVALID_PRODUCER_EPOCH. By the rules of
-//     transaction.version 2 an end has a later epoch than its transaction
-//  4. a later coordinator has ended a transaction of the producer: TRANSACTION_COORDINATOR_FENCED
-//
-// The marker is written whether a transaction is open or not. A producer is answered once, and in
-// that each partition.
+// The marker is written even if no transaction is open. The response has one entry per producer and
+// partition.
 func (k *Kafka) writeTxnMarkers(x *Exchange, q *kmsg.WriteTxnMarkersRequest) kmsg.Response {
-	answer := kmsg.NewPtrWriteTxnMarkersResponse()
+	response := kmsg.NewPtrWriteTxnMarkersResponse()
 	for i := range q.Markers {
 		marker := &q.Markers[i]
-		for _, asked := range marker.Topics {
-			for _, number := range asked.Partitions {
-				of := entry(&answer.Markers, func(m *kmsg.WriteTxnMarkersResponseMarker) bool {
+		for _, requested := range marker.Topics {
+			for _, number := range requested.Partitions {
+				of := entry(&response.Markers, func(m *kmsg.WriteTxnMarkersResponseMarker) bool {
 					return m.ProducerID == marker.ProducerID
 				})
 				of.ProducerID = marker.ProducerID
 				topic := entry(&of.Topics, func(t *kmsg.WriteTxnMarkersResponseMarkerTopic) bool {
-					return t.Topic == asked.Topic
+					return t.Topic == requested.Topic
 				})
-				topic.Topic = asked.Topic
+				topic.Topic = requested.Topic
 				p := entry(&topic.Partitions,
 					func(p *kmsg.WriteTxnMarkersResponseMarkerTopicPartition) bool {
 						return p.Partition == number
 					})
 				p.Partition = number
-				p.ErrorCode = int16(k.writeMarker(x, marker, k.topic(asked.Topic).partition(number)))
+				p.ErrorCode = int16(k.writeMarker(x, marker, k.topic(requested.Topic).partition(number)))
 			}
 		}
 	}
-	return answer
+	return response
 }
 
-// writeMarker writes an end marker into a partition, nil for one that is not there.
+// writeMarker writes a transaction marker to a partition. at is nil if the partition does not
+// exist.
 func (k *Kafka) writeMarker(x *Exchange, m *kmsg.WriteTxnMarkersRequestMarker,
 	at *Partition) kafka.ErrorCode {
 	switch {
@@ -69,7 +70,7 @@ func (k *Kafka) writeMarker(x *Exchange, m *kmsg.WriteTxnMarkersRequestMarker,
 	return kafka.None
 }
 
-// entry finds an entry of a list, or adds one.
+// entry returns the first matching element of a list, appending a zero element if there is none.
 func entry[T any](list *[]T, is func(*T) bool) *T {
 	for i := range *list {
 		if is(&(*list)[i]) {

@@ -19,7 +19,7 @@ func (n *Network) LimitBandwidth(from, to int, bytesPerSecond int64) {
 	n.link(n.hosts[from], n.hosts[to]).bandwidth = bytesPerSecond
 }
 
-// segmentBytes is how many bytes may leave in one segment now.
+// segmentBytes returns the largest segment that may be sent now.
 func (e *endpoint) segmentBytes() int {
 	n := e.network()
 	bandwidth := n.link(e.host, e.peer.host).bandwidth
@@ -32,7 +32,7 @@ func (e *endpoint) segmentBytes() int {
 	return int(min(max(bandwidth/segmentsPerSecond, segmentMin), segmentMax))
 }
 
-// serialize occupies the link with a segment, and returns for how long.
+// serialize occupies the link with a segment and returns its transmission time.
 func (e *endpoint) serialize(bytes int) time.Duration {
 	n, sharing := e.network(), 1
 	for _, other := range e.host.endpoints {

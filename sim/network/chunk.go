@@ -8,16 +8,16 @@ import (
 	"odradek/internal/diskguard"
 )
 
-// source is what the simulated disk's files offer beyond env.File.
+// source is the interface that simulated files implement in addition to env.File.
 type source interface {
 	// PinRange keeps a range readable until UnpinRange, as Pin does the whole file.
 	PinRange(position kafka.Position, length int64)
 	UnpinRange(position kafka.Position, length int64)
-	// Pull reads what leaves now, and tells how long the device took.
+	// Pull reads data at transmission time, and returns how long the device took.
 	Pull(p []byte, position kafka.Position) (n int, waited time.Duration)
 }
 
-// chunk is a queued piece: bytes, or what is left of a file range.
+// chunk is queued data: bytes, or the remainder of a file range.
 type chunk struct {
 	bytes    []byte // in a pooled buffer
 	sent     int
@@ -28,14 +28,13 @@ type chunk struct {
 	whole env.Chunk
 }
 
-// chunks is a queue of pieces.
+// chunks is a send queue.
 type chunks struct {
 	list  []chunk
 	first int
 }
 
-// add queues a chunk and returns how many bytes it has. Bytes are copied into
-// the last buffer if there is room.
+// add queues a chunk and returns its size. Bytes are appended to the last buffer if they fit.
 func (q *chunks) add(c *env.Chunk, buffers *bufferPool) int64 {
 	if c.File == nil {
 		if len(c.Bytes) > 0 {
@@ -69,11 +68,11 @@ func (q *chunks) addBytes(p []byte, buffers *bufferPool) {
 	q.list = append(q.list, chunk{bytes: b})
 }
 
-// pop takes the first piece, which has left or is given up.
+// pop removes the first chunk, which has been sent or is being discarded.
 func (q *chunks) pop(buffers *bufferPool) {
 	c := &q.list[q.first]
 	if c.file == nil {
-		buffers.give(c.bytes)
+		buffers.put(c.bytes)
 	} else {
 		if s, ok := c.file.(source); ok {
 			s.UnpinRange(c.whole.Position, c.whole.Length)
@@ -94,8 +93,8 @@ func (q *chunks) drop(buffers *bufferPool) {
 	}
 }
 
-// gather fills p from the queue: this is the moment at which the bytes leave.
-// It stops early where a file range can't be read to its end.
+// gather fills p from the queue at transmission time. It stops early if a file range cannot be read
+// completely.
 func (e *endpoint) gather(p []byte) (filled int) {
 	buffers := &e.network().buffers
 	for filled < len(p) && e.queue.first < len(e.queue.list) {
@@ -127,8 +126,7 @@ func (e *endpoint) gather(p []byte) (filled int) {
 	return filled
 }
 
-// pull reads a part of a file range. A cold range keeps the lane, as sendfile
-// keeps a thread.
+// pull reads part of a file range. An uncached range blocks the lane, as sendfile blocks a thread.
 func (e *endpoint) pull(c *chunk, p []byte) int {
 	s, ok := c.file.(source)
 	if !ok {

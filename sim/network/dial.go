@@ -10,28 +10,27 @@ import (
 	"odradek/sim/schedule"
 )
 
-// dialPatience is how long a kernel tries to connect: six retries of Linux.
-const dialPatience = 127 * time.Second
+// connectTimeout is the kernel's connection timeout, which on Linux is six retries.
+const connectTimeout = 127 * time.Second
 
-// firstRetry is when a kernel repeats a dial that was not answered; each
-// further wait is twice as long.
+// firstRetry is the delay before the kernel first retransmits a SYN. It doubles with each retry.
 const firstRetry = time.Second
 
-// dial is a connection being made.
+// dial is a connection attempt.
 type dial struct {
 	stack   *Stack
 	to      env.Address
 	options env.Options
 	door    env.Door
 	retry   time.Duration
-	// refused is the plan's: nobody answers well although somebody listens.
-	refused  bool
-	hangs    bool
-	conn     *endpoint
-	err      error
-	answered bool
-	given    bool // up
-	signal   task.Signal
+	// refused is set if the fault plan refuses the connection even though the port is listening.
+	refused   bool
+	hangs     bool
+	conn      *endpoint
+	err       error
+	done      bool
+	abandoned bool
+	signal    task.Signal
 }
 
 // Dial opens a connection.
@@ -46,9 +45,9 @@ func (s *Stack) Dial(t *task.Task, to env.Address, o env.Options, door env.Door,
 		d.draw(n)
 		n.scheduler.After(d.latency(), schedule.Dialled, d, s.lane, 0, 0)
 	}
-	defer d.giveUp() // also when the task is cancelled
-	deadline = min(deadline, t.Now().Plus(dialPatience))
-	for !d.answered {
+	defer d.abandon() // also when the task is cancelled
+	deadline = min(deadline, t.Now().Plus(connectTimeout))
+	for !d.done {
 		if d.signal.Wait(t, deadline, "a connection") != nil {
 			return nil, env.ErrTimedOut
 		}
@@ -57,7 +56,7 @@ func (s *Stack) Dial(t *task.Task, to env.Address, o env.Options, door env.Door,
 		return nil, d.err
 	}
 	d.conn.hidden = false
-	d.conn.post() // what came meanwhile, its end too, is told now
+	d.conn.post() // deliver any data or close that arrived meanwhile
 	return d.conn, nil
 }
 
@@ -72,7 +71,7 @@ func (d *dial) draw(n *Network) {
 	}
 }
 
-// target is the host that is dialled, nil if there is none of the name.
+// target resolves the dialled address. host is nil if the name is unknown.
 func (d *dial) target() (host *Host, port int, loopback bool) {
 	name, port, err := split(d.to)
 	if err != nil {
@@ -89,27 +88,27 @@ func (d *dial) latency() time.Duration {
 	return d.stack.host.network.latency(d.stack.host, host)
 }
 
-// giveUp ends a dial; a connection that the program never got is broken off.
-func (d *dial) giveUp() {
-	d.given = true
+// abandon ends a dial, and resets the connection if the program never received it.
+func (d *dial) abandon() {
+	d.abandoned = true
 	if e := d.conn; e != nil && e.hidden && e.stack != nil && e.state != ended {
-		e.say(rst)
+		e.sendEnd(rst)
 		e.broken, e.state = true, ended
 		e.drop()
 		e.unlist()
 	}
 }
 
-// Act is the arrival of the dial at its host.
+// Act handles the arrival of the dial at its host.
 func (d *dial) Act(*schedule.Event) {
 	s := d.stack
-	if d.given || s.lane.Gone() || d.hangs {
+	if d.abandoned || s.lane.Gone() || d.hangs {
 		return
 	}
 	n := s.host.network
 	host, port, loopback := d.target()
 	if host == nil || d.refused {
-		d.answer(env.ErrRefused, host)
+		d.reply(env.ErrRefused, host)
 		return
 	}
 	if n.blocked(s.host, host) || n.blocked(host, s.host) {
@@ -119,7 +118,7 @@ func (d *dial) Act(*schedule.Event) {
 	}
 	l := host.listening(port, s.host)
 	if l == nil {
-		d.answer(env.ErrRefused, host)
+		d.reply(env.ErrRefused, host)
 		return
 	}
 	var server *endpoint
@@ -128,17 +127,17 @@ func (d *dial) Act(*schedule.Event) {
 	d.conn.boundWindow()
 	server.boundWindow()
 	if host.isFull(server) {
-		server.listener = nil // it does not count
-		server.say(fin)
+		server.listener = nil // exclude it from the connection count
+		server.sendEnd(fin)
 		server.state = ended
 		server.unlist()
 	} else {
 		server.post()
 	}
-	d.answer(nil, host)
+	d.reply(nil, host)
 }
 
-// listening picks the shard that takes a connection.
+// listening picks the listener that accepts a connection.
 func (h *Host) listening(port int, from *Host) *listener {
 	for _, g := range h.groups {
 		if g.port == port && len(g.listeners) > 0 && (!g.loopback || from == h) {
@@ -148,8 +147,8 @@ func (h *Host) listening(port int, from *Host) *listener {
 	return nil
 }
 
-// answer sends the result back.
-func (d *dial) answer(err error, from *Host) {
+// reply sends the result back to the dialler.
+func (d *dial) reply(err error, from *Host) {
 	d.err = err
 	if from == nil {
 		from = d.stack.host
@@ -159,16 +158,16 @@ func (d *dial) answer(err error, from *Host) {
 		d.stack.lane, 0, 0)
 }
 
-// dialEnd is a dial whose answer arrives.
+// dialEnd is the event actor for the arrival of a dial's result.
 type dialEnd dial
 
-// Act tells the program.
+// Act posts the result to the program.
 func (d *dialEnd) Act(*schedule.Event) { d.stack.lane.Post((*dial)(d)) }
 
 // Deliver wakes the task that dialled.
 func (d *dial) Deliver() {
-	if !d.given {
-		d.answered = true
+	if !d.abandoned {
+		d.done = true
 		d.signal.Broadcast()
 	}
 }

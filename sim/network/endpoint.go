@@ -10,14 +10,14 @@ import (
 	"odradek/sim/schedule"
 )
 
-// state is how far an endpoint's life has come.
+// state is an endpoint's lifecycle state.
 type state uint8
 
 const (
 	open state = iota
-	// ending: the door is to be told of the end.
+	// ending: the connection is closed, but Door.Closed has not been called yet.
 	ending
-	// ended: the door was told, or nobody is left to tell.
+	// ended: Door.Closed has been called, or there is no program to notify.
 	ended
 )
 
@@ -36,19 +36,20 @@ type endpoint struct {
 	attached any
 	state    state
 	cause    error
-	// hidden: the program that dialled does not have the connection yet.
+	// hidden is set until Dial returns the connection.
 	hidden bool
-	// announced: the door of the listener was told of the connection.
+	// announced is set once the listener's Door.Opened has been called.
 	announced bool
-	// broken: no byte goes either way any more.
+	// broken is set once no more data can flow in either direction.
 	broken bool
 
-	queue      chunks
-	unsent     int64
-	pending    bool
-	closeAfter bool
-	windowTold bool
-	// delayed: the kernel takes nothing until a delay ends; due: it just ended.
+	queue               chunks
+	unsent              int64
+	pending             bool
+	closeAfter          bool
+	windowUpdatePending bool
+	// delayed is set while a slow-send fault blocks transmission. due is set when that delay has just
+	// ended.
 	delayed, due bool
 	out          stream
 
@@ -60,9 +61,9 @@ type endpoint struct {
 	posted       bool
 	heldByUnsent bool
 	heldByBytes  bool
-	// limited: it is under Options.InitialFrameBytesMax.
+	// limited is set while Options.InitialFrameBytesMax applies.
 	limited bool
-	// buffered is its part of stack.buffered.
+	// buffered is this endpoint's share of stack.buffered.
 	buffered int64
 }
 
@@ -77,10 +78,10 @@ func (e *endpoint) laneOf() *schedule.Lane {
 	return e.stack.lane
 }
 
-// gone reports whether the program is no longer there.
+// gone reports whether the program has exited.
 func (e *endpoint) gone() bool { return e.stack == nil || e.stack.lane.Gone() }
 
-// newPair makes the two sides of a connection.
+// newPair creates both endpoints of a connection.
 func (n *Network) newPair(from *Stack, to *listener, toAddress env.Address, loopback bool) (
 	client, server *endpoint) {
 	name := from.host.name
@@ -115,9 +116,8 @@ func (n *Network) newEndpoint(s *Stack, local, remote env.Address) *endpoint {
 	return e
 }
 
-// boundWindow keeps the window within the socket buffers that the options of both
-// sides ask for. Kernels may hold as much as both buffers together; the smaller of
-// them is the harder case.
+// boundWindow limits the window to the socket buffer sizes configured on both sides. A real kernel
+// may hold their sum, but the minimum is the harder case for programs.
 func (e *endpoint) boundWindow() {
 	for _, size := range []int{e.options.SendBufferBytes, e.peer.options.ReceiveBufferBytes} {
 		if size > 0 {
@@ -147,19 +147,19 @@ func (e *endpoint) Send(list []env.Chunk) {
 		s.Trace.Recording.Send(s.Now(), e.number, list[0].Bytes, e.unsent-before)
 	}
 	if e.unsent > 0 {
-		e.pend()
+		e.scheduleFlush()
 	}
 }
 
-// pend has the endpoint send at the end of its lane's turn.
-func (e *endpoint) pend() {
+// scheduleFlush makes the endpoint send at the end of its lane's turn.
+func (e *endpoint) scheduleFlush() {
 	if !e.pending {
 		e.pending = true
 		e.stack.pending = append(e.stack.pending, e)
 	}
 }
 
-// flush is the last thing a lane does in a turn.
+// flush sends the pending data at the end of a turn.
 func (s *Stack) flush() {
 	for i, e := range s.pending {
 		s.pending[i] = nil
@@ -178,7 +178,7 @@ func (e *endpoint) flush() {
 	}
 	if e.due {
 		e.due = false
-		e.leave()
+		e.sendQueued()
 		return
 	}
 	n := e.network()
@@ -189,14 +189,14 @@ func (e *endpoint) flush() {
 		n.scheduler.After(d, schedule.Leave, e, e.laneOf(), e.number, 0)
 		return
 	}
-	e.leave()
+	e.sendQueued()
 }
 
-// Act is the end of a delay: the kernel takes bytes again.
+// Act ends a send delay.
 func (e *endpoint) Act(*schedule.Event) {
 	e.delayed, e.due = false, true
 	if !e.gone() {
-		e.pend()
+		e.scheduleFlush()
 		e.stack.lane.Post(e.stack)
 	}
 }
@@ -209,19 +209,19 @@ func (e *endpoint) Pause(paused bool) {
 	}
 }
 
-// Unsent is how many bytes have not left.
+// Unsent returns the number of queued bytes.
 func (e *endpoint) Unsent() int64 { return e.unsent }
 
-// Local is the address on this side.
+// Local returns the local address.
 func (e *endpoint) Local() env.Address { return e.local }
 
-// Remote is the address on the other side.
+// Remote returns the peer's address.
 func (e *endpoint) Remote() env.Address { return e.remote }
 
-// Attach keeps a state.
+// Attach stores caller state on the connection.
 func (e *endpoint) Attach(state any) { e.attached = state }
 
-// Attached returns it.
+// Attached returns the state stored by Attach.
 func (e *endpoint) Attached() any { return e.attached }
 
 // Close ends the connection at once.
@@ -231,36 +231,35 @@ func (e *endpoint) Close() {
 	}
 	how := fin
 	if e.arrivals.len() > 0 {
-		how = rst // a kernel says so when bytes were never read
+		how = rst // the kernel sends RST if there is unread data
 	}
 	e.finish(how)
 }
 
-// CloseAfterSend ends the connection once everything has left.
+// CloseAfterSend closes the connection once all queued data has been sent.
 func (e *endpoint) CloseAfterSend() {
 	if e.gone() || e.state >= ending {
 		return
 	}
 	e.closeAfter = true
-	e.pend()
+	e.scheduleFlush()
 }
 
 // finish ends the connection from this side.
 func (e *endpoint) finish(how mark) {
-	e.say(how)
+	e.sendEnd(how)
 	e.end(env.ErrClosed)
 }
 
-// say sends the peer the end of the stream.
-func (e *endpoint) say(how mark) {
+// sendEnd sends FIN or RST to the peer.
+func (e *endpoint) sendEnd(how mark) {
 	if !e.broken {
 		e.broken = true
 		e.out.push(segment{mark: how}, e.network().latency(e.host, e.peer.host))
 	}
 }
 
-// end has the door told of the end, and gives up what had not left or was not
-// taken.
+// end discards unsent and unread data, and schedules Door.Closed.
 func (e *endpoint) end(cause error) {
 	if e.state >= ending {
 		return
@@ -271,7 +270,7 @@ func (e *endpoint) end(cause error) {
 	e.post()
 }
 
-// drop gives up the queues.
+// drop discards the queues.
 func (e *endpoint) drop() {
 	buffers := &e.network().buffers
 	e.queue.drop(buffers)
@@ -280,20 +279,20 @@ func (e *endpoint) drop() {
 	e.frame.drop()
 }
 
-// reset breaks the connection from outside, for both sides.
+// reset resets the connection on both sides.
 func (e *endpoint) reset() {
-	e.say(rst)
+	e.sendEnd(rst)
 	e.end(env.ErrReset)
 }
 
-// shortRange ends a connection whose file range could not be read to its end:
-// the frame that was begun cannot be completed.
+// shortRange resets a connection after a short read of a file range, because the current frame
+// cannot be completed.
 func (e *endpoint) shortRange() {
-	e.say(rst)
+	e.sendEnd(rst)
 	e.end(env.ErrIO)
 }
 
-// post has the lane look at the endpoint.
+// post schedules Deliver on the lane.
 func (e *endpoint) post() {
 	if !e.posted && !e.gone() {
 		e.posted = true
@@ -301,12 +300,12 @@ func (e *endpoint) post() {
 	}
 }
 
-// arrived takes in a segment, as the kernel does.
+// arrived buffers a received segment, as the kernel does.
 func (e *endpoint) arrived(g segment) {
 	if e.stack == nil || e.state >= ending {
-		e.network().buffers.give(g.data)
+		e.network().buffers.put(g.data)
 		if g.mark == none && !e.peer.broken {
-			e.refuse()
+			e.sendReset()
 		}
 		return
 	}
@@ -318,14 +317,14 @@ func (e *endpoint) arrived(g segment) {
 	e.post()
 }
 
-// refuse answers bytes for a connection that is no more.
-func (e *endpoint) refuse() {
+// sendReset responds with RST to data for a closed connection.
+func (e *endpoint) sendReset() {
 	if e.out.flight() == 0 {
 		e.out.push(segment{mark: rst}, e.network().latency(e.host, e.peer.host))
 	}
 }
 
-// Deliver tells the program what there is.
+// Deliver calls the door for any pending open, frames and close.
 func (e *endpoint) Deliver() {
 	e.posted = false
 	if e.hidden || e.state == ended {
@@ -335,23 +334,23 @@ func (e *endpoint) Deliver() {
 		e.announced = true
 		e.door.Opened(e)
 	}
-	for e.state == open && e.mayTake() && e.takeFrame() {
+	for e.state == open && e.canReceive() && e.takeFrame() {
 	}
-	e.tellSender()
+	e.notifySender()
 	if e.state == ending {
 		e.close()
 	}
 }
 
-// tellSender opens the window after bytes were taken.
-func (e *endpoint) tellSender() {
+// notifySender sends a window update after data has been read.
+func (e *endpoint) notifySender() {
 	p := e.peer
 	if p.unsent > 0 && p.out.bytes <= p.out.window/2 {
 		p.openWindow(e.network().latency(e.host, p.host))
 	}
 }
 
-// close is the end of the endpoint's life.
+// close unregisters the endpoint and calls Door.Closed.
 func (e *endpoint) close() {
 	assert.That(e.state == ending, "an endpoint is notified of its closure once")
 	e.state = ended
@@ -359,7 +358,7 @@ func (e *endpoint) close() {
 	e.door.Closed(e, e.cause)
 }
 
-// unlist takes the endpoint out of its host and its listener's count.
+// unlist removes the endpoint from its host and from its listener's count.
 func (e *endpoint) unlist() {
 	e.listener = nil
 	list := e.host.endpoints
@@ -373,18 +372,18 @@ func (e *endpoint) unlist() {
 	}
 }
 
-// die ends the endpoint with its process; the kernel tells the peer, or is
-// dead too.
-func (e *endpoint) die(tell bool, linger time.Duration) {
-	if tell && !e.broken {
+// die closes the endpoint when its process exits. notify is set if the kernel survives to notify
+// the peer.
+func (e *endpoint) die(notify bool, linger time.Duration) {
+	if notify && !e.broken {
 		how := fin
 		if e.arrivals.len() > 0 {
 			how = rst
 		}
-		e.say(how)
+		e.sendEnd(how)
 	}
-	if !tell && e.out.held > 0 {
-		e.out.silent = true // nobody is left to send it again
+	if !notify && e.out.held > 0 {
+		e.out.silent = true // no kernel is left to retransmit
 	}
 	e.out.hold(linger)
 	e.drop()

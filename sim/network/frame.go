@@ -9,18 +9,18 @@ import (
 	"odradek/internal/base/admission"
 )
 
-// arrivals is what the kernel holds for the program.
+// arrivals is the kernel's receive buffer.
 type arrivals struct {
 	list  []segment
 	first int
-	taken int // of the first segment
+	taken int // bytes read from the first segment
 }
 
 func (a *arrivals) len() int { return len(a.list) - a.first }
 
 func (a *arrivals) add(g segment) { a.list = append(a.list, g) }
 
-// read takes bytes into p, stopping at the end of what there is.
+// read copies the available bytes into p.
 func (a *arrivals) read(p []byte, buffers *bufferPool) (n int) {
 	for n < len(p) && a.len() > 0 {
 		g := &a.list[a.first]
@@ -37,11 +37,11 @@ func (a *arrivals) read(p []byte, buffers *bufferPool) (n int) {
 	return n
 }
 
-// atEnd reports whether the stream's clean end is next.
+// atEnd reports whether the next segment is FIN.
 func (a *arrivals) atEnd() bool { return a.len() > 0 && a.list[a.first].mark == fin }
 
 func (a *arrivals) pop(buffers *bufferPool) {
-	buffers.give(a.list[a.first].data)
+	buffers.put(a.list[a.first].data)
 	a.list[a.first] = segment{}
 	a.first++
 	a.taken = 0
@@ -56,10 +56,10 @@ func (a *arrivals) drop(buffers *bufferPool) {
 	}
 }
 
-// lengthSize is the length before each frame.
+// lengthSize is the size of a frame's length prefix.
 const lengthSize = 4
 
-// partial is a frame that is coming in:
+// partial is an incompletely received frame:
 //
 //	byte 0..3   length, big-endian, then length bytes
 type partial struct {
@@ -78,8 +78,8 @@ func (p *partial) drop() {
 	*p = partial{}
 }
 
-// mayTake reports whether the program lets frames in.
-func (e *endpoint) mayTake() bool {
+// canReceive reports whether frames may be delivered to the program.
+func (e *endpoint) canReceive() bool {
 	if e.paused {
 		return false
 	}
@@ -90,14 +90,14 @@ func (e *endpoint) mayTake() bool {
 	return true
 }
 
-// takeFrame takes bytes until a frame is whole, and delivers it. It reports
-// whether it is worth trying again.
+// takeFrame reads until a frame is complete, and delivers it. It reports whether the caller should
+// try for another.
 func (e *endpoint) takeFrame() bool {
 	p := &e.frame
 	if p.known < lengthSize {
 		p.known += e.take(p.head[p.known:])
 		if p.known < lengthSize {
-			return e.seeEnd()
+			return e.checkEOF()
 		}
 	}
 	if p.frame == nil && !e.admit(int(int32(binary.BigEndian.Uint32(p.head[:])))) {
@@ -109,7 +109,7 @@ func (e *endpoint) takeFrame() bool {
 		if p.lender != nil {
 			p.lender.FrameProgress(payload[:p.filled])
 		}
-		return e.seeEnd()
+		return e.checkEOF()
 	}
 	whole := p.frame
 	*p = partial{}
@@ -119,28 +119,28 @@ func (e *endpoint) takeFrame() bool {
 	return true
 }
 
-// take reads arrived bytes; the sender's window opens by them.
+// take reads received bytes, which opens the sender's window.
 func (e *endpoint) take(p []byte) int {
 	n := e.arrivals.read(p, &e.network().buffers)
 	e.peer.out.taken(n)
 	return n
 }
 
-// seeEnd ends the connection if the stream has ended.
-func (e *endpoint) seeEnd() bool {
+// checkEOF closes the connection if the stream has ended. It always returns false.
+func (e *endpoint) checkEOF() bool {
 	if e.arrivals.atEnd() {
-		e.say(fin)
+		e.sendEnd(fin)
 		e.end(nil)
 	}
 	return false
 }
 
-// admit makes room for a frame of a length, or holds the connection until there
-// is, or ends it if the length is out of bounds.
+// admit allocates a buffer for a frame. It suspends the connection if there is no memory, and
+// closes it if the length is invalid.
 func (e *endpoint) admit(length int) bool {
 	if length < 0 || length > e.options.FrameBytesMax ||
 		e.limited && length > e.options.InitialFrameBytesMax {
-		e.say(rst)
+		e.sendEnd(rst)
 		e.end(env.ErrFrameTooLarge)
 		return false
 	}
@@ -176,8 +176,8 @@ func (e *endpoint) fits(length int64) bool {
 		e.buffered == 0 && length <= limit.ReserveFrameBytes(s.buffered)
 }
 
-// wait holds a connection until frames are released; the one that has waited
-// longest is let in first.
+// wait suspends a connection until frames are released. Waiting connections are admitted in FIFO
+// order.
 func (s *Stack) wait(e *endpoint) {
 	if !e.heldByBytes {
 		e.heldByBytes = true
@@ -232,8 +232,7 @@ type held struct {
 	buffer []byte
 }
 
-// poison is what a released frame's buffer is filled with, so that a program
-// that reads it later reads nonsense.
+// poison overwrites a released frame's buffer, to expose use after release.
 const poison = 0xDB
 
 func spoil(p []byte) {
@@ -246,18 +245,18 @@ func spoil(p []byte) {
 	}
 }
 
-// Recycle takes a frame back.
+// Recycle returns a released frame to the pool.
 func (h *held) Recycle(*env.Frame) {
 	spoil(h.buffer[:h.length])
 	s := h.stack
 	s.buffered -= int64(h.length)
 	h.from.buffered -= int64(h.length)
 	h.from = nil
-	s.frames.give(h)
+	s.frames.put(h)
 	s.wakeWaiting()
 }
 
-// framePool keeps frames with their buffers, by the power of two of their size.
+// framePool reuses frames and their buffers, in power-of-two size classes.
 type framePool struct{ free [33][]*held }
 
 func (p *framePool) take(length int, s *Stack) *held {
@@ -277,7 +276,7 @@ func (p *framePool) take(length int, s *Stack) *held {
 	return h
 }
 
-func (p *framePool) give(h *held) {
+func (p *framePool) put(h *held) {
 	class := classOf(h.length)
 	if len(p.free[class]) < keptBuffersMax {
 		p.free[class] = append(p.free[class], h)

@@ -14,7 +14,7 @@ import (
 	"odradek/sim/trace"
 )
 
-// Host is a node's kernel, as far as its network goes.
+// Host is the network state of a node's kernel.
 type Host struct {
 	network   *Network
 	node      int
@@ -24,14 +24,14 @@ type Host struct {
 	stacks    []*Stack
 	groups    []*group
 	endpoints []*endpoint
-	// links lead to other hosts, by their nodes; each is made when it is first needed.
+	// links holds the outgoing links, indexed by node and created on first use.
 	links []*link
-	// limits bound what came in; nil before the program said so.
+	// limits bounds incoming connections. It is nil until the program calls LimitConnections.
 	limits    *env.ConnectionLimits
 	overrides env.ConnectionOverrides
 }
 
-// firstEphemeral is where free ports are looked for.
+// firstEphemeral is the start of the ephemeral port range.
 const firstEphemeral = 32768
 
 // AddHost adds the host of the next node.
@@ -41,7 +41,7 @@ func (n *Network) AddHost(name string) *Host {
 	return h
 }
 
-// group are the listeners of one port, at most one a shard.
+// group holds the listeners on one port, at most one per shard.
 type group struct {
 	port      int
 	loopback  bool
@@ -62,7 +62,7 @@ type Stack struct {
 	host    *Host
 	lane    *schedule.Lane
 	pending []*endpoint
-	// buffered are the bytes of frames received and not released.
+	// buffered is the size of the frames received and not yet released.
 	buffered int64
 	waiting  []*endpoint
 	frames   framePool
@@ -70,7 +70,7 @@ type Stack struct {
 
 var _ env.Network = (*Stack)(nil)
 
-// Stack gives a shard its view of the network.
+// Stack returns a shard's view of the network.
 func (h *Host) Stack(lane *schedule.Lane) *Stack {
 	s := &Stack{host: h, lane: lane}
 	h.stacks = append(h.stacks, s)
@@ -78,11 +78,11 @@ func (h *Host) Stack(lane *schedule.Lane) *Stack {
 	return s
 }
 
-// Buffered are the bytes of frames that the shard received and did not release:
-// 0 in a shard at rest, or it leaks.
+// Buffered returns the size of the frames received and not yet released. A nonzero result for an
+// idle shard indicates a leak.
 func (s *Stack) Buffered() int64 { return s.buffered }
 
-// split cuts an address into host and port.
+// split splits an address into host and port.
 func split(at env.Address) (host string, port int, err error) {
 	i := strings.LastIndexByte(string(at), ':')
 	if i < 0 {
@@ -154,7 +154,7 @@ func (h *Host) freePort() int {
 	}
 }
 
-// Address is where the listener listens.
+// Address returns the listening address.
 func (l *listener) Address() env.Address { return l.address }
 
 // Close stops accepting.
@@ -164,7 +164,7 @@ func (l *listener) Close() {
 	g.listeners = slices.DeleteFunc(g.listeners, func(o *listener) bool { return o == l })
 }
 
-// hostNamed finds who is meant by an address's host, seen from one host.
+// hostNamed resolves a host name as seen from a given host.
 func (n *Network) hostNamed(name string, from *Host) *Host {
 	if isLoopback(name) || isAny(name) {
 		return from
@@ -177,26 +177,26 @@ func (n *Network) hostNamed(name string, from *Host) *Host {
 	return nil
 }
 
-// Kill ends the process of the host: its kernel tells every peer.
+// Kill simulates the death of the host's process. The kernel closes every connection.
 func (h *Host) Kill() {
 	linger := h.linger()
 	for _, e := range slices.Clone(h.endpoints) {
 		e.die(true, linger)
 	}
-	h.forget()
+	h.clearProcessState()
 }
 
-// PowerLoss ends the process and its kernel: no peer is told.
+// PowerLoss simulates a power loss. Peers are not notified.
 func (h *Host) PowerLoss() {
 	linger := h.linger()
 	for _, e := range slices.Clone(h.endpoints) {
 		e.die(false, linger)
 	}
-	h.forget()
+	h.clearProcessState()
 	h.up = false
 }
 
-// Boot has the host's kernel run. What was held up for it arrives.
+// Boot starts the host's kernel, and releases the traffic that was held for it.
 func (h *Host) Boot() {
 	if h.up {
 		return
@@ -209,7 +209,7 @@ func (h *Host) Boot() {
 	}
 }
 
-func (h *Host) forget() {
+func (h *Host) clearProcessState() {
 	h.stacks, h.groups, h.limits, h.overrides = nil, nil, nil, env.ConnectionOverrides{}
 }
 
@@ -236,7 +236,7 @@ func (h *Host) isFull(server *endpoint) bool {
 	all, same, here := 0, 0, 0
 	for _, e := range h.endpoints {
 		if e.listener == nil || e == server {
-			continue // it went out, or was never let in
+			continue // outgoing, or never accepted
 		}
 		all++
 		if e.listener.options.Listener == name {
@@ -250,7 +250,7 @@ func (h *Host) isFull(server *endpoint) bool {
 	return all >= limits.Max || same >= limits.PerHostMax || here >= hereMax
 }
 
-// linger draws whether what the process sent last arrives long after its death.
+// linger returns an extra delay for the dead process's in-flight data, or 0 without that fault.
 func (h *Host) linger() time.Duration {
 	v, lingers := h.network.plan.Draw(fault.NetworkLinger, h.node)
 	if !lingers {
@@ -263,10 +263,10 @@ func (h *Host) linger() time.Duration {
 	return 100*time.Millisecond + time.Duration(v%uint64(10*time.Second))
 }
 
-// Connections is how many connections the host's programs have open.
+// Connections returns the number of open connections.
 func (h *Host) Connections() int { return len(h.endpoints) }
 
-// settle enters a fault in the ledger and, if it had an effect, in the story.
+// settle records a fault as fired or void, and adds a fired one to the story.
 func (n *Network) settle(kind fault.Kind, fired bool, h *Host) {
 	n.plan.Settle(kind, fired)
 	if fired {

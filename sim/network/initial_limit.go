@@ -7,8 +7,8 @@ var _ env.FrameLimiter = (*endpoint)(nil)
 // LiftFrameLimit implements env.FrameLimiter.
 func (e *endpoint) LiftFrameLimit() { e.limited = false }
 
-// evictLimited ends the shard's connections under the initial frame limit that hold the most, until
-// a frame of e fits into their share. It reports false if e was one of them.
+// evictLimited closes the shard's connections that are under the initial frame limit, largest
+// first, until e's frame fits in their shared budget. It returns false if it closed e.
 func (e *endpoint) evictLimited(length int64) bool {
 	for e.state == open {
 		total, largest, most := length, e, e.buffered+length
@@ -23,7 +23,7 @@ func (e *endpoint) evictLimited(length int64) bool {
 		if total <= e.options.InitialBufferedBytesMax() {
 			return true
 		}
-		largest.say(rst)
+		largest.sendEnd(rst)
 		largest.end(env.ErrEvicted)
 	}
 	return false

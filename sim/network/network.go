@@ -9,16 +9,15 @@ import (
 	"odradek/sim/schedule"
 )
 
-// Config is how fast the network is.
+// Config sets the network's speed.
 type Config struct {
-	// Latency is what bytes between two nodes take at least; Local is for a node
-	// and itself.
+	// Latency is the minimum delay between two nodes, and Local the minimum within one node.
 	Latency, Local time.Duration
-	// WindowMax bounds the bytes of a stream that left and were not taken.
+	// WindowMax limits the bytes of a stream that are sent but not yet read.
 	WindowMax int
 }
 
-// DefaultConfig is a network within one building.
+// DefaultConfig returns a local area network.
 func DefaultConfig() Config {
 	return Config{
 		Latency: 200 * time.Microsecond, Local: 20 * time.Microsecond, WindowMax: 1 << 20,
@@ -36,7 +35,7 @@ type Network struct {
 	endpoints uint64
 }
 
-// New makes a network without hosts.
+// New creates a network without hosts.
 func New(s *schedule.Scheduler, plan *fault.Plan, c Config, noise chance.Stream) *Network {
 	return &Network{scheduler: s, plan: plan, config: c, noise: noise}
 }
@@ -44,9 +43,9 @@ func New(s *schedule.Scheduler, plan *fault.Plan, c Config, noise chance.Stream)
 // link is one direction between two hosts.
 type link struct {
 	cuts  int
-	slow  int // how many times slower than usual, 0 for not
+	slow  int // latency multiplier, or 0 for none
 	noise chance.Stream
-	// added is a constant latency on top of the drawn one.
+	// added is a constant latency on top of the random one.
 	added time.Duration
 	// bandwidth is in bytes per second, 0 for no limit.
 	bandwidth int64
@@ -66,11 +65,10 @@ func (n *Network) link(from, to *Host) *link {
 	return l
 }
 
-// latencyMax bounds what a spike on a slow link comes to: beyond it a cut says
-// more.
+// latencyMax caps a spike on a slow link. Longer outages are better modelled by a cut.
 const latencyMax = 10 * time.Second
 
-// latency draws how long bytes take from one host to another.
+// latency returns a random delay from one host to another.
 func (n *Network) latency(from, to *Host) time.Duration {
 	l := n.link(from, to)
 	base := n.config.Latency
@@ -88,8 +86,8 @@ func (n *Network) latency(from, to *Host) time.Duration {
 	return min(d+l.added, latencyMax)
 }
 
-// Cut stops what one node sends another until as many calls of Mend. It reports
-// whether there are two nodes to cut.
+// Cut blocks the traffic from one node to another until a matching Mend. Cuts nest. It returns
+// false unless from and to are distinct nodes.
 func (n *Network) Cut(from, to int) bool {
 	if from == to || from >= len(n.hosts) || to >= len(n.hosts) {
 		return false
@@ -98,7 +96,7 @@ func (n *Network) Cut(from, to int) bool {
 	return true
 }
 
-// Mend undoes a Cut: what was held up arrives after a retransmission's time.
+// Mend undoes a Cut. Held data arrives after a retransmission delay.
 func (n *Network) Mend(from, to int) {
 	l := n.link(n.hosts[from], n.hosts[to])
 	l.cuts = max(0, l.cuts-1)
@@ -109,9 +107,8 @@ func (n *Network) Mend(from, to int) {
 	n.release(n.hosts[to], n.hosts[from])
 }
 
-// release lets held streams from one host to another go on, also those whose
-// sender or receiver is dead: kernels do not forget. Windows that could not be
-// told open too.
+// release resumes the held streams from one host to another, even if the sending or receiving
+// process is dead, because its kernel keeps retransmitting. It also resends lost window updates.
 func (n *Network) release(from, to *Host) {
 	for _, e := range to.endpoints {
 		if e.peer.host == from {
@@ -129,7 +126,7 @@ func (n *Network) release(from, to *Host) {
 	}
 }
 
-// retransmit is when a kernel tries again after a loss.
+// retransmit returns a random retransmission delay.
 func (n *Network) retransmit(from, to *Host) time.Duration {
 	return n.link(from, to).noise.Between(time.Millisecond, time.Second)
 }
@@ -154,8 +151,8 @@ func (n *Network) PointName(from, of, at int) {
 	n.link(n.hosts[from], n.hosts[of]).resolvesTo = n.hosts[at]
 }
 
-// Delay has what one node sends another over one of their connections arrive only after a while. It
-// reports whether there is one.
+// Delay holds the data on one connection from one node to another for d. It reports whether such a
+// connection exists.
 func (n *Network) Delay(from, to int, pick uint64, d time.Duration) bool {
 	var between []*stream
 	for _, e := range n.hosts[from].endpoints {
@@ -189,21 +186,21 @@ func (n *Network) Heal() {
 	}
 }
 
-// blocked reports whether what from sends does not reach to.
+// blocked reports whether traffic between the hosts is blocked in this direction.
 func (n *Network) blocked(from, to *Host) bool {
 	return from != to && (n.link(from, to).cuts > 0 || !to.up)
 }
 
-// bufferPool keeps buffers by the power of two of their size.
+// bufferPool reuses buffers in power-of-two size classes.
 type bufferPool struct{ free [33][][]byte }
 
 const (
 	bufferMin = 256
-	// keptBuffersMax bounds the kept buffers of one size.
+	// keptBuffersMax limits the pooled buffers per size class.
 	keptBuffersMax = 256
 )
 
-// classOf is the power of two that holds size bytes.
+// classOf returns the exponent of the smallest size class that holds size bytes.
 func classOf(size int) int { return bits.Len(uint(max(size, bufferMin) - 1)) }
 
 func (p *bufferPool) take(size int) []byte {
@@ -218,7 +215,7 @@ func (p *bufferPool) take(size int) []byte {
 	return make([]byte, size, 1<<class)
 }
 
-func (p *bufferPool) give(b []byte) {
+func (p *bufferPool) put(b []byte) {
 	class := bits.Len(uint(cap(b)) - 1)
 	if cap(b) >= bufferMin && cap(b) == 1<<class && len(p.free[class]) < keptBuffersMax {
 		p.free[class] = append(p.free[class], b)

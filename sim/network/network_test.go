@@ -25,19 +25,19 @@ type lab struct {
 	atClient       door
 }
 
-// door remembers what came through.
+// door records its callbacks.
 type door struct {
 	frames []string
 	conns  []env.Conn
 	causes []error
-	answer bool
+	echo   bool
 }
 
 func (d *door) Opened(c env.Conn) { d.conns = append(d.conns, c) }
 
 func (d *door) Received(c env.Conn, f *env.Frame) {
 	d.frames = append(d.frames, string(f.Payload))
-	if d.answer {
+	if d.echo {
 		c.Send([]env.Chunk{{Bytes: framed("re:" + string(f.Payload))}})
 	}
 	f.Release()
@@ -55,7 +55,7 @@ func newLab(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
 	t.Helper()
 	w := sim.New(sim.Config{Seed: seed, Faults: fault.Set(0).With(kinds...), Intensity: 1_000_000})
 	l := &lab{t: t, world: w}
-	l.atServer.answer = true
+	l.atServer.echo = true
 	l.server = w.AddNode("server", 1, func(w *env.World) {
 		if _, err := w.Network.Listen("server:9092", options(), &l.atServer); err != nil {
 			panic(err)
@@ -76,7 +76,7 @@ func connected(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
 	return l
 }
 
-// do runs a body on the client to its end.
+// do runs body on the client to completion.
 func (l *lab) do(body func(t *task.Task, w *env.World)) {
 	l.t.Helper()
 	done := false
@@ -90,10 +90,10 @@ func (l *lab) do(body func(t *task.Task, w *env.World)) {
 	}
 }
 
-func (l *lab) dial(to env.Address, patience time.Duration) (err error) {
+func (l *lab) dial(to env.Address, timeout time.Duration) (err error) {
 	l.t.Helper()
 	l.do(func(t *task.Task, w *env.World) {
-		l.conn, err = w.Network.Dial(t, to, options(), &l.atClient, t.Now().Plus(patience))
+		l.conn, err = w.Network.Dial(t, to, options(), &l.atClient, t.Now().Plus(timeout))
 	})
 	return err
 }
@@ -151,7 +151,7 @@ func TestOneWayCutLetsTheOtherWayThrough(t *testing.T) {
 	l.end()
 }
 
-func TestKillTellsThePeer(t *testing.T) {
+func TestKillNotifiesThePeer(t *testing.T) {
 	l := connected(t, 1)
 	l.server.KeepDown()
 	l.server.Kill()
@@ -165,7 +165,7 @@ func TestKillTellsThePeer(t *testing.T) {
 	l.end()
 }
 
-func TestKillDuringACutIsToldAfterIt(t *testing.T) {
+func TestKillDuringACutIsReportedAfterIt(t *testing.T) {
 	l := connected(t, 1)
 	l.world.Cut(l.server, l.client)
 	l.server.Kill()
@@ -181,9 +181,9 @@ func TestKillDuringACutIsToldAfterIt(t *testing.T) {
 	l.end()
 }
 
-// A power loss leaves the peer with half a connection: silence, then a reset
-// once the machine is back and hears of it.
-func TestPowerLossTellsNobody(t *testing.T) {
+// A power loss leaves the peer with a half-open connection, which is reset once the machine is back
+// and receives data on it.
+func TestPowerLossDoesNotNotifyPeers(t *testing.T) {
 	l := connected(t, 1)
 	l.server.KeepDown()
 	l.server.PowerLoss()
@@ -219,7 +219,7 @@ func TestHalfOpenConnectionIsSilent(t *testing.T) {
 	l.end()
 }
 
-func TestResetIsToldToBothSides(t *testing.T) {
+func TestResetReachesBothSides(t *testing.T) {
 	l := connected(t, 1, fault.NetworkReset)
 	l.send("broken off")
 	l.wait(time.Minute)
@@ -310,8 +310,8 @@ func TestLoopbackIsNotReachedFromOutside(t *testing.T) {
 	l.end()
 }
 
-// A range is read when it leaves: with sends delayed, a later write shows.
-func TestRangesAreReadWhenTheyLeave(t *testing.T) {
+// A file range is read at transmission time, so a delayed send sees a later write.
+func TestRangesAreReadAtTransmission(t *testing.T) {
 	l := connected(t, 1, fault.NetworkSlowSend)
 	l.do(func(t *task.Task, w *env.World) {
 		f, err := w.Disk.Create("a")
@@ -332,7 +332,7 @@ func TestRangesAreReadWhenTheyLeave(t *testing.T) {
 	l.end()
 }
 
-// Bytes of a process that was killed arrive while the next one already runs.
+// A killed process's data can arrive after its successor has started.
 func TestOldIncarnationIsHeardAfterItsRestart(t *testing.T) {
 	for seed := range uint64(50) {
 		l := connected(t, seed, fault.NetworkLinger)
@@ -376,7 +376,7 @@ func TestSendersAreBoundedByTheWindow(t *testing.T) {
 	for _, c := range l.atServer.conns {
 		c.Pause(false)
 	}
-	l.atServer.answer = false
+	l.atServer.echo = false
 	l.client.Spawn(0, "nothing", func(*task.Task, *env.World) {})
 	l.wait(time.Minute)
 	if l.conn.Unsent() != 0 || len(l.atServer.frames) != 16 {
@@ -396,8 +396,7 @@ func TestSlowLink(t *testing.T) {
 	l.end()
 }
 
-// Whatever the network does, a stream is delivered in order, without gaps, up
-// to its end.
+// Under any network fault, a stream is delivered in order and without gaps until it ends.
 func TestStreamsStayInOrderUnderFaults(t *testing.T) {
 	for seed := range uint64(40) {
 		w := sim.New(sim.Config{Seed: seed, Swarm: true, Intensity: 3, Faults: fault.Set(0).With(

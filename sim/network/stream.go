@@ -9,49 +9,47 @@ import (
 	"odradek/sim/schedule"
 )
 
-// segment is something on its way: bytes, or the end of the stream.
+// segment is in-flight data, or the end of the stream.
 type segment struct {
 	data []byte
 	mark mark
 }
 
-// mark says what ends a stream.
+// mark is the way in which a stream ends.
 type mark uint8
 
 const (
 	none mark = iota
-	// fin: everything was sent, nothing more comes.
+	// fin is an orderly close after all data.
 	fin
-	// rst: the connection is broken; what the receiver has not taken is lost.
+	// rst aborts the connection and discards the receiver's unread data.
 	rst
 )
 
-// stream carries one direction of a connection, from an endpoint to its peer.
-// Arrivals are events, one a segment, in order.
+// stream is one direction of a connection. Each segment arrives in its own event, in order.
 type stream struct {
 	to       *endpoint
 	segments []segment
 	first    int
-	// bytes left the sender and were not taken by the receiver's program.
+	// bytes counts the bytes sent but not yet read by the receiving program.
 	bytes  int
 	window int
-	// lastArrival keeps the order: no segment arrives before an earlier one.
+	// lastArrival is the latest scheduled arrival. It keeps segments in order.
 	lastArrival kafka.Instant
-	// held counts arrivals that could not take place: the link was cut, or the
-	// host was down, or the segments linger.
+	// held counts the arrivals postponed by a cut link, a host that is down, or heldUntil.
 	held      int
 	heldUntil kafka.Instant
-	// delayed is set while heldUntil is that of delay.
+	// delayed is set while heldUntil comes from delay.
 	delayed bool
-	// silent streams lose everything and tell nobody.
+	// silent is set if the stream drops everything without an error.
 	silent bool
-	// busyUntil is when its last segment has passed a link with a bandwidth limit.
+	// busyUntil is when the last segment finishes transmission on a bandwidth-limited link.
 	busyUntil kafka.Instant
 }
 
 func (s *stream) flight() int { return len(s.segments) - s.first }
 
-// push puts a segment on its way.
+// push sends a segment.
 func (s *stream) push(g segment, latency time.Duration) {
 	n := s.to.network()
 	at := max(n.scheduler.Now().Plus(latency), s.lastArrival)
@@ -63,7 +61,7 @@ func (s *stream) push(g segment, latency time.Duration) {
 	n.scheduler.At(at, schedule.Arrive, s, s.to.laneOf(), s.to.number, uint64(len(g.data)))
 }
 
-// Act is the arrival of the first segment that is on its way.
+// Act handles the arrival of the oldest in-flight segment.
 func (s *stream) Act(*schedule.Event) {
 	if s.flight() == 0 {
 		return // the stream was abandoned
@@ -80,14 +78,14 @@ func (s *stream) Act(*schedule.Event) {
 		s.segments, s.first = s.segments[:0], 0
 	}
 	if s.silent {
-		n.buffers.give(g.data)
+		n.buffers.put(g.data)
 		return
 	}
 	n.scheduler.Trace.Bytes(g.data)
 	s.to.arrived(g)
 }
 
-// release has what was held up arrive after a while.
+// release reschedules the held segments after a delay.
 func (s *stream) release(after time.Duration) {
 	n := s.to.network()
 	count := s.held
@@ -101,20 +99,20 @@ func (s *stream) release(after time.Duration) {
 	}
 }
 
-// hold keeps what is on its way from arriving for a while.
+// hold delays the in-flight segments, if any, by d.
 func (s *stream) hold(d time.Duration) {
 	if s.flight() > 0 && d > 0 {
 		s.holdFor(d)
 	}
 }
 
-// delay has all that is on its way, and all that is sent meanwhile, arrive after a while.
+// delay holds all segments for d, including those sent in the meantime.
 func (s *stream) delay(d time.Duration) {
 	s.delayed = true
 	s.holdFor(d)
 }
 
-// endDelay has what a delay holds up arrive.
+// endDelay releases the segments held by delay.
 func (s *stream) endDelay() {
 	if s.delayed {
 		s.delayed, s.heldUntil = false, 0
@@ -128,25 +126,24 @@ func (s *stream) holdFor(d time.Duration) {
 	n.scheduler.At(s.heldUntil, schedule.FaultEnds, (*lingering)(s), nil, s.to.number, 0)
 }
 
-// lingering is a stream whose hold ends.
+// lingering is the event actor for the end of a stream's hold.
 type lingering stream
 
 // Act ends the hold.
 func (l *lingering) Act(*schedule.Event) { (*stream)(l).release(0) }
 
-// segmentMax is how many bytes leave at once at most: a kernel hands over
-// large buffers too.
+// segmentMax is the largest segment. Real kernels also pass large buffers.
 const segmentMax = 64 << 10
 
-// leave lets queued chunks leave, as far as the window lets them.
-func (e *endpoint) leave() {
+// sendQueued transmits as much queued data as the window allows.
+func (e *endpoint) sendQueued() {
 	n := e.network()
 	for e.unsent > 0 && e.state != ended && !e.broken {
-		room := min(e.out.window-e.out.bytes, e.segmentBytes())
-		if room <= 0 {
+		available := min(e.out.window-e.out.bytes, e.segmentBytes())
+		if available <= 0 {
 			break
 		}
-		buffer := n.buffers.take(int(min(int64(room), e.unsent)))
+		buffer := n.buffers.take(int(min(int64(available), e.unsent)))
 		filled := e.gather(buffer)
 		if filled > 0 {
 			e.transmit(buffer[:filled])
@@ -165,13 +162,12 @@ func (e *endpoint) leave() {
 	}
 }
 
-// transmit puts bytes on their way, in one piece or two, unless the connection
-// breaks or goes silent here.
+// transmit sends p in one or two segments, unless a fault resets or silences the connection.
 func (e *endpoint) transmit(p []byte) {
 	n := e.network()
 	if _, resets := n.plan.Draw(fault.NetworkReset, e.host.node); resets {
 		n.settle(fault.NetworkReset, true, e.host)
-		n.buffers.give(p)
+		n.buffers.put(p)
 		e.reset()
 		return
 	}
@@ -193,7 +189,7 @@ func (e *endpoint) transmit(p []byte) {
 			copy(head, p)
 			rest := n.buffers.take(len(p) - cut)
 			copy(rest, p[cut:])
-			n.buffers.give(p)
+			n.buffers.put(p)
 			e.out.push(segment{data: head}, latency)
 			e.out.push(segment{data: rest}, latency+n.latency(e.host, e.peer.host))
 			return
@@ -202,32 +198,31 @@ func (e *endpoint) transmit(p []byte) {
 	e.out.push(segment{data: p}, latency)
 }
 
-// taken notes that the peer's program took bytes of the stream; the sender
-// hears of it if it waits for room.
+// taken records that the receiving program has read bytes, which frees that much of the window.
 func (s *stream) taken(bytes int) {
 	s.bytes -= bytes
 	assert.That(s.bytes >= 0, "no more bytes are received than were sent")
 }
 
-// openWindow lets a waiting sender know that there is room, after a while.
+// openWindow schedules a window update for a blocked sender.
 func (e *endpoint) openWindow(after time.Duration) {
-	if e.unsent == 0 || e.windowTold || e.gone() {
+	if e.unsent == 0 || e.windowUpdatePending || e.gone() {
 		return
 	}
-	e.windowTold = true
+	e.windowUpdatePending = true
 	e.network().scheduler.After(after, schedule.Window, (*window)(e), e.laneOf(), e.number, 0)
 }
 
-// window is an endpoint that hears of room in its stream.
+// window is the event actor for a window update.
 type window endpoint
 
-// Act lets more bytes leave.
+// Act resumes sending.
 func (w *window) Act(*schedule.Event) {
 	e := (*endpoint)(w)
-	e.windowTold = false
+	e.windowUpdatePending = false
 	if e.gone() || e.network().blocked(e.peer.host, e.host) {
-		return // Mend tells again
+		return // Mend resends the update
 	}
-	e.pend()
+	e.scheduleFlush()
 	e.stack.lane.Post(e.stack)
 }

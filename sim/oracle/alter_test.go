@@ -9,23 +9,23 @@ import (
 	"odradek/sim/oracle"
 )
 
-// free are the fields in which more than one value is right, each with a reason.
+// free lists the fields that have more than one correct value, each with the reason.
 var free = map[string]string{
 	"CreateTopics.Topics.TopicID":                     drawn,
 	"Metadata.Topics.TopicID":                         drawn,
-	"DescribeCluster.Brokers.Host":                    firstTold,
-	"DescribeCluster.Brokers.Port":                    firstTold,
-	"DescribeCluster.ClusterID":                       firstTold,
-	"FindCoordinator.Host":                            firstTold,
-	"FindCoordinator.Port":                            firstTold,
-	"Metadata.Brokers.Host":                           firstTold,
-	"Metadata.Brokers.Port":                           firstTold,
-	"DescribeLogDirs.Dirs.Dir":                        firstTold,
+	"DescribeCluster.Brokers.Host":                    firstObserved,
+	"DescribeCluster.Brokers.Port":                    firstObserved,
+	"DescribeCluster.ClusterID":                       firstObserved,
+	"FindCoordinator.Host":                            firstObserved,
+	"FindCoordinator.Port":                            firstObserved,
+	"Metadata.Brokers.Host":                           firstObserved,
+	"Metadata.Brokers.Port":                           firstObserved,
+	"DescribeLogDirs.Dirs.Dir":                        firstObserved,
 	"DescribeLogDirs.Dirs.Topics.Partitions.Size":     "it depends on when segments are dropped",
 	"DescribeLogDirs.Dirs.TotalBytes":                 "a client does not know the disk",
 	"DescribeLogDirs.Dirs.UsableBytes":                "a client does not know the disk",
 	"DescribeConfigs.Resources.Configs":               "settings that nobody knows belong to others",
-	"ConsumerGroupDescribe.Groups.Members.ClientHost": firstTold,
+	"ConsumerGroupDescribe.Groups.Members.ClientHost": firstObserved,
 	"Produce.Topics.Partitions.LogAppendTime":         "any time between question and answer",
 
 	"DescribeProducers.Topics.Partitions.ActiveProducers":   forgotten,
@@ -38,8 +38,8 @@ var free = map[string]string{
 	"OffsetForLeaderEpoch.Topics.Partitions.ErrorCode":      rises,
 	"Produce.Topics.Partitions.BaseOffset":                  late,
 
-	"DescribeProducers.Topics.Partitions.ActiveProducers.CoordinatorEpoch": firstTold,
-	"DescribeProducers.Topics.Partitions.ActiveProducers.LastTimestamp":    firstTold,
+	"DescribeProducers.Topics.Partitions.ActiveProducers.CoordinatorEpoch": firstObserved,
+	"DescribeProducers.Topics.Partitions.ActiveProducers.LastTimestamp":    firstObserved,
 
 	"ApiVersions.FinalizedFeaturesEpoch": "others change metadata",
 
@@ -48,26 +48,26 @@ var free = map[string]string{
 	"DescribeQuorum.Topics.Partitions.CurrentVoters.LastCaughtUpTimestamp": "a clock's time",
 	"DescribeQuorum.Topics.Partitions.CurrentVoters.LastFetchTimestamp":    "a clock's time",
 	"DescribeQuorum.Topics.Partitions.HighWatermark":                       "others change metadata",
-	"DescribeQuorum.Topics.Partitions.LeaderEpoch":                         firstTold,
+	"DescribeQuorum.Topics.Partitions.LeaderEpoch":                         firstObserved,
 }
 
 const (
-	drawn     = "the broker draws it, and it stays"
-	firstTold = "the first answer tells it, and it stays"
-	rises     = "a leader may have a new epoch, and nobody is told"
-	forgotten = "a producer whose last batch is old may be forgotten"
-	late      = "a request that had no answer may have been done before"
+	drawn         = "the broker draws it, and it stays"
+	firstObserved = "the first answer tells it, and it stays"
+	rises         = "a leader may have a new epoch, and nobody is told"
+	forgotten     = "a producer whose last batch is old may be forgotten"
+	late          = "a request that had no answer may have been done before"
 )
 
-// TestJudgeRefusesWhatIsWrong changes the fields of right answers one by one: the judge has to
-// notice each change, unless there is more than one right value.
-func TestJudgeRefusesWhatIsWrong(t *testing.T) {
+// TestJudgeDetectsMutations mutates each field of correct responses in turn. The judge must detect
+// every mutation outside the free fields.
+func TestJudgeDetectsMutations(t *testing.T) {
 	suite.LongOnly(t)
 	altered := &frames.Altered{Tried: map[string]int{}, Missed: map[string]int{}}
 	names := slices.Concat(judgedTopics, []string{"produce", "fetch", "listoffsets", "deleterecords",
 		"offsetforleaderepoch", "producers", "consumergroupheartbeat", "consumergroupdescribe",
 		"consumerassignors", "consumerstatic"}, judgedTransactions)
-	for _, name := range names { // one at a time: what others have made is not judged
+	for _, name := range names { // separately, because other scripts' resources are not checked
 		if err := oracle.PlayAltered(1, []string{name}, altered); err != nil {
 			t.Fatal(err)
 		}

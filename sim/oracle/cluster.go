@@ -12,7 +12,7 @@ import (
 	"odradek/sim/server"
 )
 
-// clusterTransport reaches the controllers, too.
+// clusterTransport is a transport that can also connect to the controllers.
 type clusterTransport struct {
 	transport
 	controllers []env.Address
@@ -26,18 +26,17 @@ func (t *clusterTransport) Controller(i int) (scripts.Conn, error) {
 	return t.dial(t.controllers[i])
 }
 
-// clusterSize is how many brokers the scripts for clusters were recorded with.
+// clusterSize is the number of brokers with which the cluster scripts were recorded.
 const clusterSize = 3
 
-// PlayCluster is Play for the scripts for clusters.
+// PlayCluster is like Play for the cluster scripts.
 func PlayCluster(seed uint64, shards int, use func(name, transcript string) error) error {
 	return withCluster(seed, shards, func(on scripts.Transport) error {
 		return playAll(on, scripts.ClusterNames(), use)
 	})
 }
 
-// withCluster boots a cluster in a world of its own, and has a client do something as soon as all
-// of it serves.
+// withCluster boots a cluster in a new world, and runs do on a client once all nodes are serving.
 func withCluster(seed uint64, shards int, do func(on scripts.Transport) error) error {
 	world := sim.New(sim.Config{Seed: seed})
 	var ids []kafka.BrokerID
@@ -57,7 +56,7 @@ func withCluster(seed uint64, shards int, do func(on scripts.Transport) error) e
 	serve := func() bool {
 		return !slices.ContainsFunc(nodes, func(n *server.Node) bool { return !n.Serves() })
 	}
-	return ask(world, serve, func(t *task.Task, w *env.World) error {
+	return runClient(world, serve, func(t *task.Task, w *env.World) error {
 		on := &clusterTransport{transport: transport{task: t, world: w, broker: nodes[0].Address()}}
 		for _, n := range nodes {
 			on.controllers = append(on.controllers, n.PeersAddress())

@@ -8,14 +8,14 @@ import (
 	"odradek/sim/oracle"
 )
 
-// judged are the scripts whose answers the model knows. TestAnswersAreKafkas proves that the broker
-// answers them as Apache Kafka does, so a model that finds them wrong does not know Kafka.
+// judged lists the scripts that the model covers. TestResponsesMatchKafka shows that the broker
+// responds to them as Apache Kafka does, so a mismatch here is a bug in the model.
 var judged = slices.Concat(judgedRecords, judgedGroups, judgedTopics, judgedTransactions)
 
 var judgedTransactions = []string{"transactions", "transactionsold", "transactionids",
 	"transactionoffsets", "transactionmembers", "writetxnmarkers"}
 
-// judgedTopics are about topics, settings and the cluster.
+// judgedTopics lists the scripts about topics, configs and the cluster.
 var judgedTopics = []string{"createtopics", "deletetopics", "createpartitions", "metadata",
 	"alterconfigs", "incrementalalterconfigs", "describeconfigs", "describecluster",
 	"describetopicpartitions", "describelogdirs", "alterreplicalogdirs", "listconfigresources",
@@ -32,7 +32,7 @@ var judgedGroups = []string{"findcoordinator", "offsetcommit", "offsetfetch", "o
 	"consumergroupheartbeat", "consumergroupdescribe", "consumerassignors", "consumerrebalance",
 	"consumerstatic", "consumerregex", "groupconfigs"}
 
-func TestModelKnowsKafkasAnswers(t *testing.T) {
+func TestModelAcceptsKafkaResponses(t *testing.T) {
 	suite.LongOnly(t)
 	err := oracle.PlayJudged(1, 2, judged, func(err error) { t.Error(err) })
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	scripts "odradek/jepsen/oracle"
 )
 
-// A cluster whose settings say who votes has its log say so from now on, and then a voter can be
-// removed.
+// Upgrading a static quorum to kraft.version 1 moves the voter set into the log, after which a
+// voter can be removed.
 func TestVotersMoveIntoTheLog(t *testing.T) {
 	script, err := scripts.Parse("upgrade", `
 define log = [{Topic: "__cluster_metadata", Partitions: [{Partition: 0}]}]

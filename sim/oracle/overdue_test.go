@@ -17,18 +17,16 @@ import (
 )
 
 const (
-	// slowSync is how long this disk takes to make anything durable.
+	// slowSync is the disk's sync latency.
 	slowSync = time.Second
-	// overdueMillis is what a producer waits: long enough for the append, and far
-	// from enough for the flush.
+	// overdueMillis is a Produce timeout long enough for the append but far too short for the flush.
 	overdueMillis     = 200
 	overduePartitions = 6
 )
 
-// A Produce that is not acknowledged in time is answered with the base offset of
-// what was appended, as Kafka answers it, also when some of its partitions are on
-// other shards than its connection.
-func TestATimedOutProduceTellsItsBaseOffset(t *testing.T) {
+// As in Kafka, a Produce that times out returns the base offset of the appended records, even for
+// partitions on a different shard from its connection.
+func TestTimedOutProduceReturnsBaseOffset(t *testing.T) {
 	for _, shards := range []int{1, 3} {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {
 			onSlowDisk(t, shards, func(on *task.Task, call func(kmsg.Request) kmsg.Response) {
@@ -42,10 +40,10 @@ func TestATimedOutProduceTellsItsBaseOffset(t *testing.T) {
 						}
 					}
 				}
-				// What was told holds: the records are there, and the next ones follow.
+				// The reported offsets are real: the records exist and the next ones follow them.
 				for partition, p := range produceOverdue(call, topic, 600_000) {
 					if p.ErrorCode != 0 || p.BaseOffset != 2 {
-						t.Errorf("with patience, partition %d: %s, base offset %d", partition,
+						t.Errorf("with a long timeout, partition %d: %s, base offset %d", partition,
 							kafka.ErrorCode(p.ErrorCode), p.BaseOffset)
 					}
 				}
@@ -66,12 +64,12 @@ func onSlowDisk(t *testing.T, shards int,
 			conn, err := client.Dial(on, client.Options{World: w, ClientID: "test",
 				Stamp:    func() int64 { stamps++; return stamps },
 				Complain: func(sentence string) { t.Error(sentence) },
-			}, broker, on.Now().Plus(dialPatience))
+			}, broker, on.Now().Plus(dialTimeout))
 			if err != nil {
 				return err
 			}
 			body(on, func(r kmsg.Request) kmsg.Response {
-				response, err := conn.Send(r, true).Await(on, on.Now().Plus(patience/2))
+				response, err := conn.Send(r, true).Await(on, on.Now().Plus(runTimeout/2))
 				if err != nil {
 					t.Error(err)
 				}
@@ -91,11 +89,11 @@ func createOverdue(t *testing.T, call func(kmsg.Request) kmsg.Response) kafka.To
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = "overdue", overduePartitions, 1
 	create.Topics = append(create.Topics, topic)
-	answer := call(create).(*kmsg.CreateTopicsResponse)
-	if code := answer.Topics[0].ErrorCode; code != 0 {
+	response := call(create).(*kmsg.CreateTopicsResponse)
+	if code := response.Topics[0].ErrorCode; code != 0 {
 		t.Errorf("create the topic: %s", kafka.ErrorCode(code))
 	}
-	return kafka.TopicID(answer.Topics[0].TopicID)
+	return kafka.TopicID(response.Topics[0].TopicID)
 }
 
 // produceOverdue writes a record to every partition, in one request.

@@ -16,18 +16,15 @@ import (
 )
 
 const (
-	// bootPoll is how often the client looks whether the broker serves.
+	// bootPoll is the interval at which the client checks whether the broker is serving.
 	bootPoll = time.Millisecond
-	// patience is how long all scripts may take, in simulated time: each waits for
-	// seconds at most, here and there.
-	patience = time.Hour
+	// runTimeout limits the simulated time for all scripts. Each waits only a few seconds.
+	runTimeout = time.Hour
 )
 
-// Play plays scripts, one after the other, against one fresh broker of some shards,
-// and hands each transcript to use. The seed decides how fast everything is and in
-// which order things happen. An error means that a
-// script could not be played to its end, or that the broker broke the world's own
-// rules.
+// Play runs the scripts in order against one fresh broker with the given number of shards, and
+// passes each transcript to use. The seed determines all timing and ordering. An error means that a
+// script did not finish or that the broker violated a simulator invariant.
 func Play(seed uint64, shards int, names []string,
 	use func(name, transcript string) error) error {
 	settings := config.Sources{FileName: "settings.properties", File: scripts.Settings}
@@ -41,8 +38,7 @@ func Play(seed uint64, shards int, names []string,
 	return nil
 }
 
-// withBroker boots a broker in a world of its own, and has a client do something as soon as it
-// serves.
+// withBroker boots a broker in a new world, and runs do on a client once it is serving.
 func withBroker(c sim.Config, shards int, settings config.Sources,
 	do func(t *task.Task, w *env.World, broker env.Address) error) error {
 	world := sim.New(c)
@@ -50,13 +46,14 @@ func withBroker(c sim.Config, shards int, settings config.Sources,
 	if err != nil {
 		return err
 	}
-	return ask(world, broker.Serves, func(t *task.Task, w *env.World) error {
+	return runClient(world, broker.Serves, func(t *task.Task, w *env.World) error {
 		return do(t, w, broker.Address())
 	})
 }
 
-// ask has a client do something in a world as soon as its brokers serve.
-func ask(world *sim.World, serve func() bool, do func(t *task.Task, w *env.World) error) error {
+// runClient runs do on a client once serve returns true, and then closes the world.
+func runClient(world *sim.World, serve func() bool,
+	do func(t *task.Task, w *env.World) error) error {
 	var err error
 	done := false
 	world.AddClient("client", func(w *env.World) {
@@ -68,7 +65,7 @@ func ask(world *sim.World, serve func() bool, do func(t *task.Task, w *env.World
 			done = true
 		})
 	})
-	ended := world.RunWhile(world.Now().Plus(patience), func() bool { return !done })
+	ended := world.RunWhile(world.Now().Plus(runTimeout), func() bool { return !done })
 	report := world.Close()
 	switch {
 	case report.Failure != nil:
@@ -76,21 +73,20 @@ func ask(world *sim.World, serve func() bool, do func(t *task.Task, w *env.World
 	case err != nil:
 		return err
 	case !ended:
-		return fmt.Errorf("the client timed out after %v", patience)
+		return fmt.Errorf("the client timed out after %v", runTimeout)
 	}
 	return nil
 }
 
-// PlayJudged plays scripts as Play does, and has sim/model judge every answer.
+// PlayJudged is like Play, but checks every response against sim/model.
 func PlayJudged(seed uint64, shards int, names []string, wrong func(error)) error {
 	return playJudged(seed, shards, names, func(over *frames.Transport) { over.Wrong = wrong })
 }
 
-// PlayAltered plays scripts as PlayJudged does, and has the judge look at every answer with some
-// field changed as well.
+// PlayAltered is like PlayJudged, but also has the judge check mutations of every response.
 func PlayAltered(seed uint64, names []string, altered *frames.Altered) error {
 	return playJudged(seed, 1, names, func(over *frames.Transport) {
-		over.Wrong = func(error) {} // PlayJudged is for that
+		over.Wrong = func(error) {} // covered by PlayJudged
 		over.Before = func(x *model.Exchange) { altered.Alter(over.Judge, x) }
 	})
 }

@@ -10,11 +10,10 @@ import (
 	"odradek/sim/oracle"
 )
 
-// The broker answers every request of every script as Kafka did, but for what
-// differences.txt lists, and everything listed there shows: also when partitions
-// and connections are spread over shards. A fetch session belongs to the shard of
-// its connection, so the script that uses one on two connections needs one shard.
-func TestAnswersAreKafkas(t *testing.T) {
+// The broker's responses match Kafka's except for the entries of differences.txt, all of which must
+// occur. That also holds with several shards. A fetch session belongs to its connection's shard, so
+// the script that shares one between two connections needs a single shard.
+func TestResponsesMatchKafka(t *testing.T) {
 	for _, shards := range suite.Sample([]int{1, 3}, 1) {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {
 			comparison, err := scripts.NewComparison()
@@ -42,11 +41,12 @@ func TestAnswersAreKafkas(t *testing.T) {
 	}
 }
 
-// The same for clusters of three, whichever node leads the quorum: with seed 3 it is not the first.
-func TestAnswersOfClustersAreKafkas(t *testing.T) { compare(t, oracle.PlayCluster, 1, 2, 3) }
+// Like TestResponsesMatchKafka for three-node clusters, whichever node leads the quorum. With seed
+// 3 the leader is not the first node.
+func TestClusterResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlayCluster, 1, 2, 3) }
 
-// The same with SASL and an authorizer.
-func TestAnswersOfSecuredBrokersAreKafkas(t *testing.T) { compare(t, oracle.PlaySecure, 1, 2) }
+// Like TestResponsesMatchKafka with SASL and an authorizer.
+func TestSecureResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlaySecure, 1, 2) }
 
 func compare(t *testing.T, play func(uint64, int, func(name, transcript string) error) error,
 	seeds ...uint64) {

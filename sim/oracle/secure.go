@@ -9,7 +9,7 @@ import (
 	"odradek/sim/server"
 )
 
-// PlaySecure is Play for the scripts for a broker with SASL and an authorizer.
+// PlaySecure is like Play for the scripts that need SASL and an authorizer.
 func PlaySecure(seed uint64, shards int, use func(name, transcript string) error) error {
 	world := sim.New(sim.Config{Seed: seed})
 	broker, err := server.Add(world, server.Config{ID: 1, Shards: shards,
@@ -18,7 +18,7 @@ func PlaySecure(seed uint64, shards int, use func(name, transcript string) error
 	if err != nil {
 		return err
 	}
-	return ask(world, broker.Serves, func(t *task.Task, w *env.World) error {
+	return runClient(world, broker.Serves, func(t *task.Task, w *env.World) error {
 		on := &transport{task: t, world: w, broker: broker.SecureAddress()}
 		return playAll(on, scripts.SecureNames(), use)
 	})

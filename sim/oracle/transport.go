@@ -10,17 +10,17 @@ import (
 )
 
 const (
-	// replyPatience is when silence counts as "no reply": above anything that the
-	// scripts let a broker wait for.
-	replyPatience = 2 * scripts.LongestWaitMillis * time.Millisecond
-	// dialPatience is enough for a network that loses nothing.
-	dialPatience = time.Minute
-	// largestReply is far above what the scripts ask for.
+	// replyTimeout is the wait before reporting "no reply". It exceeds any wait that a script
+	// requests.
+	replyTimeout = 2 * scripts.LongestWaitMillis * time.Millisecond
+	// dialTimeout is ample for a lossless network.
+	dialTimeout = time.Minute
+	// largestReply far exceeds the size of any response to a script.
 	largestReply = 64 << 20
 )
 
-// transport implements jepsen/oracle's Transport for one task of a client's node.
-// What it waits for is simulated time.
+// transport implements jepsen/oracle's Transport for one task on a client node. It waits in
+// simulated time.
 type transport struct {
 	task   *task.Task
 	world  *env.World
@@ -33,12 +33,12 @@ func (t *transport) Connect() (scripts.Conn, error) { return t.dial(t.broker) }
 func (t *transport) dial(address env.Address) (scripts.Conn, error) {
 	c := &conn{task: t.task}
 	limits := env.Options{FrameBytesMax: largestReply, UnsentBytesMax: largestReply}
-	made, err := t.world.Network.Dial(t.task, address, limits, (*door)(c),
-		t.task.Now().Plus(dialPatience))
+	dialled, err := t.world.Network.Dial(t.task, address, limits, (*door)(c),
+		t.task.Now().Plus(dialTimeout))
 	if err != nil {
 		return nil, err
 	}
-	c.conn = made
+	c.conn = dialled
 	return c, nil
 }
 
@@ -51,8 +51,7 @@ func (t *transport) Pause(millis int64) {
 type conn struct {
 	task *task.Task
 	conn env.Conn
-	// replies are frames that came and were not asked for yet; the end of the
-	// stream is the last of them.
+	// replies holds the received frames not yet consumed, followed by the end of the stream.
 	replies task.Queue[reply]
 	ended   bool
 }
@@ -74,7 +73,7 @@ func (c *conn) Receive() (frame []byte, closed bool, err error) {
 	if c.ended {
 		return nil, true, nil
 	}
-	r, err := c.replies.Take(c.task, c.task.Now().Plus(replyPatience), "a reply")
+	r, err := c.replies.Take(c.task, c.task.Now().Plus(replyTimeout), "a reply")
 	switch {
 	case errors.Is(err, task.ErrDeadline):
 		return nil, false, scripts.ErrNoReply
@@ -88,7 +87,7 @@ func (c *conn) Receive() (frame []byte, closed bool, err error) {
 // Close implements Conn.
 func (c *conn) Close() { c.conn.Close() }
 
-// door takes in what comes for a conn.
+// door handles the network events of a conn.
 type door conn
 
 // Opened implements env.Door.
@@ -100,5 +99,5 @@ func (d *door) Received(_ env.Conn, frame *env.Frame) {
 	frame.Release()
 }
 
-// Closed implements env.Door. A reset is an end like another.
+// Closed implements env.Door. A reset is treated like a normal close.
 func (d *door) Closed(env.Conn, error) { d.replies.Put(reply{closed: true}) }

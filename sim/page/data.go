@@ -9,33 +9,34 @@ import (
 	"odradek/sim/story"
 )
 
-// data is a run as model.js reads it. Events are columns of equal length, as that is half as long
-// as a list of objects; their texts are indexes into Texts.
+// data is the JSON that model.js reads. Events are stored as parallel columns, which is half the
+// size of a list of objects. Their texts are indexes into Texts.
 type data struct {
-	// Seed is text, since a script's numbers have 53 bits.
+	// Seed is a string, because JavaScript numbers have only 53 bits of precision.
 	Seed    string `json:"seed"`
 	Verdict string `json:"verdict"`
 	Hash    string `json:"hash"`
 	Shape   string `json:"shape"`
-	// End is how long the run was, in nanoseconds like all times here.
+	// End is the run's duration. All times are in nanoseconds.
 	End int64 `json:"end"`
-	// Nodes are the lanes: first Brokers brokers, then clients, and last the world.
+	// Nodes names the lanes: the first Brokers entries are brokers, followed by the clients and the
+	// world.
 	Nodes   []string `json:"nodes"`
 	Brokers int      `json:"brokers"`
 	Texts   []string `json:"texts"`
 
-	// From are times since the event before, Lasts how long events lasted: -1 for what was lost
-	// or had no end.
+	// From holds each event's time since the previous event. Lasts holds its duration, or -1 if it was
+	// lost or never ended.
 	From  []int64 `json:"from"`
 	Lasts []int64 `json:"lasts"`
 	// Kind is a story.Kind.
 	Kind []int `json:"kind"`
 	Node []int `json:"node"`
-	// To is where a message went, -1 for another event.
+	// To is a message's destination lane, or -1 for other events.
 	To     []int `json:"to"`
 	Text   []int `json:"text"`
 	Detail []int `json:"detail"`
-	// Pair is how far away the answer to a question is, or the question to an answer; 0 for none.
+	// Pair is the index offset from a request to its response or vice versa, or 0 for none.
 	Pair []int `json:"pair"`
 	// Failed lists the indexes of events that are errors.
 	Failed []int `json:"failed"`
@@ -44,26 +45,26 @@ type data struct {
 	// SampledUntil is when the partition histories reached their size limit, or -1.
 	SampledUntil int64 `json:"sampledUntil"`
 
-	Story *told `json:"story,omitempty"`
+	Story *failureStory `json:"story,omitempty"`
 }
 
-// told is a failure's story.
-type told struct {
-	Rule     string     `json:"rule"`
-	Expected string     `json:"expected"`
-	Came     string     `json:"came"`
-	About    string     `json:"about"`
-	Lines    []toldLine `json:"lines"`
+// failureStory is the JSON form of a story.Story.
+type failureStory struct {
+	Rule     string      `json:"rule"`
+	Expected string      `json:"expected"`
+	Came     string      `json:"came"`
+	About    string      `json:"about"`
+	Lines    []storyLine `json:"lines"`
 }
 
-type toldLine struct {
+type storyLine struct {
 	At     int64  `json:"at"`
 	Node   string `json:"node"`
 	Text   string `json:"text"`
 	Events []int  `json:"events"`
 }
 
-// world is the lane of what belongs to no node.
+// world is the lane for events that belong to no node.
 const world = "world"
 
 func newData(run *Run) *data {
@@ -88,11 +89,11 @@ func newData(run *Run) *data {
 	}
 	d.Texts = texts.list
 	if s := run.Story; s != nil {
-		d.Story = &told{Rule: s.Rule, Expected: s.Expected, Came: s.Came, About: s.About,
-			Lines: []toldLine{}}
+		d.Story = &failureStory{Rule: s.Rule, Expected: s.Expected, Came: s.Came, About: s.About,
+			Lines: []storyLine{}}
 		for _, line := range s.Lines {
 			d.Story.Lines = append(d.Story.Lines,
-				toldLine{int64(line.At), line.Node, strings.ReplaceAll(line.Text, "->", "→"), line.Events})
+				storyLine{int64(line.At), line.Node, strings.ReplaceAll(line.Text, "->", "→"), line.Events})
 		}
 	}
 	return d
@@ -123,7 +124,7 @@ func (d *data) add(e *story.Event, index int, before kafka.Instant, texts *inter
 	}
 }
 
-// lane is the index of a node, or that of the world.
+// lane returns a node's lane, or the world's if the node is unknown.
 func (d *data) lane(node string) int {
 	if i := slices.Index(d.Nodes, node); i >= 0 {
 		return i
@@ -131,7 +132,7 @@ func (d *data) lane(node string) int {
 	return len(d.Nodes) - 1
 }
 
-// interned keeps each text once.
+// interned is a deduplicated string table.
 type interned struct {
 	index map[string]int
 	list  []string

@@ -17,7 +17,7 @@ import (
 //go:embed page.html *.css *.js
 var files embed.FS
 
-// Marks in page.html that stand for the other files and the events.
+// Placeholders in page.html.
 const (
 	styleMark  = "/* page.css */"
 	scriptMark = "/* scripts */"
@@ -26,14 +26,14 @@ const (
 	titleMark  = "<!-- title -->"
 )
 
-// Run is what a page shows.
+// Run is the content of a page.
 type Run struct {
-	// Report has a Recording.
+	// Report must include a Recording.
 	Report *sim.Report
-	// Shape says what the run was made of.
+	// Shape describes the run's configuration.
 	Shape  string
 	Events []story.Event
-	// Story is that of a failure, or nil.
+	// Story explains the failure, or is nil.
 	Story *story.Story
 }
 
@@ -74,7 +74,7 @@ func hashSource(text string) string {
 func read(name string) string {
 	text, err := files.ReadFile(name)
 	if err != nil {
-		panic(err) // the build put it there
+		panic(err) // embedded at build time
 	}
 	return string(text)
 }

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/story"
 )
 
-// written makes a run and returns it with its page.
+// written performs a run and returns it with its page.
 func written(t *testing.T, seed uint64) (*Run, string) {
 	t.Helper()
 	result := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true,
@@ -27,7 +27,7 @@ func written(t *testing.T, seed uint64) (*Run, string) {
 	return run, b.String()
 }
 
-// between is what a page has between two texts.
+// between returns the part of a page between two strings.
 func between(t *testing.T, page, begin, end string) string {
 	t.Helper()
 	_, rest, found := strings.Cut(page, begin)
@@ -38,7 +38,7 @@ func between(t *testing.T, page, begin, end string) string {
 	return inside
 }
 
-// The page has every event, and adding up its columns gives the times back.
+// The page contains every event, and summing the time deltas restores the times.
 func TestPageHasTheEvents(t *testing.T) {
 	run, page := written(t, 42)
 	var d data
@@ -53,15 +53,15 @@ func TestPageHasTheEvents(t *testing.T) {
 	for i := range run.Events {
 		e := &run.Events[i]
 		at += d.From[i]
-		told := d.Texts[d.Text[i]] == e.Text && d.Texts[d.Detail[i]] == e.Detail &&
+		matches := d.Texts[d.Text[i]] == e.Text && d.Texts[d.Detail[i]] == e.Detail &&
 			(e.Node == "" || d.Nodes[d.Node[i]] == e.Node) && (e.To == "" || d.Nodes[d.To[i]] == e.To)
-		if at != int64(e.From) || !told || e.Pair >= 0 && i+d.Pair[i] != e.Pair {
+		if at != int64(e.From) || !matches || e.Pair >= 0 && i+d.Pair[i] != e.Pair {
 			t.Fatalf("event %d is %+v, and not so in the page", i, e)
 		}
 	}
 }
 
-// A page is one file: nothing of it is elsewhere.
+// A page references no external resources.
 func TestPageIsOneFile(t *testing.T) {
 	_, page := written(t, 1)
 	for _, mark := range []string{styleMark, scriptMark, dataMark, titleMark} {

@@ -1,6 +1,6 @@
 package schedule
 
-// Kind says what an event is, for the hash and for watched windows.
+// Kind is an event's type, used in the hash and in watched windows.
 type Kind uint16
 
 // The kinds of events.
@@ -20,7 +20,7 @@ const (
 	Test
 )
 
-// String names a kind for a person.
+// String returns a readable name.
 func (k Kind) String() string {
 	names := [...]string{
 		Wake: "wake", Mail: "mail", Arrive: "bytes arrive", Leave: "bytes leave",

@@ -8,20 +8,19 @@ import (
 	"odradek/core/task"
 )
 
-// Notice is something a lane's program is told.
+// Notice is a callback posted to a lane's program.
 type Notice interface {
 	// Deliver is called on the lane, between tasks. It must not wait.
 	Deliver()
 }
 
-// Lane is one shard's thread: a task.Loop and what is posted to it.
+// Lane models one shard's thread: a task.Loop and an inbox of notices.
 type Lane struct {
 	// Name is "node/shard".
 	Name string
-	// Loop is the lane's own; the scheduler turns it.
+	// Loop is the lane's task loop, driven by the scheduler.
 	Loop *task.Loop
-	// AfterTurn functions run after each turn of the loop, as the last thing a
-	// thread does before it sleeps: the network sends there.
+	// AfterTurn functions run at the very end of each turn. The network sends from there.
 	AfterTurn []func()
 	// TurnCost is how long a turn keeps the lane busy.
 	TurnCost time.Duration
@@ -42,17 +41,16 @@ type laneState uint8
 
 const (
 	alive laneState = iota
-	// doomed: the program is to be ended as soon as its turn is over; what it
-	// still does has no effect.
+	// doomed: the program is killed when its turn ends, and its remaining actions have no effect.
 	doomed
 	dead
 )
 
-// turnCostMin keeps time moving when a loop always has more to do.
+// turnCostMin keeps time advancing when a loop is always ready.
 const turnCostMin = time.Microsecond
 
-// NewLane makes a lane whose own clock begins at start, which is any number: a
-// program must not take an instant of one run of a node for one of another.
+// NewLane creates a lane whose clock begins at start. The value is arbitrary, to expose programs
+// that compare instants across processes.
 func (s *Scheduler) NewLane(name string, start kafka.Instant, cost time.Duration) *Lane {
 	l := &Lane{
 		Name: name, Loop: task.NewLoop(start), TurnCost: max(cost, turnCostMin),
@@ -71,23 +69,22 @@ func (l *Lane) id() int32 {
 	return l.number
 }
 
-// Number counts the lanes of a run from 0.
+// Number returns the lane's zero-based index in the run.
 func (l *Lane) Number() int { return int(l.number) }
 
-// Scheduler is the lane's scheduler.
+// Scheduler returns the lane's scheduler.
 func (l *Lane) Scheduler() *Scheduler { return l.scheduler }
 
-// Gone reports whether the lane's program has ended, or is about to: what it
-// asks for has no effect any more.
+// Gone reports whether the lane is dead or doomed, so that its program's calls have no effect.
 func (l *Lane) Gone() bool { return l.state != alive }
 
 // Dead reports whether the lane was killed.
 func (l *Lane) Dead() bool { return l.state == dead }
 
-// Running reports whether the lane's program runs just now.
+// Running reports whether the lane is in a turn.
 func (l *Lane) Running() bool { return l.scheduler.running == l }
 
-// World turns an instant of the lane's own clock into the scheduler's time.
+// World converts an instant from the lane's clock to the scheduler's.
 func (l *Lane) World(local kafka.Instant) kafka.Instant {
 	if local == kafka.Never {
 		return kafka.Never
@@ -95,14 +92,14 @@ func (l *Lane) World(local kafka.Instant) kafka.Instant {
 	return local - l.base
 }
 
-// Post hands a notice to the lane's program: at once when the lane is idle.
+// Post queues a notice for the lane's program, and delivers it immediately if the lane is idle.
 func (l *Lane) Post(n Notice) {
 	if l.Gone() {
 		return
 	}
 	l.inbox = append(l.inbox, n)
 	if l.scheduler.running == l || l.stalls > 0 {
-		return // its turn ends with a look at the inbox; Resume looks too
+		return // the end of the turn, or Resume, checks the inbox
 	}
 	if l.scheduler.running == nil && l.busyUntil <= l.scheduler.now {
 		l.turn()
@@ -111,15 +108,14 @@ func (l *Lane) Post(n Notice) {
 	l.rearm(false)
 }
 
-// Kick has the lane turn soon although nothing was posted: for a loop that got
-// tasks from outside.
+// Kick schedules a turn without a notice. Use it after spawning a task from outside.
 func (l *Lane) Kick() {
 	if !l.Gone() {
 		l.scheduler.Set(l.wake, max(l.busyUntil, l.scheduler.now))
 	}
 }
 
-// Act is the lane's wake-up.
+// Act wakes the lane.
 func (l *Lane) Act(*Event) {
 	if l.Gone() || l.stalls > 0 {
 		return
@@ -127,8 +123,8 @@ func (l *Lane) Act(*Event) {
 	l.turn()
 }
 
-// Doom ends the program at the end of its present turn, or at once if none
-// runs: end is then called, which kills the lanes of the node.
+// Doom calls end, which must kill the node's lanes, at the end of the current turn, or immediately
+// if the lane is not running.
 func (l *Lane) Doom(end func()) {
 	if l.Gone() {
 		return
@@ -141,8 +137,8 @@ func (l *Lane) Doom(end func()) {
 	l.onDoom = end
 }
 
-// Kill ends the program: its tasks unwind and it hears nothing any more. It is
-// not called while any lane runs.
+// Kill unwinds the program's tasks and discards its notices. It must not be called while any lane
+// is running.
 func (l *Lane) Kill() {
 	if l.state == dead {
 		return
@@ -154,7 +150,7 @@ func (l *Lane) Kill() {
 	l.Loop.Close()
 }
 
-// Stall stops the lane until as many calls of Resume.
+// Stall suspends the lane until a matching Resume. Stalls nest.
 func (l *Lane) Stall() {
 	l.stalls++
 	l.scheduler.Unset(l.wake)
@@ -169,7 +165,7 @@ func (l *Lane) Resume() {
 	}
 }
 
-// Busy keeps the lane from running until an instant: it waits for a device.
+// Busy blocks the lane until an instant, as when it waits for a device.
 func (l *Lane) Busy(until kafka.Instant) { l.busyUntil = max(l.busyUntil, until) }
 
 // Compute adds CPU time to the current turn, which delays the next one.
@@ -196,8 +192,7 @@ func (l *Lane) turn() {
 	l.rearm(more)
 }
 
-// drain hands over what was posted before the turn; what the notices post is
-// for the next one.
+// drain delivers the notices posted before the turn. Any that they post wait for the next turn.
 func (l *Lane) drain() {
 	batch := l.inbox
 	l.inbox = l.spare[:0]
@@ -210,7 +205,7 @@ func (l *Lane) drain() {
 	l.spare = batch[:0]
 }
 
-// rearm sets the wake-up to the next thing the lane has to do.
+// rearm schedules the lane's next wake-up.
 func (l *Lane) rearm(more bool) {
 	if l.stalls > 0 {
 		return
@@ -227,15 +222,15 @@ func (l *Lane) rearm(more bool) {
 	s.Set(l.wake, max(next, l.busyUntil, s.now))
 }
 
-// Recover is called after a panic inside a turn. It reports whether the panic
-// came from a program that was to be ended anyway, whose last words don't count.
+// Recover must be called after a panic. It returns the running lane, if any, and whether that lane
+// was doomed, in which case the panic should be ignored.
 func (s *Scheduler) Recover() (lane *Lane, wasDoomed bool) {
 	lane = s.running
 	s.running = nil
 	return lane, lane != nil && lane.state == doomed
 }
 
-// FinishDoom ends a doomed lane whose turn was broken off by a panic.
+// FinishDoom kills a doomed lane whose turn was interrupted by a panic.
 func (l *Lane) FinishDoom() {
 	if end := l.onDoom; l.state == doomed && end != nil {
 		l.onDoom = nil
@@ -243,5 +238,5 @@ func (l *Lane) FinishDoom() {
 	}
 }
 
-// Lanes are all lanes of the run, dead ones too, in the order they were made.
+// Lanes returns all lanes, including dead ones, in creation order.
 func (s *Scheduler) Lanes() []*Lane { return s.lanes }

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// recorder is an actor that keeps what happened.
+// recorder is an actor that records its events.
 type recorder struct {
 	s   *schedule.Scheduler
 	got []string
@@ -59,7 +59,7 @@ func (o *order) Act(e *schedule.Event) {
 	o.seen = append(o.seen, e.A)
 }
 
-// The heap agrees with a stable sort, also when events are moved and taken out.
+// The heap agrees with a stable sort, even when events are rescheduled or removed.
 func TestHeapIsAStableSort(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := schedule.New(1)
@@ -125,13 +125,13 @@ func TestLaneRunsTasksInItsOwnTime(t *testing.T) {
 	l.Kill()
 }
 
-type told struct {
+type notice struct {
 	l   *schedule.Lane
 	got *[]string
 	s   *schedule.Scheduler
 }
 
-func (n *told) Deliver() {
+func (n *notice) Deliver() {
 	*n.got = append(*n.got, fmt.Sprintf("told@%d", n.s.Now()))
 }
 
@@ -146,7 +146,7 @@ func TestBusyAndStalledLanesLetPostsWait(t *testing.T) {
 	s := schedule.New(1)
 	l := s.NewLane("n/0", 0, 10*time.Nanosecond*1000)
 	var got []string
-	p := &poster{l, &told{l, &got, s}}
+	p := &poster{l, &notice{l, &got, s}}
 	for _, at := range []kafka.Instant{1000, 2000, 3000, 50000, 60001} {
 		s.At(at, schedule.Test, p, nil, 0, 0)
 	}

@@ -10,27 +10,27 @@ import (
 	"odradek/sim/trace"
 )
 
-// Actor is what an event happens to.
+// Actor handles events.
 type Actor interface {
 	// Act is called when the event is due. The event is reused after it.
 	Act(e *Event)
 }
 
-// Event is something that will happen. Its fields A and B belong to the actor,
-// and go into the hash of the run.
+// Event is a scheduled call of an Actor. A and B are actor-defined, and are included in the run's
+// hash.
 type Event struct {
 	Kind  Kind
 	A, B  uint64
 	actor Actor
-	who   int32 // for the hash: the lane it is about, or -1
+	lane  int32 // the associated lane, or -1; for the hash
 	seq   uint64
 	at    kafka.Instant
-	index int32 // in the heap, -1 when it isn't
-	own   bool  // belongs to its actor, is never pooled
+	index int32 // in the heap, or -1
+	own   bool  // owned by its actor and never pooled
 	next  *Event
 }
 
-// At is when the event is due; kafka.Never when it is not set.
+// At returns when the event is due, or kafka.Never if it is not set.
 func (e *Event) At() kafka.Instant {
 	if e.index < 0 {
 		return kafka.Never
@@ -41,14 +41,14 @@ func (e *Event) At() kafka.Instant {
 // Pending reports whether the event is in the heap.
 func (e *Event) Pending() bool { return e.index >= 0 }
 
-// NewEvent makes an event that its actor keeps and sets again and again.
-func NewEvent(kind Kind, actor Actor, who *Lane) *Event {
-	return &Event{Kind: kind, actor: actor, who: who.id(), index: -1, own: true}
+// NewEvent creates a reusable event that its actor arms with Set.
+func NewEvent(kind Kind, actor Actor, lane *Lane) *Event {
+	return &Event{Kind: kind, actor: actor, lane: lane.id(), index: -1, own: true}
 }
 
-// Scheduler is the heap of events and the time.
+// Scheduler is the event queue and the clock.
 type Scheduler struct {
-	// Trace takes in every event.
+	// Trace records every event.
 	Trace   *trace.Trace
 	now     kafka.Instant
 	seq     uint64
@@ -58,28 +58,27 @@ type Scheduler struct {
 	running *Lane
 }
 
-// slot keeps an event's order beside it, so that comparing touches one line of
-// memory.
+// slot stores an event's sort key inline, so that a comparison touches one cache line.
 type slot struct {
 	at    kafka.Instant
 	seq   uint64
 	event *Event
 }
 
-// New makes a scheduler at time zero.
+// New creates a scheduler at time zero.
 func New(seed uint64) *Scheduler {
 	s := &Scheduler{}
 	s.Trace = trace.New(seed, s.nameEvent)
 	return s
 }
 
-// Now is the time of the event that happens now.
+// Now returns the current simulated time.
 func (s *Scheduler) Now() kafka.Instant { return s.now }
 
-// Pending is how many events are waiting.
+// Pending returns the number of queued events.
 func (s *Scheduler) Pending() int { return len(s.heap) }
 
-// Next is when the next event is due, kafka.Never when there is none.
+// Next returns when the next event is due, or kafka.Never if there is none.
 func (s *Scheduler) Next() kafka.Instant {
 	if len(s.heap) == 0 {
 		return kafka.Never
@@ -87,19 +86,19 @@ func (s *Scheduler) Next() kafka.Instant {
 	return s.heap[0].at
 }
 
-// Advance moves the time to an instant before which nothing is due.
+// Advance moves the clock forward. No event may be due before to.
 func (s *Scheduler) Advance(to kafka.Instant) {
 	assert.That(s.Next() >= to, "the clock never skips a pending event")
 	s.now = max(s.now, to)
 }
 
-// After makes an event that is due in d. Who is the lane it is about, or nil.
-func (s *Scheduler) After(d time.Duration, kind Kind, actor Actor, who *Lane, a, b uint64) {
-	s.At(s.now.Plus(max(0, d)), kind, actor, who, a, b)
+// After schedules an event in d. lane is the associated lane, or nil.
+func (s *Scheduler) After(d time.Duration, kind Kind, actor Actor, lane *Lane, a, b uint64) {
+	s.At(s.now.Plus(max(0, d)), kind, actor, lane, a, b)
 }
 
-// At makes an event that is due at an instant, not before now.
-func (s *Scheduler) At(at kafka.Instant, kind Kind, actor Actor, who *Lane, a, b uint64) {
+// At schedules an event at an instant, or now if that has passed.
+func (s *Scheduler) At(at kafka.Instant, kind Kind, actor Actor, lane *Lane, a, b uint64) {
 	e := s.free
 	if e == nil {
 		e = &Event{index: -1}
@@ -107,11 +106,11 @@ func (s *Scheduler) At(at kafka.Instant, kind Kind, actor Actor, who *Lane, a, b
 		s.free = e.next
 		e.next = nil
 	}
-	e.Kind, e.actor, e.who, e.A, e.B = kind, actor, who.id(), a, b
+	e.Kind, e.actor, e.lane, e.A, e.B = kind, actor, lane.id(), a, b
 	s.push(e, at)
 }
 
-// Set arms an event made by NewEvent, replacing an earlier setting.
+// Set arms an event created by NewEvent, replacing an earlier setting.
 func (s *Scheduler) Set(e *Event, at kafka.Instant) {
 	assert.That(e.own, "only an actor's own event can be set")
 	if e.index >= 0 {
@@ -123,8 +122,7 @@ func (s *Scheduler) Set(e *Event, at kafka.Instant) {
 	s.push(e, at)
 }
 
-// Hasten has the pending events of some actors happen now, in the order in which
-// they were due.
+// Hasten reschedules the pending events of the matching actors to now, preserving their order.
 func (s *Scheduler) Hasten(concerns func(actor Actor) bool) {
 	var chosen []slot
 	for _, x := range s.heap {
@@ -141,14 +139,14 @@ func (s *Scheduler) Hasten(concerns func(actor Actor) bool) {
 	}
 }
 
-// Unset disarms an event made by NewEvent.
+// Unset disarms an event created by NewEvent.
 func (s *Scheduler) Unset(e *Event) {
 	if e.index >= 0 {
 		s.remove(e)
 	}
 }
 
-// Step lets the next event happen. It returns false when there is none.
+// Step runs the next event. It returns false if there is none.
 func (s *Scheduler) Step() bool {
 	if len(s.heap) == 0 {
 		return false
@@ -156,7 +154,7 @@ func (s *Scheduler) Step() bool {
 	e := s.heap[0].event
 	s.remove(e)
 	s.now = e.at
-	s.Trace.Event(e.at, uint16(e.Kind), e.who, e.A, e.B)
+	s.Trace.Event(e.at, uint16(e.Kind), e.lane, e.A, e.B)
 	actor := e.actor
 	actor.Act(e)
 	if !e.own {

@@ -18,13 +18,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// cluster is three brokers, and somebody who writes to a topic that all of them have.
+// cluster is three brokers and a producer that writes to a fully replicated topic.
 type cluster struct {
 	t     *testing.T
 	world *sim.World
 	nodes []*server.Node
-	// acknowledged is which record is at an offset of the topic's partition; pauses are the longest
-	// times between two acknowledgements.
+	// acknowledged maps each acknowledged offset to its record. longest is the longest pause between
+	// two acknowledgements.
 	acknowledged map[kafka.Offset]uint32
 	topic        kafka.TopicPartition
 	last         kafka.Instant
@@ -64,7 +64,7 @@ func (c *cluster) client(w *env.World) *client.Client {
 		c.nodes[0].Address(), c.nodes[1].Address(), c.nodes[2].Address())
 }
 
-// write makes the topic, writes record after record, and reads all of them at the end.
+// write creates the topic, produces records until stopped, and then reads them all back.
 func (c *cluster) write(on *task.Task, w *env.World) {
 	of := c.client(w)
 	defer of.Close()
@@ -136,7 +136,7 @@ func (c *cluster) produce(on *task.Task, of *client.Client, records []byte) (kaf
 	return kafka.Offset(r.Topics[0].Partitions[0].BaseOffset), true
 }
 
-// readAll expects every record that was acknowledged at its offset.
+// readAll checks that every acknowledged offset can be fetched.
 func (c *cluster) readAll(on *task.Task, of *client.Client) {
 	reader, offset := client.Reader{}, kafka.Offset(0)
 	end := kafka.Offset(0)
@@ -170,7 +170,7 @@ func (c *cluster) readAll(on *task.Task, of *client.Client) {
 	}
 }
 
-// fetch reads from an offset on, as a consumer in a rack; nil if that was refused.
+// fetch fetches from an offset as a consumer in the given rack. It returns nil on any error.
 func (c *cluster) fetch(on *task.Task, conn *client.Conn, offset kafka.Offset,
 	rack string) *kmsg.FetchResponseTopicPartition {
 	q := kmsg.NewPtrFetchRequest()
@@ -187,7 +187,7 @@ func (c *cluster) fetch(on *task.Task, conn *client.Conn, offset kafka.Offset,
 	return &r.Topics[0].Partitions[0]
 }
 
-// reach connects until it succeeds.
+// reach retries connect until it succeeds.
 func reach(connect func() *client.Conn) *client.Conn {
 	for {
 		if conn := connect(); conn != nil {
@@ -196,24 +196,24 @@ func reach(connect func() *client.Conn) *client.Conn {
 	}
 }
 
-// readNearby expects the leader to send a consumer to the replica in its rack, and that one to
-// serve it. Who is in the leader's rack, or in none that is known, stays.
+// readNearby checks that the leader redirects a consumer to the replica in its rack, and that this
+// replica serves it. A consumer in the leader's rack or an unknown one is not redirected.
 func (c *cluster) readNearby(on *task.Task, of *client.Client) {
 	leader := c.leader().ID
 	toLeader := func() *client.Conn {
 		return reach(func() *client.Conn { return of.Leader(on, c.topic) })
 	}
 	for _, n := range c.nodes {
-		told := c.fetch(on, toLeader(), 0, rackOf(n.ID))
-		if told == nil || n.ID == leader {
-			if told == nil || told.PreferredReadReplica != -1 || len(told.RecordBatches) == 0 {
-				c.t.Errorf("in the rack of the leader, %d: %+v", n.ID, told)
+		response := c.fetch(on, toLeader(), 0, rackOf(n.ID))
+		if response == nil || n.ID == leader {
+			if response == nil || response.PreferredReadReplica != -1 || len(response.RecordBatches) == 0 {
+				c.t.Errorf("in the rack of the leader, %d: %+v", n.ID, response)
 			}
 			continue
 		}
-		if told.PreferredReadReplica != int32(n.ID) || len(told.RecordBatches) > 0 {
+		if response.PreferredReadReplica != int32(n.ID) || len(response.RecordBatches) > 0 {
 			c.t.Errorf("in the rack of node %d, to read from node %d, with %d bytes", n.ID,
-				told.PreferredReadReplica, len(told.RecordBatches))
+				response.PreferredReadReplica, len(response.RecordBatches))
 		}
 		near := reach(func() *client.Conn { return of.Broker(on, n.ID) })
 		if got := c.fetch(on, near, 0, rackOf(n.ID)); got == nil ||
@@ -221,9 +221,9 @@ func (c *cluster) readNearby(on *task.Task, of *client.Client) {
 			c.t.Errorf("node %d gives its rack nothing: %+v", n.ID, got)
 		}
 	}
-	if told := c.fetch(on, toLeader(), 0, "elsewhere"); told == nil ||
-		told.PreferredReadReplica != -1 || len(told.RecordBatches) == 0 {
-		c.t.Errorf("in an unknown rack: %+v", told)
+	if response := c.fetch(on, toLeader(), 0, "elsewhere"); response == nil ||
+		response.PreferredReadReplica != -1 || len(response.RecordBatches) == 0 {
+		c.t.Errorf("in an unknown rack: %+v", response)
 	}
 }
 
@@ -259,8 +259,8 @@ func (c *cluster) end() {
 	}
 }
 
-// Three brokers make a cluster by themselves, or join the first of them, and keep what they have
-// acknowledged while one after the other is killed, whoever leads.
+// Three brokers form a static or dynamic quorum, and lose no acknowledged record while the
+// partition leader is killed repeatedly.
 func TestClusterOutlivesItsLeaders(t *testing.T) {
 	for seed := range suite.Size[uint64](1, 6) {
 		joins := seed >= 3

@@ -172,7 +172,7 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 	r.await("the repair", r.converged)
 }
 
-// Each replica has the only intact copy of one batch, and no replica has one of batch 15.
+// Each replica has the only intact copy of one batch, and batch 15 is corrupt on all of them.
 func TestRepairKeepsTheLastCopy(t *testing.T) {
 	r := newRotting(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
 	for i, n := range r.nodes {
@@ -189,8 +189,8 @@ func TestRepairKeepsTheLastCopy(t *testing.T) {
 	}
 }
 
-// The follower's log is offline after a restart. It has the only intact copy of batch 2, and no
-// replica has one of batch 15.
+// The follower's log is offline after a restart. It has the only intact copy of batch 2, and batch
+// 15 is corrupt on all replicas.
 func TestOfflineLogRepairsTheLeaderAndStays(t *testing.T) {
 	r := newRotting(t)
 	follower, half := r.follower(), r.intact[:len(r.intact)/2]

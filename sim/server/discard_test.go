@@ -39,7 +39,7 @@ func (s *replicaSet) assignTo(nodes ...*server.Node) {
 			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: ids}}}}})
 }
 
-// strayBytes returns the first segments of a node's strays.
+// strayBytes returns the first segments of a node's stray partitions.
 func strayBytes(n *server.Node) (all []byte) {
 	for _, d := range n.Disks() {
 		for _, name := range d.Names("") {
@@ -100,7 +100,7 @@ func TestRecordsThatAnUncleanLeaderLacksAreSetAside(t *testing.T) {
 	}
 }
 
-// segmentWith returns the name and contents of a node's segment with a text.
+// segmentWith returns the name and contents of the node's segment that contains text.
 func (s *replicaSet) segmentWith(n *server.Node, text string) (name string, content []byte) {
 	s.t.Helper()
 	for _, name := range n.Disk().Names("orders-0") {

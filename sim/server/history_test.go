@@ -31,7 +31,8 @@ const (
 // historyCase is a kind of cluster with a fixed cluster ID.
 type historyCase struct {
 	dynamic, snapshots bool
-	// released: directories lack the history file, and peers report no lineage.
+	// released simulates an earlier release: directories lack the history file, and peers report no
+	// lineage.
 	released bool
 }
 
@@ -143,7 +144,8 @@ func (m *members) unmount(ids ...kafka.BrokerID) (remount func()) {
 	}
 }
 
-// stopsUnchanged expects a node to exit for another history, with its metadata log and partitions.
+// stopsUnchanged expects a node to exit with ErrMetadataHistory, leaving its metadata log and
+// partitions unchanged.
 func (m *members) stopsUnchanged(id kafka.BrokerID) {
 	m.Helper()
 	n := m.node[id]

@@ -61,7 +61,8 @@ func (c kafkaConn) Send(chunks []env.Chunk) {
 	c.Conn.Send([]env.Chunk{{Bytes: format.AppendRequest(nil, request, header.CorrelationID)}})
 }
 
-// newReplicaSetAmongKafka returns brokers that take each other and the controllers for Kafka.
+// newReplicaSetAmongKafka returns brokers that treat each other and the controllers as Apache
+// Kafka.
 func newReplicaSetAmongKafka(t *testing.T) *replicaSet {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	s.boots = func(w *env.World) { w.Network = kafkaNetwork{w.Network, t} }

@@ -7,9 +7,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// Two nodes of three are gone for good. The third can't change anything until it is told so, and
-// goes on alone then, with everything that was acknowledged.
-func TestOneNodeGoesOnWithoutTheOthers(t *testing.T) {
+// Two of three nodes are permanently lost. The survivor cannot lead until --lost-voters names them,
+// and then continues alone.
+func TestOneNodeContinuesAfterLosingTheMajority(t *testing.T) {
 	c := newCluster(t, 3, true)
 	c.world.RunFor(10 * time.Second)
 	survivor := c.nodes[1]
@@ -29,7 +29,7 @@ func TestOneNodeGoesOnWithoutTheOthers(t *testing.T) {
 	if !survivor.Quorum().Leads() || c.leader() != survivor {
 		t.Fatal("it does not lead, although the others were given up")
 	}
-	survivor.Lost = nil // it is written down
+	survivor.Lost = nil // the new voter set is persistent
 	survivor.Kill()
 	c.world.RunFor(10 * time.Second)
 	if voters := survivor.Quorum().Voters(); !survivor.Quorum().Leads() || len(voters) != 1 {
@@ -37,8 +37,9 @@ func TestOneNodeGoesOnWithoutTheOthers(t *testing.T) {
 	}
 }
 
-// A node that is said to be lost, and is there, keeps its vote: there would be two clusters.
-func TestLivingNodeIsNotGivenUp(t *testing.T) {
+// A node listed in --lost-voters keeps its vote if it is reachable. Otherwise there would be two
+// clusters.
+func TestReachableLostVoterKeepsItsVote(t *testing.T) {
 	c := newCluster(t, 4, true)
 	c.world.RunFor(10 * time.Second)
 	mistaken := c.nodes[1]

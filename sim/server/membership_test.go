@@ -89,7 +89,8 @@ func (m *members) configure(id kafka.BrokerID, joins bool, voters ...kafka.Broke
 	return restore
 }
 
-// agree expects the nodes to serve in one quorum of so many voters, and returns its epoch.
+// agree expects the nodes to serve in one quorum with the given number of voters, and returns its
+// epoch.
 func (m *members) agree(voters int, ids ...kafka.BrokerID) kafka.LeaderEpoch {
 	m.Helper()
 	m.world.RunFor(12 * time.Second)
@@ -109,8 +110,8 @@ func (m *members) agree(voters int, ids ...kafka.BrokerID) kafka.LeaderEpoch {
 	return first.Epoch()
 }
 
-// refuses starts a stopped node once, and expects it to exit without serving.
-func (m *members) refuses(id kafka.BrokerID) {
+// expectMembershipError starts a stopped node once, and expects it to exit without serving.
+func (m *members) expectMembershipError(id kafka.BrokerID) {
 	m.Helper()
 	n := m.node[id]
 	n.Start()
@@ -125,16 +126,16 @@ func TestMemberDoesNotStartAlone(t *testing.T) {
 		for _, id := range nodeIDs(2, 4) {
 			m.stop(id)
 			restore := m.configure(id, false)
-			m.refuses(id)
+			m.expectMembershipError(id)
 			m.editProperties(id, `odradek\..*\n`, "") // as an earlier release leaves it
-			m.refuses(id)
+			m.expectMembershipError(id)
 			if !dynamic {
 				m.configure(id, true, id)
-				m.refuses(id)
+				m.expectMembershipError(id)
 				m.configure(id, false, id)
-				m.refuses(id)
+				m.expectMembershipError(id)
 				m.configure(id, false, 1, 2, 3, 4, 5)
-				m.refuses(id)
+				m.expectMembershipError(id)
 			}
 			restore()
 			m.start(id)
@@ -161,7 +162,7 @@ func TestForkAndOriginalStayApart(t *testing.T) {
 		}
 		m.start(2, 3)
 		m.agree(3, 1, 2, 3, 4)
-		m.stop(1, 2, 3) // a forgotten --lost-voters must not give up the replacements
+		m.stop(1, 2, 3) // a leftover --lost-voters must not remove the replacements
 		m.start(1)
 		m.world.RunFor(5 * time.Second)
 		m.start(2, 3)
@@ -194,7 +195,7 @@ func TestFirstNodeOnNewDisk(t *testing.T) {
 	if m.agree(3, 1, 2, 3); !m.node[1].Quorum().Votes() {
 		t.Fatal("the new disk has not replaced the old one as a voter")
 	}
-	m.stop(1, 2, 3) // now it cannot know
+	m.stop(1, 2, 3) // with its peers down, node 1 cannot detect the existing cluster
 	m.wipe(1)
 	m.start(1)
 	m.agree(1, 1)
@@ -203,7 +204,7 @@ func TestFirstNodeOnNewDisk(t *testing.T) {
 	if m.agree(3, 2, 3); m.node[1].Up() {
 		t.Fatal("node 1 continues as a second cluster")
 	}
-	m.refuses(1)
+	m.expectMembershipError(1)
 }
 
 func TestSingleNodeKeepsItsHistory(t *testing.T) {
@@ -213,16 +214,16 @@ func TestSingleNodeKeepsItsHistory(t *testing.T) {
 	m.agree(1, 9)
 	m.stop(1)
 	m.configure(1, true, 9, 1) // --join to another cluster
-	m.refuses(1)
+	m.expectMembershipError(1)
 	m.configure(1, false, 1, 2, 3)
-	m.refuses(1)
+	m.expectMembershipError(1)
 	m.configure(1, false, 1)
 	m.start(1)
 	m.add(false, nodeIDs(1), 2)
 	m.agree(1, 1, 2)
 	m.stop(1)
 	m.configure(1, false, 1, 3, 4)
-	m.refuses(1)
+	m.expectMembershipError(1)
 }
 
 // The directories are as kafka-storage format --initial-controllers leaves them.
@@ -275,7 +276,7 @@ func TestUnrecordedForkCannotReturn(t *testing.T) {
 		n.Lost = nil
 		m.editProperties(3, `odradek\..*\n`, "")
 		restore()
-		m.refuses(3)
+		m.expectMembershipError(3)
 		m.configure(3, false)
 		runAlone()
 	})

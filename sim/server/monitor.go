@@ -28,5 +28,5 @@ func (n *Node) monitor(w *env.World, shard *broker.Shard) {
 	})
 }
 
-// NotReady is what /readyz of the running broker would report; "" means ready.
+// NotReady returns the reason that the broker's /readyz would report, or "" if it is ready.
 func (n *Node) NotReady() string { return n.firstMonitor.NotReady() }

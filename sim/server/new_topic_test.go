@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A client that has made a topic at one node goes to its leader at once, and does not ask twice.
+// A client that creates a topic on one node can use it on its leader immediately, without a retry.
 func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 	c, done := newCluster(t, 3, false), false
 	c.world.RunFor(5 * time.Second)
@@ -26,14 +26,14 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 				// A voter that is still flushing the previous topic, or the history that follows it by
 				// 200 ms, would not have received the next.
 				on.Sleep(300 * time.Millisecond)
-				maker, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
+				creator, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
 				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)
-				_, made := of.Broker(on, maker).Call(on, creation(name, leader))
-				if code := made.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
+				_, created := of.Broker(on, creator).Call(on, creation(name, leader))
+				if code := created.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
 					t.Errorf("%s is not made: %v", name, kafka.ErrorCode(code))
 				}
 				if code := firstUse(on, w, to, name, round%2 == 0); code != kafka.None {
-					t.Errorf("%s, made at node %d: its leader %d answers %v", name, maker, leader, code)
+					t.Errorf("%s, made at node %d: its leader %d answers %v", name, creator, leader, code)
 				}
 			}
 			begin := on.Now()
@@ -51,7 +51,7 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 	c.end()
 }
 
-// creation asks for a topic of one partition with one replica.
+// creation returns a CreateTopics request for one partition with one replica.
 func creation(name string, on kafka.BrokerID) *kmsg.CreateTopicsRequest {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.Version, q.TimeoutMillis = 7, 10_000
@@ -61,7 +61,7 @@ func creation(name string, on kafka.BrokerID) *kmsg.CreateTopicsRequest {
 	return q
 }
 
-// firstUse writes to a topic's partition 0, or asks where it ends.
+// firstUse sends Produce or ListOffsets for a topic's partition 0, and returns the error code.
 func firstUse(on *task.Task, w *env.World, to *client.Conn, name string,
 	writes bool) kafka.ErrorCode {
 	if !writes {
@@ -69,8 +69,8 @@ func firstUse(on *task.Task, w *env.World, to *client.Conn, name string,
 		q.Version, p.Timestamp = 4, -1
 		q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: name,
 			Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
-		_, answer := to.Call(on, q)
-		return kafka.ErrorCode(answer.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
+		_, response := to.Call(on, q)
+		return kafka.ErrorCode(response.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].ErrorCode)
 	}
 	records, _ := new(client.Builder).Build(client.Origin{Client: 2}, client.Shape{Records: 1,
 		ValueBytes: 10, Timestamp: w.Clock.Wall()}, client.Anonymous())
@@ -78,6 +78,6 @@ func firstUse(on *task.Task, w *env.World, to *client.Conn, name string,
 	q.Version, q.Acks, q.TimeoutMillis = 9, 1, 5000
 	q.Topics = []kmsg.ProduceRequestTopic{{Topic: name,
 		Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records}}}}
-	_, answer := to.Call(on, q)
-	return kafka.ErrorCode(answer.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
+	_, response := to.Call(on, q)
+	return kafka.ErrorCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
 }

@@ -16,42 +16,42 @@ import (
 	"odradek/sim"
 )
 
-// port is where every broker listens, on a host of its own, and peersPort where other brokers of
-// its cluster reach it.
+// Every node has its own host. port is its client port and peersPort its controller port.
 const (
 	port      = 9092
 	peersPort = 9093
-	// controllers is the name of the listener there.
+	// controllers is the name of the controller listener.
 	controllers = "CONTROLLER"
 )
 
-// Config says what a broker is.
+// Config configures a simulated broker.
 type Config struct {
 	ID kafka.BrokerID
-	// Cluster are all controllers of its cluster; nil if it is alone. A node that is not among them
-	// is only a broker. OnlyController says that one of them is no broker.
+	// Cluster lists the cluster's controllers, or is nil for a standalone node. A node that is not
+	// listed has only the broker role. OnlyController gives a listed node only the controller role.
 	Cluster        []kafka.BrokerID
 	OnlyController bool
-	// Joins: the first of them begins the cluster, and the others join it. Otherwise all are voters
-	// from the beginning. A node that is only a broker may join those, too.
+	// Joins selects a dynamic quorum: the first controller bootstraps the cluster and the other nodes
+	// join it. Otherwise all controllers are static voters. A broker-only node may also use Joins with
+	// a static quorum.
 	Joins bool
-	// Misleading is where those look for the cluster first that join it; "" is nowhere.
+	// Misleading, if set, is a wrong bootstrap address that joining nodes try first.
 	Misleading env.Address
-	// Shards is how many it starts with.
+	// Shards is the initial shard count.
 	Shards int
-	// Settings are the broker's, but for node.id and listeners.
+	// Settings are the broker's settings, except for node.id and listeners.
 	Settings config.Sources
 	Security Security
-	// Journal sizes its journals; the zero value has the defaults.
+	// Journal sizes the journals. The zero value selects the defaults.
 	Journal journal.Options
-	// SegmentsOpen is broker.Config's.
+	// SegmentsOpen is passed to broker.Config.
 	SegmentsOpen int
-	// MemoryBytes is broker.Config's.
+	// MemoryBytes is passed to broker.Config.
 	MemoryBytes int64
-	// ControllerPort is where other brokers of the cluster reach it; 0 is where they usually do.
+	// ControllerPort is the port of the controller listener, or 0 for the default.
 	ControllerPort uint16
-	// Boots, when set, is called on each shard before the broker boots there. What it
-	// changes of the world, the broker gets to see.
+	// Boots, when set, is called on each shard before the broker boots. The broker sees any changes
+	// that it makes to w.
 	Boots func(w *env.World)
 }
 
@@ -61,27 +61,28 @@ type Node struct {
 	ID      kafka.BrokerID
 	config  Config
 	address env.Address
-	// Static are the settings that it starts with, and Lost the nodes that it gives up.
+	// Static holds the settings for the next start, and Lost its --lost-voters.
 	Static *config.Static
 	Lost   []kafka.BrokerID
-	// ClusterID is that of broker.Config.
+	// ClusterID is passed to broker.Config.
 	ClusterID string
-	// first is shard 0 of the present process, serves whether that has begun to serve.
+	// first is shard 0 of the current process. serves is set once that process is ready.
 	first  *broker.Shard
 	serves bool
 	// firstMonitor is the monitor of first.
 	firstMonitor *broker.Monitor
-	// shards are all of the present process.
+	// shards are the shards of the current process.
 	shards []*broker.Shard
-	// cutShort is how many processes in a row have ended before they served.
+	// cutShort counts the consecutive processes that exited before serving.
 	cutShort int
-	// stopped is the last process that was asked to stop.
+	// stopped is the last incarnation on which Stop was called.
 	stopped int
-	// news is what the present process, or the last one, has told whoever runs it.
-	news []string
+	// notices holds the operator messages of the current or last process.
+	notices []string
 }
 
-// Add adds a machine to a world; its broker boots at once. An error is one of the settings.
+// Add adds a machine to a world and boots its broker. It returns an error if the settings are
+// invalid.
 func Add(world *sim.World, c Config) (*Node, error) {
 	n := &Node{ID: c.ID, config: c, address: env.Address(fmt.Sprint(hostOf(c.ID), ":", port))}
 	if err := n.MoveController(c.ControllerPort); err != nil {
@@ -94,7 +95,7 @@ func Add(world *sim.World, c Config) (*Node, error) {
 			if n.serves || n.Incarnations() == 1 {
 				n.cutShort = 0
 			}
-			n.first, n.serves, n.shards, n.news = nil, false, nil, nil
+			n.first, n.serves, n.shards, n.notices = nil, false, nil, nil
 		}
 		if c.Boots != nil {
 			c.Boots(w)
@@ -102,11 +103,11 @@ func Add(world *sim.World, c Config) (*Node, error) {
 		shard := broker.Boot(w, broker.Config{Static: n.Static, Journal: c.Journal, Lost: n.Lost,
 			SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
 			SigningKeys: c.Security.SigningKeys, ClusterID: n.ClusterID,
-			Tell: func(news error) {
-				n.news = append(n.news, news.Error())
-				w.Trace.Event("tells", news.Error(), 0, 0)
+			Tell: func(notice error) {
+				n.notices = append(n.notices, notice.Error())
+				w.Trace.Event("tells", notice.Error(), 0, 0)
 				if logger := n.Logger(); logger != nil {
-					logger.Notice(news)
+					logger.Notice(notice)
 				}
 			},
 			Ready: func(_ []config.Listener, report broker.Report) {
@@ -125,8 +126,8 @@ func Add(world *sim.World, c Config) (*Node, error) {
 	return n, nil
 }
 
-// MoveController has the broker listen elsewhere for others of its cluster, from its next start on.
-// An error is one of its settings.
+// MoveController changes the controller port from the next start. It returns an error if the
+// settings are invalid.
 func (n *Node) MoveController(to uint16) error {
 	c := &n.config
 	c.ControllerPort = max(to, peersPort)
@@ -152,7 +153,7 @@ func (n *Node) leading() (count int) {
 	return count
 }
 
-// identity are the settings that say who the broker is, and who the others are.
+// identity returns the node's ID, role, listener and quorum settings.
 func (c *Config) identity() []config.Entry {
 	var listeners []string
 	listen := func(name string, port uint16) {
@@ -178,7 +179,7 @@ func (c *Config) identity() []config.Entry {
 	return append(entries, config.Entry{Name: config.Listeners, Value: strings.Join(listeners, ",")})
 }
 
-// quorum are the settings that say who votes, or where to find that out.
+// quorum returns the settings for the static voter set or the bootstrap servers.
 func (c *Config) quorum() []config.Entry {
 	if c.Joins {
 		first := fmt.Sprintf("%s:%d", hostOf(c.Cluster[0]), peersPort)
@@ -195,10 +196,10 @@ func (c *Config) quorum() []config.Entry {
 	return []config.Entry{{Name: config.QuorumVoters, Value: strings.Join(voters, ",")}}
 }
 
-// IsController reports whether the node has that role in a cluster.
+// IsController reports whether the node has the controller role in a cluster.
 func (n *Node) IsController() bool { return slices.Contains(n.config.Cluster, n.ID) }
 
-// Controllers is where its controller listens: the listener's name, the host and the port.
+// Controllers returns the name, host and port of the node's controller listener.
 func (n *Node) Controllers() (name, host string, at uint16) {
 	return controllers, n.host(), n.config.ControllerPort
 }
@@ -207,19 +208,19 @@ func hostOf(id kafka.BrokerID) string { return "broker-" + strconv.Itoa(int(id))
 
 func (n *Node) host() string { return hostOf(n.ID) }
 
-// Address is where the broker listens.
+// Address returns the address of the client listener.
 func (n *Node) Address() env.Address { return n.address }
 
-// PeersAddress is where it listens for other brokers of its cluster, and as a controller.
+// PeersAddress returns the address of the controller listener.
 func (n *Node) PeersAddress() env.Address {
 	return env.Address(fmt.Sprint(n.host(), ":", n.config.ControllerPort))
 }
 
-// Serves reports whether the present process, or the last one, has got so far that it serves.
+// Serves reports whether the current or last process completed startup.
 func (n *Node) Serves() bool { return n.serves }
 
-// Shards are the broker's, of the present process; none while there is none, or as long as it makes
-// itself ready. They are to be looked at, not changed.
+// Shards returns the shards of the current process, or nil if it is down or still starting. The
+// caller must not modify them.
 func (n *Node) Shards() []*broker.Shard {
 	if !n.Up() || !n.serves {
 		return nil
@@ -227,7 +228,7 @@ func (n *Node) Shards() []*broker.Shard {
 	return n.shards
 }
 
-// Quorum is the node's part in the quorum, also while it makes itself ready; nil if it has none.
+// Quorum returns the node's quorum member, even during startup, or nil if there is none.
 func (n *Node) Quorum() *quorum.Quorum {
 	if !n.Up() || n.first == nil {
 		return nil
@@ -235,19 +236,20 @@ func (n *Node) Quorum() *quorum.Quorum {
 	return n.first.Quorum()
 }
 
-// WasStopped reports whether a process was asked to stop: it gives things up, one after the other.
+// WasStopped reports whether Stop was called on a process, which then releases its roles one by
+// one.
 func (n *Node) WasStopped(process int) bool { return n.stopped == process }
 
-// Tells reports whether the present process has told something that contains a text.
+// Tells reports whether an operator message of the current process contains text.
 func (n *Node) Tells(text string) bool {
-	return slices.ContainsFunc(n.news, func(one string) bool { return strings.Contains(one, text) })
+	return slices.ContainsFunc(n.notices, func(one string) bool { return strings.Contains(one, text) })
 }
 
-// CutShort is how many processes in a row, before the present one, have ended before they served.
+// CutShort returns how many consecutive processes before the current one exited before serving.
 func (n *Node) CutShort() int { return n.cutShort }
 
-// Stop asks the broker to stop in good order, and ends its process then. Nothing happens while
-// there is none.
+// Stop shuts the broker down cleanly and then halts its process. It does nothing if the node is
+// down.
 func (n *Node) Stop() {
 	n.stopped = n.Incarnations()
 	n.Spawn(0, "stop in good order", func(_ *task.Task, w *env.World) {

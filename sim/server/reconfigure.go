@@ -2,8 +2,8 @@ package server
 
 import "odradek/core/metadata/config"
 
-// Reconfigure makes the next processes start with an edited Config, until the returned function is
-// called. The error is one of the settings.
+// Reconfigure makes the next processes start with an edited Config, until restore is called. It
+// returns an error if the settings are invalid.
 func (n *Node) Reconfigure(edit func(*Config)) (restore func(), err error) {
 	c, before := n.config, n.Static
 	edit(&c)

@@ -13,17 +13,17 @@ const (
 	securePort     = 9091
 )
 
-// Security says where clients and nodes have to log in. Who may is in the broker's settings.
+// Security selects the listeners that require SASL. The credentials are in the broker's settings.
 type Security struct {
-	// Listener: there is a SecureListener beside the open one.
+	// Listener adds a SecureListener next to the unauthenticated one.
 	Listener bool
-	// Controllers: the listener for controllers has SASL, too.
+	// Controllers enables SASL on the controller listener.
 	Controllers bool
-	// SigningKeys is broker.Config's.
+	// SigningKeys is passed to broker.Config.
 	SigningKeys sasl.KeySource
 }
 
-// protocolMap is the value of listener.security.protocol.map in a cluster.
+// protocolMap returns the value of listener.security.protocol.map in a cluster.
 func (s Security) protocolMap() string {
 	value := "PLAINTEXT:PLAINTEXT,"
 	if s.Listener {
@@ -35,7 +35,7 @@ func (s Security) protocolMap() string {
 	return value + controllers + ":PLAINTEXT"
 }
 
-// SecureAddress is that of the broker's SecureListener.
+// SecureAddress returns the address of the broker's SecureListener.
 func (n *Node) SecureAddress() env.Address {
 	return env.Address(fmt.Sprint(n.host(), ":", securePort))
 }

@@ -65,8 +65,8 @@ func TestControlledShutdownCanBeDisabled(t *testing.T) {
 	}
 }
 
-// A follower that waits for more bytes than a record has makes acks=all time out, unless its
-// responses may not be that large.
+// If replica.fetch.min.bytes exceeds the record size, acks=all times out, unless the response size
+// limit is smaller still.
 func TestReplicaFetchSizes(t *testing.T) {
 	for responseBytes, wantAcknowledged := range map[string]bool{"100000": false, "10": true} {
 		s := newAdminScript(t, config.Entry{Name: config.ReplicaFetchMinBytes, Value: "100000"},

@@ -14,12 +14,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A transaction begins while the one before is being ended. It waits for that, and little longer,
-// wherever its coordinator is. The times are simulated, and the same in every run.
+// A transaction that begins while the previous one is completing waits for it and little longer,
+// wherever its coordinator is. The times are simulated and deterministic.
 func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)
-	// The longest time that a transaction took on average, by whether its coordinator was remote.
+	// The highest mean transaction time, keyed by whether the coordinator was remote.
 	longest, done := map[bool]time.Duration{}, false
 	c.world.AddClient("transactor", func(w *env.World) {
 		w.Loop.Spawn("transact", func(on *task.Task) {
@@ -45,7 +45,7 @@ func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 	c.end()
 }
 
-// transact commits one transaction after the other, and returns how long one takes on average.
+// transact commits consecutive transactions and returns their mean duration.
 func (c *cluster) transact(on *task.Task, w *env.World, of *client.Client,
 	id string) time.Duration {
 	const transactions = 20
@@ -54,8 +54,8 @@ func (c *cluster) transact(on *task.Task, w *env.World, of *client.Client,
 		if conn := of.TransactionCoordinator(on, id, 4); conn != nil {
 			q := kmsg.NewPtrInitProducerIDRequest()
 			q.Version, q.TransactionalID, q.TransactionTimeoutMillis = 5, &id, 60_000
-			_, answer := conn.Call(on, q)
-			begun, _ = answer.(*kmsg.InitProducerIDResponse)
+			_, response := conn.Call(on, q)
+			begun, _ = response.(*kmsg.InitProducerIDResponse)
 		}
 	}
 	start, epoch := on.Now(), begun.ProducerEpoch
@@ -71,8 +71,8 @@ func (c *cluster) transact(on *task.Task, w *env.World, of *client.Client,
 		end := kmsg.NewPtrEndTxnRequest()
 		end.Version, end.TransactionalID, end.Commit = 5, id, true
 		end.ProducerID, end.ProducerEpoch = begun.ProducerID, epoch
-		_, answer := of.TransactionCoordinator(on, id, 4).Call(on, end)
-		ended := answer.(*kmsg.EndTxnResponse)
+		_, response := of.TransactionCoordinator(on, id, 4).Call(on, end)
+		ended := response.(*kmsg.EndTxnResponse)
 		code := written.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
 		if code != 0 || ended.ErrorCode != 0 {
 			c.t.Errorf("%s: Produce has the error %d, EndTxn %d", id, code, ended.ErrorCode)

@@ -12,7 +12,7 @@ import (
 	"odradek/sim/trace"
 )
 
-// Kind says what an event is.
+// Kind is the type of an event.
 type Kind uint8
 
 const (
@@ -20,54 +20,53 @@ const (
 	Question Kind = iota
 	// Answer is a broker's response.
 	Answer
-	// Disk is an operation of a disk.
+	// Disk is a disk operation.
 	Disk
-	// Note is what a program told of itself.
+	// Note is an event that a program reported.
 	Note
-	// Fault is a fault, or another thing that the world did.
+	// Fault is a fault or another action of the world.
 	Fault
-	// Process is one life of a node's program.
+	// Process is one incarnation of a node's program.
 	Process
-	// Failure is the end of a run that failed.
+	// Failure is the end of a failed run.
 	Failure
 )
 
-// Event is one thing that happened.
+// Event is an entry in a run's timeline.
 type Event struct {
 	Kind Kind
-	// From and Until are when it began and ended. Until is kafka.Never for a message that was
-	// lost, and for what lasted until the end of the run.
+	// From and Until are its start and end. Until is kafka.Never for a lost message, and for an event
+	// that lasted until the end of the run.
 	From, Until kafka.Instant
-	// Node is where it began, To where a message went.
+	// Node is the event's origin. To is a message's destination.
 	Node, To string
-	// Text is one line, Detail more of them, or "".
+	// Text is a one-line summary. Detail optionally adds more lines.
 	Text, Detail string
-	// Subjects are the partitions, topics and groups that it is about.
+	// Subjects are the partitions, topics and groups involved.
 	Subjects []string
-	// Pair is the index of the answer to a question, and of the question to an answer, or -1.
+	// Pair is the index of a request's response or a response's request, or -1.
 	Pair int
-	// Failed: it is a disk's error, or an answer with an error code.
+	// Failed is set for a disk error or a response with an error code.
 	Failed bool
 
-	// api names a message's API, and parts are what it says of its subjects.
+	// api names a message's API. parts summarises the message per subject.
 	api   string
 	parts []part
-	// note is what a fault or a note was made of.
+	// note is the source of a Fault or Note event.
 	note *trace.Note
 }
 
-// Nodes lists the nodes of a recording: brokers first, then clients in the order in which they
-// started.
+// Nodes lists the nodes of a recording: brokers first, then clients, each in start order.
 func Nodes(r *trace.Recording) []string {
 	var brokers, clients []string
-	asked := map[string]bool{}
+	isServer := map[string]bool{}
 	for _, c := range r.Connections {
-		asked[c.To] = true
+		isServer[c.To] = true
 	}
 	for _, p := range r.Processes {
 		switch {
 		case slices.Contains(brokers, p.Node) || slices.Contains(clients, p.Node):
-		case asked[p.Node]:
+		case isServer[p.Node]:
 			brokers = append(brokers, p.Node)
 		default:
 			clients = append(clients, p.Node)
@@ -76,7 +75,7 @@ func Nodes(r *trace.Recording) []string {
 	return append(brokers, clients...)
 }
 
-// Events retells a recording, in the order of time.
+// Events converts a recording to a timeline in chronological order.
 func Events(r *trace.Recording) []Event {
 	all := messages(r)
 	for i := range r.Disk {
@@ -98,7 +97,7 @@ func Events(r *trace.Recording) []Event {
 	return sorted(all)
 }
 
-// sorted puts events into the order of time, and their pairs with them.
+// sorted sorts events by time and updates their Pair indexes.
 func sorted(all []Event) []Event {
 	order := make([]int, len(all))
 	for i := range order {
@@ -134,13 +133,13 @@ func diskEvent(o *trace.DiskOperation) Event {
 	return e
 }
 
-// lasting finds how long a fault lasts: the world's notes tell it as "for 1.2s".
+// lasting matches a fault's duration in a note, such as "for 1.2s".
 var lasting = regexp.MustCompile(`\bfor ([0-9.]+(?:ns|µs|ms|s|m|h)[0-9a-zµ.]*)`)
 
-// longer is a duration with more digits than anybody reads.
+// longer matches a duration with more than two decimal places.
 var longer = regexp.MustCompile(`(\d\.\d\d)\d+(ns|µs|ms|s)\b`)
 
-// short leaves digits out of the durations in a text.
+// short truncates the durations in a text to two decimal places.
 func short(text string) string { return longer.ReplaceAllString(text, "$1$2") }
 
 func noteEvent(n *trace.RecordedNote) Event {
@@ -161,7 +160,7 @@ func noteEvent(n *trace.RecordedNote) Event {
 	return e
 }
 
-// nodeOf is the node of a shard, which is named "node/shard".
+// nodeOf returns the node part of a "node/shard" name.
 func nodeOf(who string) string {
 	node, _, _ := strings.Cut(who, "/")
 	return node

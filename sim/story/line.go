@@ -9,10 +9,10 @@ import (
 	"odradek/sim/fault"
 )
 
-// textMax is how long the text of one line gets.
+// textMax limits the length of a line.
 const textMax = 150
 
-// textOf is an event in the words of a story.
+// textOf returns the story line for an event.
 func (p *picker) textOf(i int) string {
 	e := &p.events[i]
 	text := e.Text
@@ -30,7 +30,7 @@ func (p *picker) textOf(i int) string {
 	return text
 }
 
-// exchange is a request and its answer, as far as they are about the story's subject.
+// exchange summarises the parts of a request and its response that concern the story's subject.
 func (p *picker) exchange(i int) string {
 	e := &p.events[i]
 	text := e.api
@@ -43,16 +43,16 @@ func (p *picker) exchange(i int) string {
 	case e.Pair < 0:
 		text += " -> no response"
 	default:
-		answer := &p.events[e.Pair]
-		said := p.partOf(answer)
+		response := &p.events[e.Pair]
+		summary := p.partOf(response)
 		for _, subject := range []string{p.part, p.about} {
-			said = strings.TrimSpace(strings.TrimPrefix(said, subject))
+			summary = strings.TrimSpace(strings.TrimPrefix(summary, subject))
 		}
-		if said == "" {
-			said = "response sent"
+		if summary == "" {
+			summary = "response sent"
 		}
-		text += " -> " + said
-		if answer.Until == kafka.Never {
+		text += " -> " + summary
+		if response.Until == kafka.Never {
 			text += " (response lost)"
 		}
 	}
@@ -62,7 +62,7 @@ func (p *picker) exchange(i int) string {
 	return text
 }
 
-// partOf is what a message says of the story's subject.
+// partOf summarises the part of a message that concerns the story's subject.
 func (p *picker) partOf(e *Event) string {
 	if p.part != "" {
 		if text := e.partAbout(p.part); text != "" {
@@ -72,7 +72,7 @@ func (p *picker) partOf(e *Event) string {
 	return e.partAbout(p.about)
 }
 
-// partAbout is what a message says of a subject, or "".
+// partAbout summarises the part of a message that concerns subject, or returns "".
 func (e *Event) partAbout(subject string) string {
 	for i := range e.parts {
 		if e.parts[i].subject == subject {
@@ -93,7 +93,7 @@ func faultText(e *Event) string {
 	return n.Kind + " (" + doc + ")" + strings.TrimPrefix(e.Text, n.Kind)
 }
 
-// String tells the story in some 15 lines.
+// String formats the story in about 15 lines.
 func (s *Story) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Rule:      %s", s.Rule)
@@ -111,7 +111,7 @@ func (s *Story) String() string {
 	return b.String()
 }
 
-// clock is a time since the run began, in seconds to a tenth of a millisecond.
+// clock formats an instant as seconds, with a precision of 0.1 ms.
 func clock(at kafka.Instant) string {
 	return fmt.Sprintf("%.4fs", time.Duration(at).Seconds())
 }

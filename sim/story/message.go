@@ -12,31 +12,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// call is a request as its broker saw it.
+// call identifies a request by its connection and correlation ID.
 type call struct {
 	connection  int
 	correlation int32
 }
 
-// decoded is a message and what it says, nil if that cannot be read.
+// decoded is a message with its decoded body, which is nil if decoding failed.
 type decoded struct {
 	of   *trace.Message
 	body any
 	name string
-	// question is the index of the request that an answer belongs to, or -1.
-	question int
+	// request is the index of a response's request, or -1.
+	request int
 }
 
-// messages retells what went over the network: an event for each message, in the recording's
-// order.
+// messages returns one event per network message, in recording order.
 func messages(r *trace.Recording) []Event {
 	all := make([]decoded, len(r.Messages))
-	asked := map[call]int{}
+	indexes := map[call]int{}
 	requests := map[call]kmsg.Request{}
-	// An answer may have been recorded before its request, which can be lost on the way back.
+	// Decode all requests first, because a response may be recorded before its request.
 	for i := range r.Messages {
 		m := &r.Messages[i]
-		all[i] = decoded{of: m, question: -1, name: "malformed request"}
+		all[i] = decoded{of: m, request: -1, name: "malformed request"}
 		if m.Answer {
 			continue
 		}
@@ -48,7 +47,7 @@ func messages(r *trace.Recording) []Event {
 		if known {
 			all[i].body = request
 		}
-		asked[call{m.Connection, correlation}] = i
+		indexes[call{m.Connection, correlation}] = i
 		requests[call{m.Connection, correlation}] = request
 	}
 	for i := range r.Messages {
@@ -56,7 +55,7 @@ func messages(r *trace.Recording) []Event {
 			all[i].name = "response"
 			if len(m.Payload) >= 4 {
 				at := call{m.Connection, int32(binary.BigEndian.Uint32(m.Payload))}
-				all[i].readAnswer(requests[at], asked, at)
+				all[i].readResponse(requests[at], indexes, at)
 			}
 		}
 	}
@@ -69,7 +68,7 @@ func messages(r *trace.Recording) []Event {
 		events[i] = all[i].event(r, names)
 	}
 	for i := range all {
-		if q := all[i].question; q >= 0 {
+		if q := all[i].request; q >= 0 {
 			events[i].Pair, events[q].Pair = q, i
 		}
 	}
@@ -80,8 +79,8 @@ func apiName(r kmsg.Request) string {
 	return fmt.Sprintf("%s v%d", kmsg.NameForKey(r.Key()), r.GetVersion())
 }
 
-// emptyRequest makes a request of an API that brokers serve, or nil: kmsg.RequestForKey would put
-// the code of every API that there is into the binary.
+// emptyRequest returns a new request for an API that brokers serve, or nil. It avoids
+// kmsg.RequestForKey, which would link the code of every API into the binary.
 func emptyRequest(key int16) kmsg.Request {
 	switch key {
 	case wire.KeyProduce:
@@ -92,12 +91,12 @@ func emptyRequest(key int16) kmsg.Request {
 	return wire.EmptyRequest(key)
 }
 
-// readRequest reads a request's frame:
+// readRequest decodes a request frame:
 //
-//	key int16, version int16, correlation int32, client id (int16 length, then bytes),
+//	key int16, version int16, correlation int32, client ID (int16 length, then bytes),
 //	tags if the version is flexible, then the body
 //
-// It is nil for what is no request. known is false if only the header can be read.
+// r is nil if the frame is not a request. known is false if only the header is valid.
 func readRequest(p []byte) (r kmsg.Request, correlation int32, known bool) {
 	const fixed = 10
 	if len(p) < fixed {
@@ -126,15 +125,15 @@ func readRequest(p []byte) (r kmsg.Request, correlation int32, known bool) {
 	return r, correlation, r.ReadFrom(body) == nil
 }
 
-// apiVersions is the API whose answers never have tags in their header. Source: KIP-511.
+// apiVersions is the key of ApiVersions, whose response header never has tags. Source: KIP-511.
 const apiVersions = 18
 
-// readAnswer reads an answer by its request, which is nil if nobody asked.
-func (d *decoded) readAnswer(request kmsg.Request, asked map[call]int, at call) {
+// readResponse decodes a response. request is nil if the response is unsolicited.
+func (d *decoded) readResponse(request kmsg.Request, indexes map[call]int, at call) {
 	if request == nil {
 		return
 	}
-	d.question = asked[at]
+	d.request = indexes[at]
 	d.name = "response to " + apiName(request)
 	body := d.of.Payload[4:]
 	if request.IsFlexible() && request.Key() != apiVersions && len(body) > 0 {
@@ -147,18 +146,18 @@ func (d *decoded) readAnswer(request kmsg.Request, asked map[call]int, at call) 
 	}
 }
 
-// partsInText is how many partitions, topics or groups one line names.
+// partsInText limits the partitions, topics or groups named in one line.
 const partsInText = 3
 
-// event tells a message in words.
+// event summarises a message as an Event.
 func (d *decoded) event(r *trace.Recording, names topicNames) Event {
 	m, c := d.of, r.Connections[d.of.Connection]
 	e := Event{Kind: Question, From: m.Sent, Until: m.Received, Node: c.From, To: c.To, Pair: -1}
 	if m.Answer {
 		e.Kind, e.Node, e.To = Answer, c.To, c.From
 	}
-	t := teller{names: names}
-	t.tell(d.body)
+	t := summariser{names: names}
+	t.summarise(d.body)
 	var lines []string
 	for i := range t.parts {
 		p := &t.parts[i]

@@ -58,8 +58,8 @@ func Steps(h *trace.PartitionHistory) []Step {
 	return steps
 }
 
-// say adds a sentence to a step. The first sentence is the main one, and supplies Why.
-func (s *Step) say(why, format string, args ...any) {
+// add appends a sentence to a step. The first sentence is the main one, and supplies Why.
+func (s *Step) add(why, format string, args ...any) {
 	if s.Text == "" {
 		s.Why = why
 	} else {
@@ -71,44 +71,44 @@ func (s *Step) say(why, format string, args ...any) {
 func (p *partitionState) explainAssignment(old, a *trace.Assignment) (s Step) {
 	switch {
 	case a.Deleted:
-		s.say("Each broker removes its replica when it applies this change.", "The topic is deleted.")
+		s.add("Each broker removes its replica when it applies this change.", "The topic is deleted.")
 		return s
 	case old == nil:
-		s.say("The controller decides the replicas, the leader and the ISR (in-sync replicas). "+
+		s.add("The controller decides the replicas, the leader and the ISR (in-sync replicas). "+
 			"Brokers learn of each decision from the metadata log.",
 			"The partition is assigned to %s.", brokerNames(a.Replicas))
 		return s
 	case a.Leader != old.Leader && a.Leader == kafka.NoBroker:
-		s.say("No replica that is known to have every committed record is available. Clients cannot "+
+		s.add("No replica that is known to have every committed record is available. Clients cannot "+
 			"produce until a leader is elected.", "The partition has no leader.")
 	case a.Leader != old.Leader:
 		s.Kind = StepElection
-		s.say(p.whyElected(old, a), "The controller elects broker-%d as leader in epoch %d.",
+		s.add(p.whyElected(old, a), "The controller elects broker-%d as leader in epoch %d.",
 			a.Leader, a.LeaderEpoch)
 	}
 	if !slices.Equal(old.Replicas, a.Replicas) {
-		s.say("A reassignment adds the new replicas first, and removes the old ones once the new ones "+
+		s.add("A reassignment adds the new replicas first, and removes the old ones once the new ones "+
 			"are in the ISR.", "The replicas are now %s.", brokerNames(a.Replicas))
 	}
 	if left := without(old.ISR, a.ISR); len(left) > 0 {
-		s.say("A replica leaves the ISR when it lags, fails or shuts down. The high watermark stops "+
+		s.add("A replica leaves the ISR when it lags, fails or shuts down. The high watermark stops "+
 			"waiting for it, unless it is in the ELR (eligible leader replicas).",
 			"The ISR loses %s.", brokerNames(left))
 	}
 	if joined := without(a.ISR, old.ISR); len(joined) > 0 {
-		s.say("A follower joins the ISR when it has caught up with the leader. The high watermark "+
+		s.add("A follower joins the ISR when it has caught up with the leader. The high watermark "+
 			"waits for it, and it can be elected.", "The ISR gains %s.", brokerNames(joined))
 	}
 	if !slices.Equal(old.ELR, a.ELR) {
-		s.say("Eligible leader replicas are outside the ISR but have every committed record.",
+		s.add("Eligible leader replicas are outside the ISR but have every committed record.",
 			"The ELR is now %s.", brokerNames(a.ELR))
 	}
 	if a.Leader == old.Leader && a.LeaderEpoch != old.LeaderEpoch {
-		s.say("Requests that carry an older epoch are rejected.", "The leader epoch is now %d.",
+		s.add("Requests that carry an older epoch are rejected.", "The leader epoch is now %d.",
 			a.LeaderEpoch)
 	}
 	if s.Text == "" {
-		s.say("The leader and the members of the ISR are unchanged.",
+		s.add("The leader and the members of the ISR are unchanged.",
 			"The controller updates the partition's metadata.")
 	}
 	return s

@@ -13,29 +13,29 @@ import (
 	"odradek/sim/trace"
 )
 
-// linesMax is how many events a story has: more is a log, and nobody reads it.
+// linesMax limits the events in a story, to keep it readable.
 const linesMax = 12
 
-// Story is a failure, told with the few events that matter.
+// Story explains a failure with the few events that matter.
 type Story struct {
-	// Rule, Expected and Came are the failure's.
+	// Rule, Expected and Came are copied from the sim.Failure.
 	Rule, Expected, Came string
-	// About names the partition, topic or group concerned, or is "".
+	// About names the affected partition, topic or group, or is empty.
 	About string
 	Lines []Line
 }
 
-// Line is one event of a story, or some that are alike.
+// Line describes one event, or several similar ones.
 type Line struct {
 	At   kafka.Instant
 	Node string
 	Text string
-	// Events are the indexes of what it tells.
+	// Events are the indexes of the events that the line describes.
 	Events []int
 }
 
-// Weights of events in a story: what a failure is about comes first, then what ended processes,
-// then other faults, then what else clients did there.
+// Event weights, in order of priority: the operations involved in the failure, process faults,
+// other faults, and other client requests on the same subject.
 const (
 	weightConcerned = 100
 	weightProcess   = 60
@@ -45,24 +45,24 @@ const (
 	weightSubject   = 20
 )
 
-// picker looks for the events that matter.
+// picker selects the events for a story.
 type picker struct {
 	events  []Event
 	failure *sim.Failure
 	record  *trace.Recording
 	about   string
-	// part is the partition that a group's failure is about, or "".
+	// part is the partition involved in a group's failure, or "".
 	part string
-	// clients are those whose operations are concerned.
+	// clients are the clients of the operations involved.
 	clients []string
-	// labels are the operations' numbers, by the index of their first request.
+	// labels names those operations, keyed by the index of their first request.
 	labels map[int]string
-	// begins is when the first of them did, and ends when the last was answered: what comes later
-	// did not matter.
+	// begins and ends span those operations, from the first request to the last response. Later events
+	// are irrelevant.
 	begins, ends kafka.Instant
 }
 
-// Of tells the story of a failed and recorded run from its Events.
+// Of builds the story of a failed, recorded run from its Events.
 func Of(report *sim.Report, events []Event) *Story {
 	f := report.Failure
 	p := &picker{events: events, failure: f, record: report.Recording, about: f.About,
@@ -78,7 +78,7 @@ func Of(report *sim.Report, events []Event) *Story {
 	return s
 }
 
-// findSubject looks in a failure's words for something that messages were about.
+// findSubject returns the longest message subject that the failure's text mentions.
 func (p *picker) findSubject() string {
 	best := ""
 	for i := range p.events {
@@ -91,13 +91,13 @@ func (p *picker) findSubject() string {
 	return best
 }
 
-// containsName reports whether a text has a name that does not go on: "a-1" is not in "a-12".
+// containsName reports whether text contains name as a whole: "a-12" does not contain "a-1".
 func containsName(text, name string) bool {
 	_, after, found := strings.Cut(text, name)
 	return found && (after == "" || !strings.ContainsRune("-0123456789", rune(after[0])))
 }
 
-// findCalls finds the first request of each operation that is concerned.
+// findCalls finds the first request of each operation involved.
 func (p *picker) findCalls() {
 	if len(p.failure.Calls) == 0 {
 		p.clients, p.begins = []string{p.failure.Who}, 0
@@ -127,10 +127,10 @@ func (p *picker) findCalls() {
 	}
 }
 
-// scanPause is how long a scan waits between its requests at most.
+// scanPause is the longest pause between the requests of one scan.
 const scanPause = 100 * time.Millisecond
 
-// endOfScan is when the last answer came that belongs to a scan: it asks again and again.
+// endOfScan returns the time of the last response in a scan, which consists of many requests.
 func (p *picker) endOfScan(first int) kafka.Instant {
 	end, client := p.events[first].From, p.events[first].Node
 	for i := first; i < len(p.events) && p.events[i].From < end.Plus(scanPause); i++ {
@@ -142,7 +142,7 @@ func (p *picker) endOfScan(first int) kafka.Instant {
 	return end
 }
 
-// requestOf is the index of an operation's first request, or -1.
+// requestOf returns the index of an operation's first request, or -1.
 func (p *picker) requestOf(call *sim.Call) int {
 	at := p.record.Stamped(call.Called)
 	return slices.IndexFunc(p.events, func(e Event) bool {
@@ -151,7 +151,7 @@ func (p *picker) requestOf(call *sim.Call) int {
 	})
 }
 
-// nameOf is how the failure's words call an operation, as "produce 12".
+// nameOf returns the name that the failure's text uses for an operation, such as "produce 12".
 func (p *picker) nameOf(operation int) string {
 	number := fmt.Sprint(operation)
 	words := strings.FieldsFunc(p.failure.Came, func(r rune) bool {
@@ -165,7 +165,7 @@ func (p *picker) nameOf(operation int) string {
 	return "operation " + number
 }
 
-// weight is how much an event matters; 0 leaves it out.
+// weight returns an event's priority, or 0 to omit it.
 func (p *picker) weight(i int) int {
 	e := &p.events[i]
 	switch {
@@ -173,7 +173,7 @@ func (p *picker) weight(i int) int {
 		return weightConcerned
 	case e.Kind == Failure:
 		if len(p.labels) > 0 {
-			return 0 // the last of the operations says it
+			return 0 // the last operation already shows it
 		}
 		return weightConcerned
 	case e.From > p.ends || e.From < p.begins && len(p.labels) > 1:
@@ -196,8 +196,8 @@ func (p *picker) weight(i int) int {
 	return 0
 }
 
-// betweenClients reports whether a fault harms a link that nothing is sent over: it is told as "to"
-// a node, and nobody asks that node.
+// betweenClients reports whether a fault affects a link that no connection uses. The fault's note
+// names the other end as "to NODE".
 func (p *picker) betweenClients(e *Event) bool {
 	words := strings.Fields(e.note.Subject)
 	return len(words) > 1 && words[0] == "to" &&
@@ -206,13 +206,13 @@ func (p *picker) betweenClients(e *Event) bool {
 		})
 }
 
-// candidate is a line that a story may have.
+// candidate is a possible line of the story.
 type candidate struct {
 	Line
 	weight int
 }
 
-// pick takes the lines with the highest weights, and of equal ones the latest.
+// pick selects the lines with the highest weights, preferring later ones on a tie.
 func (p *picker) pick() []Line {
 	var all []candidate
 	for i := range p.events {
@@ -249,7 +249,7 @@ func (p *picker) pick() []Line {
 	return lines
 }
 
-// alike reports whether two events make one line: the same thing happened to the same node.
+// alike reports whether two events have the same node and content, and so share a line.
 func (p *picker) alike(a, b int) bool {
 	one, other := &p.events[a], &p.events[b]
 	if one.Node != other.Node || one.Kind != other.Kind {

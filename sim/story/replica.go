@@ -12,25 +12,25 @@ import (
 func (p *partitionState) explainReplica(old, r *trace.ReplicaState) (s Step) {
 	switch {
 	case r.Status == trace.ReplicaDown && r.Broker == p.assignment.Leader:
-		s.say("It remains the leader in the metadata until the controller notices. Its log is shown "+
+		s.add("It remains the leader in the metadata until the controller notices. Its log is shown "+
 			"as it last was.", "The leader, broker-%d, goes down.", r.Broker)
 	case r.Status == trace.ReplicaDown:
-		s.say("Its log is shown as it last was. Records that were not flushed may not survive.",
+		s.add("Its log is shown as it last was. Records that were not flushed may not survive.",
 			"broker-%d goes down.", r.Broker)
 	case r.Status == trace.ReplicaStarting:
-		s.say("It recovers its logs from disk before it replicates or serves them.",
+		s.add("It recovers its logs from disk before it replicates or serves them.",
 			"broker-%d restarts.", r.Broker)
 	case r.Status == trace.ReplicaClosed && !slices.Contains(p.assignment.Replicas, r.Broker):
-		s.say("The partition is no longer assigned to it.", "broker-%d drops its replica.", r.Broker)
+		s.add("The partition is no longer assigned to it.", "broker-%d drops its replica.", r.Broker)
 	case r.Status == trace.ReplicaClosed:
-		s.say("A log is offline during a shutdown, and when it is missing, corrupt or on a failed disk.",
+		s.add("A log is offline during a shutdown, and when it is missing, corrupt or on a failed disk.",
 			"The log of broker-%d is offline.", r.Broker)
 	case old == nil || old.Status != trace.ReplicaOpen:
 		s.opened(old, r)
 	default:
 		if r.LogEndOffset < old.LogEndOffset && old.LogStartOffset < old.LogEndOffset {
 			s.Kind = StepTruncation
-			s.say(p.whyTruncated(old, r), "broker-%d truncates its log to offset %d, removing %s.",
+			s.add(p.whyTruncated(old, r), "broker-%d truncates its log to offset %d, removing %s.",
 				r.Broker, r.LogEndOffset, removedOffsets(old, r))
 		}
 		if r.Leader != old.Leader || r.LeaderEpoch != old.LeaderEpoch {
@@ -83,7 +83,7 @@ func hasEpoch(r *trace.ReplicaState, epoch kafka.LeaderEpoch) bool {
 
 func (s *Step) opened(old, r *trace.ReplicaState) {
 	if old == nil || r.LogEndOffset >= old.LogEndOffset || len(old.Epochs) == 0 {
-		s.say("The log end offset is the offset that the next record will get.",
+		s.add("The log end offset is the offset that the next record will get.",
 			"broker-%d opens its log, which ends at offset %d.", r.Broker, r.LogEndOffset)
 	} else {
 		why := "These records had not been flushed, and recovery did not find them on disk."
@@ -92,7 +92,7 @@ func (s *Step) opened(old, r *trace.ReplicaState) {
 				"corrupted, or after a power loss if the flush policy does not sync every write."
 		}
 		s.Kind = StepLoss
-		s.say(why, "broker-%d reopens its log without %s.", r.Broker, removedOffsets(old, r))
+		s.add(why, "broker-%d reopens its log without %s.", r.Broker, removedOffsets(old, r))
 	}
 	if r.Leader != kafka.NoBroker {
 		s.changedRole(r)
@@ -102,13 +102,13 @@ func (s *Step) opened(old, r *trace.ReplicaState) {
 func (s *Step) changedRole(r *trace.ReplicaState) {
 	switch r.Leader {
 	case r.Broker:
-		s.say("It marks every record that it appends with this epoch. Followers compare epochs to find "+
+		s.add("It marks every record that it appends with this epoch. Followers compare epochs to find "+
 			"where their logs diverge.", "broker-%d starts to lead in epoch %d.", r.Broker, r.LeaderEpoch)
 	case kafka.NoBroker:
-		s.say("It keeps its log and waits for a leader.", "broker-%d neither leads nor follows.",
+		s.add("It keeps its log and waits for a leader.", "broker-%d neither leads nor follows.",
 			r.Broker)
 	default:
-		s.say("Each fetch carries its offset and the epoch of its last record, so the leader can "+
+		s.add("Each fetch carries its offset and the epoch of its last record, so the leader can "+
 			"detect a diverging log.", "broker-%d follows broker-%d in epoch %d.", r.Broker, r.Leader,
 			r.LeaderEpoch)
 	}
@@ -122,41 +122,41 @@ func (s *Step) appended(old, r *trace.ReplicaState, a *trace.Assignment) {
 	offsets := offsetRange(first, r.LogEndOffset)
 	switch {
 	case r.Leader != r.Broker:
-		s.say("A follower stores the leader's records with their original offsets and epochs.",
+		s.add("A follower stores the leader's records with their original offsets and epochs.",
 			"broker-%d replicates %s.", r.Broker, offsets)
 	case a.Leader != r.Broker:
-		s.say("It has not learned that it is no longer the leader. Records that the next leader lacks "+
+		s.add("It has not learned that it is no longer the leader. Records that the next leader lacks "+
 			"will be truncated.", "broker-%d appends %s in the old epoch %d.", r.Broker, offsets,
 			r.LeaderEpoch)
 	default:
-		s.say("Consumers cannot read a record until the high watermark passes it.",
+		s.add("Consumers cannot read a record until the high watermark passes it.",
 			"broker-%d appends %s in epoch %d.", r.Broker, offsets, r.LeaderEpoch)
 	}
 }
 
 func (s *Step) advanced(old, r *trace.ReplicaState) {
 	if r.LogStartOffset != old.LogStartOffset {
-		s.say("Retention and DeleteRecords move the log start offset, and followers adopt the leader's.",
+		s.add("Retention and DeleteRecords move the log start offset, and followers adopt the leader's.",
 			"The log of broker-%d now starts at offset %d.", r.Broker, r.LogStartOffset)
 	}
 	if r.FlushedEndOffset > old.FlushedEndOffset {
-		s.say("Only flushed records count towards the high watermark.",
+		s.add("Only flushed records count towards the high watermark.",
 			"broker-%d flushes up to offset %d.", r.Broker, r.FlushedEndOffset)
 	}
 	switch {
 	case r.HighWatermark > old.HighWatermark && r.Leader == r.Broker:
-		s.say("Every ISR member has flushed the records below it, so they are committed: consumers "+
+		s.add("Every ISR member has flushed the records below it, so they are committed: consumers "+
 			"can read them, and acks=all producers are acknowledged.",
 			"broker-%d advances the high watermark to %d.", r.Broker, r.HighWatermark)
 	case r.HighWatermark > old.HighWatermark:
-		s.say("A follower learns the high watermark from fetch responses, so it trails the leader's.",
+		s.add("A follower learns the high watermark from fetch responses, so it trails the leader's.",
 			"broker-%d raises its high watermark to %d.", r.Broker, r.HighWatermark)
 	case r.HighWatermark < old.HighWatermark:
-		s.say("A replica lowers its high watermark when it discards records below it.",
+		s.add("A replica lowers its high watermark when it discards records below it.",
 			"broker-%d lowers its high watermark to %d.", r.Broker, r.HighWatermark)
 	}
 	if s.Text == "" {
-		s.say("", "The flushed offset of broker-%d is now %d.", r.Broker, r.FlushedEndOffset)
+		s.add("", "The flushed offset of broker-%d is now %d.", r.Broker, r.FlushedEndOffset)
 	}
 }
 

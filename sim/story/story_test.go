@@ -11,10 +11,10 @@ import (
 	"odradek/sim/story"
 )
 
-// seed is a run with crashes, in which several clients write and read.
+// seed selects a run with crashes in which several clients write and read.
 const seed = 42
 
-// recorded makes a run with a recording.
+// recorded performs a run with a recording.
 func recorded(t *testing.T) (*sim.Report, []story.Event) {
 	t.Helper()
 	c := sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true, Record: true}
@@ -56,7 +56,7 @@ func TestEventsAreOrderedAndPaired(t *testing.T) {
 	}
 }
 
-// acknowledged finds a produce of one partition that was told an offset.
+// acknowledged returns the index of a successful single-partition Produce request, or -1.
 func acknowledged(events []story.Event) int {
 	return slices.IndexFunc(events, func(e story.Event) bool {
 		return e.Kind == story.Question && e.Pair >= 0 && len(e.Subjects) == 1 &&
@@ -64,7 +64,7 @@ func acknowledged(events []story.Event) int {
 	})
 }
 
-// A failure that is about one produce is told with it, what ended the broker, and little else.
+// The story of a failed produce contains that request, the broker's crashes, and little else.
 func TestStorySelectsRelevantEvents(t *testing.T) {
 	r, events := recorded(t)
 	at := acknowledged(events)
@@ -87,7 +87,7 @@ func TestStorySelectsRelevantEvents(t *testing.T) {
 	if lines := strings.Count(text, "\n"); lines > 16 {
 		t.Errorf("report is too long (%d lines):\n%s", lines, text)
 	}
-	// Without an operation it tells what led to the end, the broker's crash above all.
+	// Without an operation, the story shows the preceding events, above all the broker's crash.
 	r.Failure.Calls, r.Failure.About = nil, ""
 	if text = story.Of(r, events).String(); !strings.Contains(text, "broker-1          restarts") {
 		t.Errorf("the broker's restart is missing from\n%s", text)

@@ -39,7 +39,8 @@ func (b *Bed) Records(p gateway.TopicPartition) []gateway.Record {
 	return nil
 }
 
-// Sync waits until the open transactions have ended, and the auditor has read what they committed.
+// Sync waits until the open transactions have ended, and the auditor has read their committed
+// records.
 func (b *Bed) Sync() {
 	var partitions []gateway.TopicPartition
 	for _, l := range b.audit.logs {
@@ -62,7 +63,8 @@ func (b *Bed) Sync() {
 	b.audit.syncedCommits = commits
 }
 
-// Reread returns what a new consumer reads from a partition now, after compaction and deletion.
+// Reread returns the records that a new consumer reads from a partition now, after compaction and
+// deletion.
 func (b *Bed) Reread(p gateway.TopicPartition) []gateway.Record {
 	l := &partitionLog{TopicPartition: p}
 	b.Do("reread "+p.String(), func(g gateway.Gateway) error {

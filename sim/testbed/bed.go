@@ -29,7 +29,8 @@ const RecoveryTimeout = time.Minute
 type Config struct {
 	Seed    uint64
 	Brokers int
-	// Instances is the initial number of instances. Scaling varies it between 1 and one more.
+	// Instances is the initial number of instances. Scaling varies the number between 1 and
+	// Instances+1.
 	Instances int
 	// Main is one process of the program. It should return nil after gateway.ErrStopped. An error
 	// fails the run with RuleExit.
@@ -143,13 +144,13 @@ func (b *Bed) CreateTopics(topics []gateway.TopicSpec) {
 	})
 }
 
-// Do runs a client to completion, and again after each retriable error. Any other error fails the
-// run with RuleCluster.
+// Do runs a client to completion, and reruns it after each retriable error. Any other error fails
+// the run with RuleCluster.
 func (b *Bed) Do(what string, client func(gateway.Gateway) error) {
 	b.require(what, b.Spawn(what, client))
 }
 
-// Spawn is Do in the background.
+// Spawn is like Do, but runs the client in the background.
 func (b *Bed) Spawn(what string, client func(gateway.Gateway) error) (done func() bool) {
 	finished := false
 	b.tester.Spawn(0, what, func(t *task.Task, w *env.World) {

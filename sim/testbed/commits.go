@@ -9,7 +9,7 @@ import (
 	simgateway "odradek/sim/gateway"
 )
 
-// receipts is the partition to which every transaction writes its index in Bed.commits.
+// receipts returns the partition to which every transaction writes its index in Bed.commits.
 func receipts() gateway.TopicPartition { return gateway.TopicPartition{Topic: "testbed.receipts"} }
 
 // Commit is an attempt to commit a transaction.
@@ -17,7 +17,7 @@ type Commit struct {
 	Process *Process
 	At      time.Duration // since the start of the run
 	Offsets []gateway.Offset
-	// Records are what the transaction wrote, with the offsets that the brokers acknowledged.
+	// Records are the transaction's records, with the offsets that the brokers acknowledged.
 	Records Records
 	Note    any // see Process.Note
 	// reported is the outcome that the process saw, if returned is set.

@@ -33,7 +33,7 @@ func (f Files) Open(name string) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(data)), nil
 }
 
-// Replace atomically sets a file's contents to what write produces.
+// Replace atomically sets a file's contents to the output of write.
 func (f Files) Replace(name string, write func(io.Writer) error) error {
 	var data bytes.Buffer
 	if err := write(&data); err != nil {

@@ -9,13 +9,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// Window is how many events lie between two checkpoints: small enough to read
-// the one window in which two runs part, large enough that checkpoints are free.
+// Window is the number of events between two checkpoints. It is small enough to read the window in
+// which two runs diverge, and large enough to make checkpoints cheap.
 const Window = 4096
 
 // Trace is the record of one run.
 type Trace struct {
-	// Recording takes in the run in full, or is nil.
+	// Recording, if not nil, records the run in full.
 	Recording *Recording
 
 	hash        uint64
@@ -32,8 +32,7 @@ type Trace struct {
 	namer              func(kind uint16, lane int32) string
 }
 
-// New makes the trace of a run. Name turns an event's kind and lane into text,
-// for the lines of a watched window.
+// New creates a trace. name formats an event's kind and lane for the lines of a watched window.
 func New(seed uint64, name func(kind uint16, lane int32) string) *Trace {
 	return &Trace{
 		hash: mix(0x6F64726164656B00, seed), namer: name,
@@ -42,7 +41,7 @@ func New(seed uint64, name func(kind uint16, lane int32) string) *Trace {
 	}
 }
 
-// Event takes in an event of the scheduler.
+// Event adds a scheduler event to the hash.
 func (t *Trace) Event(at kafka.Instant, kind uint16, lane int32, a, b uint64) {
 	h := mix(t.hash, uint64(at))
 	h = mix(h, uint64(kind)<<32|uint64(uint32(lane)))
@@ -56,10 +55,10 @@ func (t *Trace) Event(at kafka.Instant, kind uint16, lane int32, a, b uint64) {
 	}
 }
 
-// Number takes in one more fact about the present event.
+// Number adds a number to the hash.
 func (t *Trace) Number(x uint64) { t.hash = mix(t.hash, x) }
 
-// Text takes in a name.
+// Text adds a string to the hash.
 func (t *Trace) Text(text string) {
 	h := mix(t.hash, uint64(len(text)))
 	for i := 0; i < len(text); i++ {
@@ -68,10 +67,10 @@ func (t *Trace) Text(text string) {
 	t.hash = mix(h, uint64(len(text)))
 }
 
-// Bytes takes in content.
+// Bytes adds a digest of p to the hash.
 func (t *Trace) Bytes(p []byte) { t.hash = mix(t.hash, Digest(p)) }
 
-// Digest is a fast 64-bit hash of content, the same in every process.
+// Digest returns a fast 64-bit hash of p that is the same in every process.
 func Digest(p []byte) uint64 {
 	a, b := uint64(len(p))^0x9E3779B97F4A7C15, uint64(0xD1B54A32D192ED03)
 	for len(p) >= 16 {
@@ -85,23 +84,23 @@ func Digest(p []byte) uint64 {
 	return mix(a, b)
 }
 
-// mix folds x into h by a 128-bit product, both halves of which are kept.
+// mix folds x into h, using both halves of a 128-bit product.
 func mix(h, x uint64) uint64 {
 	high, low := bits.Mul64(h^0xA0761D6478BD642F, x^0xE7037ED1A0B428DB)
 	return high ^ low ^ bits.RotateLeft64(h, 23)
 }
 
-// Events is how many events there were.
+// Events returns the number of events so far.
 func (t *Trace) Events() uint64 { return t.events }
 
-// Hash is the rolling hash so far.
+// Hash returns the current rolling hash.
 func (t *Trace) Hash() uint64 { return t.hash }
 
-// Checkpoints are the rolling hashes after each Window events.
+// Checkpoints returns the rolling hash after each Window events.
 func (t *Trace) Checkpoints() []uint64 { return t.checkpoints }
 
-// Sum is the hash of the whole run: SHA-256 over every checkpoint, the number
-// of events and the rolling hash at the end.
+// Sum returns the hash of the whole run: SHA-256 over the checkpoints, the event count and the
+// final rolling hash.
 func (t *Trace) Sum() string {
 	p := make([]byte, 0, 8*(len(t.checkpoints)+2))
 	for _, c := range t.checkpoints {

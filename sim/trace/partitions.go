@@ -19,11 +19,11 @@ type Partitions struct {
 
 	byID    map[kafka.TopicPartition]*PartitionHistory
 	entries int
-	// metadataOffset is that of the newest metadata seen.
+	// metadataOffset is the offset of the newest metadata seen.
 	metadataOffset kafka.Offset
 }
 
-// PartitionHistory is the changes of one partition. A recreated topic has new histories.
+// PartitionHistory lists the changes of one partition. A recreated topic has new histories.
 type PartitionHistory struct {
 	Topic     string
 	Partition kafka.Partition
@@ -52,7 +52,7 @@ type Assignment struct {
 	Deleted bool
 }
 
-// ReplicaStatus says whether a replica's log is open, or why it is not.
+// ReplicaStatus indicates whether a replica's log is open, or why it is not.
 type ReplicaStatus uint8
 
 const (

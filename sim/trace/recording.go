@@ -4,29 +4,27 @@ import (
 	"odradek/core/kafka"
 )
 
-// Recording is a run in full, for a person who wants to look at it: every message, operation
-// of a disk, note and process with its times. Only a run that was asked for one makes it; its
-// methods do nothing on nil, and none of them touches the hash.
+// Recording is a complete record of a run for later inspection: every message, disk operation, note
+// and process, with its times. Recording is optional. The methods that record do nothing on a nil
+// receiver, and none affects the hash.
 type Recording struct {
 	Connections []Connection
-	// Messages are in the order in which they were sent, but for those that were lost: these
-	// come last, once Close was called.
+	// Messages are in order of receipt. Close appends the lost ones.
 	Messages  []Message
 	Disk      []DiskOperation
 	Notes     []RecordedNote
 	Processes []Process
-	// Stamps are the times of the calls and answers that clients number; see Stamp.
+	// Stamps holds the time of each numbered client request and response; see Stamp.
 	Stamps []kafka.Instant
 	// Partitions is the state of the brokers' partitions over time.
 	Partitions Partitions
 
-	// streams are the directions of the connections: two for each, that of the side that
-	// dialled first.
+	// streams holds two entries per connection, with the dialler's direction first.
 	streams []stream
 	byEnd   map[uint64]int
 }
 
-// Connection is one between two nodes.
+// Connection is a connection between two nodes.
 type Connection struct {
 	// From is the node that dialled.
 	From, To string
@@ -35,24 +33,24 @@ type Connection struct {
 // Message is one frame that was sent over a connection.
 type Message struct {
 	Connection int
-	// Answer: it went to the node that dialled.
+	// Answer is set if the message went to the node that dialled.
 	Answer bool
 	Sent   kafka.Instant
 	// Received is kafka.Never for a message that was lost.
 	Received kafka.Instant
-	// Bytes is how many were sent with the frame's length, Payload what follows that length. The
-	// payload of a lost message may lack its end.
+	// Bytes is the size including the length prefix, and Payload is the data after the prefix. The
+	// payload of a lost message may be truncated.
 	Bytes   int64
 	Payload []byte
 }
 
-// DiskOperation is what a program had a disk do.
+// DiskOperation is one operation on a disk.
 type DiskOperation struct {
 	Who string
-	// What is the operation, as "sync" or "rename".
+	// What is the operation, such as "sync" or "rename".
 	What, File  string
 	From, Until kafka.Instant
-	// Position and Bytes are those of a write.
+	// Position and Bytes describe a write.
 	Position, Bytes int64
 	Failed          bool
 }
@@ -63,33 +61,33 @@ type RecordedNote struct {
 	Alarm bool
 }
 
-// Process is one life of a node's program. Until is kafka.Never if it lived to the end.
+// Process is one incarnation of a node's program. Until is kafka.Never if it has not ended.
 type Process struct {
 	Node        string
 	From, Until kafka.Instant
 }
 
-// NewRecording makes an empty one.
+// NewRecording returns an empty Recording.
 func NewRecording() *Recording { return &Recording{byEnd: map[uint64]int{}} }
 
 // stream is one direction of a connection.
 type stream struct {
-	// written and read count bytes; parts are what was written and not read in full.
+	// written and read count bytes. parts are the sends that have not been fully read.
 	written, read int64
 	parts         []part
 }
 
-// part is what a program sent in one call.
+// part is the data of one Send call.
 type part struct {
 	at    kafka.Instant
 	end   int64
 	bytes []byte
 }
 
-// partBytesMax is how much of a lost message is kept.
+// partBytesMax limits the bytes kept of a lost message.
 const partBytesMax = 64 << 10
 
-// Connect enters a connection; dialler and listener are numbers of its two ends.
+// Connect records a connection. dialler and listener identify its two endpoints.
 func (r *Recording) Connect(dialler, listener uint64, from, to string) {
 	if r == nil {
 		return
@@ -100,8 +98,7 @@ func (r *Recording) Connect(dialler, listener uint64, from, to string) {
 	r.Connections = append(r.Connections, Connection{from, to})
 }
 
-// Send enters bytes that an end of a connection sends. Those of files are not among them: length
-// counts them, too.
+// Send records data sent by an endpoint. length includes file ranges, which bytes omits.
 func (r *Recording) Send(at kafka.Instant, end uint64, bytes []byte, length int64) {
 	if r == nil {
 		return
@@ -112,10 +109,10 @@ func (r *Recording) Send(at kafka.Instant, end uint64, bytes []byte, length int6
 	s.parts = append(s.parts, part{at, s.written, kept})
 }
 
-// lengthBytes is how many bytes before a frame say how long it is.
+// lengthBytes is the size of a frame's length prefix.
 const lengthBytes = 4
 
-// Receive enters a frame that has come in whole from the other end of a connection.
+// Receive records a complete frame received from otherEnd.
 func (r *Recording) Receive(at kafka.Instant, otherEnd uint64, payload []byte) {
 	if r == nil {
 		return
@@ -138,28 +135,28 @@ func (r *Recording) Receive(at kafka.Instant, otherEnd uint64, payload []byte) {
 		Received: at, Bytes: size, Payload: append([]byte(nil), payload...)})
 }
 
-// Operate enters an operation of a disk. A change that takes no time has From equal to Until.
+// Operate records a disk operation. An instantaneous one has From equal to Until.
 func (r *Recording) Operate(o DiskOperation) {
 	if r != nil {
 		r.Disk = append(r.Disk, o)
 	}
 }
 
-// note enters a note or an alarm.
+// note records a note or an alarm.
 func (r *Recording) note(n Note, alarm bool) {
 	if r != nil {
 		r.Notes = append(r.Notes, RecordedNote{n, alarm})
 	}
 }
 
-// Start enters that a node's program starts.
+// Start records the start of a node's process.
 func (r *Recording) Start(at kafka.Instant, node string) {
 	if r != nil {
 		r.Processes = append(r.Processes, Process{node, at, kafka.Never})
 	}
 }
 
-// End enters that it has ended.
+// End records the end of a node's process.
 func (r *Recording) End(at kafka.Instant, node string) {
 	if r == nil {
 		return
@@ -172,14 +169,14 @@ func (r *Recording) End(at kafka.Instant, node string) {
 	}
 }
 
-// Stamp enters the time of the next number that clients give their calls and answers, from 1.
+// Stamp records the time of the next stamp. Clients number their requests and responses from 1.
 func (r *Recording) Stamp(at kafka.Instant) {
 	if r != nil {
 		r.Stamps = append(r.Stamps, at)
 	}
 }
 
-// Stamped is the time of a number, or kafka.Never.
+// Stamped returns the time of a stamp, or kafka.Never.
 func (r *Recording) Stamped(number int64) kafka.Instant {
 	if number < 1 || number > int64(len(r.Stamps)) {
 		return kafka.Never
@@ -187,7 +184,7 @@ func (r *Recording) Stamped(number int64) kafka.Instant {
 	return r.Stamps[number-1]
 }
 
-// Close enters what was sent and never received as lost messages.
+// Close records the data that was sent but never received as lost messages.
 func (r *Recording) Close() {
 	if r == nil {
 		return

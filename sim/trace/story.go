@@ -9,20 +9,19 @@ import (
 	"odradek/core/order"
 )
 
-// storyMax is how many of the latest notes are kept: what led to a failure is
-// near it.
+// storyMax is the number of recent notes kept. The cause of a failure is usually recent.
 const storyMax = 512
 
-// alarmsMax is how many of the latest alarms are kept. A run has few.
+// alarmsMax is the number of recent alarms kept. A run has few.
 const alarmsMax = 2048
 
-// loggedMax is how many of the latest log lines are kept.
+// loggedMax is the number of recent log lines kept.
 const loggedMax = 100_000
 
-// Note is one thing that happened, as a node's own trace or the world tells it.
+// Note is an event reported by a node or by the world.
 type Note struct {
 	At kafka.Instant
-	// Order counts all notes of a run.
+	// Order is the note's sequence number in the run.
 	Order uint64
 	// Who is the node or shard, empty for the world.
 	Who     string
@@ -56,17 +55,17 @@ func (r *notes) add(n Note) {
 	r.next = (r.next + 1) % r.limit
 }
 
-// Note keeps what happened and takes it into the hash.
+// Note adds a note to the story and the hash.
 func (t *Trace) Note(n Note) {
 	t.Recording.note(n, false)
-	t.take(&t.notes, n)
+	t.add(&t.notes, n)
 }
 
-// Alarm is Note for what must not be pushed out of the story by the many small
-// things: faults, restarts, failures.
+// Alarm is like Note for important events, such as faults, restarts and failures. Ordinary notes do
+// not displace them from the story.
 func (t *Trace) Alarm(n Note) {
 	t.Recording.note(n, true)
-	t.take(&t.alarms, n)
+	t.add(&t.alarms, n)
 }
 
 // Log keeps a line of a node's log for the story. It does not enter the hash.
@@ -75,7 +74,7 @@ func (t *Trace) Log(n Note) {
 	t.logged.add(n)
 }
 
-func (t *Trace) take(r *notes, n Note) {
+func (t *Trace) add(r *notes, n Note) {
 	t.Text(n.Who)
 	t.Text(n.Kind)
 	t.Text(n.Subject)
@@ -89,17 +88,17 @@ func (t *Trace) take(r *notes, n Note) {
 	}
 }
 
-// Alarms are the kept alarms, oldest first.
+// Alarms returns the retained alarms, oldest first.
 func (t *Trace) Alarms() []Note { return t.alarms.sorted() }
 
-// Notes are the kept notes, oldest first.
+// Notes returns the retained notes, oldest first.
 func (t *Trace) Notes() []Note { return t.notes.sorted() }
 
 func (r *notes) sorted() []Note {
 	return slices.Concat(r.ring[r.next:], r.ring[:r.next])
 }
 
-// Story tells the alarms, the log and the last notes in one line each, oldest first.
+// Story formats the alarms, the log and the last notes, one per line, oldest first.
 func (t *Trace) Story(lastNotes int) []string {
 	recent := t.Notes()
 	recent = recent[max(0, len(recent)-lastNotes):]
@@ -117,19 +116,18 @@ func (t *Trace) Story(lastNotes int) []string {
 	return lines
 }
 
-// Watch has every event whose number is in [from, to) written down in full.
-// Call it before the run.
+// Watch logs the events numbered [from, to) in full. Call it before the run.
 func (t *Trace) Watch(from, to uint64) { t.watchFrom, t.watchTo = from, to }
 
-// Watching reports whether the present event is written down.
+// Watching reports whether the current event is being logged.
 func (t *Trace) Watching() bool { return t.events >= t.watchFrom && t.events < t.watchTo }
 
-// Say adds a line about the present event; call it only while Watching.
+// Say logs a line about the current event. Call it only while Watching.
 func (t *Trace) Say(format string, args ...any) {
 	t.lines = append(t.lines, "             "+fmt.Sprintf(format, args...))
 }
 
-// Watched are the lines of the watched window.
+// Watched returns the lines of the watched window.
 func (t *Trace) Watched() []string { return t.lines }
 
 func (t *Trace) watched(at kafka.Instant, kind uint16, lane int32, a, b uint64) {

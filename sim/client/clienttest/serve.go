@@ -8,55 +8,55 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// bytesMax bounds a request, and what waits to leave a connection.
+// bytesMax limits the request size and a connection's unsent bytes.
 const bytesMax = 1 << 20
 
-// Question is a request on its way to an answer.
+// Question is a request that awaits its response.
 type Question struct {
 	Request     kmsg.Request
-	from        *line
+	from        *connection
 	correlation uint32
-	answer      kmsg.Response
+	response    kmsg.Response
 }
 
-// line is a connection, with its questions that have no answer in their order.
-type line struct {
+// connection holds a connection's pending requests, oldest first.
+type connection struct {
 	conn    env.Conn
 	pending []*Question
 }
 
-// Serve listens at an address, and has ask called with every request. A request that cannot be
-// read is a panic: the client under test is wrong.
-func Serve(w *env.World, at env.Address, ask func(q *Question)) {
+// Serve listens on an address and calls handle for every request. It panics on a malformed request,
+// which is a bug in the client under test.
+func Serve(w *env.World, at env.Address, handle func(q *Question)) {
 	_, err := w.Network.Listen(at, env.Options{FrameBytesMax: bytesMax, UnsentBytesMax: bytesMax},
-		door(ask))
+		door(handle))
 	if err != nil {
 		panic(err)
 	}
 }
 
-// Answer gives the answer, now or later. It leaves after those to earlier questions of the
-// connection.
+// Answer supplies the response, and may be called after the handler has returned. Responses are
+// sent in request order.
 func (q *Question) Answer(response kmsg.Response) {
-	q.answer = response
-	for len(q.from.pending) > 0 && q.from.pending[0].answer != nil {
+	q.response = response
+	for len(q.from.pending) > 0 && q.from.pending[0].response != nil {
 		first := q.from.pending[0]
 		q.from.pending = q.from.pending[1:]
 		payload := binary.BigEndian.AppendUint32(nil, first.correlation)
 		if first.Request.IsFlexible() {
 			payload = append(payload, 0)
 		}
-		payload = first.answer.AppendTo(payload)
+		payload = first.response.AppendTo(payload)
 		frame := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
 		q.from.conn.Send([]env.Chunk{{Bytes: append(frame, payload...)}})
 	}
 }
 
-// door takes in what comes.
+// door adapts a request handler to env.Door.
 type door func(q *Question)
 
 // Opened implements env.Door.
-func (door) Opened(c env.Conn) { c.Attach(&line{conn: c}) }
+func (door) Opened(c env.Conn) { c.Attach(&connection{conn: c}) }
 
 // Closed implements env.Door.
 func (door) Closed(env.Conn, error) {}
@@ -67,10 +67,10 @@ func (d door) Received(c env.Conn, frame *env.Frame) {
 	frame.Release()
 	request := kmsg.RequestForKey(int16(binary.BigEndian.Uint16(p)))
 	request.SetVersion(int16(binary.BigEndian.Uint16(p[2:])))
-	from := c.Attached().(*line)
+	from := c.Attached().(*connection)
 	q := &Question{Request: request, from: from, correlation: binary.BigEndian.Uint32(p[4:])}
 	from.pending = append(from.pending, q)
-	body := p[10+binary.BigEndian.Uint16(p[8:]):] // the client id is never null
+	body := p[10+binary.BigEndian.Uint16(p[8:]):] // the client ID is never null
 	if request.IsFlexible() {
 		body = body[1:]
 	}

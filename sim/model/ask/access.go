@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// access draws requests about who may do what, and how much of it.
+// access generates requests about ACLs, quotas and SCRAM credentials.
 func (a *Asker) access(key int16) kmsg.Request {
 	switch key {
 	case wire.KeyDescribeACLs:
@@ -51,7 +51,7 @@ func (a *Asker) access(key int16) kmsg.Request {
 	return nil
 }
 
-// userName draws the name of somebody who could log in.
+// userName returns a random user name.
 func (a *Asker) userName() string {
 	return a.state.Prefix + oneOf(a.draw, []string{"ann", "ben", "cleo"})
 }
@@ -102,6 +102,5 @@ func (a *Asker) alterUserSCRAMCredentials() kmsg.Request {
 	return q
 }
 
-// mechanism draws a number of SCRAM-SHA-256 or SCRAM-SHA-512, and now and then one that means
-// nothing.
+// mechanism returns the code of SCRAM-SHA-256 or SCRAM-SHA-512, or occasionally an invalid one.
 func (a *Asker) mechanism() int8 { return oneOf(a.draw, []int8{1, 1, 1, 2, 2, 2, 0, 3}) }

@@ -9,16 +9,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// forApache changes what Apache Kafka itself answers otherwise than our broker is meant to, or not
-// at all. The differences are those of jepsen/oracle/differences.txt.
+// forApache rewrites a request to avoid cases that Apache Kafka handles differently from Odradek,
+// or never responds to. They are listed in jepsen/oracle/differences.txt.
 func (a *Asker) forApache(request kmsg.Request) {
-	// With no time at all it does nothing, or everything and tells of nothing.
+	// With a zero timeout, Kafka either does nothing or applies the request without reporting it.
 	if field := reflect.ValueOf(request).Elem().FieldByName("TimeoutMillis"); field.IsValid() {
 		field.SetInt(enoughMillis)
 	}
 	switch q := request.(type) {
 	case *kmsg.MetadataRequest:
-		// It makes topics behind the answer.
+		// Kafka auto-creates topics after it responds.
 		q.AllowAutoTopicCreation = false
 		if q.Version < 4 {
 			q.Topics = slices.DeleteFunc(q.Topics, func(t kmsg.MetadataRequestTopic) bool {
@@ -27,7 +27,7 @@ func (a *Asker) forApache(request kmsg.Request) {
 			})
 		}
 	case *kmsg.AlterConfigsRequest:
-		// It never answers about a resource that is named twice.
+		// Kafka never responds if a resource is listed twice.
 		q.Resources = q.Resources[:min(len(q.Resources), 1)]
 		for i := range q.Resources {
 			q.Resources[i].ResourceType = a.servedKind(q.Resources[i].ResourceType)
@@ -42,25 +42,26 @@ func (a *Asker) forApache(request kmsg.Request) {
 			}
 		}
 	case *kmsg.DescribeConfigsRequest:
-		q.IncludeDocumentation = false // it has other words
+		q.IncludeDocumentation = false // Kafka's texts differ
 	case *kmsg.DescribeTopicPartitionsRequest:
-		// It stumbles over names that no topic can have.
+		// Kafka mishandles invalid topic names.
 		q.Topics = slices.DeleteFunc(q.Topics, func(t kmsg.DescribeTopicPartitionsRequestTopic) bool {
 			return model.WhyNoTopic(t.Topic) != ""
 		})
 	}
-	a.harmless(request)
+	a.makeHarmless(request)
 }
 
-// harmless takes from a request what our broker refuses, and Apache Kafka would do.
-func (a *Asker) harmless(request kmsg.Request) {
+// makeHarmless removes the operations that Odradek rejects but Apache Kafka would perform.
+func (a *Asker) makeHarmless(request kmsg.Request) {
 	switch q := request.(type) {
 	case *kmsg.UnregisterBrokerRequest:
 		if q.BrokerID == int32(a.state.Broker.ID) {
 			q.BrokerID = -1
 		}
 	case *kmsg.UpdateFeaturesRequest:
-		q.FeatureUpdates = q.FeatureUpdates[:min(len(q.FeatureUpdates), 1)] // it tells of any
+		// of several errors, Kafka may report any
+		q.FeatureUpdates = q.FeatureUpdates[:min(len(q.FeatureUpdates), 1)]
 		for i := range q.FeatureUpdates {
 			switch u := &q.FeatureUpdates[i]; u.Feature {
 			case "group.version":
@@ -79,7 +80,7 @@ func (a *Asker) harmless(request kmsg.Request) {
 	}
 }
 
-// servedKind is a kind of resource that has settings here as well.
+// servedKind replaces the broker logger and client metrics resource types with the topic type.
 func (a *Asker) servedKind(kind kmsg.ConfigResourceType) kmsg.ConfigResourceType {
 	if kind == kmsg.ConfigResourceTypeBrokerLogger || kind == 16 {
 		return kmsg.ConfigResourceTypeTopic

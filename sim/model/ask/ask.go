@@ -10,14 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Asker draws requests about what a state has.
+// Asker generates random requests about the resources in a model state.
 type Asker struct {
 	draw  *chance.Stream
 	state *model.Kafka
 }
 
-// Request draws a request of an API, in a version that is served. It has the fields of that version
-// alone.
+// Request generates a request for an API in a random supported version. Only that version's fields
+// are set.
 func Request(draw *chance.Stream, state *model.Kafka, api *wire.API) kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	request := a.request(api)
@@ -27,7 +27,7 @@ func Request(draw *chance.Stream, state *model.Kafka, api *wire.API) kmsg.Reques
 	return asSent(request)
 }
 
-// asSent is a request as a broker gets it: without what its version does not have.
+// asSent encodes and decodes a request, which drops the fields that its version lacks.
 func asSent(request kmsg.Request) kmsg.Request {
 	if fetch, is := request.(*kmsg.FetchRequest); is {
 		dropTags(fetch)
@@ -40,8 +40,7 @@ func asSent(request kmsg.Request) kmsg.Request {
 	return sent
 }
 
-// dropTags takes the fields from a Fetch that kmsg would write as tags into versions that do not
-// know them.
+// dropTags clears the Fetch fields that kmsg would encode as tags even in versions that lack them.
 func dropTags(q *kmsg.FetchRequest) {
 	if q.Version < 15 {
 		q.ReplicaState = kmsg.NewFetchRequestReplicaState()
@@ -58,7 +57,7 @@ func dropTags(q *kmsg.FetchRequest) {
 func (a *Asker) request(api *wire.API) kmsg.Request {
 	draw := a.draw
 	version := api.ServedFrom + int16(draw.Below(uint64(api.Max-api.ServedFrom)+1))
-	request := a.sensible(api.Key, version)
+	request := a.typical(api.Key, version)
 	if request == nil {
 		request = kmsg.RequestForKey(api.Key)
 		request.(interface{ Default() }).Default()
@@ -70,14 +69,15 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 		a.makeOdd(request, 1+int(draw.Below(2)))
 	}
 	if join, ok := request.(*kmsg.JoinGroupRequest); ok {
-		onceEach(join)
+		dedupeProtocols(join)
 	}
 	if quotas, ok := request.(*kmsg.AlterClientQuotasRequest); ok {
-		quotas.ValidateOnly = true // an odd one may be for the default user, and throttle everybody
+		// a mutated one may set the default user's quota and throttle all clients
+		quotas.ValidateOnly = true
 	}
 	if users, ok := request.(*kmsg.AlterUserSCRAMCredentialsRequest); ok {
 		for i, u := range users.Upsertions {
-			if u.Name != "" && !a.state.Owns(u.Name) { // other examiners would see that user
+			if u.Name != "" && !a.state.Owns(u.Name) { // other clients would see that user
 				users.Upsertions[i].Name = a.state.Prefix + u.Name
 			}
 		}
@@ -90,8 +90,9 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 	return request
 }
 
-// sensible draws a request that a library would send; nil if there is no function for the API.
-func (a *Asker) sensible(key, version int16) kmsg.Request {
+// typical generates a request as a client library would send it, or returns nil if the API has no
+// generator.
+func (a *Asker) typical(key, version int16) kmsg.Request {
 	for _, part := range []func(key, version int16) kmsg.Request{a.topics, a.records,
 		a.groups} {
 		if request := part(key, version); request != nil {
@@ -102,5 +103,5 @@ func (a *Asker) sensible(key, version int16) kmsg.Request {
 	return nil
 }
 
-// oneOf draws an element of a list that is not empty.
+// oneOf returns a random element of a non-empty list.
 func oneOf[T any](draw *chance.Stream, list []T) T { return list[draw.Below(uint64(len(list)))] }

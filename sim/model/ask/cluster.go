@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// clusterRequests draws requests about all of a cluster: what it can do, who may do what and how
-// much of it, who belongs to it.
+// clusterRequests generates cluster-wide requests, such as those for features, ACLs, quotas and
+// membership.
 func (a *Asker) clusterRequests(key int16) kmsg.Request {
 	switch key {
 	case wire.KeyAPIVersions:
@@ -41,7 +41,7 @@ func (a *Asker) clusterRequests(key int16) kmsg.Request {
 	return a.access(key)
 }
 
-// clusterID is the id of the cluster, if the client knows it and tells it.
+// clusterID returns the cluster ID half of the time if it is known, and otherwise nil.
 func (a *Asker) clusterID() *string {
 	if a.state.Broker.ClusterID == "" || a.draw.OneIn(2) {
 		return nil
@@ -70,12 +70,13 @@ func (a *Asker) updateFeatures() kmsg.Request {
 	return q
 }
 
-// transactionalID draws the id of a transaction that there could be.
+// transactionalID returns one of the client's transactional IDs, which need not exist.
 func (a *Asker) transactionalID() string {
 	return a.state.Prefix + oneOf(a.draw, []string{"transaction-0", "transaction-1"})
 }
 
-// writeTxnMarkers draws markers that are refused: the model does not follow what others do.
+// writeTxnMarkers generates markers that the broker rejects, because the model does not track other
+// producers.
 func (a *Asker) writeTxnMarkers() kmsg.Request {
 	q := kmsg.NewPtrWriteTxnMarkersRequest()
 	for range 1 + a.draw.Below(2) {

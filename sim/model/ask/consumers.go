@@ -11,15 +11,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// consumersMax is how many names of groups of the consumer protocol a client uses, and how many of
-// members in each.
+// consumersMax is the number of consumer-protocol group IDs per client, and of member IDs per
+// group.
 const consumersMax = 3
 
-// consumers draws requests about groups of the consumer protocol.
+// consumers generates requests about consumer-protocol groups.
 func (a *Asker) consumers(key int16) kmsg.Request {
 	name := a.consumersName()
 	if a.draw.OneIn(64) {
-		name = a.groupName() // of the classic protocol
+		name = a.groupName() // a classic group
 	}
 	if key == wire.KeyConsumerGroupDescribe {
 		q := kmsg.NewPtrConsumerGroupDescribeRequest()
@@ -37,12 +37,12 @@ func (a *Asker) consumers(key int16) kmsg.Request {
 	return q
 }
 
-// consumersName draws the name of a group of the consumer protocol.
+// consumersName returns a random consumer-protocol group ID.
 func (a *Asker) consumersName() string {
 	return fmt.Sprint(a.state.Prefix, "consumers-", a.draw.Below(consumersMax))
 }
 
-// consumersTogether draws heartbeats of members of a group, and of who joins it.
+// consumersTogether generates concurrent heartbeats from a group's members, and sometimes a join.
 func (a *Asker) consumersTogether() []kmsg.Request {
 	g := a.group(a.consumersName())
 	var all []kmsg.Request
@@ -65,7 +65,7 @@ func (a *Asker) consumersTogether() []kmsg.Request {
 	return all
 }
 
-// joinConsumers has a member join, or join again.
+// joinConsumers turns a heartbeat into a join or rejoin.
 func (a *Asker) joinConsumers(q *kmsg.ConsumerGroupHeartbeatRequest) {
 	q.MemberID = fmt.Sprint("member-", a.draw.Below(consumersMax))
 	if a.draw.OneIn(3) {
@@ -75,7 +75,7 @@ func (a *Asker) joinConsumers(q *kmsg.ConsumerGroupHeartbeatRequest) {
 	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 }
 
-// subscribe draws what a member tells of itself.
+// subscribe sets a random subscription, rebalance timeout and assignor.
 func (a *Asker) subscribe(q *kmsg.ConsumerGroupHeartbeatRequest) {
 	q.RebalanceTimeoutMillis = oneOf(a.draw, []int32{100, 1000, 60_000})
 	q.SubscribedTopicNames = []string{}
@@ -87,8 +87,8 @@ func (a *Asker) subscribe(q *kmsg.ConsumerGroupHeartbeatRequest) {
 	}
 }
 
-// beat draws a heartbeat of a member: mostly it has what it was told to have, says so or says
-// nothing, and is at its epoch.
+// beat fills in a member's heartbeat. Usually it has the current epoch, and either reports the
+// assigned partitions or omits them.
 func (a *Asker) beat(q *kmsg.ConsumerGroupHeartbeatRequest, m *model.Consumer) {
 	q.MemberID, q.MemberEpoch = m.ID, m.Epoch
 	if m.InstanceID != nil && !a.draw.OneIn(4) {

@@ -37,8 +37,9 @@ func (a *Asker) fetch(version int16) kmsg.Request {
 	return q
 }
 
-// session makes a fetch part of a session: a new one, or one that the client has. It returns how
-// many partitions the request may name. Diverging epochs are for those who know them all the time.
+// session makes a fetch open a session or continue an existing one. It returns how many partitions
+// the request may list. A session that uses LastFetchedEpoch is continued only in versions that
+// support it.
 func (a *Asker) session(q *kmsg.FetchRequest, version int16) (most int) {
 	q.SessionEpoch = 0
 	if len(a.state.Sessions) == 0 || a.draw.OneIn(4) {

@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// groupSettingsOneIn is how many requests about settings there are for each about those of a group.
+// One in groupSettingsOneIn config requests concerns a group.
 const groupSettingsOneIn = 4
 
-// groupSettings draws requests about the settings of single groups; nil for any other.
+// groupSettings sometimes generates a request about a group's config, and otherwise returns nil.
 func (a *Asker) groupSettings(key int16) kmsg.Request {
 	draw := a.draw.Fork("group settings")
 	if !draw.OneIn(groupSettingsOneIn) {
@@ -52,14 +52,14 @@ func (a *Asker) alterGroupSettings() kmsg.Request {
 	return q
 }
 
-// groupSetting draws a setting that groups have, and a value near the bounds of the broker; now and
-// then one that they do not have.
+// groupSetting returns a group setting with a value near the broker's bounds, or occasionally an
+// unknown setting.
 func (a *Asker) groupSetting() (name, value string) {
 	if !a.state.Broker.Apache && a.draw.OneIn(16) {
 		return oneOf(a.draw, []string{"share.unknown", "streams.num.warmup.replicas",
 			"session.timeout.ms", "consumer.unknown", ""}), "45000"
 	}
-	// Favor consumer settings: the model checks their effects too.
+	// Favour consumer settings: the model checks their effects too.
 	consumer := a.draw.OneIn(2)
 	definition := oneOf(a.draw, slices.DeleteFunc(slices.Clone(config.Groups()),
 		func(d config.Definition) bool {

@@ -12,15 +12,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// groupsMax is how many names of groups a client uses.
+// groupsMax is the number of classic group IDs per client.
 const groupsMax = 3
 
-// groupName draws a name of the client's own, of a group that may be there or not.
+// groupName returns one of the client's classic group IDs. The group need not exist.
 func (a *Asker) groupName() string {
 	return fmt.Sprint(a.state.Prefix, "group-", a.draw.Below(groupsMax))
 }
 
-// anyGroupName draws a name of a group of any protocol.
+// anyGroupName returns a group ID of either protocol.
 func (a *Asker) anyGroupName() string {
 	if a.draw.OneIn(3) {
 		return a.consumersName()
@@ -28,7 +28,7 @@ func (a *Asker) anyGroupName() string {
 	return a.groupName()
 }
 
-// groupNames draws one name or two.
+// groupNames returns one or two group IDs.
 func (a *Asker) groupNames() []string {
 	names := []string{a.anyGroupName()}
 	if a.draw.OneIn(3) {
@@ -37,7 +37,7 @@ func (a *Asker) groupNames() []string {
 	return names
 }
 
-// groups draws requests about groups.
+// groups generates group requests.
 func (a *Asker) groups(key, version int16) kmsg.Request {
 	switch key {
 	case wire.KeyFindCoordinator:
@@ -80,7 +80,7 @@ func (a *Asker) groups(key, version int16) kmsg.Request {
 	return nil
 }
 
-// someTopic draws a topic's name, and the id that it has, if it is there.
+// someTopic returns a random topic name, with its ID and partition count if it exists.
 func (a *Asker) someTopic() (name string, id [16]byte, partitions int) {
 	name = a.topicName()
 	for _, t := range a.state.Topics {
@@ -91,8 +91,8 @@ func (a *Asker) someTopic() (name string, id [16]byte, partitions int) {
 	return name, [16]byte{}, 1
 }
 
-// group finds a group by name; an empty one if it is not there. It has the members whose ids the
-// client was told: nobody can speak for others.
+// group returns the named group, or an empty one. Members with unknown IDs are omitted, because the
+// client cannot send requests for them.
 func (a *Asker) group(name string) *model.Group {
 	for _, g := range a.state.Groups {
 		if g.Name == name {
@@ -143,7 +143,7 @@ func (a *Asker) offsetCommit() kmsg.Request {
 	return q
 }
 
-// longMetadata is about as long as metadata may be, which counts characters of 16 bits.
+// longMetadata returns offset metadata near the size limit, which counts UTF-16 code units.
 func longMetadata(draw *chance.Stream) *string {
 	const charactersMax = 4096
 	letter := oneOf(draw, []string{"x", "\u00fc", "\U0001F40C"})
@@ -179,7 +179,7 @@ func (a *Asker) offsetFetch(version int16) kmsg.Request {
 	first := &q.Groups[0]
 	q.Group = first.Group
 	if version < 2 || first.Topics != nil {
-		q.Topics = []kmsg.OffsetFetchRequestTopic{} // null asks for all, since version 2
+		q.Topics = []kmsg.OffsetFetchRequestTopic{} // from version 2, null means all topics
 	}
 	for _, t := range first.Topics {
 		q.Topics = append(q.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Topic,

@@ -10,14 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// longestText is how many bytes a string may have.
+// longestText is the maximum length of a protocol string in bytes.
 const longestText = 1<<15 - 1
 
-// settingsTooMany is more than a broker may have settings.
+// settingsTooMany exceeds the limit on dynamic broker settings.
 const settingsTooMany = 1100
 
-// Limits draws a request at a limit that our broker has of its own, or with one field that a single
-// refusal is about. Nothing comes of it.
+// Limits generates a request that hits one of Odradek's own limits or triggers one specific error.
+// The request changes nothing.
 func Limits(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	switch draw.Below(8) {
@@ -43,7 +43,7 @@ func Limits(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 		one.Topic = oneOf(draw, []string{".", "..", fmt.Sprint(state.Prefix, "topic-0")})
 		one.NumPartitions, one.ReplicationFactor = 1, 1
 		s := kmsg.NewCreateTopicsRequestTopicConfig()
-		name, value := a.oddOfTopic()
+		name, value := a.oddTopicSetting()
 		s.Name, s.Value = name, &value
 		one.Configs = append(one.Configs, s)
 		q.Topics = append(q.Topics, one)
@@ -52,16 +52,16 @@ func Limits(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	return asSent(a.alterAtLimits())
 }
 
-// alterAtLimits draws a change of settings, which is only validated.
+// alterAtLimits generates a validate-only config change.
 func (a *Asker) alterAtLimits() kmsg.Request {
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Version, q.ValidateOnly = int16(a.draw.Below(2)), true
 	one := kmsg.NewIncrementalAlterConfigsRequestResource()
 	one.ResourceType, one.ResourceName = kmsg.ConfigResourceTypeBroker, a.brokerName()
-	setting, count := a.oddOfBroker, 1
+	setting, count := a.oddBrokerSetting, 1
 	if a.draw.OneIn(3) {
 		one.ResourceType, one.ResourceName = kmsg.ConfigResourceTypeTopic, a.topicName()
-		setting = a.oddOfTopic
+		setting = a.oddTopicSetting
 	} else if a.draw.OneIn(8) {
 		count = settingsTooMany
 	}
@@ -81,7 +81,7 @@ func (a *Asker) alterAtLimits() kmsg.Request {
 	return q
 }
 
-// padded is a value with spaces before it, which count for nothing but its length.
+// padded prefixes a value with spaces, which affect only its length.
 func (a *Asker) padded(value string) string {
 	if a.draw.OneIn(4) {
 		return " " + value
@@ -89,8 +89,8 @@ func (a *Asker) padded(value string) string {
 	return strings.Repeat(" ", longestText-len(value)) + value
 }
 
-// oddOfTopic draws a setting of a topic that hardly anybody has, in a value or in its length.
-func (a *Asker) oddOfTopic() (name, value string) {
+// oddTopicSetting returns a topic setting with an unusual value or length.
+func (a *Asker) oddTopicSetting() (name, value string) {
 	switch a.draw.Below(3) {
 	case 0:
 		return "leader.replication.throttled.replicas",
@@ -101,9 +101,8 @@ func (a *Asker) oddOfTopic() (name, value string) {
 	return "segment.ms", a.padded("1000000")
 }
 
-// oddOfBroker draws a setting that a broker takes while it runs, or one that it refuses in its own
-// words.
-func (a *Asker) oddOfBroker() (name, value string) {
+// oddBrokerSetting returns a dynamic broker setting, or one that has its own error message.
+func (a *Asker) oddBrokerSetting() (name, value string) {
 	one := oneOf(a.draw, [][2]string{{"log.roll.ms", "0"}, {"log.retention.ms", "0"},
 		{"log.roll.ms", "1000000"}, {"max.connections.per.ip", "0"}, {"compression.gzip.level", "3"},
 		{"compression.gzip.level", "much"}, {"message.max.bytes", a.padded("1000000")},

@@ -11,11 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// instancesMax is how many names static members use.
+// instancesMax is the number of instance IDs for static members.
 const instancesMax = 2
 
-// Members draws what members of one group send at the same time, each on a connection of its own:
-// JoinGroup and SyncGroup wait for each other. Some members say nothing, and some are new.
+// Members generates concurrent requests from one group's members. Each needs its own connection,
+// because JoinGroup and SyncGroup requests wait for each other. Some members send nothing, and some
+// are new.
 func Members(draw *chance.Stream, state *model.Kafka) []kmsg.Request {
 	all := members(draw, state)
 	for i := range all {
@@ -47,7 +48,7 @@ func members(draw *chance.Stream, state *model.Kafka) []kmsg.Request {
 	return all
 }
 
-// next is what a member does next, as a client that behaves, and now and then something else.
+// next returns the request that a well-behaved member would send next, or occasionally another.
 func (a *Asker) next(g *model.Group, one *model.GroupMember) kmsg.Request {
 	switch {
 	case a.draw.OneIn(8):
@@ -61,7 +62,7 @@ func (a *Asker) next(g *model.Group, one *model.GroupMember) kmsg.Request {
 	return a.member(wire.KeyHeartbeat, g, one)
 }
 
-// aboutMembers draws a request of one member, or of one that is none.
+// aboutMembers generates a request from a member or a non-member.
 func (a *Asker) aboutMembers(key int16) kmsg.Request {
 	g := a.group(a.groupName())
 	if len(g.Members) > 0 && !a.draw.OneIn(8) {
@@ -81,7 +82,7 @@ func (a *Asker) joinNew(g *model.Group) kmsg.Request {
 	return a.join(g, "", nil)
 }
 
-// member draws a member's request of an API, in any version.
+// member generates a member's request for an API in a random version.
 func (a *Asker) member(key int16, g *model.Group, one *model.GroupMember) kmsg.Request {
 	version := a.version(key)
 	switch key {
@@ -103,13 +104,13 @@ func (a *Asker) member(key int16, g *model.Group, one *model.GroupMember) kmsg.R
 	return q
 }
 
-// version draws a version of an API that is served.
+// version returns a random supported version of an API.
 func (a *Asker) version(key int16) int16 {
 	api, _ := wire.Lookup(key)
 	return api.ServedFrom + int16(a.draw.Below(uint64(api.Max-api.ServedFrom)+1))
 }
 
-// generation is the group's, or one of the past.
+// generation returns the group's generation, or occasionally the previous one.
 func (a *Asker) generation(g *model.Group) int32 {
 	if a.draw.OneIn(8) {
 		return g.Generation - 1
@@ -117,11 +118,11 @@ func (a *Asker) generation(g *model.Group) int32 {
 	return g.Generation
 }
 
-// sessionsMillis are the session time-outs that members ask for: some are over by the time of the
-// next request, and some outlive a restart of the broker.
+// sessionsMillis lists the session timeouts to request. Some expire before the next request, and
+// some outlast a broker restart.
 var sessionsMillis = []int32{1, 2, 3, 500, 2_000, 5_000}
 
-// join draws a JoinGroup. It waits for a short time only, as it may be for members that never come.
+// join generates a JoinGroup. Its rebalance timeout is short, because other members may never join.
 func (a *Asker) join(g *model.Group, id string, instance *string) kmsg.Request {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version = a.version(wire.KeyJoinGroup)
@@ -134,19 +135,19 @@ func (a *Asker) join(g *model.Group, id string, instance *string) kmsg.Request {
 	q.RebalanceTimeoutMillis = 100 * int32(1+a.draw.Below(5))
 	q.ProtocolType = "consumer"
 	for _, name := range []string{"range", "sticky", "range"}[a.draw.Below(2):][:1+a.draw.Below(2)] {
-		said := kmsg.NewConsumerMemberMetadata()
-		said.Topics = []string{a.topicName()}
+		metadata := kmsg.NewConsumerMemberMetadata()
+		metadata.Topics = []string{a.topicName()}
 		p := kmsg.NewJoinGroupRequestProtocol()
-		p.Name, p.Metadata = name, said.AppendTo(nil)
+		p.Name, p.Metadata = name, metadata.AppendTo(nil)
 		q.Protocols = append(q.Protocols, p)
 	}
-	a.joinOtherwise(q, g)
+	a.varyJoin(q, g)
 	return q
 }
 
-// joinOtherwise has some who join be no consumers, as Kafka Connect's workers, and some consumers
-// say what no broker can read.
-func (a *Asker) joinOtherwise(q *kmsg.JoinGroupRequest, g *model.Group) {
+// varyJoin sometimes changes the protocol type to Kafka Connect's, or makes the subscription
+// undecodable.
+func (a *Asker) varyJoin(q *kmsg.JoinGroupRequest, g *model.Group) {
 	draw := a.draw.Fork("join otherwise")
 	if len(g.Members) > 0 && g.ProtocolType != "" && !draw.OneIn(8) {
 		q.ProtocolType = g.ProtocolType
@@ -157,12 +158,13 @@ func (a *Asker) joinOtherwise(q *kmsg.JoinGroupRequest, g *model.Group) {
 		return
 	}
 	for i := range q.Protocols {
-		said := &q.Protocols[i].Metadata
-		*said = oneOf(&draw, [][]byte{nil, {0}, {0xff, 0xff, 0, 0}, (*said)[:len(*said)-5]})
+		metadata := &q.Protocols[i].Metadata
+		*metadata = oneOf(&draw, [][]byte{nil, {0}, {0xff, 0xff, 0, 0}, (*metadata)[:len(*metadata)-5]})
 	}
 }
 
-// sync draws a SyncGroup. Whoever sends it divides: of all but the leader that is ignored.
+// sync generates a SyncGroup. It always has assignments, which the coordinator ignores unless the
+// sender is the leader.
 func (a *Asker) sync(g *model.Group, one *model.GroupMember, version int16) kmsg.Request {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.InstanceID = version, g.Name, one.ID, one.InstanceID
@@ -182,9 +184,9 @@ func (a *Asker) sync(g *model.Group, one *model.GroupMember, version int16) kmsg
 	return q
 }
 
-// onceEach drops protocols that a JoinGroup names again: Apache Kafka stumbles over them, and never
-// answers anybody in the group.
-func onceEach(q *kmsg.JoinGroupRequest) {
+// dedupeProtocols removes duplicate protocols from a JoinGroup. They make Apache Kafka stop
+// responding to the whole group.
+func dedupeProtocols(q *kmsg.JoinGroupRequest) {
 	var once []kmsg.JoinGroupRequestProtocol
 	for _, p := range q.Protocols {
 		if !slices.ContainsFunc(once,

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// makeOdd gives some fields of a request values that no library would send, and that are legal on
-// the wire.
+// makeOdd sets some fields to values that are legal on the wire but that no client library would
+// send.
 func (a *Asker) makeOdd(request kmsg.Request, count int) {
 	var fields []reflect.Value
 	collect(reflect.ValueOf(request).Elem(), &fields)
@@ -23,10 +23,10 @@ func (a *Asker) makeOdd(request kmsg.Request, count int) {
 	}
 }
 
-// fetchWaitMsMax is how long a fetch may wait: whoever sends it waits as long for the answer.
+// fetchWaitMsMax caps a fetch's max wait, because the client blocks for that long.
 const fetchWaitMsMax = 1000
 
-// collect lists the fields of a message that hold a value, at any depth.
+// collect appends a message's lists and scalar fields to fields, recursively.
 func collect(part reflect.Value, fields *[]reflect.Value) {
 	switch part.Kind() {
 	case reflect.Struct:
@@ -50,7 +50,7 @@ func collect(part reflect.Value, fields *[]reflect.Value) {
 	}
 }
 
-// setOdd draws an odd value for a field.
+// setOdd sets a field to a random unusual value.
 func (a *Asker) setOdd(field reflect.Value) {
 	switch field.Kind() {
 	case reflect.Bool:
@@ -72,13 +72,13 @@ func (a *Asker) setOdd(field reflect.Value) {
 	}
 }
 
-// oddText draws a text that names nothing, or what there is under another kind of name.
+// oddText returns a string that is blank, unknown or invalid as a name.
 func (a *Asker) oddText() string {
 	return oneOf(a.draw, []string{"", " ", a.state.Prefix + "unknown", a.state.Prefix + "a b",
 		a.state.Prefix + "ü", a.state.Prefix + string(make([]byte, 3))})
 }
 
-// setOddList takes an element away, or has one twice.
+// setOddList removes or duplicates an element, or adds one to an empty list.
 func (a *Asker) setOddList(field reflect.Value) {
 	n := field.Len()
 	switch {

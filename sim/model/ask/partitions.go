@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// partitionRequests draws requests of operators about where partitions lie and who leads them.
+// partitionRequests generates admin requests about partition placement and leadership.
 func (a *Asker) partitionRequests(key int16) kmsg.Request {
 	switch key {
 	case wire.KeyDescribeLogDirs:
@@ -74,7 +74,7 @@ func (a *Asker) alterReassignments() kmsg.Request {
 		}
 		one.Partitions = append(one.Partitions, p)
 		if a.draw.OneIn(8) {
-			one.Partitions = append(one.Partitions, p) // it may be said twice
+			one.Partitions = append(one.Partitions, p) // duplicates are allowed
 		}
 	}
 	q.Topics = append(q.Topics, one)

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// keysMax is how many keys the records of a client have: few, so that they are written again.
+// keysMax is the number of distinct record keys. It is small so that keys repeat.
 const keysMax = 6
 
 func (a *Asker) produce(version int16) kmsg.Request {
@@ -31,14 +31,14 @@ func (a *Asker) produce(version int16) kmsg.Request {
 	return q
 }
 
-// batch draws a batch for a log: of nobody in particular, or of an idempotent producer, who may
-// send one of its batches again.
+// batch generates a batch for a log, from a plain or an idempotent producer. An idempotent producer
+// may resend an earlier batch.
 func (a *Asker) batch(log *model.Log, version int16) []byte {
 	b := kmsg.RecordBatch{PartitionLeaderEpoch: -1, Magic: 2, ProducerID: -1, ProducerEpoch: -1,
 		FirstSequence: -1}
 	if a.draw.OneIn(2) {
-		if again := a.follow(log, &b); again != nil {
-			return again
+		if duplicate := a.makeIdempotent(log, &b); duplicate != nil {
+			return duplicate
 		}
 	}
 	b.FirstTimestamp = a.timestamp()
@@ -52,7 +52,7 @@ func (a *Asker) batch(log *model.Log, version int16) []byte {
 	b.LastOffsetDelta = b.NumRecords - 1
 	codec := int64(a.draw.Below(5))
 	if codec == 4 && version < 7 {
-		codec = 0 // zstd is for newer clients
+		codec = 0 // zstd requires version 7
 	}
 	packed, err := oracle.Compress(codec, a.draw.OneIn(2), plain)
 	if err != nil {
@@ -62,7 +62,7 @@ func (a *Asker) batch(log *model.Log, version int16) []byte {
 	return seal(&b)
 }
 
-// seal encodes a batch with its length and its checksum.
+// seal encodes a batch and fills in its length and checksum.
 func seal(b *kmsg.RecordBatch) []byte {
 	b.Length = int32(49 + len(b.Records))
 	out := b.AppendTo(nil)
@@ -70,7 +70,7 @@ func seal(b *kmsg.RecordBatch) []byte {
 	return out
 }
 
-// record draws the next record of a batch.
+// record generates the next record of a batch.
 func (a *Asker) record(offsetDelta int32) kmsg.Record {
 	r := kmsg.Record{OffsetDelta: offsetDelta, TimestampDelta64: int64(a.draw.Below(3000)),
 		Key:   fmt.Append(nil, "key-", a.draw.Below(keysMax)),
@@ -87,11 +87,11 @@ func (a *Asker) record(offsetDelta int32) kmsg.Record {
 	if a.draw.OneIn(4) {
 		r.Headers = []kmsg.Header{{Key: "header", Value: r.Key}, {Key: "", Value: nil}}
 	}
-	r.Length = int32(len(r.AppendTo(nil)) - 1) // behind a length of one byte
+	r.Length = int32(len(r.AppendTo(nil)) - 1) // excludes the one-byte length field
 	return r
 }
 
-// timestamp draws the time of a batch: now, or that of a client whose clock is wrong.
+// timestamp returns a batch timestamp: usually about now, and sometimes from a badly skewed clock.
 func (a *Asker) timestamp() int64 {
 	now := int64(a.state.Now)
 	if !a.draw.OneIn(4) {
@@ -101,10 +101,10 @@ func (a *Asker) timestamp() int64 {
 	return oneOf(a.draw, []int64{0, 1, now - 3*year, now + year, now + 3_000_000, now - 86_400_000})
 }
 
-// follow makes a batch one of an idempotent producer, with the sequence that follows its last. Some
-// have habits: they send a batch again, leave a gap, raise their epoch by themselves (KIP-360), or
-// begin near the greatest sequence, which 0 follows.
-func (a *Asker) follow(log *model.Log, b *kmsg.RecordBatch) (again []byte) {
+// makeIdempotent gives a batch a producer ID and the next sequence number. Sometimes it instead
+// returns an earlier batch to resend, leaves a gap, changes the epoch (KIP-360), or starts near the
+// sequence wraparound.
+func (a *Asker) makeIdempotent(log *model.Log, b *kmsg.RecordBatch) (duplicate []byte) {
 	if len(a.state.ProducerIDs) == 0 {
 		return nil
 	}

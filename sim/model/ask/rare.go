@@ -13,9 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Rare draws a request about topics and settings that Request hardly ever comes to, as several of
-// its fields must fit: settings of groups and brokers, replicas that the client has chosen, topics
-// that are named twice.
+// Rare generates topic and config requests that Request seldom produces because several fields must
+// agree: group and broker configs, manual replica assignments and duplicated topics.
 func Rare(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	key, request := int16(0), kmsg.Request(nil)
@@ -52,8 +51,8 @@ func Rare(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	return asSent(request)
 }
 
-// brokerSetting draws one of a broker's own settings, which is only validated: others would see it
-// change.
+// brokerSetting returns a broker setting for a validate-only request. A real change would affect
+// other clients.
 func (a *Asker) brokerSetting() (name, value string) {
 	definitions := config.General()
 	d := &definitions[a.draw.Below(uint64(len(definitions)))]
@@ -64,7 +63,8 @@ func (a *Asker) brokerSetting() (name, value string) {
 	return d.Name, d.Default
 }
 
-// alterRareResource changes the settings of a group, or of something that has none.
+// alterRareResource generates a config change for a group, broker, broker logger or client metrics
+// subscription.
 func (a *Asker) alterRareResource() kmsg.Request {
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	one := kmsg.NewIncrementalAlterConfigsRequestResource()
@@ -97,7 +97,7 @@ func (a *Asker) alterRareResource() kmsg.Request {
 	return q
 }
 
-// configuredGroup draws a name of a group that may have settings, now and then none.
+// configuredGroup returns a group ID for a config request, or occasionally "".
 func (a *Asker) configuredGroup() string {
 	if a.draw.OneIn(8) {
 		return ""
@@ -105,13 +105,13 @@ func (a *Asker) configuredGroup() string {
 	return a.anyGroupName()
 }
 
-// brokerName draws the broker's id, nothing for all brokers, or what is no id of a broker.
+// brokerName returns the broker's ID, "" for all brokers, or a malformed ID.
 func (a *Asker) brokerName() string {
 	self := strconv.Itoa(int(a.state.Broker.ID))
 	return oneOf(a.draw, []string{self, self, self, "", "", "0" + self, "broker"})
 }
 
-// replaceGroupSettings gives a group all of its settings at once.
+// replaceGroupSettings generates an AlterConfigs that replaces all of a group's settings.
 func (a *Asker) replaceGroupSettings() kmsg.Request {
 	q := kmsg.NewPtrAlterConfigsRequest()
 	one := kmsg.NewAlterConfigsRequestResource()
@@ -129,7 +129,7 @@ func (a *Asker) replaceGroupSettings() kmsg.Request {
 	return q
 }
 
-// describeRareResources asks for the settings of groups, and of what has none.
+// describeRareResources generates a DescribeConfigs for resources other than topics.
 func (a *Asker) describeRareResources() kmsg.Request {
 	q := kmsg.NewPtrDescribeConfigsRequest()
 	q.IncludeSynonyms = a.draw.OneIn(2)
@@ -149,7 +149,7 @@ func (a *Asker) describeRareResources() kmsg.Request {
 	return q
 }
 
-// chooseReplicas asks for a topic whose replicas the client has chosen, mostly wrongly.
+// chooseReplicas generates a CreateTopics with a manual replica assignment, usually an invalid one.
 func (a *Asker) chooseReplicas() kmsg.Request {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.TimeoutMillis = enoughMillis
@@ -169,7 +169,7 @@ func (a *Asker) chooseReplicas() kmsg.Request {
 	for i := range 1 + int32(a.draw.Below(3)) {
 		replicas := oneOf(a.draw, [][]int32{{self}, {self}, {self}, {self}, {self, self}, {self + 1}, {}})
 		if a.draw.OneIn(6) {
-			i = int32(a.draw.Below(3)) // one is there twice, or another one is missing
+			i = int32(a.draw.Below(3)) // duplicates or skips a partition
 		}
 		one.ReplicaAssignment = append(one.ReplicaAssignment,
 			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: i, Replicas: replicas})
@@ -178,7 +178,7 @@ func (a *Asker) chooseReplicas() kmsg.Request {
 	return q
 }
 
-// growTooMuch asks for more partitions than there may be. Nobody makes them.
+// growTooMuch generates a validate-only CreatePartitions around the partition limit.
 func (a *Asker) growTooMuch() kmsg.Request {
 	q := kmsg.NewPtrCreatePartitionsRequest()
 	q.TimeoutMillis, q.ValidateOnly = enoughMillis, true
@@ -188,7 +188,8 @@ func (a *Asker) growTooMuch() kmsg.Request {
 	return q
 }
 
-// deleteTwice names a topic twice: by its name, by its id, or by both, in one place or in two.
+// deleteTwice generates a DeleteTopics that identifies a topic twice: by name, ID or both, in one
+// entry or several.
 func (a *Asker) deleteTwice() kmsg.Request {
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.TimeoutMillis = enoughMillis
@@ -208,8 +209,8 @@ func (a *Asker) deleteTwice() kmsg.Request {
 	return q
 }
 
-// mixTopics asks for topics by their ids, of which one is there twice, and for one by its name.
-// Only newer versions take that.
+// mixTopics generates a Metadata request with topic IDs, one of them duplicated, and one topic
+// name. Only newer versions accept it.
 func (a *Asker) mixTopics() kmsg.Request {
 	q := kmsg.NewPtrMetadataRequest()
 	for i := range 4 {
@@ -226,7 +227,7 @@ func (a *Asker) mixTopics() kmsg.Request {
 	return q
 }
 
-// nameIfOld has a request name its topics in the way of versions without ids.
+// nameIfOld copies the topic names to TopicNames for versions without topic IDs.
 func nameIfOld(q *kmsg.DeleteTopicsRequest) {
 	for _, t := range q.Topics {
 		if q.Version < 6 && t.Topic != nil {

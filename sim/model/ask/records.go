@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// records draws requests about records.
+// records generates requests about records.
 func (a *Asker) records(key, version int16) kmsg.Request {
 	switch key {
 	case wire.KeyProduce:
@@ -32,7 +32,8 @@ func (a *Asker) records(key, version int16) kmsg.Request {
 	return nil
 }
 
-// settingsOfRecords are settings of topics that matter to records, with values that show.
+// settingsOfRecords returns the topic settings that affect records, each followed by values with a
+// visible effect.
 func settingsOfRecords() [][]string {
 	return [][]string{
 		{"message.timestamp.type", "LogAppendTime", "CreateTime"},
@@ -47,7 +48,7 @@ func settingsOfRecords() [][]string {
 	}
 }
 
-// Topics asks for the first topics of a client that does not ask for topics otherwise.
+// Topics generates a CreateTopics for the initial topics of a client that creates none otherwise.
 func Topics(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
@@ -68,7 +69,7 @@ func Topics(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	return q
 }
 
-// place is a partition that a request is about. Log is nil if the client knows of none.
+// place is a partition for a request. log is nil if the partition is unknown to the model.
 type place struct {
 	topic     string
 	id        [16]byte
@@ -76,8 +77,8 @@ type place struct {
 	log       *model.Log
 }
 
-// places draws up to most partitions, none of them twice, a topic's together. Now and then one is
-// not there.
+// places picks up to most distinct partitions, grouped by topic. Occasionally it adds one that does
+// not exist.
 func (a *Asker) places(most int) [][]place {
 	var topics [][]place
 	for _, t := range a.state.Topics {
@@ -106,7 +107,7 @@ func (a *Asker) places(most int) [][]place {
 	return topics
 }
 
-// offset draws an offset of a log: mostly one that is there, now and then one beside it.
+// offset returns a random offset within a log, or occasionally outside it.
 func (a *Asker) offset(log *model.Log) int64 {
 	if log == nil {
 		return int64(a.draw.Below(3))
@@ -118,7 +119,7 @@ func (a *Asker) offset(log *model.Log) int64 {
 	return oneOf(a.draw, []int64{start, end, start + int64(a.draw.Below(uint64(end-start)+1))})
 }
 
-// leaderEpoch draws what a client believes to be the leader's epoch: nothing, as a rule.
+// leaderEpoch returns a current leader epoch for a request, usually -1.
 func (a *Asker) leaderEpoch(log *model.Log) int32 {
 	if log == nil || !a.draw.OneIn(4) {
 		return -1
@@ -130,7 +131,7 @@ func (a *Asker) leaderEpoch(log *model.Log) int32 {
 	return newest + oneOf(a.draw, []int32{0, 0, 0, 0, 0, 1, -1})
 }
 
-// time draws a time to ask for: a special one, or one that some record has, or one beside it.
+// time returns a ListOffsets timestamp: a special value, or one at or near a batch's timestamps.
 func (a *Asker) time(log *model.Log) int64 {
 	if log == nil || len(log.Batches) == 0 || a.draw.OneIn(2) {
 		return -1 - int64(a.draw.Below(7))

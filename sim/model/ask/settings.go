@@ -11,14 +11,14 @@ import (
 	"odradek/sim/chance"
 )
 
-// setting draws a setting of topics.
+// setting returns a random topic setting.
 func (a *Asker) setting() *config.Definition {
 	definitions := slices.DeleteFunc(slices.Clone(config.Topics()),
 		func(d config.Definition) bool { return d.Extension && a.state.Broker.Apache })
 	return &definitions[a.draw.Below(uint64(len(definitions)))]
 }
 
-// Value draws a value that the table allows for a setting: limits and defaults often.
+// Value returns a random valid value for a setting, favouring the bounds and the default.
 func Value(draw *chance.Stream, d *config.Definition) string {
 	a := &Asker{draw: draw}
 	r := d.Range()
@@ -41,13 +41,13 @@ func Value(draw *chance.Stream, d *config.Definition) string {
 	if a.draw.OneIn(3) {
 		return strconv.FormatInt(oneOf(a.draw, []int64{r.Low, r.Or, r.High}), 10)
 	}
-	// As many small numbers as great ones.
+	// Make every order of magnitude equally likely.
 	low := max(r.Low, -1)
 	span := uint64(r.High-low) >> a.draw.Below(64)
 	return strconv.FormatInt(low+int64(a.draw.Below(span+1)), 10)
 }
 
-// list draws some items, each once. What has no choice are replicas that are throttled.
+// list returns a random subset of choice. A list without choices is a list of throttled replicas.
 func (a *Asker) list(choice []string) string {
 	if len(choice) == 0 {
 		return oneOf(a.draw, []string{"", "*", "0:1", "0:1,1:1"})
@@ -61,7 +61,7 @@ func (a *Asker) list(choice []string) string {
 	return strings.Join(items, ",")
 }
 
-// resource draws whose settings a request is about: a topic's, now and then the broker's.
+// resource returns a config resource: a topic, or occasionally the broker.
 func (a *Asker) resource() (kind kmsg.ConfigResourceType, name string) {
 	if a.draw.OneIn(8) {
 		return kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(a.state.Broker.ID))
@@ -69,8 +69,9 @@ func (a *Asker) resource() (kind kmsg.ConfigResourceType, name string) {
 	return kmsg.ConfigResourceTypeTopic, a.topicName()
 }
 
-// settingOf draws a setting of a resource, and a value for it. A broker gets settings that nobody
-// but the client knows, since all others concern everybody: Kafka keeps them for its plug-ins.
+// settingOf returns a setting and value for a resource type. For a broker it returns an unknown
+// setting with the client's prefix, because real ones affect all clients. Kafka keeps unknown
+// settings for plug-ins.
 func (a *Asker) settingOf(kind kmsg.ConfigResourceType) (name, value string, isList bool) {
 	if kind == kmsg.ConfigResourceTypeBroker {
 		return a.state.Prefix + "setting-" + strconv.Itoa(int(a.draw.Below(3))), "secret", false

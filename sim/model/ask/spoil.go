@@ -11,15 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lengthAt and magicAt are where a batch has its length and its format.
+// lengthAt and magicAt are the offsets of a batch's length and magic byte.
 const (
 	lengthAt = 8
 	magicAt  = 16
 )
 
-// Spoil makes about half of a Produce's batches wrong, as a broken client would: in what frames
-// them, in the header, or in the records. Some stay right: nobody minds half a batch at the end, or
-// offsets with gaps.
+// Spoil corrupts the framing, header or records of about half of a Produce's batches, as a broken
+// client would. Some stay valid: a trailing partial batch and gaps in offset deltas are accepted.
 func Spoil(draw *chance.Stream, q *kmsg.ProduceRequest) {
 	if named := draw.Fork("transaction"); named.OneIn(4) {
 		q.TransactionID = kmsg.StringPtr("nobody has begun it")
@@ -53,7 +52,7 @@ func Spoil(draw *chance.Stream, q *kmsg.ProduceRequest) {
 	}
 }
 
-// spoilFrame changes what says where the batch ends, or what follows it. The checksum stays.
+// spoilFrame corrupts a batch's framing or appends trailing bytes. It does not update the checksum.
 func spoilFrame(draw *chance.Stream, b []byte) []byte {
 	length := binary.BigEndian.Uint32(b[lengthAt:])
 	another := slices.Clone(b)
@@ -82,7 +81,7 @@ func spoilHeader(draw *chance.Stream, b *kmsg.RecordBatch) {
 	case 0:
 		b.FirstOffset = int64(odd)
 	case 1:
-		b.Attributes = b.Attributes&^7 | int16(draw.Below(8)) // maybe a codec that there is not
+		b.Attributes = b.Attributes&^7 | int16(draw.Below(8)) // possibly an unknown codec
 	case 2:
 		b.Attributes |= 1 << (3 + draw.Below(13))
 	case 3:
@@ -98,7 +97,7 @@ func spoilHeader(draw *chance.Stream, b *kmsg.RecordBatch) {
 	}
 }
 
-// spoilRecords changes the records and packs them again.
+// spoilRecords changes the records and recompresses them.
 func spoilRecords(draw *chance.Stream, b *kmsg.RecordBatch) {
 	codec := int(b.Attributes & 7)
 	plain, err := oracle.Decompress(codec, b.Records)
@@ -115,7 +114,7 @@ func spoilRecords(draw *chance.Stream, b *kmsg.RecordBatch) {
 	}
 }
 
-// leaveGaps has the records count with gaps.
+// leaveGaps adds gaps to the records' offset deltas.
 func leaveGaps(draw *chance.Stream, plain []byte) (all []byte) {
 	gap := int32(0)
 	for len(plain) > 0 {
@@ -127,14 +126,14 @@ func leaveGaps(draw *chance.Stream, plain []byte) (all []byte) {
 		}
 		gap += int32(draw.Below(3))
 		record.OffsetDelta += gap
-		record.Length = 0 // of one byte, as what follows is measured by it
+		record.Length = 0 // encodes as one byte, which the next line subtracts
 		record.Length = int32(len(record.AppendTo(nil)) - 1)
 		all, plain = record.AppendTo(all), plain[end:]
 	}
 	return all
 }
 
-// spoilBytes changes a byte, or cuts the end off, or adds something to it.
+// spoilBytes changes a byte, truncates b or appends a byte.
 func spoilBytes(draw *chance.Stream, b []byte) []byte {
 	b = slices.Clone(b)
 	switch at := draw.Below(uint64(len(b))); draw.Below(4) {
@@ -144,7 +143,7 @@ func spoilBytes(draw *chance.Stream, b []byte) []byte {
 		return append(b, byte(draw.Below(128)))
 	default:
 		if len(b) > 0 {
-			b[at] = 1 + byte(draw.Below(127)) // so that no number has more bytes than it needs
+			b[at] = 1 + byte(draw.Below(127)) // keeps every varint minimally encoded
 		}
 	}
 	return b

@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	// insideOneIn is how many wrong batches there are for each that is odd only once it is
-	// decompressed, longOneIn how many of those for each that becomes very long.
+	// One in insideOneIn spoiled batches is unusual only inside its compressed data. One in longOneIn
+	// of those is very long.
 	insideOneIn = 4
 	longOneIn   = 8
-	// longBytes is the length of a record that does not fit what a broker decompresses at once.
+	// longBytes is a record length larger than the broker decompresses at once.
 	longBytes = 4<<20 + 64<<10
 )
 
-// spoilInside has the records of a batch compressed as hardly any client does it, or makes one of
-// them very long, and wrong at its end.
+// spoilInside recompresses a batch's records with unusual zstd framing, or replaces them with one
+// very long, malformed record.
 func spoilInside(draw *chance.Stream, b *kmsg.RecordBatch) {
 	if draw.OneIn(longOneIn) {
 		spoilLong(draw, b)
@@ -36,9 +36,9 @@ func spoilInside(draw *chance.Stream, b *kmsg.RecordBatch) {
 	b.Records = append(b.Records, zstdFrame(draw, plain[at:])...)
 }
 
-// zstdFrame packs some bytes into a frame of three blocks: what is before the first byte that
-// follows itself, that byte as often as it does, and the rest. Now and then a block is of a kind
-// that there is not.
+// zstdFrame encodes plain as a zstd frame of three blocks: the bytes before the first run of a
+// repeated byte, that run as an RLE block, and the rest. Occasionally a block has the reserved
+// type.
 //
 // Source: RFC 8878, 3.1.1.
 func zstdFrame(draw *chance.Stream, plain []byte) []byte {
@@ -67,8 +67,7 @@ func zstdFrame(draw *chance.Stream, plain []byte) []byte {
 	return out
 }
 
-// skippedFrame is a frame that readers have to pass over, or none. Now and then it is longer than
-// what follows.
+// skippedFrame returns a skippable frame or nil. Occasionally its declared size exceeds the data.
 func skippedFrame(draw *chance.Stream) []byte {
 	if draw.OneIn(2) {
 		return nil
@@ -82,15 +81,15 @@ func skippedFrame(draw *chance.Stream) []byte {
 	return append(binary.LittleEndian.AppendUint32(head, size), content...)
 }
 
-// spoilLong puts a single record into a batch, which is long, small once it is compressed, and
-// wrong in its first or last bytes.
+// spoilLong replaces a batch's records with one long, highly compressible record that is malformed
+// in its first or last bytes.
 func spoilLong(draw *chance.Stream, b *kmsg.RecordBatch) {
 	record := kmsg.Record{Key: []byte("key"), Value: bytes.Repeat([]byte("x"), longBytes)}
 	if draw.OneIn(2) {
 		record.Key, record.Value = record.Value, record.Key
 	}
 	record.Headers = []kmsg.Header{{Key: "header", Value: nil}}
-	record.Length = int32(len(record.AppendTo(nil)) - 1) // behind a length of one byte
+	record.Length = int32(len(record.AppendTo(nil)) - 1) // excludes the one-byte length field
 	plain := record.AppendTo(nil)
 	end := len(plain)
 	switch draw.Below(6) {
@@ -99,11 +98,11 @@ func spoilLong(draw *chance.Stream, b *kmsg.RecordBatch) {
 	case 1:
 		plain = append(plain, 0)
 	case 2:
-		plain[end-1] = 0xff // a length that does not end
+		plain[end-1] = 0xff // an unterminated varint
 	case 3:
 		plain[end-9] = 4 // two headers
 	case 4:
-		plain[end-9] = 1 // less than none
+		plain[end-9] = 1 // a negative header count
 	default:
 		plain = plain[:1+draw.Below(8)]
 	}

@@ -10,13 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// topicsMax is how many names of topics a client uses: few, so that they are used again.
+// topicsMax is the number of topic names per client. It is small so that names are reused.
 const topicsMax = 4
 
-// enoughMillis is a time-out of requests that are answered at once.
+// enoughMillis is an ample timeout for requests that complete immediately.
 const enoughMillis = 10_000
 
-// topicName draws a name of the client's own, of a topic that is there, more often than not.
+// topicName returns one of the client's topic names, usually of an existing topic.
 func (a *Asker) topicName() string {
 	if len(a.state.Topics) > 0 && !a.draw.OneIn(4) {
 		return oneOf(a.draw, a.state.Topics).Name
@@ -24,7 +24,7 @@ func (a *Asker) topicName() string {
 	return fmt.Sprint(a.state.Prefix, "topic-", a.draw.Below(topicsMax))
 }
 
-// topicID draws the id of a topic, and now and then one that no topic has.
+// topicID returns a topic's ID, or occasionally an unknown one.
 func (a *Asker) topicID() kafka.TopicID {
 	if len(a.state.Topics) > 0 && !a.draw.OneIn(8) {
 		if t := oneOf(a.draw, a.state.Topics); !t.ID.IsZero() {
@@ -34,7 +34,7 @@ func (a *Asker) topicID() kafka.TopicID {
 	return kafka.TopicID{6: 0x40, 8: 0x80, 15: byte(1 + a.draw.Below(3))}
 }
 
-// partitions draws some partitions of which the last may not be there.
+// partitions returns random partition numbers, of which the highest may not exist.
 func (a *Asker) partitions() []int32 {
 	var some []int32
 	for i := range int32(4) {
@@ -45,7 +45,7 @@ func (a *Asker) partitions() []int32 {
 	return some
 }
 
-// topics draws requests about topics, settings and the cluster.
+// topics generates requests about topics, configs and the cluster.
 func (a *Asker) topics(key, version int16) kmsg.Request {
 	if request := a.groupSettings(key); request != nil {
 		return request
@@ -110,11 +110,11 @@ func (a *Asker) createTopics() kmsg.Request {
 	return q
 }
 
-// partitionsPerRequestMax is how many partitions a request can make.
+// partitionsPerRequestMax is the number of partitions that one request may create.
 const partitionsPerRequestMax = 10_000
 
-// nearlyTooMany adds a topic that has the request ask for as many partitions as may be, or for one
-// more. Nobody makes them.
+// nearlyTooMany adds a topic that brings the request to the partition limit or one above it. The
+// request becomes validate-only.
 func (a *Asker) nearlyTooMany(q *kmsg.CreateTopicsRequest) {
 	q.ValidateOnly = true
 	one := kmsg.NewCreateTopicsRequestTopic()

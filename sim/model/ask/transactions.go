@@ -11,18 +11,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionsMax is how many transactional ids a client has. Each has partitions of its own: where
-// several end at a time, nobody could tell whose end marker came first.
+// transactionsMax is the number of transactional IDs per client. Each has its own partitions,
+// because the order of concurrent markers in a shared partition would be unknown.
 const transactionsMax = 2
 
-// Transactions draws a request of a producer with a transactional id: it begins, writes, commits
-// offsets of groups, ends both ways, as old clients and new ones do. Some have habits that are odd
-// and legal: they end twice, go on with an old epoch, commit nothing, or begin anew.
+// Transactions generates a transactional producer's request, in the old or the new protocol: it
+// initializes, produces, commits offsets, commits or aborts. Some requests are unusual but legal,
+// such as a repeated EndTxn, a stale epoch, an empty commit or a reinitialization.
 func Transactions(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	p := a.transactor()
 	if p.state == nil || p.state.Producer < 0 {
-		return a.versioned(wire.KeyInitProducerID, a.beginAnew(&p))
+		return a.versioned(wire.KeyInitProducerID, a.initTransactions(&p))
 	}
 	switch kind := draw.Below(32); {
 	case kind < 12:
@@ -39,7 +39,7 @@ func Transactions(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 		q.Commit = draw.OneIn(2)
 		return a.versioned(wire.KeyEndTxn, q)
 	case kind < 29:
-		return a.versioned(wire.KeyInitProducerID, a.beginAnew(&p))
+		return a.versioned(wire.KeyInitProducerID, a.initTransactions(&p))
 	case kind < 30:
 		q := kmsg.NewPtrDescribeTransactionsRequest()
 		q.TransactionalIDs = []string{p.id, a.transactor().id}
@@ -48,7 +48,7 @@ func Transactions(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	return a.versioned(wire.KeyListTransactions, a.listOwnTransactions())
 }
 
-// versioned is a request in a version that is served.
+// versioned picks a random supported version for a request that has none yet.
 func (a *Asker) versioned(key int16, request kmsg.Request) kmsg.Request {
 	for _, api := range wire.Table() {
 		if api.Key == key && request.GetVersion() == 0 {
@@ -59,18 +59,17 @@ func (a *Asker) versioned(key int16, request kmsg.Request) kmsg.Request {
 	return asSent(request)
 }
 
-// transactor is a producer with a transactional id, as it believes to be.
+// transactor is a transactional producer's view of its own identity.
 type transactor struct {
 	number   uint64
 	id       string
 	producer int64
 	epoch    int16
-	// state is what is known of its id, nil if nobody has that.
+	// state is the model's state for the ID, or nil if it is not initialized.
 	state *model.Transaction
 }
 
-// transactor draws one of the client's producers. Now and then it has not heard that its epoch is
-// over.
+// transactor picks one of the client's transactional producers, occasionally with a stale epoch.
 func (a *Asker) transactor() transactor {
 	p := transactor{number: a.draw.Below(transactionsMax), producer: 7}
 	p.id = fmt.Sprint(a.state.Prefix, "transaction-", p.number)
@@ -85,8 +84,9 @@ func (a *Asker) transactor() transactor {
 	return p
 }
 
-// beginAnew asks for a transactional id, as a new producer or as one that goes on (KIP-360).
-func (a *Asker) beginAnew(p *transactor) kmsg.Request {
+// initTransactions generates an InitProducerId, as a new producer or as an existing one that bumps
+// its epoch (KIP-360).
+func (a *Asker) initTransactions(p *transactor) kmsg.Request {
 	q := kmsg.NewPtrInitProducerIDRequest()
 	q.TransactionalID = &p.id
 	q.TransactionTimeoutMillis = oneOf(a.draw, []int32{60_000, 60_000, 60_000, 1000, 200})
@@ -99,7 +99,7 @@ func (a *Asker) beginAnew(p *transactor) kmsg.Request {
 	return q
 }
 
-// ownPlaces are the partitions to which a transactional id writes.
+// ownPlaces returns the partitions reserved for a transactional ID.
 func (a *Asker) ownPlaces(p *transactor) (own []place) {
 	for _, t := range a.state.Topics {
 		for _, one := range t.Partitions {
@@ -111,7 +111,7 @@ func (a *Asker) ownPlaces(p *transactor) (own []place) {
 	return own
 }
 
-// writeInTransaction writes to one or two partitions.
+// writeInTransaction generates a transactional Produce to one or two partitions.
 func (a *Asker) writeInTransaction(p *transactor) kmsg.Request {
 	q := kmsg.NewPtrProduceRequest()
 	q.Acks, q.TimeoutMillis, q.TransactionID = -1, 10_000, &p.id
@@ -133,8 +133,8 @@ func (a *Asker) writeInTransaction(p *transactor) kmsg.Request {
 	return q
 }
 
-// transactionalBatch draws a batch that follows what the producer has written to a log, or comes
-// again.
+// transactionalBatch generates the producer's next batch for a log, or occasionally resends its
+// last.
 func (a *Asker) transactionalBatch(p *transactor, log *model.Log) []byte {
 	const transactional = 1 << 4
 	b := kmsg.RecordBatch{PartitionLeaderEpoch: -1, Magic: 2, Attributes: transactional,
@@ -158,7 +158,7 @@ func (a *Asker) transactionalBatch(p *transactor, log *model.Log) []byte {
 		record := a.record(b.NumRecords)
 		record.TimestampDelta64, record.Key = 0, fmt.Append(nil, "key-", a.draw.Below(keysMax))
 		record.Length = 0
-		record.Length = int32(len(record.AppendTo(nil)) - 1) // behind a length of one byte
+		record.Length = int32(len(record.AppendTo(nil)) - 1) // excludes the one-byte length field
 		b.Records = record.AppendTo(b.Records)
 		b.NumRecords++
 	}
@@ -166,7 +166,7 @@ func (a *Asker) transactionalBatch(p *transactor, log *model.Log) []byte {
 	return seal(&b)
 }
 
-// addPartitions has partitions enter the transaction, as clients do, or asks whether they are in
+// addPartitions generates an AddPartitionsToTxn that adds a partition, as clients do, or verifies
 // it, as brokers do.
 func (a *Asker) addPartitions(p *transactor) kmsg.Request {
 	q := kmsg.NewPtrAddPartitionsToTxnRequest()
@@ -198,7 +198,7 @@ func (a *Asker) addOffsets(p *transactor) kmsg.Request {
 	return q
 }
 
-// commitInTransaction commits offsets of a group, as one of its members or as nobody in particular.
+// commitInTransaction generates a TxnOffsetCommit, as a group member or a non-member.
 func (a *Asker) commitInTransaction(p *transactor) kmsg.Request {
 	plain := a.offsetCommit().(*kmsg.OffsetCommitRequest)
 	q := kmsg.NewPtrTxnOffsetCommitRequest()
@@ -219,7 +219,7 @@ func (a *Asker) commitInTransaction(p *transactor) kmsg.Request {
 	return q
 }
 
-// listOwnTransactions asks for some of the client's transactional ids.
+// listOwnTransactions generates a ListTransactions with random filters.
 func (a *Asker) listOwnTransactions() kmsg.Request {
 	q := kmsg.NewPtrListTransactionsRequest()
 	if a.draw.OneIn(2) {

@@ -10,29 +10,29 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// changesMax is how often each field is changed: enough to meet it in all kinds of answers.
+// changesMax limits the mutations per field. It is enough to cover all kinds of responses.
 const changesMax = 40
 
-// Altered counts, for each field of an answer, as Metadata.Topics.ErrorCode, how often it was
-// changed, and how often the judge did not notice.
+// Altered counts, per response field (such as Metadata.Topics.ErrorCode), the mutations tried and
+// those that the judge missed.
 type Altered struct{ Tried, Missed map[string]int }
 
-// Alter changes the fields of an answer one by one and has a copy of the judge judge each. Fields
-// that the answer's version does not have are left out.
+// Alter mutates each field of a response in turn and checks the result with a copy of the judge. It
+// skips fields that the response's version lacks.
 func (a *Altered) Alter(judge *model.Judge, x *model.Exchange) {
-	right := x.Seen
-	defer func() { x.Seen = right }()
-	wire := right.AppendTo(nil)
+	expected := x.Seen
+	defer func() { x.Seen = expected }()
+	wire := expected.AppendTo(nil)
 	fresh := func() kmsg.Response {
-		answer := kmsg.ResponseForKey(right.Key())
-		answer.SetVersion(right.GetVersion())
-		if err := answer.ReadFrom(wire); err != nil {
+		response := kmsg.ResponseForKey(expected.Key())
+		response.SetVersion(expected.GetVersion())
+		if err := response.ReadFrom(wire); err != nil {
 			panic(err)
 		}
-		return answer
+		return response
 	}
 	changed := fresh()
-	each(kmsg.NameForKey(right.Key()), reflect.ValueOf(changed).Elem(),
+	each(kmsg.NameForKey(expected.Key()), reflect.ValueOf(changed).Elem(),
 		func(field string, part reflect.Value) {
 			if a.Tried[field] >= changesMax {
 				return
@@ -42,8 +42,8 @@ func (a *Altered) Alter(judge *model.Judge, x *model.Exchange) {
 			defer part.Set(old)
 			change(field, part)
 			sent := changed.AppendTo(nil)
-			x.Seen = kmsg.ResponseForKey(right.Key())
-			x.Seen.SetVersion(right.GetVersion())
+			x.Seen = kmsg.ResponseForKey(expected.Key())
+			x.Seen.SetVersion(expected.GetVersion())
 			if bytes.Equal(sent, wire) || x.Seen.ReadFrom(sent) != nil {
 				return
 			}
@@ -54,7 +54,7 @@ func (a *Altered) Alter(judge *model.Judge, x *model.Exchange) {
 		})
 }
 
-// each calls use for every field of a message that holds a value, at any depth.
+// each calls use for every non-struct field of a message, recursively.
 func each(field string, part reflect.Value, use func(string, reflect.Value)) {
 	switch part.Kind() {
 	case reflect.Struct:
@@ -78,7 +78,7 @@ func each(field string, part reflect.Value, use func(string, reflect.Value)) {
 	use(field, part)
 }
 
-// change gives a field another value.
+// change sets a field to a different value.
 func change(field string, part reflect.Value) {
 	switch part.Kind() {
 	case reflect.Bool:

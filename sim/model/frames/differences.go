@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// differs reports whether Apache Kafka's answer to a request is meant to differ from ours, which
-// the model knows: see differences.txt of jepsen/oracle. Nobody learns anything by such a request.
+// differs reports whether Apache Kafka's response to a request deliberately differs from Odradek's,
+// which the model follows; see jepsen/oracle/differences.txt. Such requests are not worth sending.
 func differs(request kmsg.Request) bool {
 	switch q := request.(type) {
 	case *kmsg.ProduceRequest:
@@ -17,16 +17,16 @@ func differs(request kmsg.Request) bool {
 	case *kmsg.ListOffsetsRequest, *kmsg.DeleteRecordsRequest:
 		return namesTwice(q)
 	case *kmsg.FetchRequest:
-		// Kafka stumbles over all three: over the second in the first partition only, and over the
-		// third once the session has moved on.
+		// Kafka mishandles all three: the second only in the first partition, and the third after it has
+		// advanced the session.
 		return q.SessionID == math.MinInt32 || q.MaxBytes < 0 ||
 			q.SessionID != 0 && (q.IsolationLevel < 0 || q.IsolationLevel > 1)
 	}
 	return false
 }
 
-// namesTwice reports whether a request names a topic twice: Kafka makes one of the two, and loses
-// what a Produce has for a partition that is named twice.
+// namesTwice reports whether a request lists a topic twice, or a Produce lists a partition twice.
+// Kafka merges duplicate topics and drops the data of a duplicate partition.
 func namesTwice(request kmsg.Request) bool {
 	named := map[string]bool{}
 	topics := reflect.ValueOf(request).Elem().FieldByName("Topics")
@@ -58,7 +58,7 @@ func repeats(topic kmsg.ProduceRequestTopic) bool {
 	return false
 }
 
-// hasNull reports whether a Produce has null for records: Kafka never answers.
+// hasNull reports whether a Produce has null records. Kafka never responds to it.
 func hasNull(q *kmsg.ProduceRequest) bool {
 	for _, topic := range q.Topics {
 		for _, p := range topic.Partitions {

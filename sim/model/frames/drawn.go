@@ -13,19 +13,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Drawn asks a broker what a seed draws, one request after another, and has every answer judged.
+// Drawn sends a broker a sequence of random requests generated from a seed, and checks every
+// response.
 type Drawn struct {
 	Transport *Transport
 	Seed      uint64
-	// APIs are asked; all that are served if there are none.
+	// APIs lists the APIs to use. If it is empty, all supported APIs are used.
 	APIs []wire.API
-	// Tag tells the topics of a run from those of earlier runs with the seed.
+	// Tag distinguishes this run's topics from those of earlier runs with the same seed.
 	Tag string
 	// settled counts the calls of settle.
 	settled int
 }
 
-// Ask sends so many requests. An error means that the broker cannot be reached.
+// Ask sends count requests. An error means that the broker is unreachable.
 func (d *Drawn) Ask(count int) error {
 	apis := d.APIs
 	if len(apis) == 0 {
@@ -33,13 +34,13 @@ func (d *Drawn) Ask(count int) error {
 	}
 	wrong := d.Transport.Wrong
 	prefixes := 0
-	anew := func() {
+	reset := func() {
 		prefixes++
 		d.Transport.Judge.Anew(fmt.Sprintf("drawn%s-%d-%d-", d.Tag, d.Seed, prefixes))
 	}
-	d.Transport.Wrong = func(err error) { wrong(err); anew() }
+	d.Transport.Wrong = func(err error) { wrong(err); reset() }
 	defer func() { d.Transport.Wrong = wrong }()
-	anew()
+	reset()
 	conn, err := d.Transport.Connect()
 	if err != nil {
 		return err
@@ -56,7 +57,7 @@ func (d *Drawn) Ask(count int) error {
 		draw := chance.New(d.Seed, fmt.Sprint("request ", i))
 		api := &apis[draw.Below(uint64(len(apis)))]
 		if api.Key == wire.KeyJoinGroup && draw.OneIn(2) {
-			if err := d.together(ask.Members(&draw, d.Transport.Judge.Some())); err != nil {
+			if err := d.sendConcurrently(ask.Members(&draw, d.Transport.Judge.Some())); err != nil {
 				return err
 			}
 			continue
@@ -65,12 +66,12 @@ func (d *Drawn) Ask(count int) error {
 		if err := send(conn, request); err != nil {
 			return err
 		}
-		if isUnanswered(request) {
+		if expectsNoResponse(request) {
 			silent = true
 			continue
 		}
-		answered := d.receive(conn, request, silent)
-		if silent = false; !answered {
+		responded := d.receive(conn, request, silent)
+		if silent = false; !responded {
 			conn.Close()
 			if conn, err = d.Transport.Connect(); err != nil {
 				return err
@@ -85,17 +86,16 @@ func (d *Drawn) Ask(count int) error {
 	return nil
 }
 
-// send sends a request.
 func send(conn scripts.Conn, request kmsg.Request) error {
 	formatter := kmsg.NewRequestFormatter(kmsg.FormatterClientID("drawn"))
 	return conn.Send(formatter.AppendRequest(nil, request, 0))
 }
 
-// draw draws a request. If topics are not what is asked for, there have to be some first.
+// draw generates a request. If apis lacks CreateTopics, it creates the initial topics first.
 func (d *Drawn) draw(draw *chance.Stream, api *wire.API, apis []wire.API) kmsg.Request {
 	state := d.Transport.Judge.Some()
-	makes := func(api wire.API) bool { return api.Key == wire.KeyCreateTopics }
-	if len(state.Topics) == 0 && !slices.ContainsFunc(apis, makes) {
+	creates := func(api wire.API) bool { return api.Key == wire.KeyCreateTopics }
+	if len(state.Topics) == 0 && !slices.ContainsFunc(apis, creates) {
 		return ask.Topics(draw, state)
 	}
 	request := ask.Request(draw, state, api)
@@ -105,8 +105,8 @@ func (d *Drawn) draw(draw *chance.Stream, api *wire.API, apis []wire.API) kmsg.R
 	return request
 }
 
-// receive waits for the answer to a request, and tells if there is none: unless a Produce that
-// nobody answers was sent before, which a broker refuses by closing the connection.
+// receive waits for a response and reports whether one arrived. A missing response is a mismatch,
+// unless the connection closed after a Produce with acks=0, which is how a broker rejects one.
 func (d *Drawn) receive(conn scripts.Conn, request kmsg.Request, afterSilent bool) bool {
 	_, closed, err := conn.Receive()
 	if err == nil && !closed {
@@ -120,8 +120,8 @@ func (d *Drawn) receive(conn scripts.Conn, request kmsg.Request, afterSilent boo
 	return false
 }
 
-// together sends several requests at once, each on a connection of its own.
-func (d *Drawn) together(requests []kmsg.Request) error {
+// sendConcurrently sends each request on its own connection and then waits for all responses.
+func (d *Drawn) sendConcurrently(requests []kmsg.Request) error {
 	var conns []scripts.Conn
 	defer func() {
 		for _, conn := range conns {
@@ -144,7 +144,7 @@ func (d *Drawn) together(requests []kmsg.Request) error {
 	return nil
 }
 
-// served are the APIs and versions that the broker has as well.
+// served returns the APIs and version ranges that the broker also supports.
 func served(conn scripts.Conn, apis []wire.API) ([]wire.API, error) {
 	ask := kmsg.NewPtrApiVersionsRequest()
 	if err := conn.Send(kmsg.NewRequestFormatter().AppendRequest(nil, ask, 0)); err != nil {
@@ -154,13 +154,13 @@ func served(conn scripts.Conn, apis []wire.API) ([]wire.API, error) {
 	if err != nil || closed {
 		return nil, fmt.Errorf("no answer to ApiVersions: closed %v, %w", closed, err)
 	}
-	answer, err := answerTo(ask, reply)
+	response, err := parseResponse(ask, reply)
 	if err != nil {
 		return nil, err
 	}
 	var both []wire.API
 	for _, api := range apis {
-		for _, there := range answer.(*kmsg.ApiVersionsResponse).ApiKeys {
+		for _, there := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
 			if there.ApiKey != api.Key {
 				continue
 			}
@@ -172,7 +172,8 @@ func served(conn scripts.Conn, apis []wire.API) ([]wire.API, error) {
 	return both, nil
 }
 
-// changesTopics reports whether a broker may answer before it knows all that a request has changed.
+// changesTopics reports whether the broker may respond before it has applied the request's metadata
+// changes.
 func changesTopics(request kmsg.Request) bool {
 	switch request.(type) {
 	case *kmsg.CreateTopicsRequest, *kmsg.DeleteTopicsRequest, *kmsg.CreatePartitionsRequest:
@@ -181,8 +182,8 @@ func changesTopics(request kmsg.Request) bool {
 	return false
 }
 
-// settle waits by a statement of jepsen/oracle: "groups" until there are coordinators, "sync" until
-// the broker knows all metadata.
+// settle runs a jepsen/oracle statement that waits: "groups" for the coordinators, or "sync" for
+// the broker to apply all metadata.
 func (d *Drawn) settle(statement string) error {
 	script, err := scripts.Parse("settle", statement)
 	if err != nil {

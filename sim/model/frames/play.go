@@ -8,7 +8,7 @@ import (
 	"odradek/sim/model"
 )
 
-// Broker is a broker as jepsen/oracle wants it: fresh, and with its settings.
+// Broker returns the model of a fresh broker with the settings of jepsen/oracle.
 func Broker() (model.Broker, error) {
 	b := model.Broker{ID: 1}
 	settings, err := config.ParseProperties(scripts.Settings)
@@ -18,15 +18,15 @@ func Broker() (model.Broker, error) {
 	return b, err
 }
 
-// Apache is Apache Kafka itself, as jepsen/oracle wants it. Its format tool gives all brokers a
-// setting.
+// Apache is like Broker for Apache Kafka, whose format tool sets a cluster-wide
+// min.insync.replicas.
 func Apache() (model.Broker, error) {
 	b, err := Broker()
 	b.Apache, b.Defaults = true, []model.Setting{{Name: config.MinInsyncReplicas, Value: "1"}}
 	return b, err
 }
 
-// Play plays a script, with a judge that begins anew. The tag is that of scripts.RunAgain.
+// Play resets the judge and runs a script. tag is passed to scripts.RunAgain.
 func Play(script scripts.Script, tag string, over *Transport) (transcript string, err error) {
 	prefix := script.Name + "-"
 	if tag != "" {

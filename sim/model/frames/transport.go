@@ -13,21 +13,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Transport is a transport of jepsen/oracle whose answers are judged on their way.
+// Transport wraps a jepsen/oracle transport and checks every response.
 type Transport struct {
 	scripts.Transport
-	// Judge follows what goes over all connections.
+	// Judge checks the traffic of all connections.
 	Judge *model.Judge
-	// Wrong is told what is wrong with an answer; the judge has begun anew then.
+	// Wrong is called with each mismatch.
 	Wrong func(error)
-	// Before, if set, is called with each answer before it is judged, unless other requests are
-	// under way.
+	// Before, if set, is called with each response before it is checked, unless other requests are in
+	// flight.
 	Before func(x *model.Exchange)
-	// Now is the time, on a clock that does not jump.
+	// Now returns the monotonic time.
 	Now func() kafka.Instant
-	// Wall is the time of the day, as the broker has it.
+	// Wall returns the broker's wall clock time.
 	Wall func() kafka.Timestamp
-	// lost: it was told that the judge has lost track.
+	// lost is set once errLost has been reported.
 	lost bool
 }
 
@@ -40,23 +40,23 @@ func (t *Transport) Connect() (scripts.Conn, error) {
 	return &conn{Conn: inner, transport: t}, nil
 }
 
-// conn remembers what was asked until its answer comes.
+// conn tracks a connection's requests until their responses arrive.
 type conn struct {
 	scripts.Conn
 	transport *Transport
-	asked     []*model.Exchange
+	pending   []*model.Exchange
 }
 
 // Send implements scripts.Conn.
 func (c *conn) Send(frame []byte) error {
 	x, err := parse(frame)
 	if err != nil {
-		x = nil // what is no request is not judged
+		x = nil // malformed requests are not checked
 	} else {
 		x.Called, x.WallFrom = c.transport.Now(), c.transport.Wall()
 		c.transport.Judge.Sent(x)
 	}
-	c.asked = append(c.asked, x)
+	c.pending = append(c.pending, x)
 	return c.Conn.Send(frame)
 }
 
@@ -66,64 +66,64 @@ func (c *conn) Receive() (reply []byte, closed bool, err error) {
 	if err != nil {
 		return reply, closed, err
 	}
-	for len(c.asked) > 0 && c.asked[0] != nil && isUnanswered(c.asked[0].Request) {
-		c.isDone(c.asked[0])
-		c.asked = c.asked[1:]
+	for len(c.pending) > 0 && c.pending[0] != nil && expectsNoResponse(c.pending[0].Request) {
+		c.markProcessed(c.pending[0])
+		c.pending = c.pending[1:]
 	}
 	if closed {
-		c.giveUp()
+		c.abandonPending()
 		return reply, closed, err
 	}
-	if len(c.asked) == 0 {
+	if len(c.pending) == 0 {
 		return reply, closed, err
 	}
-	x := c.asked[0]
-	c.asked = c.asked[1:]
+	x := c.pending[0]
+	c.pending = c.pending[1:]
 	if x == nil {
 		return reply, closed, err
 	}
 	x.Returned, x.WallUntil = c.transport.Now(), c.transport.Wall()
-	if x.Seen, err = answerTo(x.Request, reply); err != nil {
+	if x.Seen, err = parseResponse(x.Request, reply); err != nil {
 		x.Seen = nil
-		c.transport.judged(c.transport.Judge.Unanswered(x))
-		return reply, closed, nil // the script tells
+		c.transport.report(c.transport.Judge.Unanswered(x))
+		return reply, closed, nil // the script reports the error
 	}
 	if c.transport.Before != nil && c.transport.Judge.Open() == 1 {
 		c.transport.Before(x)
 	}
-	c.transport.judged(c.transport.Judge.Answered(x))
+	c.transport.report(c.transport.Judge.Answered(x))
 	return reply, closed, nil
 }
 
-// isDone takes in that a request without an answer was done: one behind it was answered, or the
-// connection was closed, which tells of an error.
-func (c *conn) isDone(x *model.Exchange) {
+// markProcessed records that a Produce with acks=0 was processed: a later request was answered, or
+// the broker closed the connection to signal an error.
+func (c *conn) markProcessed(x *model.Exchange) {
 	x.Silent, x.Returned, x.WallUntil = true, c.transport.Now(), c.transport.Wall()
-	c.transport.judged(c.transport.Judge.Answered(x))
+	c.transport.report(c.transport.Judge.Answered(x))
 }
 
 // Close implements scripts.Conn.
 func (c *conn) Close() {
-	c.giveUp()
+	c.abandonPending()
 	c.Conn.Close()
 }
 
-// giveUp takes in that what was asked is not answered any more.
-func (c *conn) giveUp() {
-	for _, x := range c.asked {
+// abandonPending records that the pending requests will get no response.
+func (c *conn) abandonPending() {
+	for _, x := range c.pending {
 		if x != nil {
-			c.transport.judged(c.transport.Judge.Unanswered(x))
+			c.transport.report(c.transport.Judge.Unanswered(x))
 		}
 	}
-	c.asked = nil
+	c.pending = nil
 }
 
-// errLost says that nothing was judged any more.
+// errLost reports that the judge has stopped checking.
 var errLost = errors.New("too much is possible for the judge to say what is right")
 
-// judged tells what was found wrong. A judge that has lost track would take everything for right,
-// and nobody would know.
-func (t *Transport) judged(wrong error) {
+// report passes a mismatch to Wrong. It also reports a judge that has lost track, which would
+// otherwise silently accept everything.
+func (t *Transport) report(wrong error) {
 	if wrong != nil {
 		t.Wrong(wrong)
 	}
@@ -133,13 +133,13 @@ func (t *Transport) judged(wrong error) {
 	t.lost = t.Judge.Lost()
 }
 
-// isUnanswered reports whether nobody answers a request.
-func isUnanswered(request kmsg.Request) bool {
+// expectsNoResponse reports whether a request is a Produce with acks=0.
+func expectsNoResponse(request kmsg.Request) bool {
 	produce, is := request.(*kmsg.ProduceRequest)
 	return is && produce.Acks == 0
 }
 
-// parse reads a whole frame as a request.
+// parse decodes a complete request frame.
 func parse(frame []byte) (*model.Exchange, error) {
 	if len(frame) < 14 || int(binary.BigEndian.Uint32(frame)) != len(frame)-4 {
 		return nil, errors.New("not a frame")
@@ -168,8 +168,8 @@ func parse(frame []byte) (*model.Exchange, error) {
 	return x, request.ReadFrom(body)
 }
 
-// answerTo reads a frame without its length as the answer to a request.
-func answerTo(request kmsg.Request, reply []byte) (kmsg.Response, error) {
+// parseResponse decodes a frame, without its length prefix, as the response to a request.
+func parseResponse(request kmsg.Request, reply []byte) (kmsg.Response, error) {
 	response := request.ResponseKind()
 	response.SetVersion(request.GetVersion())
 	header := 4

@@ -21,7 +21,7 @@ import (
 const (
 	// temporaryTopicsMax limits the temporary topics that exist at once.
 	temporaryTopicsMax = 4
-	// partitionsMax is how many partitions a topic grows to.
+	// partitionsMax limits the partitions of a topic.
 	partitionsMax = 8
 	// One single-node run in longNamesOneIn uses topic names of maximum length.
 	longNamesOneIn = 4
@@ -47,158 +47,158 @@ func New(a *harness.Actor) harness.Role {
 	return d
 }
 
-func (d *admin) Finish(*task.Task) {}
+func (a *admin) Finish(*task.Task) {}
 
 // setup creates the initial topics, retrying until they exist.
-func (d *admin) setup(t *task.Task) {
-	for _, shape := range d.Run.Shape.Topics {
-		var made *history.Topic
-		for made == nil || made.ID.IsZero() {
-			if made == nil {
-				made = d.Run.Ledger.Add(shape.Name, shape.Partitions, check.Event(d.Run.Recorder.Stamp()))
-				made.Retention, made.Compacted = shape.Retention, shape.Compacted
+func (a *admin) setup(t *task.Task) {
+	for _, shape := range a.Run.Shape.Topics {
+		var topic *history.Topic
+		for topic == nil || topic.ID.IsZero() {
+			if topic == nil {
+				topic = a.Run.Ledger.Add(shape.Name, shape.Partitions, check.Event(a.Run.Recorder.Stamp()))
+				topic.Retention, topic.Compacted = shape.Retention, shape.Compacted
 				for _, entry := range shape.Settings {
-					s := made.Setting(entry.Name)
+					s := topic.Setting(entry.Name)
 					s.Value, s.Since = entry.Value, check.Never
 				}
 			}
-			d.Count++
-			op := chance.New(uint64(d.Count), "setup")
-			d.create(t, &op, made)
-			if made.ID.IsZero() {
-				clients.CheckTopics(d.Actor, t, &op)
+			a.Count++
+			op := chance.New(uint64(a.Count), "setup")
+			a.create(t, &op, topic)
+			if topic.ID.IsZero() {
+				clients.CheckTopics(a.Actor, t, &op)
 			}
 		}
 	}
-	d.Run.TopicsCreated, d.Run.Ready = true, d.Run.Shape.Takeover == 0
+	a.Run.TopicsCreated, a.Run.Ready = true, a.Run.Shape.Takeover == 0
 }
 
 // Step performs one operation.
-func (d *admin) Step(t *task.Task, op *chance.Stream) {
-	if d.Run.LayoutFrozen() {
-		d.deleteRecords(t, op)
-		clients.CheckTopics(d.Actor, t, op)
+func (a *admin) Step(t *task.Task, op *chance.Stream) {
+	if a.Run.LayoutFrozen() {
+		a.deleteRecords(t, op)
+		clients.CheckTopics(a.Actor, t, op)
 		return
 	}
-	if d.traitStep(t, op) {
+	if a.traitStep(t, op) {
 		return
 	}
 	switch kind := op.Below(32); {
 	case kind < 3:
-		d.createTopic(t, op)
+		a.createTopic(t, op)
 	case kind < 5:
-		if doomed := d.pickTemporary(op); doomed != nil && d.Run.Shape.Traits.DeletionDisabled {
-			d.checkDeletionDisabled(t, op, doomed)
-		} else if doomed != nil {
-			d.deleteTopic(t, doomed)
-			d.recreate(t, op, doomed)
+		if topic := a.pickTemporary(op); topic != nil && a.Run.Shape.Traits.DeletionDisabled {
+			a.checkDeletionDisabled(t, op, topic)
+		} else if topic != nil {
+			a.deleteTopic(t, topic)
+			a.recreate(t, op, topic)
 		}
 	case kind < 7:
-		d.createPartitions(t, op)
+		a.createPartitions(t, op)
 	case kind < 11:
-		d.alterConfigs(t, op)
+		a.alterConfigs(t, op)
 	case kind < 15:
-		d.deleteRecords(t, op)
+		a.deleteRecords(t, op)
 	case kind < 20:
-		clients.CheckTopics(d.Actor, t, op)
+		clients.CheckTopics(a.Actor, t, op)
 	case kind < 24:
-		describeConfigs(d.Actor, t, op)
+		describeConfigs(a.Actor, t, op)
 	case kind < 28:
-		sendQuery(d.Actor, t, op)
+		sendQuery(a.Actor, t, op)
 	default:
-		d.operate(t, op)
+		a.operate(t, op)
 	}
 }
 
 // createTopic creates a temporary topic, possibly reusing a name.
-func (d *admin) createTopic(t *task.Task, op *chance.Stream) {
-	if d.countTemporary() >= temporaryTopicsMax {
+func (a *admin) createTopic(t *task.Task, op *chance.Stream) {
+	if a.countTemporary() >= temporaryTopicsMax {
 		return
 	}
-	name := d.temporaryName(int(op.Below(uint64(d.names) + 1)))
-	if old := d.Run.Ledger.Named(name); old != nil && old.Deleted == check.Never {
-		d.names++
-		name = d.temporaryName(d.names)
+	name := a.temporaryName(int(op.Below(uint64(a.names) + 1)))
+	if old := a.Run.Ledger.Named(name); old != nil && old.Deleted == check.Never {
+		a.names++
+		name = a.temporaryName(a.names)
 	}
-	d.createTemporary(t, op, name)
+	a.createTemporary(t, op, name)
 }
 
 // temporaryName returns a name for a temporary topic. In some single-node runs it has the maximum
 // length, which leaves no space for a directory suffix.
-func (d *admin) temporaryName(number int) string {
+func (a *admin) temporaryName(number int) string {
 	name := fmt.Sprintf("brief-%d", number)
-	draw := chance.New(d.Run.Shape.Seed, "topic names")
-	if d.Run.Shape.Nodes > 1 || !draw.OneIn(longNamesOneIn) {
+	draw := chance.New(a.Run.Shape.Seed, "topic names")
+	if a.Run.Shape.Nodes > 1 || !draw.OneIn(longNamesOneIn) {
 		return name
 	}
 	return strings.Repeat("o", kafka.TopicNameMax-len(name)) + name
 }
 
 // countTemporary counts the temporary topics that may exist.
-func (d *admin) countTemporary() (living int) {
-	for _, other := range d.Run.Ledger.Topics {
+func (a *admin) countTemporary() (count int) {
+	for _, other := range a.Run.Ledger.Topics {
 		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.Rejected {
-			living++
+			count++
 		}
 	}
-	return living
+	return count
 }
 
 // createTemporary creates a temporary topic under an unused name.
-func (d *admin) createTemporary(t *task.Task, op *chance.Stream, name string) *history.Topic {
-	made := d.Run.Ledger.Add(name, 1+int32(op.Below(3)), check.Event(d.Run.Recorder.Stamp()))
-	made.Temporary = true
+func (a *admin) createTemporary(t *task.Task, op *chance.Stream, name string) *history.Topic {
+	topic := a.Run.Ledger.Add(name, 1+int32(op.Below(3)), check.Event(a.Run.Recorder.Stamp()))
+	topic.Temporary = true
 	for _, entry := range shape.DrawSegments(op) {
-		made.Setting(entry.Name).Value = entry.Value
-		made.Setting(entry.Name).Since = check.Never
+		topic.Setting(entry.Name).Value = entry.Value
+		topic.Setting(entry.Name).Since = check.Never
 	}
-	d.create(t, op, made)
-	return made
+	a.create(t, op, topic)
+	return topic
 }
 
 // create sends CreateTopics and records the outcome.
-func (d *admin) create(t *task.Task, op *chance.Stream, made *history.Topic) {
+func (a *admin) create(t *task.Task, op *chance.Stream, topic *history.Topic) {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.SetVersion(7)
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
 	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = made.Name, made.Partitions,
-		int16(d.Run.Shape.Nodes)
-	for _, s := range made.Settings {
+	one.Topic, one.NumPartitions, one.ReplicationFactor = topic.Name, topic.Partitions,
+		int16(a.Run.Shape.Nodes)
+	for _, s := range topic.Settings {
 		config := kmsg.NewCreateTopicsRequestTopicConfig()
 		config.Name, config.Value = s.Name, kmsg.StringPtr(s.Value)
 		one.Configs = append(one.Configs, config)
 	}
 	request.Topics = append(request.Topics, one)
-	call, response := d.Call(t, request)
+	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.CreateTopicsResponse)
 	if !ok || len(reply.Topics) != 1 {
 		return
 	}
 	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
 	case code == kafka.None:
-		d.created(made, reply.Topics[0].TopicID, check.Event(call.Returned))
-	case code == kafka.ErrTopicAlreadyExists && !made.Temporary:
+		a.created(topic, reply.Topics[0].TopicID, check.Event(call.Returned))
+	case code == kafka.ErrTopicAlreadyExists && !topic.Temporary:
 		// An earlier attempt during setup succeeded.
-	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("CreateTopics for %s failed with %v", made.Name, code)
+	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
+		a.FailOnLoss("CreateTopics for %s failed with %v", topic.Name, code)
 	}
 }
 
-func (d *admin) created(made *history.Topic, id kafka.TopicID, now check.Event) {
-	if wrong := d.Run.Ledger.Confirm(made, id, now); wrong != "" {
-		d.FailOnLoss("%s", wrong)
+func (a *admin) created(topic *history.Topic, id kafka.TopicID, now check.Event) {
+	if problem := a.Run.Ledger.Confirm(topic, id, now); problem != "" {
+		a.FailOnLoss("%s", problem)
 	}
-	for _, s := range made.Settings {
+	for _, s := range topic.Settings {
 		s.Since = min(s.Since, now)
 	}
-	made.PartitionsSince, made.Created = now, now
+	topic.PartitionsSince, topic.Created = now, now
 }
 
 // pickTemporary returns a random temporary topic, or nil.
-func (d *admin) pickTemporary(op *chance.Stream) *history.Topic {
+func (a *admin) pickTemporary(op *chance.Stream) *history.Topic {
 	var list []*history.Topic
-	for _, other := range d.Run.Ledger.Topics {
+	for _, other := range a.Run.Ledger.Topics {
 		if other.Temporary && !other.AutoCreated && other.Deleted == check.Never && !other.ID.IsZero() {
 			list = append(list, other)
 		}
@@ -211,48 +211,48 @@ func (d *admin) pickTemporary(op *chance.Stream) *history.Topic {
 
 // recreate recreates and deletes a topic several times in a row, as scripts do to empty it. A
 // lagging node must distinguish the incarnations.
-func (d *admin) recreate(t *task.Task, op *chance.Stream, doomed *history.Topic) {
-	if d.Run.Shape.Nodes < 2 || !op.OneIn(2) {
+func (a *admin) recreate(t *task.Task, op *chance.Stream, topic *history.Topic) {
+	if a.Run.Shape.Nodes < 2 || !op.OneIn(2) {
 		return
 	}
 	for range 1 + op.Below(4) {
-		if doomed.Deleted == check.Never {
+		if topic.Deleted == check.Never {
 			return
 		}
-		doomed = d.createTemporary(t, op, doomed.Name)
-		if doomed.ID.IsZero() {
+		topic = a.createTemporary(t, op, topic.Name)
+		if topic.ID.IsZero() {
 			return
 		}
-		d.deleteTopic(t, doomed)
+		a.deleteTopic(t, topic)
 	}
 }
 
 // deleteTopic deletes a topic, by its ID.
-func (d *admin) deleteTopic(t *task.Task, doomed *history.Topic) {
+func (a *admin) deleteTopic(t *task.Task, topic *history.Topic) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(6)
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
 	one := kmsg.NewDeleteTopicsRequestTopic()
-	one.TopicID = doomed.ID
+	one.TopicID = topic.ID
 	request.Topics = append(request.Topics, one)
-	doubted := doomed.DeleteSent != check.Never
-	doomed.DeleteSent = min(doomed.DeleteSent, check.Event(d.Run.Recorder.Stamp()))
-	call, response := d.Call(t, request)
+	doubted := topic.DeleteSent != check.Never
+	topic.DeleteSent = min(topic.DeleteSent, check.Event(a.Run.Recorder.Stamp()))
+	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.DeleteTopicsResponse)
 	if !ok || len(reply.Topics) != 1 {
 		return
 	}
 	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
 	case code == kafka.None, code == kafka.ErrUnknownTopicID && doubted:
-		doomed.Deleted = check.Event(call.Returned)
-	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("DeleteTopics for %s failed with %v", doomed.Name, code)
+		topic.Deleted = check.Event(call.Returned)
+	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
+		a.FailOnLoss("DeleteTopics for %s failed with %v", topic.Name, code)
 	}
 }
 
-// createPartitions gives a topic more partitions.
-func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
-	target, _ := d.DrawPartition(op)
+// createPartitions adds a partition to a topic.
+func (a *admin) createPartitions(t *task.Task, op *chance.Stream) {
+	target, _ := a.DrawPartition(op)
 	if target == nil || target.PartitionsMax >= partitionsMax || target.Temporary {
 		return
 	}
@@ -264,7 +264,7 @@ func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
 	one.Topic, one.Count = target.Name, wanted
 	request.Topics = append(request.Topics, one)
 	target.PartitionsMax = wanted
-	call, response := d.Call(t, request)
+	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.CreatePartitionsResponse)
 	if !ok || len(reply.Topics) != 1 {
 		return
@@ -272,21 +272,21 @@ func (d *admin) createPartitions(t *task.Task, op *chance.Stream) {
 	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
 	case code == kafka.None:
 		target.Partitions, target.PartitionsSince = wanted, check.Event(call.Returned)
-	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("CreatePartitions to %d partitions of %s failed with %v", wanted, target.Name, code)
+	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
+		a.FailOnLoss("CreatePartitions to %d partitions of %s failed with %v", wanted, target.Name, code)
 	}
 }
 
 // deleteRecords advances a partition's log start offset.
-func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
-	target, partition := d.DrawPartition(op)
+func (a *admin) deleteRecords(t *task.Task, op *chance.Stream) {
+	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
 	}
 	before := kafka.NoOffset
 	if !op.OneIn(4) {
 		k := &clients.Cursor{Topic: target, Partition: partition}
-		end := clients.ListOffset(d.Actor, t, k, kafka.LatestTimestamp, 1)
+		end := clients.ListOffset(a.Actor, t, k, kafka.LatestTimestamp, 1)
 		if end == nil {
 			return
 		}
@@ -301,20 +301,20 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 	one.Partition, one.Offset = partition, int64(before)
 	group.Partitions = append(group.Partitions, one)
 	request.Topics = append(request.Topics, group)
-	called := d.Run.Recorder.Stamp()
+	called := a.Run.Recorder.Stamp()
 	id := target.Partition(partition)
-	conn := d.Client.Leader(t, id)
-	epoch := d.Run.LeaderEpoch(id)
+	conn := a.Client.Leader(t, id)
+	epoch := a.Run.LeaderEpoch(id)
 	call, response := rpc.Call(t, conn, request)
-	o := d.Run.Recorder.Operation(d.Process, called)
-	h := d.Run.Recorder.Of(target)
+	o := a.Run.Recorder.Operation(a.Process, called)
+	h := a.Run.Recorder.Of(target)
 	reply, ok := response.(*kmsg.DeleteRecordsResponse)
 	start := kafka.NoOffset
 	if ok && len(reply.Topics) == 1 && len(reply.Topics[0].Partitions) == 1 {
 		part := &reply.Topics[0].Partitions[0]
 		start = kafka.Offset(part.LowWatermark)
-		o.Outcome, o.Return = d.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
-		if o.Outcome == check.OK && !d.Run.HasLedSince(conn.Broker(), id, epoch) {
+		o.Outcome, o.Return = a.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
+		if o.Outcome == check.OK && !a.Run.HasLedSince(conn.Broker(), id, epoch) {
 			// A leader that was deposed before responding returns its own log start offset.
 			o.Outcome, o.Return = check.Unknown, check.Never
 		}
@@ -323,7 +323,7 @@ func (d *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 		Partition: id, Before: before, LogStart: start})
 }
 
-func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
+func (a *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	call *client.Call) (check.Outcome, check.Event) {
 	switch {
 	case code == kafka.None:
@@ -333,8 +333,8 @@ func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	case code == kafka.ErrOffsetOutOfRange:
 		// Legal: the end offset may have come from a broker that was then killed.
 		return check.Failed, check.Event(call.Returned)
-	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("DeleteRecords for %s failed with %v", target.Name, code)
+	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
+		a.FailOnLoss("DeleteRecords for %s failed with %v", target.Name, code)
 	}
 	return check.Unknown, check.Never
 }
@@ -343,19 +343,19 @@ func (d *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 const traitsEvery = 10
 
 // traitStep occasionally performs a trait-specific operation and reports whether it did.
-func (d *admin) traitStep(t *task.Task, op *chance.Stream) bool {
+func (a *admin) traitStep(t *task.Task, op *chance.Stream) bool {
 	draw := op.Fork("traits")
 	if !draw.OneIn(traitsEvery) {
 		return false
 	}
-	has := d.Run.Shape.Traits
+	has := a.Run.Shape.Traits
 	var jobs []func(*task.Task, *chance.Stream)
 	for _, one := range []struct {
 		has bool
 		job func(*task.Task, *chance.Stream)
-	}{{has.AutoCreatesTopics, d.autoCreateTopic}, {has.UnregistersBrokers, d.unregisterBroker},
-		{has.CancelsReassignments, d.cancelReassignment}, {has.Balances, d.balance},
-		{has.AltersBrokerConfigs, d.changeDefault}} {
+	}{{has.AutoCreatesTopics, a.autoCreateTopic}, {has.UnregistersBrokers, a.unregisterBroker},
+		{has.CancelsReassignments, a.cancelReassignment}, {has.Balances, a.balance},
+		{has.AltersBrokerConfigs, a.changeDefault}} {
 		if one.has {
 			jobs = append(jobs, one.job)
 		}

@@ -22,48 +22,48 @@ const autoCreatedMax = 3
 
 // autoCreateTopic requests a missing topic, as a producer does, until it is auto-created with the
 // broker defaults.
-func (d *admin) autoCreateTopic(t *task.Task, op *chance.Stream) {
-	if d.autoCreated++; d.autoCreated > autoCreatedMax {
+func (a *admin) autoCreateTopic(t *task.Task, op *chance.Stream) {
+	if a.autoCreated++; a.autoCreated > autoCreatedMax {
 		return
 	}
-	topic := d.Run.Ledger.Add(fmt.Sprintf("used-%d", d.autoCreated), 1,
-		check.Event(d.Run.Recorder.Stamp()))
+	topic := a.Run.Ledger.Add(fmt.Sprintf("used-%d", a.autoCreated), 1,
+		check.Event(a.Run.Recorder.Stamp()))
 	topic.Temporary, topic.AutoCreated = true, true
-	for tries := 0; tries < autoCreateAttempts && topic.ID.IsZero() && !d.Run.Stopping; tries++ {
+	for tries := 0; tries < autoCreateAttempts && topic.ID.IsZero() && !a.Run.Stopping; tries++ {
 		request := kmsg.NewPtrMetadataRequest()
 		request.SetVersion(rpc.DrawVersion(op, 10, 13))
 		request.AllowAutoTopicCreation = true
 		one := kmsg.NewMetadataRequestTopic()
 		one.Topic = &topic.Name
 		request.Topics = append(request.Topics, one)
-		call, response := d.Call(t, request)
+		call, response := a.Call(t, request)
 		if response, ok := response.(*kmsg.MetadataResponse); ok && len(response.Topics) == 1 {
-			d.handleAutoCreate(topic, &response.Topics[0], check.Event(call.Returned), tries == 0)
+			a.handleAutoCreate(topic, &response.Topics[0], check.Event(call.Returned), tries == 0)
 		}
-		t.Sleep(d.Run.Shape.ThinkTime)
+		t.Sleep(a.Run.Shape.ThinkTime)
 	}
 }
 
 // handleAutoCreate handles the response to an auto-creation. A retry may reach a shard that learned
 // of the topic before the others.
-func (d *admin) handleAutoCreate(topic *history.Topic, response *kmsg.MetadataResponseTopic,
+func (a *admin) handleAutoCreate(topic *history.Topic, response *kmsg.MetadataResponseTopic,
 	now check.Event, first bool) {
 	code := kafka.ErrorCode(response.ErrorCode)
 	switch {
 	case code == kafka.ErrUnknownTopicOrPartition: // retry
 	case code != kafka.None:
-		if !d.Run.Tolerates(code) {
-			d.FailOnLoss("topic %s was not auto-created: %v", topic.Name, code)
+		if !a.Run.Tolerates(code) {
+			a.FailOnLoss("topic %s was not auto-created: %v", topic.Name, code)
 		}
-	case len(response.Partitions) != 1 || len(response.Partitions[0].Replicas) != d.Run.Shape.Nodes:
-		d.Fail("auto-created topic %s has unexpected partitions %+v", topic.Name,
+	case len(response.Partitions) != 1 || len(response.Partitions[0].Replicas) != a.Run.Shape.Nodes:
+		a.Fail("auto-created topic %s has unexpected partitions %+v", topic.Name,
 			response.Partitions)
 	case first:
-		d.created(topic, response.TopicID, now)
+		a.created(topic, response.TopicID, now)
 	default:
-		if wrong := d.Run.Ledger.Confirm(topic, response.TopicID, now); wrong != "" {
-			d.FailOnLoss("%s", wrong)
+		if problem := a.Run.Ledger.Confirm(topic, response.TopicID, now); problem != "" {
+			a.FailOnLoss("%s", problem)
 		}
 	}
-	d.Run.Sometimes(coverage.TopicAutoCreated, code == kafka.None)
+	a.Run.Sometimes(coverage.TopicAutoCreated, code == kafka.None)
 }

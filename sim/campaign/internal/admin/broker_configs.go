@@ -18,20 +18,20 @@ import (
 // defaults holds the dynamic values that the admin has set, for the cluster (empty name) and for
 // one broker.
 type defaults struct {
-	values map[settingOf]string
+	values map[settingKey]string
 	// inDoubt is set once a response is lost: the change may still take effect.
 	inDoubt bool
 }
 
-type settingOf struct{ broker, name string }
+type settingKey struct{ broker, name string }
 
 // changeDefault sets or deletes a setting in one scope and checks the effective value.
-func (d *admin) changeDefault(t *task.Task, op *chance.Stream) {
-	if d.defaults.inDoubt {
+func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
+	if a.defaults.inDoubt {
 		return
 	}
-	own := fmt.Sprint(d.Run.Cluster.Brokers[0].ID)
-	at := settingOf{[]string{"", own}[op.Below(2)],
+	own := fmt.Sprint(a.Run.Cluster.Brokers[0].ID)
+	at := settingKey{[]string{"", own}[op.Below(2)],
 		[]string{config.CompressionGzipLevel, config.CompressionZstdLevel,
 			"replica.alter.log.dirs.io.max.bytes.per.second"}[op.Below(3)]}
 	value := fmt.Sprint(1 + op.Below(9))
@@ -45,27 +45,27 @@ func (d *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: at.broker,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}
-	_, response := d.Call(t, request)
+	_, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
 	if !ok || reply.Resources[0].ErrorCode != 0 {
-		d.defaults.inDoubt = true
+		a.defaults.inDoubt = true
 		if ok && rpc.RejectsChange(kafka.ErrorCode(reply.Resources[0].ErrorCode)) {
-			d.Fail("altering %s of broker %q failed: %+v", at.name, at.broker, reply.Resources[0])
+			a.Fail("altering %s of broker %q failed: %+v", at.name, at.broker, reply.Resources[0])
 		}
 		return
 	}
-	if d.defaults.values == nil {
-		d.defaults.values = map[settingOf]string{}
+	if a.defaults.values == nil {
+		a.defaults.values = map[settingKey]string{}
 	}
-	delete(d.defaults.values, at)
+	delete(a.defaults.values, at)
 	if change.Value != nil {
-		d.defaults.values[at] = value
+		a.defaults.values[at] = value
 	}
-	d.checkDefaults(t, at.name, own)
+	a.checkDefaults(t, at.name, own)
 }
 
 // checkDefaults checks the per-broker and the cluster-wide value.
-func (d *admin) checkDefaults(t *task.Task, name, own string) {
+func (a *admin) checkDefaults(t *task.Task, name, own string) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.SetVersion(4)
 	for _, broker := range []string{own, ""} {
@@ -74,13 +74,13 @@ func (d *admin) checkDefaults(t *task.Task, name, own string) {
 		resource.ConfigNames = []string{name}
 		request.Resources = append(request.Resources, resource)
 	}
-	_, response := d.Call(t, request)
+	_, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.DescribeConfigsResponse)
 	if !ok {
 		return
 	}
-	all, ofAll := d.defaults.values[settingOf{"", name}]
-	one, ofOne := d.defaults.values[settingOf{own, name}]
+	all, ofAll := a.defaults.values[settingKey{"", name}]
+	one, ofOne := a.defaults.values[settingKey{own, name}]
 	if !ofOne {
 		one = all
 	}
@@ -95,9 +95,9 @@ func (d *admin) checkDefaults(t *task.Task, name, own string) {
 		return value, dynamic
 	}
 	if value, dynamic := shown(0); value != one || dynamic != (ofOne || ofAll) {
-		d.Fail("%s of broker %s is %q, and was set to %q", name, own, value, one)
+		a.Fail("%s of broker %s is %q, and was set to %q", name, own, value, one)
 	}
 	if value, dynamic := shown(1); value != all || dynamic != ofAll {
-		d.Fail("%s of all brokers is %q, and was set to %q", name, value, all)
+		a.Fail("%s of all brokers is %q, and was set to %q", name, value, all)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // checkDeletionDisabled tries to delete a topic with delete.topic.enable=false. The scanner
 // verifies that it remains.
-func (d *admin) checkDeletionDisabled(t *task.Task, op *chance.Stream, kept *history.Topic) {
+func (a *admin) checkDeletionDisabled(t *task.Task, op *chance.Stream, kept *history.Topic) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 1, 6))
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
@@ -26,13 +26,13 @@ func (d *admin) checkDeletionDisabled(t *task.Task, op *chance.Stream, kept *his
 	if request.Version < 3 {
 		want = kafka.ErrInvalidRequest // older versions lack the specific error code
 	}
-	_, response := d.Call(t, request)
-	if response != nil && d.Run.LostController(response) {
+	_, response := a.Call(t, request)
+	if response != nil && a.Run.LostController(response) {
 		return
 	}
 	reply, ok := response.(*kmsg.DeleteTopicsResponse)
 	if ok && (len(reply.Topics) != 1 || kafka.ErrorCode(reply.Topics[0].ErrorCode) != want) {
-		d.Fail("topic deletion is disabled, but DeleteTopics v%d for %s returned %+v",
+		a.Fail("topic deletion is disabled, but DeleteTopics v%d for %s returned %+v",
 			request.Version, kept.Name, reply.Topics)
 	}
 }

@@ -12,21 +12,21 @@ import (
 )
 
 // electLeader requests a preferred leader election.
-func (d *admin) electLeader(t *task.Task, op *chance.Stream) {
-	if target, partition := d.DrawPartition(op); target != nil && !target.Temporary {
-		d.elect(t, op, target, partition)
+func (a *admin) electLeader(t *task.Task, op *chance.Stream) {
+	if target, partition := a.DrawPartition(op); target != nil && !target.Temporary {
+		a.elect(t, op, target, partition)
 	}
 }
 
 // rotateLeader rotates a partition's leadership under load. A new leader may have a stale high
 // watermark and lack records that other replicas have, so it is polled for its end offset until it
 // responds.
-func (d *admin) rotateLeader(t *task.Task, op *chance.Stream) {
-	target, partition := d.DrawPartition(op)
+func (a *admin) rotateLeader(t *task.Task, op *chance.Stream) {
+	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
 	}
-	nodes := uint64(d.Run.Shape.Nodes)
+	nodes := uint64(a.Run.Shape.Nodes)
 	first := op.Below(nodes)
 	for range 2 + op.Below(4) {
 		first += 1 + op.Below(nodes-1)
@@ -34,16 +34,16 @@ func (d *admin) rotateLeader(t *task.Task, op *chance.Stream) {
 		for i := range nodes {
 			replicas = append(replicas, 1+int32((first+i)%nodes))
 		}
-		broker := d.Client.Any(t)
+		broker := a.Client.Any(t)
 		if broker == nil {
 			return
 		}
-		d.assign(t, op, broker, target, partition, replicas)
+		a.assign(t, op, broker, target, partition, replicas)
 		election := broker.Send(rpc.PreferredElection(op, target, partition), true)
-		next := d.Client.Broker(t, kafka.BrokerID(replicas[0]))
+		next := a.Client.Broker(t, kafka.BrokerID(replicas[0]))
 		k := &clients.Cursor{Topic: target, Partition: partition}
 		for tries := 0; tries < leaderPollsMax && next != nil && next.Err() == nil &&
-			clients.ListOffsetOn(d.Actor, t, next, k, kafka.LatestTimestamp, listWithEpoch) == nil; tries++ {
+			clients.ListOffsetOn(a.Actor, t, next, k, kafka.LatestTimestamp, listWithEpoch) == nil; tries++ {
 			t.Yield()
 		}
 		broker.Answer(t, election, 0)
@@ -57,18 +57,18 @@ const (
 	listWithEpoch = 4
 )
 
-func (d *admin) elect(t *task.Task, op *chance.Stream, target *history.Topic, partition int32) {
-	_, response := d.Call(t, rpc.PreferredElection(op, target, partition))
+func (a *admin) elect(t *task.Task, op *chance.Stream, target *history.Topic, partition int32) {
+	_, response := a.Call(t, rpc.PreferredElection(op, target, partition))
 	reply, ok := response.(*kmsg.ElectLeadersResponse)
 	if !ok || len(reply.Topics) != 1 {
 		return
 	}
 	switch code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode); {
 	case code == kafka.None && reply.ErrorCode != 0:
-		d.Fail("ElectLeaders reports a new leader for %s-%d but failed with %v",
+		a.Fail("ElectLeaders reports a new leader for %s-%d but failed with %v",
 			target.Name, partition, kafka.ErrorCode(reply.ErrorCode))
 	case code == kafka.ErrElectionNotNeeded, code == kafka.ErrPreferredLeaderNotAvailable:
-	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.FailOnLoss("%s-%d: preferred leader election failed: %v", target.Name, partition, code)
+	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
+		a.FailOnLoss("%s-%d: preferred leader election failed: %v", target.Name, partition, code)
 	}
 }

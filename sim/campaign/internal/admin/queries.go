@@ -18,7 +18,7 @@ func sendQuery(a *harness.Actor, t *task.Task, op *chance.Stream) {
 		return
 	}
 	var request kmsg.Request
-	requested := a.Client.Any(t)
+	conn := a.Client.Any(t)
 	switch op.Below(8) {
 	case 0:
 		request = kmsg.NewPtrApiVersionsRequest()
@@ -30,7 +30,7 @@ func sendQuery(a *harness.Actor, t *task.Task, op *chance.Stream) {
 		request.SetVersion(rpc.DrawVersion(op, 1, 4))
 	case 3:
 		request = describeProducers(target, partition)
-		requested = a.Client.Leader(t, target.Partition(partition))
+		conn = a.Client.Leader(t, target.Partition(partition))
 	case 4:
 		request = kmsg.NewPtrListConfigResourcesRequest()
 	case 5:
@@ -48,7 +48,7 @@ func sendQuery(a *harness.Actor, t *task.Task, op *chance.Stream) {
 		find.CoordinatorKeys = []string{"group"}
 		request = find
 	}
-	rpc.Call(t, requested, request)
+	rpc.Call(t, conn, request)
 }
 
 func describeProducers(target *history.Topic, partition int32) kmsg.Request {

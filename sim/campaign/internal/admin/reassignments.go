@@ -13,18 +13,18 @@ import (
 )
 
 // reassign reassigns a partition to random brokers or, on a single node, to the same one.
-func (d *admin) reassign(t *task.Task, op *chance.Stream) {
-	target, partition := d.DrawPartition(op)
+func (a *admin) reassign(t *task.Task, op *chance.Stream) {
+	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
 	}
-	if leader := d.Client.Leader(t, target.Partition(partition)); leader != nil {
-		d.assign(t, op, leader, target, partition, d.drawReplicas(op, leader.Broker()))
+	if leader := a.Client.Leader(t, target.Partition(partition)); leader != nil {
+		a.assign(t, op, leader, target, partition, a.drawReplicas(op, leader.Broker()))
 	}
 }
 
 // assign requests a replica assignment for a partition.
-func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, target *history.Topic,
+func (a *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, target *history.Topic,
 	partition int32, replicas []int32) {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 1))
@@ -35,8 +35,8 @@ func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 		{Partition: partition, Replicas: replicas}}
 	request.Topics = append(request.Topics, topic)
 	id := target.Partition(partition)
-	before, known := d.Run.Ledger.Assigned[id]
-	d.Run.Ledger.Assigned[id] = nil
+	before, known := a.Run.Ledger.Assigned[id]
+	a.Run.Ledger.Assigned[id] = nil
 	_, response := rpc.Call(t, broker, request)
 	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {
@@ -46,21 +46,21 @@ func (d *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, tar
 	certain := !known || before != nil
 	switch {
 	case code == kafka.None && certain:
-		d.Run.Ledger.Assigned[id] = replicas
+		a.Run.Ledger.Assigned[id] = replicas
 	case rpc.RejectsChange(code) && known:
-		d.Run.Ledger.Assigned[id] = before
+		a.Run.Ledger.Assigned[id] = before
 	case rpc.RejectsChange(code):
-		delete(d.Run.Ledger.Assigned, id)
+		delete(a.Run.Ledger.Assigned, id)
 	}
-	if rpc.RejectsChange(code) && !d.Run.Tolerates(code) && !d.mayBeUnregistered(code) {
-		d.FailOnLoss("%s-%d: reassignment failed: %v", target.Name, partition, code)
+	if rpc.RejectsChange(code) && !a.Run.Tolerates(code) && !a.mayBeUnregistered(code) {
+		a.FailOnLoss("%s-%d: reassignment failed: %v", target.Name, partition, code)
 	}
 }
 
 // drawReplicas chooses an assignment: the leader on a single node, otherwise random brokers in
 // random order.
-func (d *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
-	nodes := d.Run.Shape.Nodes
+func (a *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
+	nodes := a.Run.Shape.Nodes
 	if nodes < 2 {
 		return []int32{int32(leader)}
 	}
@@ -74,16 +74,16 @@ func (d *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
 
 // cancelReassignment starts a reassignment and cancels it immediately. The adding replicas must be
 // removed, and no reassignment may remain: see harness.Run.ReplicaBlocker.
-func (d *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
-	target, partition := d.DrawPartition(op)
+func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
+	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
 	}
-	broker := d.Client.Any(t)
+	broker := a.Client.Any(t)
 	if broker == nil {
 		return
 	}
-	d.assign(t, op, broker, target, partition, d.drawReplicas(op, broker.Broker()))
+	a.assign(t, op, broker, target, partition, a.drawReplicas(op, broker.Broker()))
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 1))
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
@@ -92,24 +92,24 @@ func (d *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	topic.Partitions = []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: partition}}
 	request.Topics = append(request.Topics, topic)
 	id := target.Partition(partition)
-	sent, known := d.Run.Ledger.Assigned[id]
-	d.Run.Ledger.Assigned[id] = nil // the response may be lost, or the request delayed
+	sent, known := a.Run.Ledger.Assigned[id]
+	a.Run.Ledger.Assigned[id] = nil // the response may be lost, or the request delayed
 	_, response := rpc.Call(t, broker, request)
 	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {
 		return
 	}
 	code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
-	d.Run.Sometimes(coverage.ReassignmentCancelled, code == kafka.None)
+	a.Run.Sometimes(coverage.ReassignmentCancelled, code == kafka.None)
 	switch {
 	case code == kafka.None && sent != nil:
-		delete(d.Run.Ledger.Assigned, id) // the previous assignment remains
+		delete(a.Run.Ledger.Assigned, id) // the previous assignment remains
 	case rpc.RejectsChange(code) && known:
-		d.Run.Ledger.Assigned[id] = sent
+		a.Run.Ledger.Assigned[id] = sent
 	case rpc.RejectsChange(code):
-		delete(d.Run.Ledger.Assigned, id)
+		delete(a.Run.Ledger.Assigned, id)
 	}
-	if rpc.RejectsChange(code) && code != kafka.ErrNoReassignmentInProgress && !d.Run.Tolerates(code) {
-		d.FailOnLoss("%s-%d: cancelling the reassignment failed: %v", target.Name, partition, code)
+	if rpc.RejectsChange(code) && code != kafka.ErrNoReassignmentInProgress && !a.Run.Tolerates(code) {
+		a.FailOnLoss("%s-%d: cancelling the reassignment failed: %v", target.Name, partition, code)
 	}
 }

@@ -16,9 +16,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// settable are the configurations that the admin changes while records are
-// written, and the values it gives them.
-func settable(op *chance.Stream) (name, value string) {
+// drawSetting returns a random topic setting and value that the admin may apply while records are
+// being written.
+func drawSetting(op *chance.Stream) (name, value string) {
 	switch op.Below(6) {
 	case 0:
 		return "segment.ms", []string{"100", "1000", "604800000"}[op.Below(3)]
@@ -36,13 +36,13 @@ func settable(op *chance.Stream) (name, value string) {
 
 // alterConfigs changes the configuration of a permanent topic with IncrementalAlterConfigs or
 // AlterConfigs.
-func (d *admin) alterConfigs(t *task.Task, op *chance.Stream) {
-	target, _ := d.DrawPartition(op)
+func (a *admin) alterConfigs(t *task.Task, op *chance.Stream) {
+	target, _ := a.DrawPartition(op)
 	if target == nil || target.Temporary {
 		return
 	}
-	name, value := settable(op)
-	if other := op.Fork("any settings"); d.Run.Shape.RandomSettings && other.OneIn(2) {
+	name, value := drawSetting(op)
+	if other := op.Fork("any settings"); a.Run.Shape.RandomSettings && other.OneIn(2) {
 		if drawn := shape.DrawRandomSettings(&other, config.Topics(), shape.ReservedTopicSettings(),
 			nil); len(drawn) > 0 {
 			name, value = drawn[0].Name, drawn[0].Value
@@ -50,17 +50,17 @@ func (d *admin) alterConfigs(t *task.Task, op *chance.Stream) {
 	}
 	switch how := op.Fork("how"); how.Below(6) {
 	case 0, 1:
-		d.replaceSettings(t, &how, target, kmsg.AlterConfigsRequestResourceConfig{
+		a.replaceSettings(t, &how, target, kmsg.AlterConfigsRequestResourceConfig{
 			Name: name, Value: &value})
 	case 2:
-		d.changeSetting(t, &how, target.Setting(name), "", target)
+		a.changeSetting(t, &how, target.Setting(name), "", target)
 	default:
-		d.changeSetting(t, &how, target.Setting(name), value, target)
+		a.changeSetting(t, &how, target.Setting(name), value, target)
 	}
 }
 
 // changeSetting sets one setting, or deletes it if the value is "".
-func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Setting, value string,
+func (a *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Setting, value string,
 	target *history.Topic) {
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 1))
@@ -74,7 +74,7 @@ func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Settin
 	resource.Configs = append(resource.Configs, one)
 	request.Resources = append(request.Resources, resource)
 	undo := s.BeginChange(value)
-	call, response := d.Call(t, request)
+	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
 	if !ok || len(reply.Resources) != 1 {
 		return
@@ -83,15 +83,15 @@ func (d *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Settin
 	case code == kafka.None:
 		undo()
 		s.Set(value, check.Event(call.Returned))
-		d.World.Trace.Sometimes(coverage.SettingDeleted, value == "")
+		a.World.Trace.Sometimes(coverage.SettingDeleted, value == "")
 	case rpc.RejectsChange(code):
-		d.FailOnLoss("setting %s=%s on %s failed with %v", s.Name, value, target.Name, code)
+		a.FailOnLoss("setting %s=%s on %s failed with %v", s.Name, value, target.Name, code)
 	}
 }
 
 // replaceSettings sets one setting with AlterConfigs. That API replaces all settings, so the
 // request repeats those that must be preserved.
-func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history.Topic,
+func (a *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history.Topic,
 	one kmsg.AlterConfigsRequestResourceConfig) {
 	request := kmsg.NewPtrAlterConfigsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 2))
@@ -104,7 +104,7 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 		switch {
 		case s.Name == one.Name:
 			values[i] = *one.Value
-		case s.Value != "" && (preservedSettings(s.Name) || op.OneIn(2)):
+		case s.Value != "" && (isPreservedSetting(s.Name) || op.OneIn(2)):
 			values[i] = s.Value
 			again := kmsg.NewAlterConfigsRequestResourceConfig()
 			again.Name, again.Value = s.Name, &values[i]
@@ -115,7 +115,7 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 	request.Resources = append(request.Resources, resource)
 	loose := target.MayBeReset
 	target.MayBeReset = true
-	call, response := d.Call(t, request)
+	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.AlterConfigsResponse)
 	if !ok || len(reply.Resources) != 1 {
 		return
@@ -123,21 +123,21 @@ func (d *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 	target.MayBeReset = loose
 	switch code := kafka.ErrorCode(reply.Resources[0].ErrorCode); {
 	case code == kafka.None:
-		takenBack := false
+		removed := false
 		for i, s := range target.Settings {
-			takenBack = takenBack || s.Value != "" && values[i] == ""
+			removed = removed || s.Value != "" && values[i] == ""
 			undo[i]()
 			s.Set(values[i], check.Event(call.Returned))
 		}
-		d.World.Trace.Sometimes(coverage.SettingsReplaced, takenBack)
+		a.World.Trace.Sometimes(coverage.SettingsReplaced, removed)
 	case rpc.RejectsChange(code):
-		d.FailOnLoss("AlterConfigs for %s failed with %v", target.Name, code)
+		a.FailOnLoss("AlterConfigs for %s failed with %v", target.Name, code)
 	}
 }
 
-// preservedSettings lists the settings that control record deletion. The history checks require
-// them to be constant.
-func preservedSettings(name string) bool {
+// isPreservedSetting reports whether a setting controls record deletion. The history checks require
+// such settings to be constant.
+func isPreservedSetting(name string) bool {
 	return slices.Contains([]string{config.RetentionMs, config.RetentionBytes, config.CleanupPolicy,
 		config.DeleteRetentionMs}, name)
 }

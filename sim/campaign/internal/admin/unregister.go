@@ -12,29 +12,29 @@ import (
 
 // unregisterBroker unregisters a running broker. Its process must detect that, exit and register
 // again; see harness.Run.ReplicaBlocker.
-func (d *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
+func (a *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
-	request.BrokerID = 1 + int32(op.Below(uint64(d.Run.Shape.Nodes)))
-	d.unregistered = true // the response may be lost, or the request delayed
-	d.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
-	_, response := d.Call(t, request)
+	request.BrokerID = 1 + int32(op.Below(uint64(a.Run.Shape.Nodes)))
+	a.unregistered = true // the response may be lost, or the request delayed
+	a.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
+	_, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.UnregisterBrokerResponse)
 	if !ok {
 		return
 	}
 	code := kafka.ErrorCode(reply.ErrorCode)
-	d.Run.Sometimes(coverage.BrokerUnregistered, code == kafka.None)
+	a.Run.Sometimes(coverage.BrokerUnregistered, code == kafka.None)
 	switch {
 	case code == kafka.ErrBrokerIDNotRegistered: // it is already unregistered
 	case code == kafka.ErrInvalidRequest: // it is the active controller
-	case rpc.RejectsChange(code) && !d.Run.Tolerates(code):
-		d.Fail("unregistering broker %d failed: %v", request.BrokerID, code)
+	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
+		a.Fail("unregistering broker %d failed: %v", request.BrokerID, code)
 	}
 }
 
 // mayBeUnregistered reports whether a change may be rejected because it names a broker that is
 // still unregistered.
-func (d *admin) mayBeUnregistered(code kafka.ErrorCode) bool {
-	return d.unregistered && (code == kafka.ErrInvalidReplicaAssignment ||
+func (a *admin) mayBeUnregistered(code kafka.ErrorCode) bool {
+	return a.unregistered && (code == kafka.ErrInvalidReplicaAssignment ||
 		code == kafka.ErrBrokerIDNotRegistered || code == kafka.ErrInvalidUpdateVersion)
 }

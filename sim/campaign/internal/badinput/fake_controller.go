@@ -36,24 +36,24 @@ func AddFakeController(r *harness.Run) {
 }
 
 // Opened implements env.Door.
-func (i *fakeController) Opened(env.Conn) {}
+func (f *fakeController) Opened(env.Conn) {}
 
 // Closed implements env.Door.
-func (i *fakeController) Closed(env.Conn, error) {}
+func (f *fakeController) Closed(env.Conn, error) {}
 
 // Received implements env.Door.
-func (i *fakeController) Received(c env.Conn, frame *env.Frame) {
+func (f *fakeController) Received(c env.Conn, frame *env.Frame) {
 	defer frame.Release()
 	key, version := binary.BigEndian.Uint16(frame.Payload), binary.BigEndian.Uint16(frame.Payload[2:])
 	correlation := binary.BigEndian.Uint32(frame.Payload[4:])
 	response := kmsg.RequestForKey(int16(key)).ResponseKind()
 	response.SetVersion(int16(version))
 	reply := binary.BigEndian.AppendUint32(nil, correlation)
-	reply = response.AppendTo(append(reply, 0)) // without tags in its header
+	reply = response.AppendTo(append(reply, 0)) // no tagged fields in the header
 	times := 1
-	switch i.draw.Below(5) {
+	switch f.draw.Below(5) {
 	case 0:
-		reply[3]++ // of another request
+		reply[3]++ // wrong correlation ID
 	case 1:
 		reply = reply[:4]
 	case 2:

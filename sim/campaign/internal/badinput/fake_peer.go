@@ -26,16 +26,16 @@ func NewFakePeer(a *harness.Actor) harness.Role {
 	return &fakePeer{a}
 }
 
-func (s *fakePeer) Finish(*task.Task) {}
+func (f *fakePeer) Finish(*task.Task) {}
 
-func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
-	nodes := s.Run.Cluster.Brokers
+func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
+	nodes := f.Run.Cluster.Brokers
 	n := nodes[op.Below(uint64(len(nodes)))]
 	if curious := op.Fork("curious"); curious.OneIn(20) {
-		s.checkAPIVersions(t, n)
+		f.checkAPIVersions(t, n)
 		return
 	}
-	request := s.draw(op, n)
+	request := f.draw(op, n)
 	if request == nil {
 		return
 	}
@@ -43,15 +43,15 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	case op.OneIn(8):
 		frame := rpc.Frame(request)
 		frame = frame[:len(frame)-1-int(op.Below(4))]
-		expectClose(s.Actor, t, n.PeersAddress(), request, frame, "that is truncated")
+		expectClose(f.Actor, t, n.PeersAddress(), request, frame, "that is truncated")
 		return
 	case op.OneIn(8) && wire.ForPeers(request.Key()) && n.Up() && n.Serves():
-		expectClose(s.Actor, t, n.Address(), request, rpc.Frame(request), "that is not for clients")
+		expectClose(f.Actor, t, n.Address(), request, rpc.Frame(request), "that is not for clients")
 		return
 	}
-	life, epoch, ready := n.Incarnations(), quorumEpoch(n), n.Up() && n.Serves()
+	incarnation, epoch, ready := n.Incarnations(), quorumEpoch(n), n.Up() && n.Serves()
 	led := leadsQuorum(n)
-	conn, err := client.Dial(t, s.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, f.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
 	if err != nil {
 		return
 	}
@@ -60,20 +60,20 @@ func (s *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	if response == nil {
 		// A node that is still looking for its cluster does not respond, and a deposed controller does
 		// not know the outcome of a request.
-		if conn.Sound() && ready && n.Up() && n.Incarnations() == life && quorumEpoch(n) == epoch &&
-			leadsQuorum(n) == led {
-			s.Fail("the broker closed the connection after an invalid %s", kmsg.NameForKey(request.Key()))
+		if conn.Sound() && ready && n.Up() && n.Incarnations() == incarnation &&
+			quorumEpoch(n) == epoch && leadsQuorum(n) == led {
+			f.Fail("the broker closed the connection after an invalid %s", kmsg.NameForKey(request.Key()))
 		}
 		return
 	}
 	if !hasError(reflect.ValueOf(response)) {
-		s.Fail("the broker accepted an invalid %s: %+v", kmsg.NameForKey(request.Key()), request)
+		f.Fail("the broker accepted an invalid %s: %+v", kmsg.NameForKey(request.Key()), request)
 	}
 }
 
 // checkAPIVersions checks that the controller listener advertises both client and inter-node APIs.
-func (s *fakePeer) checkAPIVersions(t *task.Task, n *harness.Node) {
-	conn, err := client.Dial(t, s.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
+func (f *fakePeer) checkAPIVersions(t *task.Task, n *harness.Node) {
+	conn, err := client.Dial(t, f.Options(), n.PeersAddress(), t.Now().Plus(client.DialPatience))
 	if err != nil {
 		return
 	}
@@ -92,11 +92,11 @@ func (s *fakePeer) checkAPIVersions(t *task.Task, n *harness.Node) {
 		})
 	}
 	if reply.ErrorCode != 0 || !served(wire.KeyProduce) || !served(wire.KeyVote) {
-		s.Fail("the controller listener advertises unexpected APIs: %+v", reply)
+		f.Fail("the controller listener advertises unexpected APIs: %+v", reply)
 	}
 }
 
-// quorumEpoch is the epoch of the quorum that a node knows of; 0 if it is down.
+// quorumEpoch returns a node's quorum epoch, or 0 if the node is down.
 func quorumEpoch(n *harness.Node) kafka.LeaderEpoch {
 	if q := n.Quorum(); q != nil {
 		return q.Epoch()

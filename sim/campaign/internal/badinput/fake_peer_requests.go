@@ -19,7 +19,7 @@ const (
 )
 
 // draw returns a request that a node must reject, or nil if none applies now.
-func (s *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
+func (f *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
 	switch op.Below(8) {
 	case 0:
 		return invalidVote(op)
@@ -32,16 +32,16 @@ func (s *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
 	case 4:
 		return invalidEnvelope(op)
 	case 5:
-		return s.invalidRegistration(op, to)
+		return f.invalidRegistration(op, to)
 	case 6:
-		return s.invalidVoter(op, to)
+		return f.invalidVoter(op, to)
 	}
-	return s.invalidISRChange(op)
+	return f.invalidISRChange(op)
 }
 
-// drawMismatch chooses the invalid field of a quorum request: the cluster ID, the topic or, if fits
-// is set, neither.
-func drawMismatch(op *chance.Stream) (cluster *string, topic string, fits bool) {
+// drawMismatch returns the cluster ID and topic for a quorum request. One of them is invalid unless
+// valid is true.
+func drawMismatch(op *chance.Stream) (cluster *string, topic string, valid bool) {
 	switch op.Below(4) {
 	case 0:
 		return kmsg.StringPtr(otherCluster), kafka.MetadataTopic, false
@@ -54,13 +54,13 @@ func drawMismatch(op *chance.Stream) (cluster *string, topic string, fits bool) 
 func invalidVote(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrVoteRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 2))
-	var fits bool
+	var valid bool
 	topic, p := kmsg.NewVoteRequestTopic(), kmsg.NewVoteRequestTopicPartition()
-	q.ClusterID, topic.Topic, fits = drawMismatch(op)
+	q.ClusterID, topic.Topic, valid = drawMismatch(op)
 	p.CandidateID, p.CandidateEpoch = unknownBroker, 1
-	if fits && q.Version > 0 && op.OneIn(2) {
+	if valid && q.Version > 0 && op.OneIn(2) {
 		q.VoterID = unknownBroker // the recipient
-	} else if fits {
+	} else if valid {
 		p.LastOffsetEpoch = 2 // later than the candidate's own epoch
 	}
 	topic.Partitions = append(topic.Partitions, p)
@@ -145,7 +145,7 @@ func invalidEnvelope(op *chance.Stream) kmsg.Request {
 }
 
 // invalidRegistration returns a request from a broker that may not register or has no epoch.
-func (s *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
+func (f *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
 		return nil
@@ -172,7 +172,7 @@ func (s *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg
 		q.LogDirs = [][16]byte{one, one}
 	case 3:
 		q.LogDirs = [][16]byte{one}
-		for broker := range s.metadata().Brokers() {
+		for broker := range f.metadata().Brokers() {
 			q.LogDirs[0] = broker.LogDirs[0]
 		}
 	}
@@ -180,7 +180,7 @@ func (s *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg
 }
 
 // invalidVoter returns a voter request with an invalid voter or epoch.
-func (s *fakePeer) invalidVoter(op *chance.Stream, to *harness.Node) kmsg.Request {
+func (f *fakePeer) invalidVoter(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
 		return nil
@@ -213,12 +213,12 @@ func (s *fakePeer) invalidVoter(op *chance.Stream, to *harness.Node) kmsg.Reques
 }
 
 // invalidISRChange returns an invalid AlterPartition request.
-func (s *fakePeer) invalidISRChange(op *chance.Stream) kmsg.Request {
+func (f *fakePeer) invalidISRChange(op *chance.Stream) kmsg.Request {
 	q := kmsg.NewPtrAlterPartitionRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 3))
-	for topic := range s.metadata().Topics() {
+	for topic := range f.metadata().Topics() {
 		for number, p := range topic.Partitions() {
-			leader := s.metadata().Broker(p.Leader)
+			leader := f.metadata().Broker(p.Leader)
 			if leader == nil {
 				continue
 			}
@@ -259,4 +259,4 @@ func invalidateChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
 }
 
 // metadata returns a node's newest metadata image.
-func (s *fakePeer) metadata() *image.Image { return s.Run.Commits.LatestImage() }
+func (f *fakePeer) metadata() *image.Image { return f.Run.Commits.LatestImage() }

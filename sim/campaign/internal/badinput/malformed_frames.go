@@ -24,13 +24,13 @@ func NewFrameFuzzer(a *harness.Actor) harness.Role {
 	return &frameFuzzer{a}
 }
 
-func (h *frameFuzzer) Finish(*task.Task) {}
+func (f *frameFuzzer) Finish(*task.Task) {}
 
-// Step opens a connection, misbehaves on it, and leaves.
-func (h *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
-	options := h.Options()
+// Step opens a connection, misbehaves on it and closes it.
+func (f *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
+	options := f.Options()
 	options.Complain = func(string) {} // the response to garbage need not parse
-	conn, err := client.Dial(t, options, h.DrawBroker(op), t.Now().Plus(client.DialPatience))
+	conn, err := client.Dial(t, options, f.DrawBroker(op), t.Now().Plus(client.DialPatience))
 	if err != nil {
 		return
 	}
@@ -40,25 +40,25 @@ func (h *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
 	case 1:
 		conn.SendRaw(binary.BigEndian.AppendUint32(nil, uint32(1<<31-1-op.Below(1<<20))))
 	case 2:
-		frame := kmsg.NewRequestFormatter().AppendRequest(nil, h.drawRequest(op), 1)
+		frame := kmsg.NewRequestFormatter().AppendRequest(nil, f.drawRequest(op), 1)
 		conn.SendRaw(frame[:op.Below(uint64(len(frame)))])
 	case 3:
-		frame := kmsg.NewRequestFormatter().AppendRequest(nil, h.drawRequest(op), 1)
+		frame := kmsg.NewRequestFormatter().AppendRequest(nil, f.drawRequest(op), 1)
 		for range 1 + op.Below(4) {
 			frame[4+op.Below(uint64(len(frame)-4))] ^= byte(1 << op.Below(8))
 		}
 		conn.SendRaw(frame)
 	default:
-		h.neverRead(op, conn)
+		f.neverRead(op, conn)
 	}
 	t.Sleep(time.Duration(op.Below(uint64(200 * time.Millisecond))))
 	conn.Close()
 }
 
 // neverRead sends many requests with large responses and reads none.
-func (h *frameFuzzer) neverRead(op *chance.Stream, conn *client.Conn) {
+func (f *frameFuzzer) neverRead(op *chance.Stream, conn *client.Conn) {
 	conn.Pause(true)
-	usable := h.Run.Ledger.Usable()
+	usable := f.Run.Ledger.Usable()
 	for range 1 + op.Below(30) {
 		request := kmsg.NewPtrFetchRequest()
 		request.SetVersion(clients.FetchVersionMax)
@@ -79,8 +79,9 @@ func garbage(op *chance.Stream, size int) []byte {
 	return p
 }
 
-// drawRequest returns a read-only request. With a flipped bit its effect would be unpredictable.
-func (h *frameFuzzer) drawRequest(op *chance.Stream) kmsg.Request {
+// drawRequest returns a read-only request. A write with a flipped bit would have an unpredictable
+// effect.
+func (f *frameFuzzer) drawRequest(op *chance.Stream) kmsg.Request {
 	if op.OneIn(2) {
 		request := kmsg.NewPtrMetadataRequest()
 		request.SetVersion(rpc.DrawVersion(op, 4, 13))
@@ -88,7 +89,7 @@ func (h *frameFuzzer) drawRequest(op *chance.Stream) kmsg.Request {
 	}
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(rpc.DrawVersion(op, clients.FetchVersionMin, clients.FetchVersionMax))
-	for _, target := range h.Run.Ledger.Usable() {
+	for _, target := range f.Run.Ledger.Usable() {
 		clients.AddFetch(request, &clients.Cursor{Topic: target}, 1000)
 	}
 	return request

@@ -86,14 +86,14 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	if conn == nil {
 		return
 	}
-	requested := p.Run.Cluster.Node(conn.Broker())
-	if requested == nil {
-		return // it is known by its address alone
+	node := p.Run.Cluster.Node(conn.Broker())
+	if node == nil {
+		return // the broker's ID is not known yet
 	}
-	life := requested.Incarnations()
+	incarnation := node.Incarnations()
 	_, response := conn.Call(t, request)
 	if response == nil {
-		if conn.Sound() && requested.Up() && requested.Incarnations() == life {
+		if conn.Sound() && node.Up() && node.Incarnations() == incarnation {
 			p.Fail("the broker closed the connection after a valid %s v%d", kmsg.NameForKey(request.Key()),
 				request.GetVersion())
 		}
@@ -122,8 +122,8 @@ func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// lengthen fills a request's strings with nonexistent names. One has the maximum length or, if it
-// is compact, is tooLong.
+// lengthen fills a request's strings with nonexistent names and gives one the maximum length. A
+// compact string may exceed the maximum instead, which tooLong reports.
 func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bool) {
 	// Without a timeout both are rejected before their strings are validated.
 	switch q := request.(type) {

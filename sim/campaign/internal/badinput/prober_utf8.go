@@ -19,7 +19,7 @@ const invalidUTF8OneIn = 8
 // invalidUTF8 is an invalid string and Java's decoding of it.
 type invalidUTF8 struct{ raw, read string }
 
-// invalidStrings holds truncated sequences, invalid lead bytes and surrogates.
+// invalidStrings returns truncated sequences, invalid lead bytes and surrogates.
 func invalidStrings() []invalidUTF8 {
 	const bad = "\uFFFD"
 	return []invalidUTF8{
@@ -46,7 +46,7 @@ func (p *prober) sendInvalidUTF8(t *task.Task, op *chance.Stream) {
 	if len(texts) == 0 {
 		return
 	}
-	if op.OneIn(4) && api.Key != wire.KeyOffsetCommit { // whose metadata may be of any length
+	if op.OneIn(4) && api.Key != wire.KeyOffsetCommit { // offset metadata may have any length
 		texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("\xff", longer))
 		if frame := rpc.Frame(request); len(frame) > longer { // not every version has every field
 			expectClose(p.Actor, t, p.DrawBroker(op), request, frame, "with a string that is oversized "+
@@ -85,8 +85,8 @@ func (p *prober) sendWithClientID(t *task.Task, name string, request kmsg.Reques
 }
 
 // hasAnyPrefix reports whether a string has one of the prefixes.
-func hasAnyPrefix(text string, those map[string]bool) bool {
-	for each := range those {
+func hasAnyPrefix(text string, prefixes map[string]bool) bool {
+	for each := range prefixes {
 		if strings.HasPrefix(text, each) {
 			return true
 		}

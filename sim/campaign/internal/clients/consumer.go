@@ -31,7 +31,7 @@ func NewConsumer(a *harness.Actor) harness.Role {
 // Finish implements harness.Role.
 func (c *Consumer) Finish(*task.Task) {}
 
-// Step does one operation.
+// Step performs one operation.
 func (c *Consumer) Step(t *task.Task, op *chance.Stream) {
 	if len(c.cursors) == 0 || len(c.cursors) < 8 && op.OneIn(10) {
 		c.follow(op)
@@ -84,7 +84,7 @@ func (c *Consumer) pickCursors(op *chance.Stream) []*Cursor {
 	return list
 }
 
-// seek moves a cursor somewhere.
+// seek moves a cursor to a random offset.
 func (c *Consumer) seek(op *chance.Stream, k *Cursor) {
 	switch op.Below(3) {
 	case 0:
@@ -101,7 +101,7 @@ func (c *Consumer) drop(k *Cursor) {
 	for i := range c.cursors {
 		if c.cursors[i] == k {
 			c.cursors = append(c.cursors[:i], c.cursors[i+1:]...)
-			c.forgetSession()
+			c.resetSession()
 			return
 		}
 	}
@@ -200,8 +200,8 @@ func (c *Consumer) handleFetch(t *task.Task, call *client.Call, k *Cursor,
 		c.handleRedirect(k, part)
 		return
 	}
-	got, fine := DecodeRecords(c.Actor, k.Topic, k.Partition, part.RecordBatches)
-	if !fine {
+	got, valid := DecodeRecords(c.Actor, k.Topic, k.Partition, part.RecordBatches)
+	if !valid {
 		return
 	}
 	f := check.Fetch{Operation: c.Run.Recorder.Done(c.Process, call),

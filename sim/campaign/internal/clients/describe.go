@@ -34,9 +34,9 @@ func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 		all = append(all, history.ListedTopic{Name: *one.Topic, ID: one.TopicID,
 			Partitions: int32(len(one.Partitions))})
 	}
-	wrong := a.Run.Ledger.Compare(all, called, check.Event(call.Returned), behind)
-	if wrong != "" {
-		a.FailOnLoss("Metadata: %s", wrong)
+	problem := a.Run.Ledger.Compare(all, called, check.Event(call.Returned), behind)
+	if problem != "" {
+		a.FailOnLoss("Metadata: %s", problem)
 	}
 }
 
@@ -71,7 +71,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 	}
 	if a.Run.Ledger.MayBeStale && len(reply.Resources) == 1 &&
 		kafka.ErrorCode(reply.Resources[0].ErrorCode) == kafka.ErrUnknownTopicOrPartition {
-		return // the broker's metadata lacks the topic so far
+		return // the broker's metadata does not have the topic yet
 	}
 	if len(reply.Resources) != 1 || reply.Resources[0].ErrorCode != 0 {
 		a.FailOnLoss("DescribeConfigs returned no result for %s", target.Name)

@@ -24,7 +24,7 @@ const (
 	FetchVersionMax = 18
 )
 
-// Cursor is where a consumer reads a partition.
+// Cursor is a consumer's position in a partition.
 type Cursor struct {
 	Topic     *history.Topic
 	Partition int32
@@ -50,8 +50,8 @@ func LeaderConn(a *harness.Actor, t *task.Task, k *Cursor) *client.Conn {
 	return a.Client.Leader(t, k.Topic.Partition(k.Partition))
 }
 
-// SplitByLeader separates the partitions whose leader is on a connection from the rest. Without a
-// connection it selects all.
+// SplitByLeader separates the cursors whose partitions are led by conn's broker from the rest. If
+// conn is nil, it selects all.
 func SplitByLeader(a *harness.Actor, conn *client.Conn, all []*Cursor) (here, rest []*Cursor) {
 	for _, k := range all {
 		if conn == nil || a.Client.Leads(conn, k.Topic.Partition(k.Partition)) {
@@ -106,13 +106,13 @@ func FetchResult(r *kmsg.FetchResponse, k *Cursor) *kmsg.FetchResponseTopicParti
 
 // DecodeRecords decodes records and checks the fields that the history omits. The result is valid
 // until the next call by any client.
-func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
-	bytes []byte) (got client.Fetched, fine bool) {
+func DecodeRecords(a *harness.Actor, topic *history.Topic, partition int32,
+	bytes []byte) (got client.Fetched, ok bool) {
 	got, err := a.Run.Reader.ReadAll(bytes)
 	if err != nil {
 		detected := errors.Is(err, batch.ErrCorrupt) || errors.Is(err, client.ErrPartial)
-		if !detected || !a.Run.MayBeCorrupt(on.Partition(partition)) {
-			a.Fail("%s-%d: cannot decode the fetched records: %v", on.Name, partition, err)
+		if !detected || !a.Run.MayBeCorrupt(topic.Partition(partition)) {
+			a.Fail("%s-%d: cannot decode the fetched records: %v", topic.Name, partition, err)
 		}
 		return got, false
 	}
@@ -122,7 +122,7 @@ func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
 		r := &all[i]
 		headers, tombstone = headers || r.Headers, tombstone || r.Tombstone
 		if !r.LogAppendTime && r.Timestamp != r.Own {
-			a.Fail("%s-%d: the timestamp of offset %d was %d and is %d", on.Name, partition,
+			a.Fail("%s-%d: the timestamp of offset %d was %d and is %d", topic.Name, partition,
 				r.Offset, r.Own, r.Timestamp)
 			return got, false
 		}
@@ -131,16 +131,16 @@ func DecodeRecords(a *harness.Actor, on *history.Topic, partition int32,
 		a.World.Trace.Sometimes(coverage.HeadersRead, headers)
 		a.World.Trace.Sometimes(coverage.TombstonesRead, tombstone)
 	}
-	sawCompaction(a, on, &got)
+	traceCompaction(a, topic, &got)
 	if v, n := a.Run.Commits, len(got.Batches); v != nil && n > 0 {
-		v.CheckRead(a.Name, on.Partition(partition), got.Batches[n-1])
+		v.CheckRead(a.Name, topic.Partition(partition), got.Batches[n-1])
 	}
 	return got, true
 }
 
-// sawCompaction counts the signs of compaction in a fetch.
-func sawCompaction(a *harness.Actor, on *history.Topic, got *client.Fetched) {
-	if !on.Compacted || len(got.Batches) == 0 {
+// traceCompaction records coverage of offset gaps and empty batches in a compacted topic.
+func traceCompaction(a *harness.Actor, topic *history.Topic, got *client.Fetched) {
+	if !topic.Compacted || len(got.Batches) == 0 {
 		return
 	}
 	gap, empty := false, false
@@ -154,13 +154,13 @@ func sawCompaction(a *harness.Actor, on *history.Topic, got *client.Fetched) {
 }
 
 // checkStorageError fails the run unless a fault explains a storage error.
-func checkStorageError(a *harness.Actor, on *history.Topic, partition int32, call *client.Call) {
+func checkStorageError(a *harness.Actor, topic *history.Topic, partition int32, call *client.Call) {
 	if a.Run.Shape.Nodes > 1 {
-		return // another broker has it
+		return // another broker may lead the partition
 	}
 	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
-	if healthy && !a.Run.Shape.BitRot && on.DeleteSent == check.Never {
-		a.Fail("%s-%d: %s returned a storage error on a healthy disk", on.Name, partition,
+	if healthy && !a.Run.Shape.BitRot && topic.DeleteSent == check.Never {
+		a.Fail("%s-%d: %s returned a storage error on a healthy disk", topic.Name, partition,
 			kmsg.NameForKey(call.Request.Key()))
 	}
 }

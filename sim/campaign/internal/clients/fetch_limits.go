@@ -15,12 +15,11 @@ import (
 	"odradek/sim/client"
 )
 
-// fullWait is the max_wait of a fetch that has no reason to wait: longer than anything
-// else takes in a healed world.
+// fullWait is the max_wait of a fetch that must not wait. It is longer than any other delay in a
+// healed world.
 const fullWait = 20 * time.Second
 
-// fetchBytesSmall is the broker's own limit in some runs, and more than any limit that
-// fetchFull draws.
+// fetchBytesSmall is the broker's fetch size limit in some runs. fetchFull never requests more.
 const fetchBytesSmall = 4096
 
 // fetchFull fetches with a size limit below the available data and a minimum of at least that
@@ -45,7 +44,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 		return true
 	}
 	request := c.DrawFetch(op, cursors)
-	request.IsolationLevel, request.Rack = 0, "" // the preferred read replica is another broker
+	request.IsolationLevel, request.Rack = 0, "" // avoid a redirect to a preferred read replica
 	request.MaxWaitMillis = int32(fullWait.Milliseconds())
 	request.MaxBytes = 1 + int32(op.Below(uint64(min(total, fetchBytesSmall))))
 	request.MinBytes = request.MaxBytes
@@ -76,7 +75,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 			c.Fail("the Fetch response omits %s-%d", k.Topic.Name, k.Partition)
 			return true
 		}
-		found[i].given = part
+		found[i].returned = part
 		// The fetch may wait if records were deleted meanwhile.
 		untouched = untouched && part.ErrorCode == 0 && kafka.Offset(part.LogStartOffset) <= k.Offset
 	}
@@ -88,7 +87,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 		c.checkFill(reply, int(request.MaxBytes), found)
 	}
 	for i, k := range cursors {
-		c.handleFetch(t, call, k, found[i].given)
+		c.handleFetch(t, call, k, found[i].returned)
 	}
 	return true
 }
@@ -97,10 +96,10 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 type fetchShare struct {
 	batches  []byte
 	bytesMax int
-	given    *kmsg.FetchResponseTopicPartition
+	returned *kmsg.FetchResponseTopicPartition
 }
 
-// available returns what an unlimited fetch finds at each cursor, and the total size.
+// available returns the data that an unlimited fetch finds at each cursor, and its total size.
 func (c *Consumer) available(t *task.Task, conn *client.Conn,
 	cursors []*Cursor) (found []fetchShare, total int) {
 	request := kmsg.NewPtrFetchRequest()
@@ -131,7 +130,7 @@ func (c *Consumer) checkFill(response *kmsg.FetchResponse, bytesMax int, found [
 	for i := range response.Topics {
 		for j := range response.Topics[i].Partitions {
 			part := &response.Topics[i].Partitions[j]
-			at := slices.IndexFunc(found, func(p fetchShare) bool { return p.given == part })
+			at := slices.IndexFunc(found, func(p fetchShare) bool { return p.returned == part })
 			if at < 0 || part.ErrorCode != 0 {
 				return
 			}

@@ -17,26 +17,26 @@ type session struct {
 	id, epoch int32
 	// broker owns the session and leads its partitions.
 	broker kafka.BrokerID
-	// withIDs says whether the session names topics by ID.
+	// withIDs is set if the session identifies topics by ID.
 	withIDs bool
 	// last is the previous request.
 	last *kmsg.FetchRequest
 }
 
-// fetchInSession reads from all partitions that one broker leads, naming only what
-// has changed since the last time.
+// fetchInSession fetches all partitions that one broker leads. An incremental request lists only
+// the partitions that have changed.
 func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	request := c.DrawFetch(op, c.cursors)
 	s := &c.session
 	fresh := s.id == 0 || op.OneIn(20)
 	conn, cursors := c.sessionBroker(t, op, fresh)
 	if conn == nil {
-		c.forgetSession()
+		c.resetSession()
 		return
 	}
 	if fresh {
 		if s.broker != conn.Broker() {
-			c.forgetSession()
+			c.resetSession()
 		}
 		*s = session{id: s.id, broker: conn.Broker()}
 		request.SetVersion(max(request.Version, fetchSessions))
@@ -50,8 +50,8 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	request.SessionID, request.SessionEpoch = s.id, s.epoch
 	for _, k := range cursors {
 		if k.Topic.Temporary && !s.withIDs {
-			// It can't be named in this session: begin another one next time.
-			c.forgetSession()
+			// A temporary topic needs its topic ID. Start a new session next time.
+			c.resetSession()
 			return
 		}
 		if fresh || !k.member || k.sessionOffset != k.Offset {
@@ -62,14 +62,14 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	call, response := conn.Call(t, request)
 	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
-		c.forgetSession()
+		c.resetSession()
 		return
 	}
 	switch code := kafka.ErrorCode(reply.ErrorCode); code {
 	case kafka.None:
 	case kafka.ErrFetchSessionIDNotFound, kafka.ErrInvalidFetchSessionEpoch,
 		kafka.ErrFetchSessionTopicIDError:
-		c.forgetSession()
+		c.resetSession()
 		return
 	default:
 		c.Fail("Fetch v%d in a session returned %v", request.Version, code)
@@ -86,7 +86,7 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 		}
 	}
 	if s.id == 0 {
-		c.forgetSession()
+		c.resetSession()
 	}
 }
 
@@ -100,8 +100,9 @@ func (s *session) keepOptions(op *chance.Stream, request *kmsg.FetchRequest) {
 	s.last = request
 }
 
-// sessionBroker returns the connection to the broker that has the session, or is to have a new
-// one, and the partitions that it leads. There is none if a partition of the session has moved.
+// sessionBroker returns a connection to the session's broker, or to a random leader if fresh is
+// set, and the cursors whose partitions it leads. It returns nil if a partition in the session has
+// changed leader.
 func (c *Consumer) sessionBroker(t *task.Task, op *chance.Stream,
 	fresh bool) (*client.Conn, []*Cursor) {
 	if fresh {
@@ -118,7 +119,7 @@ func (c *Consumer) sessionBroker(t *task.Task, op *chance.Stream,
 	return conn, here
 }
 
-func (c *Consumer) forgetSession() {
+func (c *Consumer) resetSession() {
 	c.session = session{}
 	for _, k := range c.cursors {
 		k.member = false

@@ -30,9 +30,9 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.
 		return
 	case kafka.ErrMessageTooLarge:
 		// Only the stored size counts, not the number of records.
-		packsAnew := slices.ContainsFunc(r.Shape.Settings,
+		recompresses := slices.ContainsFunc(r.Shape.Settings,
 			func(e config.Entry) bool { return e.Name == config.CompressionType })
-		if len(b) > r.Shape.MessageBytesMax || packsAnew || t.Overrides(config.CompressionType) {
+		if len(b) > r.Shape.MessageBytesMax || recompresses || t.Overrides(config.CompressionType) {
 			return
 		}
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID:
@@ -43,9 +43,9 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.
 	a.FailOnLoss("%s: a valid batch of %d bytes was rejected with %v", t.Name, len(b), code)
 }
 
-// checkCommitted looks into the brokers when one has acknowledged a batch: the batch is below the
-// high watermark. From outside, an early acknowledgement only shows if the broker crashes before
-// the commit. Runs in which a restart may lose records are left out.
+// checkCommitted inspects the brokers to check that an acknowledged batch is below the high
+// watermark. A client could detect an early acknowledgement only if the broker crashed before the
+// commit. Runs in which a restart may lose records are skipped.
 func (p *idempotentProducer) checkCommitted(s *partitionQueue, base kafka.Offset) {
 	if v := p.Run.Commits; v != nil {
 		v.CheckAcknowledged(s.topic.Partition(s.partition), base)

@@ -35,12 +35,12 @@ const (
 // is known. After abandoning a batch it gets a new producer ID.
 type idempotentProducer struct {
 	*harness.Actor
-	shared  *Producers
-	id      kafka.ProducerID
-	epoch   kafka.ProducerEpoch
-	streams []*partitionQueue
-	flights []*inFlightRequest
-	unacked int
+	shared   *Producers
+	id       kafka.ProducerID
+	epoch    kafka.ProducerEpoch
+	streams  []*partitionQueue
+	requests []*inFlightRequest
+	unacked  int
 	// broken is set once the producer ID must not be used again.
 	broken bool
 }
@@ -88,7 +88,7 @@ type pendingBatch struct {
 type inFlightRequest struct {
 	conn     *client.Conn
 	call     *client.Call
-	parcels  []*pendingBatch
+	batches  []*pendingBatch
 	deadline kafka.Instant
 }
 
@@ -101,18 +101,18 @@ func (p *Producers) NewIdempotent(a *harness.Actor) harness.Role {
 
 // Step creates some batches and advances the pending ones.
 func (p *idempotentProducer) Step(t *task.Task, op *chance.Stream) {
-	if p.id == kafka.NoProducerID && !p.begin(t, op) {
+	if p.id == kafka.NoProducerID && !p.initProducerID(t, op) {
 		return
 	}
 	for range 1 + op.Below(3) {
 		if p.unacked < unackedMax && !p.broken {
-			p.make(t, op)
+			p.addBatch(t, op)
 		}
 	}
 	p.advance(t, op)
 }
 
-// Finish sends until everything has an outcome, in a healed world.
+// Finish retries in the healed world until every batch has an outcome.
 func (p *idempotentProducer) Finish(t *task.Task) {
 	op := chance.New(uint64(p.Process), "finish")
 	for p.unacked > 0 {
@@ -121,8 +121,8 @@ func (p *idempotentProducer) Finish(t *task.Task) {
 	}
 }
 
-// begin obtains a producer ID.
-func (p *idempotentProducer) begin(t *task.Task, op *chance.Stream) bool {
+// initProducerID obtains a producer ID and reports whether it succeeded.
+func (p *idempotentProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.SetVersion(rpc.DrawVersion(op, 0, 5))
 	_, response := p.Call(t, request)
@@ -136,8 +136,8 @@ func (p *idempotentProducer) begin(t *task.Task, op *chance.Stream) bool {
 	return true
 }
 
-// make creates a batch for a random partition.
-func (p *idempotentProducer) make(t *task.Task, op *chance.Stream) {
+// addBatch creates a batch for a random partition.
+func (p *idempotentProducer) addBatch(t *task.Task, op *chance.Stream) {
 	target, partition := p.DrawPartition(op)
 	if target == nil {
 		return
@@ -171,18 +171,18 @@ func (p *idempotentProducer) stream(target *history.Topic, partition int32) *par
 // advance handles available responses and sends the batches that are ready.
 func (p *idempotentProducer) advance(t *task.Task, op *chance.Stream) {
 	p.receive(t)
-	if p.broken && len(p.flights) == 0 {
+	if p.broken && len(p.requests) == 0 {
 		p.abandon()
 		return
 	}
-	for !p.broken && p.hasWaiting() && len(p.flights) < inFlightMax {
+	for !p.broken && p.hasWaiting() && len(p.requests) < inFlightMax {
 		if !p.sendRequest(t, op) {
 			return
 		}
 	}
-	if len(p.flights) > 0 && (p.broken || p.Run.Stopping || op.OneIn(3)) {
+	if len(p.requests) > 0 && (p.broken || p.Run.Stopping || op.OneIn(3)) {
 		// The wait needs no deadline: each request has its own.
-		_, _ = p.flights[0].call.Await(t, min(p.flights[0].deadline, t.Now().Plus(50*time.Millisecond)))
+		_, _ = p.requests[0].call.Await(t, min(p.requests[0].deadline, t.Now().Plus(50*time.Millisecond)))
 		p.receive(t)
 	}
 }
@@ -206,8 +206,8 @@ func (s *partitionQueue) waiting() *pendingBatch {
 	return nil
 }
 
-// sendRequest sends one request with a batch of some partitions, which have one leader. It reports
-// false if that cannot be reached.
+// sendRequest sends one request with a batch for each of several partitions that share a leader. It
+// returns false if the leader is unreachable.
 func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 	request := rpc.NewProduce(check.AcksAll)
 	f := &inFlightRequest{}
@@ -216,7 +216,7 @@ func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 	for i := range p.streams {
 		s := p.streams[(from+i)%len(p.streams)]
 		one := s.waiting()
-		if one == nil || len(f.parcels) == partitions {
+		if one == nil || len(f.batches) == partitions {
 			continue
 		}
 		on := s.topic.Partition(s.partition)
@@ -233,38 +233,38 @@ func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 		}
 		request.Add(s.topic, s.partition, one.bytes)
 		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
-		f.parcels = append(f.parcels, one)
+		f.batches = append(f.batches, one)
 	}
 	f.call, f.deadline = f.conn.Send(request.Finish(op), true), f.conn.Deadline(t)
-	for _, one := range f.parcels {
+	for _, one := range f.batches {
 		one.record.Sends++
 		recordSend(p.Run, one.record, f.conn, f.call)
 		if one.record.Call == check.Never {
 			one.record.Call = check.Event(f.call.Called)
 		}
 	}
-	p.flights = append(p.flights, f)
+	p.requests = append(p.requests, f)
 	return true
 }
 
 // receive handles available responses and closes connections whose requests have timed out.
 func (p *idempotentProducer) receive(t *task.Task) {
-	for len(p.flights) > 0 {
-		f := p.flights[0]
+	for len(p.requests) > 0 {
+		f := p.requests[0]
 		if !f.call.Done() {
 			if t.Now() < f.deadline {
 				break
 			}
-			f.conn.GiveUp(f.call) // every call of the connection is done now
+			f.conn.GiveUp(f.call) // this completes every call on the connection
 			continue
 		}
-		p.flights = p.flights[1:]
+		p.requests = p.requests[1:]
 		response, err := f.call.Await(t, kafka.Never)
 		reply, _ := response.(*kmsg.ProduceResponse)
 		if reply != nil && reply.ThrottleMillis > 0 {
 			p.World.Trace.Sometimes(coverage.ProducerThrottled, true)
 		}
-		for _, one := range f.parcels {
+		for _, one := range f.batches {
 			one.inFlight = false
 			if err != nil || reply == nil {
 				one.inDoubt = true
@@ -282,7 +282,8 @@ func (p *idempotentProducer) receive(t *task.Task) {
 }
 
 // mayBeUnknown reports whether a leader may fail to recognize a retry: see MayLackState. As in
-// Kafka, it also forgets a batch once inFlightMax later ones have overtaken its response.
+// Kafka, the leader also evicts a batch's metadata once inFlightMax later ones have overtaken its
+// response.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
 	evicted := one.overtaker != nil && one.stream.sent-one.number >= inFlightMax
 	return one.inDoubt && (evicted || p.Run.Recorder.MayLackState(one.record))
@@ -315,7 +316,7 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
 			earlier.overtaker = cmp.Or(earlier.overtaker, one.record)
 		}
-		sawCodec(p.Actor, s.topic, one.bytes.Codec())
+		traceCodec(p.Actor, s.topic, one.bytes.Codec())
 		p.TraceEvent("acked", s.topic.Name, int64(s.partition), response.BaseOffset)
 		if one.timeoutConn == f.conn && one.timeoutOffset != response.BaseOffset &&
 			one.timeoutEpoch == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
@@ -325,10 +326,10 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		p.drop(one)
 		return
 	case code == kafka.ErrRequestTimedOut && response.BaseOffset >= 0:
-		// It was appended, and stays there at least as long as the broker runs and leads.
+		// The batch was appended, and keeps its offset at least while this broker remains the leader.
 		one.timeoutOffset, one.timeoutConn, one.timeoutEpoch = response.BaseOffset, f.conn, one.sentIn
 	case code == kafka.ErrOutOfOrderSequenceNumber && first:
-		// A leader that does not know that it was deposed lacks what the next one has acknowledged.
+		// A deposed leader that is unaware of it lacks the batches that its successor acknowledged.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
 		if leads && s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one) {
 			p.FailOnLoss("%s-%d: producer %d: sequence %d was rejected as out of order although all "+
@@ -359,7 +360,7 @@ func (p *idempotentProducer) drop(one *pendingBatch) {
 	}
 }
 
-// abandon abandons the pending batches and the producer ID.
+// abandon discards the pending batches and the producer ID.
 func (p *idempotentProducer) abandon() {
 	for _, s := range p.streams {
 		for _, one := range s.unacked {

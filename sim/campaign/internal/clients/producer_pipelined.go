@@ -41,7 +41,7 @@ func (p *plainProducer) pipeline(t *task.Task, op *chance.Stream) {
 		request := rpc.NewProduce(check.AcksAll)
 		request.Add(target, partition, b)
 		calls[i] = conn.Send(request.Finish(op), true)
-		p.begin(calls[i], all[i:i+1])
+		p.recordSends(calls[i], all[i:i+1])
 	}
 	for i, call := range calls {
 		p.await(t, conn, call, all[i:i+1])

@@ -16,7 +16,7 @@ import (
 	"odradek/sim/client"
 )
 
-// sendsMax is how often a plain producer sends a batch at most.
+// sendsMax limits a plain producer's attempts to send a batch.
 const sendsMax = 4
 
 // plainProducer is a non-idempotent producer, whose retries may create duplicates.
@@ -81,11 +81,11 @@ func (p *plainProducer) Step(t *task.Task, op *chance.Stream) {
 
 // send sends one request to each leader and returns the batches to retry.
 func (p *plainProducer) send(t *task.Task, op *chance.Stream, acks int16,
-	all []*plainBatch) (again []*plainBatch) {
+	all []*plainBatch) (retries []*plainBatch) {
 	for len(all) > 0 {
 		conn := p.Client.Leader(t, all[0].on())
 		if conn == nil {
-			return append(again, all...)
+			return append(retries, all...)
 		}
 		request := rpc.NewProduce(acks)
 		var here, rest []*plainBatch
@@ -98,17 +98,17 @@ func (p *plainProducer) send(t *task.Task, op *chance.Stream, acks int16,
 			here = append(here, one)
 		}
 		call := conn.Send(request.Finish(op), acks != check.AcksNone)
-		p.begin(call, here)
+		p.recordSends(call, here)
 		if acks != check.AcksNone {
-			again = append(again, p.await(t, conn, call, here)...)
+			retries = append(retries, p.await(t, conn, call, here)...)
 		}
 		all = rest
 	}
-	return again
+	return retries
 }
 
-// begin records that batches were sent.
-func (p *plainProducer) begin(call *client.Call, all []*plainBatch) {
+// recordSends records that batches were sent.
+func (p *plainProducer) recordSends(call *client.Call, all []*plainBatch) {
 	for _, one := range all {
 		one.record.Sends++
 		if one.record.Call == check.Never {
@@ -119,7 +119,7 @@ func (p *plainProducer) begin(call *client.Call, all []*plainBatch) {
 
 // await handles a response and returns the batches to retry.
 func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call,
-	all []*plainBatch) (again []*plainBatch) {
+	all []*plainBatch) (retries []*plainBatch) {
 	response := conn.Answer(t, call, 0)
 	if response == nil {
 		for _, one := range all {
@@ -130,15 +130,15 @@ func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call
 	reply := response.(*kmsg.ProduceResponse)
 	for _, one := range all {
 		if p.handleResult(one, call, rpc.ProduceResult(reply, one.topic, one.partition)) {
-			again = append(again, one)
+			retries = append(retries, one)
 		}
 	}
-	return again
+	return retries
 }
 
 // handleResult handles the result for one batch and reports whether to retry.
 func (p *plainProducer) handleResult(one *plainBatch, call *client.Call,
-	response *kmsg.ProduceResponseTopicPartition) (again bool) {
+	response *kmsg.ProduceResponseTopicPartition) (retry bool) {
 	if response == nil {
 		p.Fail("the Produce response omits partition %d of %s", one.partition, one.topic.Name)
 		return false
@@ -148,7 +148,7 @@ func (p *plainProducer) handleResult(one *plainBatch, call *client.Call,
 	case code == kafka.None:
 		one.record.Outcome, one.record.Return = check.OK, check.Event(call.Returned)
 		one.record.Base = kafka.Offset(response.BaseOffset)
-		sawCodec(p.Actor, one.topic, one.bytes.Codec())
+		traceCodec(p.Actor, one.topic, one.bytes.Codec())
 		p.TraceEvent("acked", one.topic.Name, int64(one.partition), response.BaseOffset)
 		return false
 	case rpc.RejectsProduce(code):

@@ -31,8 +31,8 @@ type Producers struct {
 	lastLong kafka.Instant
 }
 
-// drawBatch picks what a batch looks like. Most are small; a few are so large
-// that they fill a good part of a journal file, and some are over the limit.
+// drawBatch chooses a batch's shape. Most batches are small. A few fill much of a journal file, and
+// some exceed the size limit.
 func (p *Producers) drawBatch(a *harness.Actor, op *chance.Stream,
 	target *history.Topic) client.Shape {
 	s := client.Shape{
@@ -62,7 +62,7 @@ func (p *Producers) drawBatch(a *harness.Actor, op *chance.Stream,
 	return s
 }
 
-// mayBeLong reports whether it is time for a long value again.
+// mayBeLong reports whether the run uses long values and longPause has passed since the last one.
 func (p *Producers) mayBeLong(r *harness.Run) bool {
 	return r.Shape.LongValues &&
 		(p.lastLong == 0 || r.World.Now() >= p.lastLong.Plus(longPause))
@@ -78,8 +78,8 @@ func slowBystander(a *harness.Actor) {
 	}
 }
 
-// sawCodec counts how an acknowledged batch was compressed when it was sent.
-func sawCodec(a *harness.Actor, on *history.Topic, codec batch.Codec) {
+// traceCodec records coverage of an acknowledged batch's codec, and of recompression by the broker.
+func traceCodec(a *harness.Actor, on *history.Topic, codec batch.Codec) {
 	a.World.Trace.Sometimes(coverage.CodecSites()[codec], true)
 	wanted := ""
 	for _, s := range on.Settings {

@@ -19,11 +19,11 @@ type Scanner struct {
 	*harness.Actor
 	// wanted is set while a scan is requested.
 	wanted bool
-	// waits requests the check in scanner_long_poll.go.
-	waits bool
-	// idles requests the check in scanner_idle.go.
-	idles  bool
-	rounds int
+	// longPollWanted requests the check in scanner_long_poll.go.
+	longPollWanted bool
+	// idleWanted requests the check in scanner_idle.go.
+	idleWanted bool
+	rounds     int
 	// before and after run on the scanner's task, around the topics of each scan.
 	before, after ScanStep
 }
@@ -34,7 +34,7 @@ type ScanStep func(t *task.Task, op *chance.Stream, a *harness.Actor)
 // NewScanner adds the scanner to a run. Each scan calls before, reads all topics and calls after.
 func NewScanner(r *harness.Run, before, after ScanStep) *Scanner {
 	s := &Scanner{before: before, after: after}
-	s.Actor = r.AddAuxiliary("scanner", s.live)
+	s.Actor = r.AddAuxiliary("scanner", s.loop)
 	return s
 }
 
@@ -44,20 +44,20 @@ func (s *Scanner) Scan() {
 	s.Run.Await("everything was read once", harness.StepTimeout, func() bool { return !s.wanted })
 }
 
-func (s *Scanner) live(t *task.Task) {
+func (s *Scanner) loop(t *task.Task) {
 	for {
 		for !s.wanted {
-			if s.waits {
+			if s.longPollWanted {
 				s.reach(t)
 				s.waitForRecords(t)
 				s.Client.Close()
-				s.waits = false
+				s.longPollWanted = false
 			}
-			if s.idles {
+			if s.idleWanted {
 				s.reach(t)
 				s.stayIdle(t)
 				s.Client.Close()
-				s.idles = false
+				s.idleWanted = false
 			}
 			t.Sleep(harness.PollInterval)
 		}
@@ -110,7 +110,7 @@ func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Top
 // ScanRetries limits the rescans after the log start offset has moved.
 const ScanRetries = 20
 
-// present reports whether a topic that may have been deleted is there.
+// present reports whether a topic that may have been deleted still exists.
 func (s *Scanner) present(t *task.Task, target *history.Topic) bool {
 	request := kmsg.NewPtrMetadataRequest()
 	request.SetVersion(12)
@@ -122,8 +122,8 @@ func (s *Scanner) present(t *task.Task, target *history.Topic) bool {
 	return ok && len(reply.Topics) == 1 && reply.Topics[0].ErrorCode == 0
 }
 
-// scanPartition reads a partition from its start to its end; it reports false if
-// the start moved meanwhile.
+// scanPartition reads a whole partition. It returns false if the scan must be retried, for example
+// because the log start offset moved.
 func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool {
 	called := s.Run.Recorder.Stamp()
 	start := ListOffset(s.Actor, t, k, kafka.EarliestTimestamp, 1)
@@ -163,20 +163,20 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 			s.markUnreadable(k)
 			return true
 		}
-		got, fine := DecodeRecords(s.Actor, k.Topic, k.Partition, part.RecordBatches)
+		got, valid := DecodeRecords(s.Actor, k.Topic, k.Partition, part.RecordBatches)
 		some := got.Records
-		if fine && len(got.Batches) == 0 && k.Topic.Retention {
+		if valid && len(got.Batches) == 0 && k.Topic.Retention {
 			return false // the requested records are being deleted
 		}
-		if s.Run.Shape.Nodes > 1 && fine && kafka.Offset(part.HighWatermark) <= k.Offset {
-			return false // a new leader, which does not know yet how much is committed
+		if s.Run.Shape.Nodes > 1 && valid && kafka.Offset(part.HighWatermark) <= k.Offset {
+			return false // a new leader's high watermark is still stale
 		}
-		if !fine || len(got.Batches) == 0 {
-			s.handleEmpty(k, fine)
+		if !valid || len(got.Batches) == 0 {
+			s.handleEmpty(k, valid)
 			return true
 		}
 		if k.Topic.Compacted {
-			scan.Batches = append(scan.Batches, heads(got.Batches, k.Offset, scan.End)...)
+			scan.Batches = append(scan.Batches, batchHeaders(got.Batches, k.Offset, scan.End)...)
 		}
 		for len(some) > 0 && some[0].Offset < k.Offset {
 			some = some[1:] // batches are sent whole
@@ -196,8 +196,8 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 }
 
 // handleEmpty handles an unexpectedly empty fetch.
-func (s *Scanner) handleEmpty(k *Cursor, fine bool) {
-	if fine {
+func (s *Scanner) handleEmpty(k *Cursor, valid bool) {
+	if valid {
 		s.FailOnLoss("%s-%d: no records at offset %d, below the end offset", k.Topic.Name,
 			k.Partition, k.Offset)
 	}
@@ -234,8 +234,8 @@ func (s *Scanner) checkTimes(t *task.Task, op *chance.Stream, k *Cursor, all []c
 	}
 }
 
-// heads are the batches of [from, end) as the history has them.
-func heads(batches []batch.Batch, from, end kafka.Offset) (all []check.Batch) {
+// batchHeaders converts the batches that end in [from, end) to the history's format.
+func batchHeaders(batches []batch.Batch, from, end kafka.Offset) (all []check.Batch) {
 	for _, b := range batches {
 		if b.LastOffset() >= from && b.LastOffset() < end {
 			all = append(all, check.Batch{Base: b.BaseOffset(), Last: b.LastOffset(),

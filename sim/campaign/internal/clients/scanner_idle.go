@@ -34,8 +34,8 @@ func (s *Scanner) CheckIdleTimeouts() {
 		!r.Shape.IsMixed() || !draw.OneIn(quietOneIn) {
 		return
 	}
-	s.idles = true
-	r.Await("a client was quiet", 2*idleTimeout, func() bool { return !s.idles })
+	s.idleWanted = true
+	r.Await("a client was quiet", 2*idleTimeout, func() bool { return !s.idleWanted })
 }
 
 // stayIdle checks which fetch sessions and connections survive inactivity.
@@ -85,7 +85,7 @@ func (s *Scanner) fillSessionCache(t *task.Task, conn *client.Conn) {
 	slots := 0
 	for _, entry := range s.Run.Shape.Settings {
 		if entry.Name == config.FetchSessionCacheSlots {
-			slots, _ = strconv.Atoi(entry.Value) // the run has written it
+			slots, _ = strconv.Atoi(entry.Value) // the shape generated this value
 		}
 	}
 	if (len(all) > 0) != (slots > 0) || len(all) > slots {
@@ -114,7 +114,8 @@ func (s *Scanner) fillSessionCache(t *task.Task, conn *client.Conn) {
 	}
 }
 
-// fetchIn fetches some partitions in an epoch of a session, and returns the session's ID.
+// fetchIn sends a Fetch with the given session ID, epoch and partition count, and returns the
+// response's session ID.
 func (s *Scanner) fetchIn(t *task.Task, conn *client.Conn, session, epoch int32, partitions int32) (
 	id int32, code kafka.ErrorCode) {
 	request := kmsg.NewPtrFetchRequest()

@@ -26,15 +26,15 @@ const (
 	waitsMax = 3
 )
 
-// CheckLongPoll has the scanner wait for a record and write it.
+// CheckLongPoll checks that an append wakes a waiting fetch promptly.
 func (s *Scanner) CheckLongPoll() {
 	r := s.Run
 	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.Shape.BitRot {
 		return
 	}
-	s.waits = true
+	s.longPollWanted = true
 	r.Await("the long poll completes", harness.StepTimeout, func() bool {
-		return !s.waits
+		return !s.longPollWanted
 	})
 }
 
@@ -64,8 +64,8 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 		late)
 }
 
-// waitForRecord waits for a record at the end of a partition, writes it as another client, and
-// returns how much later than its acknowledgement it came.
+// waitForRecord starts a fetch at the end of a partition and produces a record with another client.
+// It returns the delay between the acknowledgement and the Fetch response.
 func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, reported bool) {
 	conn := s.Client.Leader(t, k.Topic.Partition(0))
 	if conn == nil {

@@ -24,7 +24,7 @@ import (
 type TopicOwner struct {
 	*harness.Actor
 	Topic *history.Topic
-	// Settings are further settings of the topic, as name and value.
+	// Settings are additional topic settings, as name and value.
 	Settings [][2]string
 	// Partitions is the number of partitions, if more than one. Most methods use only the first.
 	Partitions int
@@ -50,7 +50,7 @@ func (o *TopicOwner) Close() {
 	})
 }
 
-// Await waits until something holds for the partition.
+// Await waits until holds returns true for the partition's metadata.
 func (o *TopicOwner) Await(what string, holds func(p *image.Partition) bool) {
 	o.Run.Await(what, harness.StepTimeout, func() bool {
 		t := o.Run.NewestImage().Topic(o.Topic.Name)
@@ -58,7 +58,7 @@ func (o *TopicOwner) Await(what string, holds func(p *image.Partition) bool) {
 	})
 }
 
-// CallController sends a request to some broker until the controller has responded.
+// CallController retries a request on any broker until the controller responds.
 func (o *TopicOwner) CallController(t *task.Task, request kmsg.Request) kmsg.Response {
 	for {
 		if _, response := o.Call(t, request); response != nil && !o.Run.LostController(response) {
@@ -126,7 +126,7 @@ func NodeIDs(nodes []*harness.Node) (ids []int32) {
 	return ids
 }
 
-// NextBatch makes a batch of a few records.
+// NextBatch builds a batch of a few records.
 func (o *TopicOwner) NextBatch() batch.Batch {
 	o.Count++
 	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},

@@ -22,7 +22,7 @@ func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
 	final := map[kafka.TopicPartition]check.Scan{}
 	for _, s := range slices.Concat(r.Recorder.WithoutRetention.Scans,
 		r.Recorder.WithRetention.Scans) {
-		final[s.Partition] = s // the last one stays
+		final[s.Partition] = s // keep the last scan
 	}
 	for i := range h.Settlements {
 		s := &h.Settlements[i]
@@ -31,15 +31,15 @@ func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
 		}
 		for _, g := range w.groups {
 			if g.shape.ID == s.Group {
-				s.Ends = w.endsOf(g, final)
+				s.Ends = w.endOffsets(g, final)
 			}
 		}
 	}
 	return groups.RunSearched(h, search)
 }
 
-// endsOf returns the final end offsets of a group's partitions.
-func (w *Workload) endsOf(g *group, final map[kafka.TopicPartition]check.Scan) []groups.End {
+// endOffsets returns the final end offsets of a group's partitions.
+func (w *Workload) endOffsets(g *group, final map[kafka.TopicPartition]check.Scan) []groups.End {
 	var all []groups.End
 	for _, topic := range w.groupTopics(g) {
 		for partition := range w.run.Ledger.ByID[topic.ID].PartitionsMax {

@@ -10,7 +10,7 @@ import (
 	"odradek/sim/member"
 )
 
-// groupClient is a client that consumes in a group: one member after another.
+// groupClient consumes in a group. It runs one member at a time, and replaces it when it stops.
 type groupClient struct {
 	*clients.Consumer
 	shared   *Workload
@@ -19,10 +19,10 @@ type groupClient struct {
 	member   *member.Member
 	// refreshed is the member that has already switched to correct behaviour.
 	refreshed *member.Member
-	// returns is set if the client rejoins after the final restart.
-	returns bool
-	polls   uint32
-	lives   uint32
+	// rejoins is set if the client rejoins after the final restart.
+	rejoins      bool
+	polls        uint32
+	incarnations uint32
 }
 
 // Step performs one operation of the fault phase, and sometimes misbehaves as real clients do.
@@ -34,10 +34,10 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 	m := c.member
 	switch op.Below(256) {
 	case 0, 1: // its process is killed
-		c.end(t, op, false)
+		c.stopMember(t, op, false)
 		t.Sleep(op.Between(0, c.group.shape.Session))
 	case 2, 3:
-		c.end(t, op, true)
+		c.stopMember(t, op, true)
 		t.Sleep(op.Between(0, c.group.shape.Session/2))
 	case 4, 5, 6: // it stalls on a record and then commits anyway
 		t.Sleep(op.Between(c.group.shape.Session, 2*c.group.shape.Session))
@@ -52,7 +52,7 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 		c.resubscribe(op)
 	case 19, 20: // it replaces itself, as after an undetected crash
 		old := c.member
-		c.begin()
+		c.startMember()
 		c.poll(t, op)
 		old.CommitAll(t, op)
 		old.Drop()
@@ -83,13 +83,13 @@ func (c *groupClient) followPhase(t *task.Task) {
 	switch c.shared.phase {
 	case phaseWork, phaseSettle:
 	case phaseReturn:
-		if !c.returns {
+		if !c.rejoins {
 			return
 		}
 	default:
 		if c.member != nil {
 			op := c.next()
-			c.end(t, &op, op.OneIn(2))
+			c.stopMember(t, &op, op.OneIn(2))
 		}
 		return
 	}
@@ -109,12 +109,12 @@ func (c *groupClient) next() chance.Stream {
 	return chance.New(uint64(c.Process)<<32|uint64(c.polls), "poll")
 }
 
-// begin starts a member.
-func (c *groupClient) begin() {
+// startMember starts a new member.
+func (c *groupClient) startMember() {
 	shape := &c.group.shape
-	c.lives++
+	c.incarnations++
 	protocol := shape.Protocol
-	choice := chance.New(uint64(c.Process)<<32|uint64(c.lives), "protocol")
+	choice := chance.New(uint64(c.Process)<<32|uint64(c.incarnations), "protocol")
 	if shape.Migrates && choice.OneIn(2) {
 		protocol = member.Consumer
 	}
@@ -126,9 +126,9 @@ func (c *groupClient) begin() {
 		Complain: c.Fail, Trace: c.World.Trace})
 }
 
-// end stops the member, cleanly or not.
-func (c *groupClient) end(t *task.Task, op *chance.Stream, inOrder bool) {
-	if inOrder {
+// stopMember stops the member. It leaves the group only if clean is set.
+func (c *groupClient) stopMember(t *task.Task, op *chance.Stream, clean bool) {
+	if clean {
 		c.member.Leave(t, op)
 	} else {
 		c.member.Drop()
@@ -150,7 +150,7 @@ const commitOneIn = 4
 // poll runs one iteration of the consumer loop: maintain membership, fetch, commit.
 func (c *groupClient) poll(t *task.Task, op *chance.Stream) {
 	if c.member == nil || c.member.Dead() {
-		c.begin()
+		c.startMember()
 	}
 	m := c.member
 	m.Poll(t, op)
@@ -164,7 +164,7 @@ func (c *groupClient) poll(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// groupFetchWait is how long a member's fetch may wait at most: it has heartbeats to send.
+// groupFetchWait limits a member's fetch wait, so that it can send heartbeats in time.
 const groupFetchWait = 20 * time.Millisecond
 
 // readClaims fetches from every assigned partition.

@@ -70,38 +70,38 @@ type activeLoad struct {
 	at        int
 }
 
-// coordinatorBegins records a reload, or the load of a new coordinator whose predecessors may not
-// know of it yet.
-func (n *coordinatorHost) coordinatorBegins(partition kafka.Partition) {
-	n.loadingBegins(partition)
-	if slices.Contains(n.coordinates, partition) {
+// coordinatorBegins records the start of a load. If the coordinator is new on this node, its
+// predecessors, which may not know that they are deposed, count as loading too.
+func (h *coordinatorHost) coordinatorBegins(partition kafka.Partition) {
+	h.loadingBegins(partition)
+	if slices.Contains(h.coordinates, partition) {
 		return
 	}
-	for _, before := range n.shared.hosts {
+	for _, before := range h.shared.hosts {
 		if before.node.Up() && slices.Contains(before.coordinates, partition) {
 			before.loadingBegins(partition)
 		}
 	}
-	n.coordinates = append(n.coordinates, partition)
+	h.coordinates = append(h.coordinates, partition)
 }
 
-// loadingBegins records that a coordinator is loading or was replaced by one that is. Meanwhile
-// neither one's Heartbeat responses or JoinGroup generations prove anything.
-func (n *coordinatorHost) loadingBegins(partition kafka.Partition) {
-	n.loadingEnds(partition)
-	record, loads := n.shared.groupRecord, n.shared.loadsOf(partition)
-	n.loading = append(n.loading, activeLoad{partition, len(loads.Loading)})
+// loadingBegins records that a coordinator is loading, or that its successor is. During the load,
+// the Heartbeat responses and JoinGroup generations of both are unreliable.
+func (h *coordinatorHost) loadingBegins(partition kafka.Partition) {
+	h.loadingEnds(partition)
+	record, loads := h.shared.groupRecord, h.shared.loadsOf(partition)
+	h.loading = append(h.loading, activeLoad{partition, len(loads.Loading)})
 	loads.Loading = append(loads.Loading, groups.Loading{From: record.Event(), To: check.Never})
 }
 
 // loadingEnds records the end of one partition's load, or of all loads when the process has exited.
-func (n *coordinatorHost) loadingEnds(partitions ...kafka.Partition) {
-	record := n.shared.groupRecord
-	n.loading = slices.DeleteFunc(n.loading, func(l activeLoad) bool {
+func (h *coordinatorHost) loadingEnds(partitions ...kafka.Partition) {
+	record := h.shared.groupRecord
+	h.loading = slices.DeleteFunc(h.loading, func(l activeLoad) bool {
 		if len(partitions) > 0 && !slices.Contains(partitions, l.partition) {
 			return false
 		}
-		n.shared.loadsOf(l.partition).Loading[l.at].To = record.Event()
+		h.shared.loadsOf(l.partition).Loading[l.at].To = record.Event()
 		return true
 	})
 }
@@ -114,11 +114,11 @@ func (w *Workload) loadsOf(partition kafka.Partition) *groups.Coordinator {
 	return w.loads[partition]
 }
 
-// coordinatorsByGroup gives each group the loads of its own partition.
+// coordinatorsByGroup returns, for each group, the loads of its __consumer_offsets partition.
 func (w *Workload) coordinatorsByGroup() map[groups.Group]groups.Coordinator {
 	all := map[groups.Group]groups.Coordinator{}
 	for _, g := range w.groups {
-		// Every partition has had a coordinator, so this is their number.
+		// Every partition has had a coordinator, so this is the partition count.
 		if count := int32(len(w.loads)); count > 0 {
 			all[g.shape.ID] = *w.loadsOf(kafka.Partition(rpc.GroupPartition(string(g.shape.ID), count)))
 		}

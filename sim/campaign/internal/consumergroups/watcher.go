@@ -23,7 +23,7 @@ type watcher struct {
 	shared *Workload
 	// job is the current job, or nil.
 	job   func(t *task.Task)
-	looks uint32
+	polls uint32
 }
 
 // settlePoll is the interval between stability checks.
@@ -48,8 +48,8 @@ func (w *Workload) do(what string, job func(t *task.Task)) {
 }
 
 func (w *watcher) next() chance.Stream {
-	w.looks++
-	return chance.New(uint64(w.looks), "look")
+	w.polls++
+	return chance.New(uint64(w.polls), "look")
 }
 
 // observer returns a client that queries a group without joining it.
@@ -65,7 +65,7 @@ func (w *watcher) deleteUnused(t *task.Task) {
 	for _, g := range w.shared.groups {
 		op := w.next()
 		observer := w.observer(g)
-		partitions := w.count(t, &op, observer)
+		partitions := w.listPartitions(t, &op, observer)
 		switch kind := op.Below(6); {
 		case len(partitions) == 0:
 		case kind < 2:
@@ -86,7 +86,7 @@ func (w *watcher) load(t *task.Task, g *group, began time.Duration) {
 	defer observer.Drop()
 	for l.Answered < 0 && record.Now() <= began+l.Bound {
 		op := w.next()
-		counts := w.count(t, &op, observer)
+		counts := w.listPartitions(t, &op, observer)
 		values, code := observer.Committed(t, &op, counts)
 		if len(counts) > 0 && values != nil {
 			l.Answered = record.Now()
@@ -98,8 +98,8 @@ func (w *watcher) load(t *task.Task, g *group, began time.Duration) {
 	record.Loads = append(record.Loads, l)
 }
 
-// count lists the partitions of a group's topics, or none if the request fails.
-func (w *watcher) count(t *task.Task, op *chance.Stream,
+// listPartitions returns the partitions of a group's topics, or none if the request fails.
+func (w *watcher) listPartitions(t *task.Task, op *chance.Stream,
 	observer *member.Member) []kafka.TopicPartition {
 	var all []kafka.TopicPartition
 	for _, topic := range observer.CountPartitions(t, op) {
@@ -140,10 +140,10 @@ func (w *watcher) settle(t *task.Task) {
 	}
 }
 
-// inspect inspects a group once.
+// inspect polls a group once and records when it has become stable and consumed everything.
 func (w *watcher) inspect(t *task.Task, s *settling) {
 	op := w.next()
-	partitions := w.count(t, &op, s.observer)
+	partitions := w.listPartitions(t, &op, s.observer)
 	if s.Settled < 0 {
 		s.Story = w.instability(s.observer.Describe(t, &op), s.group, partitions)
 		if s.Story == "" && len(partitions) > 0 {
@@ -163,7 +163,7 @@ func (w *watcher) inspect(t *task.Task, s *settling) {
 // group that has lost its offsets rereads everything.
 const timePerRecord = 10 * time.Millisecond
 
-// recordsLeft is how many records some partitions have.
+// recordsLeft returns the number of committed records that the partitions still hold.
 func recordsLeft(r *harness.Run, partitions []kafka.TopicPartition) (count int64) {
 	for _, n := range r.Cluster.Brokers {
 		for _, shard := range n.Shards() {
@@ -194,7 +194,7 @@ func (w *watcher) instability(d *groups.Description, g *group,
 	}
 	living := 0
 	for _, c := range g.clients {
-		if w.shared.phase == phaseReturn && !c.returns {
+		if w.shared.phase == phaseReturn && !c.rejoins {
 			continue
 		}
 		living++
@@ -226,7 +226,7 @@ func (w *watcher) instability(d *groups.Description, g *group,
 	return ""
 }
 
-// unread describes what a group has yet to consume and commit, or returns "".
+// unread describes a partition that the group has not fully consumed and committed, or returns "".
 func (w *watcher) unread(t *task.Task, op *chance.Stream, observer *member.Member,
 	partitions []kafka.TopicPartition) string {
 	values, code := observer.Committed(t, op, partitions)

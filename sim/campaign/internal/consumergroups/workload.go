@@ -90,7 +90,7 @@ func (w *Workload) addGroups() {
 		for i, instance := range spec.Instances {
 			w.run.AddActor(fmt.Sprintf("%s-member-%d", spec.Name, i+1), func(a *harness.Actor) harness.Role {
 				c := &groupClient{shared: w, Consumer: &clients.Consumer{Actor: a}, group: g,
-					instance: groups.InstanceID(instance), returns: i == 0 || i%2 == 0}
+					instance: groups.InstanceID(instance), rejoins: i == 0 || i%2 == 0}
 				a.Loop, a.ShortTimeouts = c.consume, true
 				g.clients = append(g.clients, c)
 				return c
@@ -99,7 +99,7 @@ func (w *Workload) addGroups() {
 	}
 }
 
-// groupTopics are the topics that a group reads.
+// groupTopics returns the topics that a group consumes.
 func (w *Workload) groupTopics(g *group) []member.Topic {
 	var all []member.Topic
 	for _, index := range g.shape.Topics {
@@ -174,7 +174,7 @@ func (w *Workload) AfterRestart() {
 	w.settleGroups()
 }
 
-// Stop ends the clients of groups.
+// Stop stops the group clients.
 func (w *Workload) Stop() {
 	w.phase = phaseOver
 	w.run.Await("the members of groups end", harness.StepTimeout, func() bool {

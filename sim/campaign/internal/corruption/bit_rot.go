@@ -52,16 +52,16 @@ type storedBatch struct {
 // flip is a batch in which a bit has flipped, with its corrupt bytes.
 type flip struct {
 	storedBatch
-	on *harness.Node
-	id kafka.TopicPartition
+	node *harness.Node
+	id   kafka.TopicPartition
 	// base and next are the true offsets.
 	base, next kafka.Offset
-	// at and mask are the bit in the file.
+	// at and mask locate the flipped bit in the file.
 	at   int64
 	mask byte
 }
 
-// logOf is the node's open log of a partition or of the metadata, or nil.
+// logOf returns the node's open log of a partition, which may be the metadata partition, or nil.
 func logOf(n *harness.Node, id kafka.TopicPartition) *log.Log {
 	if q := n.Quorum(); q != nil && id.Topic == kafka.MetadataTopicID() {
 		return q.Log
@@ -114,10 +114,10 @@ func liveBatches(all []storedBatch, start, end kafka.Offset) []storedBatch {
 
 // remains reports whether the corrupt batch is still part of the node's log.
 func (f *flip) remains() bool {
-	if l := logOf(f.on, f.id); l != nil && l.LogStartOffset() >= f.next {
+	if l := logOf(f.node, f.id); l != nil && l.LogStartOffset() >= f.next {
 		return false
 	}
-	return slices.ContainsFunc(f.on.Disks(), func(d *disk.Disk) bool { // it may be unmounted
+	return slices.ContainsFunc(f.node.Disks(), func(d *disk.Disk) bool { // it may be unmounted
 		content, _ := d.Contents(f.file)
 		return len(content) > f.position && bytes.HasPrefix(content[f.position:], f.Batch)
 	})
@@ -125,7 +125,7 @@ func (f *flip) remains() bool {
 
 // toggle flips the bit, and reports whether that was possible.
 func (f *flip) toggle() bool {
-	return f.on.DiskOf(path.Dir(f.file)).Corrupt(f.file, f.at, f.mask)
+	return f.node.DiskOf(path.Dir(f.file)).Corrupt(f.file, f.at, f.mask)
 }
 
 // flipBit flips a bit of a batch, in half of the cases in its header. Unless anywhere is set, it
@@ -153,13 +153,13 @@ func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch
 }
 
 // movesWithinGap reports whether the flip moves a batch within a gap that compaction has left.
-// Kafka's format has nothing by which to detect that.
+// Kafka's format cannot detect that.
 func (f *flip) movesWithinGap() bool {
 	from, end := min(f.base, f.BaseOffset()), max(f.next, f.NextOffset())
-	if f.BaseOffset() == f.base || from < 0 || end > logOf(f.on, f.id).LogEndOffset() {
+	if f.BaseOffset() == f.base || from < 0 || end > logOf(f.node, f.id).LogEndOffset() {
 		return false
 	}
-	return !slices.ContainsFunc(storedBatches(f.on, f.id), func(b storedBatch) bool {
+	return !slices.ContainsFunc(storedBatches(f.node, f.id), func(b storedBatch) bool {
 		return b.BaseOffset() != f.base && b.BaseOffset() < end && b.NextOffset() > from
 	})
 }
@@ -202,7 +202,7 @@ func (s *BitRot) rotOnce(draw *chance.Stream) {
 		return
 	}
 	b := all[draw.Below(uint64(len(all)))]
-	// With background flushes, a power loss can take a committed batch from all other replicas.
+	// With background flushes, all other replicas can lose a committed batch in a power loss.
 	if !r.Shape.Durability.BackgroundFlush || slices.ContainsFunc(p.ISR, func(m kafka.BrokerID) bool {
 		return m != n.ID && hasSynced(r.Cluster.Node(m), id, b)
 	}) {

@@ -33,7 +33,7 @@ import (
 
 const (
 	lastCopyTopic = "last-copy"
-	precious      = "precious"
+	recordKey     = "precious"
 	// debuggingReplica is the replica ID of a fetch whose records the broker always verifies.
 	debuggingReplica = -2
 	// compactionWait bounds the wait for a cleaner, which may be throttled.
@@ -88,7 +88,7 @@ func (c *lastCopy) fill() {
 	c.Do("the topic is created", func(t *task.Task) { c.Create(t, false, 1, c.leader, c.follower) })
 	c.Await("the topic is known", func(*image.Partition) bool { return true })
 	c.write("first")
-	c.write([]string{"churn", precious}[c.draw.Below(2):]...)
+	c.write([]string{"churn", recordKey}[c.draw.Below(2):]...)
 	c.write([]string{"churn", "last", "last", "last"}[c.draw.Below(4)])
 	c.Run.AwaitReplicas()
 }
@@ -124,7 +124,8 @@ func (c *lastCopy) removed() {
 	c.Reassign(c.leader, c.follower)
 }
 
-// stopFollower stops the follower. The leader then compacts, restarts and has the record corrupted.
+// stopFollower stops the follower. It then lets the leader compact, restarts it and corrupts its
+// copy of the record.
 func (c *lastCopy) stopFollower(stop func()) {
 	c.follower.KeepDown()
 	stop()
@@ -148,7 +149,8 @@ func (c *lastCopy) stopFollower(stop func()) {
 	c.flip()
 }
 
-// restartLeader makes the leader sync its files, and forget which tombstones have expired.
+// restartLeader restarts the leader, which syncs its files and clears its record of expired
+// tombstones.
 func (c *lastCopy) restartLeader() {
 	n, before := c.leader, c.leader.Incarnations()
 	n.Stop()
@@ -156,7 +158,7 @@ func (c *lastCopy) restartLeader() {
 		func() bool { return n.Incarnations() > before && len(n.Shards()) > 0 })
 }
 
-// flip corrupts the record's batch on the first leader.
+// flip corrupts the record's batch on the original leader.
 func (c *lastCopy) flip() {
 	id := c.Topic.Partition(0)
 	if c.Run.World.Failure() == nil {
@@ -164,10 +166,10 @@ func (c *lastCopy) flip() {
 	}
 }
 
-// holding returns the intact batches with the record on a node.
+// holding returns a node's intact batches that contain the record.
 func (c *lastCopy) holding(n *harness.Node) []storedBatch {
 	return slices.DeleteFunc(storedBatches(n, c.Topic.Partition(0)),
-		func(b storedBatch) bool { return !bytes.Contains(b.Batch, []byte(precious)) })
+		func(b storedBatch) bool { return !bytes.Contains(b.Batch, []byte(recordKey)) })
 }
 
 // expectRecord reads the partition until both replicas have the record. Without a scrub, only a

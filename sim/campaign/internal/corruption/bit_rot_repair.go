@@ -61,7 +61,8 @@ func checkpointNewLogs(r *harness.Run) {
 	r.World.RunFor(2 * time.Second)
 }
 
-// drawReplicated chooses a partition with three replicas or more, and returns its leader's batches.
+// drawReplicated chooses a partition with at least three ISR members, and returns its leader's
+// committed batches.
 func drawReplicated(r *harness.Run, draw *chance.Stream) (kafka.TopicPartition, []storedBatch) {
 	var ids []kafka.TopicPartition
 	for id, leader := range r.Replicas(true) {
@@ -83,7 +84,7 @@ func drawReplicated(r *harness.Run, draw *chance.Stream) (kafka.TopicPartition, 
 // flipTriesMax bounds the attempts to flip a bit, which fail during a sync or in a gap.
 const flipTriesMax = 8
 
-// flipOneOf tries to flip a bit in one of some batches.
+// flipOneOf tries to flip a bit in one of the batches, and reports whether it succeeded.
 func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []storedBatch,
 	draw *chance.Stream) bool {
 	for range min(len(all), flipTriesMax) {
@@ -94,8 +95,8 @@ func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []store
 	return false
 }
 
-// corruptAll flips a different batch in each replica. Replicas that were compacted differently can
-// only be repaired from one that is wholly intact, so a compacted partition keeps one.
+// corruptAll corrupts a different batch in each replica. Replicas that were compacted differently
+// can only be repaired from a fully intact replica, so one is spared if the partition is compacted.
 func (s *BitRot) corruptAll(id kafka.TopicPartition, before []storedBatch, draw *chance.Stream) {
 	r := s.run
 	members, end := r.NewestImage().Partition(id).ISR, before[len(before)-1].NextOffset()
@@ -127,7 +128,7 @@ func (s *BitRot) corruptMetadata(draw *chance.Stream) {
 	}
 }
 
-// corruptLeader flips a bit in the leader's log, and deletes a follower's.
+// corruptLeader flips a bit in the leader's log and deletes a follower's log.
 func (s *BitRot) corruptLeader(id kafka.TopicPartition, before []storedBatch, draw *chance.Stream) {
 	r := s.run
 	p := r.NewestImage().Partition(id)
@@ -140,7 +141,7 @@ func (s *BitRot) corruptLeader(id kafka.TopicPartition, before []storedBatch, dr
 	dir := logOf(leader, id).Dir()
 	follower.DiskOf(dir).RemoveAll(dir)
 	r.AwaitReplicas()
-	// If the leader has changed for another reason, nothing has read the batch, and nothing will.
+	// If the leader changed for another reason, the corrupt batch is never read. Undo the flip.
 	f, now := s.flips[0], r.NewestImage().Partition(id)
 	if l := logOf(leader, id); l != nil && now != nil && now.LeaderEpoch > p.LeaderEpoch &&
 		f.remains() && len(l.Corruptions()) == 0 {
@@ -160,7 +161,7 @@ func (s *BitRot) awaitRepairs() {
 		}
 		if f := s.flips[0]; r.World.Now() >= until {
 			r.Violation("IL-CorruptionRepaired", "A corrupt batch is repaired from another replica.",
-				f.on.Name(), "%s still has a corrupt batch at offset %d", f.file, f.base)
+				f.node.Name(), "%s still has a corrupt batch at offset %d", f.file, f.base)
 			return
 		}
 		r.World.RunFor(100 * time.Millisecond)
@@ -175,12 +176,12 @@ func (s *BitRot) awaitRepairs() {
 		}
 		return harness.Blocker{}
 	})
-	r.World.RunFor(harness.SettleTime) // a hand-over may be in flight
+	r.World.RunFor(harness.SettleTime) // a leadership transfer may be in flight
 	r.AwaitReplicas()
 }
 
-// expectBatches expects each replica to have the batches that the leader had before the flips.
-// Of a compacted log, the final scan checks the records.
+// expectBatches expects each replica to have the batches that the leader had before the flips. It
+// skips compacted logs, whose records the final scan checks.
 func expectBatches(r *harness.Run, id kafka.TopicPartition, before []storedBatch) {
 	for _, n := range r.Cluster.Brokers {
 		l := logOf(n, id)

@@ -17,8 +17,8 @@ import (
 )
 
 // A clean shutdown records each log's end offset. If another program then appends, recovery would
-// truncate the new records as crash debris. So the broker must refuse to start and name the stale
-// file. Once that is removed it must serve all records, including the new ones.
+// truncate the new records as an incomplete write. So the broker must refuse to start and name the
+// stale file. Once that is removed it must serve all records, including the new ones.
 
 const (
 	// One eligible run in externalAppendOneIn has this scenario.
@@ -81,9 +81,10 @@ func appendToSegment(r *harness.Run, n *harness.Node, process int) bool {
 	return false
 }
 
-// lastBatch finds the last segment of a log, what it holds, and its last batch: nil if it is empty.
+// lastBatch returns the name and contents of a log's last segment, and its last batch, which is nil
+// if the segment is empty.
 func lastBatch(n *harness.Node, dir string) (name string, bytes []byte, last batch.Batch) {
-	for _, file := range n.Disk().Names(dir) { // they sort by offset
+	for _, file := range n.Disk().Names(dir) { // names sort by offset
 		if strings.HasSuffix(file, ".log") {
 			name = dir + "/" + file
 		}

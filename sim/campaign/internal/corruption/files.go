@@ -24,12 +24,12 @@ const (
 
 // fileFault is a modification to the files of a stopped broker.
 type fileFault struct {
-	what string
-	do   func(n *harness.Node)
-	// names is the text that the startup error must contain.
-	names string
-	// refuse is set if startup must fail, and recovers if it must succeed without a restore.
-	refuse, recovers bool
+	description string
+	do          func(n *harness.Node)
+	// errorText is the text that the startup error must contain.
+	errorText string
+	// mustFail is set if startup must fail, and recovers if it must succeed without a restore.
+	mustFail, recovers bool
 }
 
 // CorruptFiles corrupts files one at a time.
@@ -63,11 +63,11 @@ func CorruptFiles(r *harness.Run) {
 		r.Await("the broker serves, or refuses to", harness.StepTimeout, func() bool {
 			return n.Incarnations() > before+1 || n.Up() && n.Serves()
 		})
-		if wrong := one.check(n.Incarnations() == before+1, n.LastWord()); wrong != "" {
-			n.Fail("%s: %s", one.what, wrong)
+		if problem := one.check(n.Incarnations() == before+1, n.LastWord()); problem != "" {
+			n.Fail("%s: %s", one.description, problem)
 		}
-		if wrong := findSilentLoss(r, ends); wrong != "" {
-			n.Fail("%s: %s", one.what, wrong)
+		if problem := findSilentLoss(r, ends); problem != "" {
+			n.Fail("%s: %s", one.description, problem)
 		}
 		if one.recovers {
 			continue
@@ -81,23 +81,23 @@ func CorruptFiles(r *harness.Run) {
 	})
 }
 
-// check describes a wrong reaction of the broker, or returns "".
-func (d *fileFault) check(serves bool, lastWord error) string {
+// check describes how the broker mishandled the fault, or returns "".
+func (f *fileFault) check(serves bool, exitErr error) string {
 	switch {
-	case serves && d.refuse:
+	case serves && f.mustFail:
 		return "the node started, want a startup error"
-	case !serves && d.recovers:
-		return fmt.Sprintf("the node failed to start: %v", lastWord)
-	case !serves && !strings.Contains(fmt.Sprint(lastWord), d.names):
-		return fmt.Sprintf("the startup error does not name the cause: %v", lastWord)
+	case !serves && f.recovers:
+		return fmt.Sprintf("the node failed to start: %v", exitErr)
+	case !serves && !strings.Contains(fmt.Sprint(exitErr), f.errorText):
+		return fmt.Sprintf("the startup error does not name the cause: %v", exitErr)
 	}
 	return ""
 }
 
 // textFileFaults lists corruptions of text files.
 func textFileFaults() []fileFault {
-	edit := func(name, what string, refuse bool, change func(text string) string) fileFault {
-		return fileFault{what: what + " in " + name, names: name, refuse: refuse,
+	edit := func(name, what string, mustFail bool, change func(text string) string) fileFault {
+		return fileFault{description: what + " in " + name, errorText: name, mustFail: mustFail,
 			do: func(n *harness.Node) {
 				text, _ := n.Disk().Contents(name)
 				n.Disk().Put(name, []byte(change(string(text))))
@@ -116,9 +116,9 @@ func textFileFaults() []fileFault {
 		edit(identity, "no node ID", true, without("node.id")),
 		edit(identity, "a wrong node ID", true, func(t string) string { return t + "\nnode.id=77\n" }),
 		edit(identity, "an escape", true, func(t string) string { return t + "\n" + `a=\u12` + "\n" }),
-		{what: "no " + identity, names: identity, refuse: true,
+		{description: "no " + identity, errorText: identity, mustFail: true,
 			do: func(n *harness.Node) { n.Disk().RemoveAll(identity) }},
-		{what: "no metadata log", names: "metadata", refuse: true,
+		{description: "no metadata log", errorText: "metadata", mustFail: true,
 			do: func(n *harness.Node) { n.Disk().RemoveAll(metadatalog.Dir) }},
 	}
 	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint",
@@ -146,9 +146,10 @@ func shortened(files map[string][]byte, draw *chance.Stream) (all []fileFault) {
 	slices.Sort(names)
 	for range min(len(names), corruptionsPerRun) {
 		name := names[draw.Below(uint64(len(names)))]
-		all = append(all, fileFault{what: "half of " + name, recovers: true, do: func(n *harness.Node) {
-			n.Disk().Put(name, files[name][:len(files[name])/2])
-		}})
+		all = append(all, fileFault{description: "half of " + name, recovers: true,
+			do: func(n *harness.Node) {
+				n.Disk().Put(name, files[name][:len(files[name])/2])
+			}})
 	}
 	return all
 }

@@ -15,9 +15,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// Crash recovery reads more files than a clean startup: journals, their logs and States. So half of
-// the corruptions follow a kill, and hit common and rare kinds of file alike. The broker must start
-// or report why it cannot, and must never lose records silently.
+// Crash recovery reads more files than a clean startup: journals, their logs and the log states. So
+// half of the corruptions follow a kill, and hit common and rare kinds of file alike. The broker
+// must start or report why it cannot, and must never lose records silently.
 
 // anyFileFault chooses a corruption of a file of any kind.
 func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {
@@ -29,7 +29,7 @@ func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {
 	slices.Sort(names)
 	name := names[draw.Below(uint64(len(names)))]
 	how, change := drawCorruption(draw, files[name])
-	return fileFault{what: how + " " + name, do: func(n *harness.Node) {
+	return fileFault{description: how + " " + name, do: func(n *harness.Node) {
 		if change == nil {
 			n.Disk().RemoveAll(name)
 			return
@@ -49,8 +49,8 @@ func oneKind(kinds map[string][]string, draw *chance.Stream) string {
 }
 
 // drawCorruption returns a description of a corruption and the new contents, or nil for a deletion.
-func drawCorruption(draw *chance.Stream, whole []byte) (how string, damaged []byte) {
-	damaged = bytes.Clone(whole)
+func drawCorruption(draw *chance.Stream, whole []byte) (how string, corrupt []byte) {
+	corrupt = bytes.Clone(whole)
 	if len(whole) == 0 {
 		return "garbage in the empty", []byte{1}
 	}
@@ -64,15 +64,15 @@ func drawCorruption(draw *chance.Stream, whole []byte) (how string, damaged []by
 	case 1:
 		return "nothing in", []byte{}
 	case 2:
-		return fmt.Sprintf("the first %d bytes of", at), damaged[:at]
+		return fmt.Sprintf("the first %d bytes of", at), corrupt[:at]
 	case 3:
-		return "bytes appended to", append(damaged, bytes.Repeat([]byte{0xff}, 1+at%100)...)
+		return "bytes appended to", append(corrupt, bytes.Repeat([]byte{0xff}, 1+at%100)...)
 	case 4:
-		clear(damaged[at:min(at+512, len(damaged))])
-		return fmt.Sprintf("nothing from byte %d of", at), damaged
+		clear(corrupt[at:min(at+512, len(corrupt))])
+		return fmt.Sprintf("nothing from byte %d of", at), corrupt
 	}
-	damaged[at] ^= 1 << draw.Below(8)
-	return fmt.Sprintf("modified byte %d of", at), damaged
+	corrupt[at] ^= 1 << draw.Below(8)
+	return fmt.Sprintf("modified byte %d of", at), corrupt
 }
 
 // ends returns the offsets below which no record may be lost silently. Corruption of unsynced data
@@ -90,7 +90,7 @@ func ends(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
 
 // findSilentLoss describes an online partition that has silently lost records, or returns "". A
 // fetch of the last record must return it or an error.
-func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (wrong string) {
+func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset) (problem string) {
 	ids := make([]kafka.TopicPartition, 0, len(before))
 	for id, one := range r.Replicas(true) {
 		if one.Log.Failed() != nil {
@@ -111,7 +111,7 @@ func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset
 	var reader *harness.Actor
 	reader = r.AddAuxiliary("last-records", func(t *task.Task) {
 		for _, id := range ids {
-			if wrong = lastRecord(reader, t, id, before[id]-1); wrong != "" {
+			if problem = lastRecord(reader, t, id, before[id]-1); problem != "" {
 				break
 			}
 		}
@@ -119,7 +119,7 @@ func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset
 		done = true
 	})
 	r.Await("the last records are read", harness.StepTimeout, func() bool { return done })
-	return wrong
+	return problem
 }
 
 // lastRecord fetches a partition's last record and describes any problem.

@@ -18,10 +18,10 @@ import (
 	"odradek/sim/trace"
 )
 
-// A node rebuilds every file of a partition other than the segments by itself. So these files rot
-// on any replica at any time, no client error is exempted, and each file has to be rebuilt. Among
-// the other faults, bits flip and files vanish. After healing, files of all replicas are corrupted
-// at once, on running, crashed and stopped nodes, and then the journals.
+// A node can rebuild every partition file except the segments on its own. These files are therefore
+// corrupted on any replica at any time, no client error is exempted, and each file must be rebuilt.
+// During the fault phase, bits flip and files are deleted. After healing, files of all replicas are
+// corrupted at once, on running, crashed and stopped nodes. The journals are corrupted last.
 
 const (
 	transactionIndex = ".txnindex"
@@ -31,7 +31,7 @@ const (
 	scrubbedWithin = 4 * time.Second
 )
 
-// partitionFiles has the suffix of each kind of file.
+// partitionFiles lists the suffix of each kind of file.
 var partitionFiles = []string{transactionIndex, ".index", ".timeindex", ".snapshot", leaderEpochs,
 	topicID}
 
@@ -39,8 +39,8 @@ var partitionFiles = []string{transactionIndex, ".index", ".timeindex", ".snapsh
 type FileRot struct {
 	run  *harness.Run
 	draw chance.Stream
-	// rotten are the files that are not known to be rebuilt.
-	rotten []rottenFile
+	// corrupted are the files that are not known to be rebuilt.
+	corrupted []corruptFile
 }
 
 // NewFileRot returns the scenario for a run.
@@ -50,7 +50,7 @@ func NewFileRot(r *harness.Run) *FileRot {
 
 // partitionFile is a file in the directory of a replica.
 type partitionFile struct {
-	on        *harness.Node
+	node      *harness.Node
 	id        kafka.TopicPartition
 	dir, name string
 	kind      string
@@ -58,16 +58,16 @@ type partitionFile struct {
 
 func (f partitionFile) path() string { return f.dir + "/" + f.name }
 
-func (f partitionFile) contents() ([]byte, bool) { return f.on.DiskOf(f.dir).Contents(f.path()) }
+func (f partitionFile) contents() ([]byte, bool) { return f.node.DiskOf(f.dir).Contents(f.path()) }
 
 // segment returns the batches that the file is derived from, if it belongs to a segment.
 func (f partitionFile) segment() []byte {
-	batches, _ := f.on.DiskOf(f.dir).Contents(strings.TrimSuffix(f.path(), f.kind) + ".log")
+	batches, _ := f.node.DiskOf(f.dir).Contents(strings.TrimSuffix(f.path(), f.kind) + ".log")
 	return batches
 }
 
-// rottenFile is a file with the contents that it must not keep.
-type rottenFile struct {
+// corruptFile is a corrupted file that the node must rebuild.
+type corruptFile struct {
 	partitionFile
 	how string
 	// corrupt is nil for a deleted file. batches is the segment at the time.
@@ -75,8 +75,8 @@ type rottenFile struct {
 }
 
 // remains reports whether the file is still corrupt, and still belongs to the same records.
-func (f *rottenFile) remains() bool {
-	l := logOf(f.on, f.id)
+func (f *corruptFile) remains() bool {
+	l := logOf(f.node, f.id)
 	if l == nil || isDeleted(f.partitionFile, l) || !bytes.HasPrefix(f.segment(), f.batches) {
 		return false
 	}
@@ -110,10 +110,11 @@ func hasCorruptBatchBelow(segment []byte, logStart kafka.Offset) bool {
 // isDeleted reports whether a file belongs to a segment below the log start offset.
 func isDeleted(f partitionFile, l *log.Log) bool {
 	own, err := strconv.ParseInt(strings.TrimSuffix(f.name, f.kind), 10, 64)
-	return err == nil && slices.ContainsFunc(f.on.DiskOf(f.dir).Names(f.dir), func(name string) bool {
-		base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
-		return err == nil && base > own && kafka.Offset(base) <= l.LogStartOffset()
-	})
+	return err == nil && slices.ContainsFunc(f.node.DiskOf(f.dir).Names(f.dir),
+		func(name string) bool {
+			base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
+			return err == nil && base > own && kafka.Offset(base) <= l.LogStartOffset()
+		})
 }
 
 // filesOf lists the files of one kind in a node's replicas. It omits new and empty logs,
@@ -154,9 +155,9 @@ func (s *FileRot) Start() {
 
 // corrupt flips a bit of a file or deletes it. Only a stopped node's file may also be truncated.
 func (s *FileRot) corrupt(f partitionFile, stopped bool) {
-	disk := f.on.DiskOf(f.dir)
+	disk := f.node.DiskOf(f.dir)
 	content, _ := f.contents()
-	if len(content) == 0 || slices.ContainsFunc(s.rotten, func(other rottenFile) bool {
+	if len(content) == 0 || slices.ContainsFunc(s.corrupted, func(other corruptFile) bool {
 		return other.partitionFile == f && bytes.Equal(other.corrupt, content)
 	}) {
 		return
@@ -165,10 +166,11 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 	if f.kind == leaderEpochs { // readers ignore the last epoch if it has no batch
 		length = bytes.LastIndexByte(content[:length-1], '\n') + 1
 	}
-	one, at := rottenFile{partitionFile: f, batches: f.segment()}, s.draw.Below(uint64(max(length, 1)))
+	one, at := corruptFile{partitionFile: f, batches: f.segment()},
+		s.draw.Below(uint64(max(length, 1)))
 	how := s.draw.Below(8)
 	if f.kind == topicID && s.run.Shape.Takeover != 0 {
-		how = 7 // a directory of Kafka may have no state, and then this file has the only ID
+		how = 7 // a directory written by Kafka may have no other record of the topic ID
 	}
 	switch {
 	case how == 0:
@@ -177,7 +179,7 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 	case how == 1 && stopped:
 		one.how, one.corrupt = "emptied", []byte{}
 		disk.Put(f.path(), one.corrupt)
-	case how == 2 && stopped: // an index of odd length cannot be right
+	case how == 2 && stopped: // an index of odd length is always invalid
 		one.how, one.corrupt = "truncated", content[:len(content)/4*2+1]
 		disk.Put(f.path(), one.corrupt)
 	default:
@@ -188,8 +190,8 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 		content[at] ^= mask
 		one.how, one.corrupt = fmt.Sprint("flipped in byte ", at), content
 	}
-	s.rotten = append(s.rotten, one)
-	note(f.on, f.path(), one.how)
+	s.corrupted = append(s.corrupted, one)
+	note(f.node, f.path(), one.how)
 }
 
 func note(n *harness.Node, file, how string) {
@@ -244,12 +246,12 @@ func (s *FileRot) AfterHeal(scan func()) {
 func (s *FileRot) awaitRebuilds() {
 	r := s.run
 	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
-		s.rotten = slices.DeleteFunc(s.rotten, func(f rottenFile) bool { return !f.remains() })
-		if len(s.rotten) == 0 {
+		s.corrupted = slices.DeleteFunc(s.corrupted, func(f corruptFile) bool { return !f.remains() })
+		if len(s.corrupted) == 0 {
 			return
 		}
-		if f := s.rotten[0]; r.World.Now() >= until {
-			r.Violation("IL-FileRebuilt", "A corrupt file of a partition is rebuilt.", f.on.Name(),
+		if f := s.corrupted[0]; r.World.Now() >= until {
+			r.Violation("IL-FileRebuilt", "A corrupt file of a partition is rebuilt.", f.node.Name(),
 				"%s is still %s", f.path(), f.how)
 			return
 		}
@@ -261,7 +263,7 @@ func (s *FileRot) awaitRebuilds() {
 // have to start again, with all records.
 func (s *FileRot) corruptJournals() {
 	r := s.run
-	r.World.RunFor(scrubbedWithin) // until the base has a copy
+	r.World.RunFor(scrubbedWithin) // until the journal's base file has a copy
 	for _, n := range r.Cluster.All {
 		disk := n.Disk()
 		if len(n.LogDirs) > 0 {

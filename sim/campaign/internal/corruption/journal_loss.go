@@ -9,12 +9,12 @@ import (
 	"odradek/sim/chance"
 )
 
-// A journal can be partly lost: one file, all files of a shard, or their base. Some files are
+// A journal can be partly lost: one file, all files of a shard, or the base file. Some files are
 // obsolete, so the broker may either start with all acknowledged records or fail with an error
 // about the missing file.
 
 // removeJournalPart removes part of a crashed broker's journals, in half of the runs with journal
-// loss. It reports false if there are none or all are to be removed.
+// loss. It returns false if there are no journals, or if the run removes them all.
 func removeJournalPart(n *harness.Node) bool {
 	draw := chance.New(n.Run.Shape.Seed, "part of the journals")
 	names := n.Disk().Names("journal")
@@ -47,7 +47,7 @@ func fullest(n *harness.Node, names []string) (fullest string) {
 		bytes, _ := n.Disk().Contents("journal/" + name)
 		written := 0
 		for at := 0; at < len(bytes); at += env.BlockSize {
-			if bytes[at] != 0 { // where a frame may begin
+			if bytes[at] != 0 { // a frame may start at each block boundary
 				written++
 			}
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // The batch at offset 224 has been deleted, and a flip has changed its base offset to 226.
-func TestADeletedBatchStaysDeletedWhenItsOffsetFlips(t *testing.T) {
+func TestDeletedBatchWithFlippedOffsetIsNotLive(t *testing.T) {
 	var all []storedBatch
 	for position, base := range []kafka.Offset{223, 226, 225, 226} {
 		b := batch.NewBuilder()

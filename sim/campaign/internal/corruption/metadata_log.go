@@ -19,26 +19,26 @@ func invalidMetadata(n *harness.Node) []fileFault {
 	if m.Image == nil {
 		return nil
 	}
-	nobody, some := kafka.TopicID{0xda, 0xed}, kafka.TopicID{}
+	unknownID, existingID := kafka.TopicID{0xda, 0xed}, kafka.TopicID{}
 	name := ""
 	for topic := range m.Image.Topics() {
-		some, name = topic.ID, topic.Name
+		existingID, name = topic.ID, topic.Name
 	}
-	const stranger = kafka.BrokerID(math.MaxInt32)
+	const unknownBroker = kafka.BrokerID(math.MaxInt32)
 	var all []fileFault
 	for _, records := range [][]record.Record{
-		{&record.RemoveTopicRecord{TopicID: nobody}},
-		{&record.PartitionRecord{TopicID: nobody}},
-		{&record.PartitionChangeRecord{TopicID: nobody}},
-		{&record.TopicRecord{TopicID: nobody}},
-		{&record.TopicRecord{Name: name, TopicID: nobody}},
-		{&record.TopicRecord{Name: "another", TopicID: some}},
-		{&record.TopicRecord{Name: "another", TopicID: nobody},
-			&record.PartitionRecord{TopicID: nobody, PartitionID: -1}},
-		{&record.TopicRecord{Name: "another", TopicID: nobody},
-			&record.PartitionRecord{TopicID: nobody, PartitionID: 1}, &record.BeginTransactionRecord{}},
+		{&record.RemoveTopicRecord{TopicID: unknownID}},
+		{&record.PartitionRecord{TopicID: unknownID}},
+		{&record.PartitionChangeRecord{TopicID: unknownID}},
+		{&record.TopicRecord{TopicID: unknownID}},
+		{&record.TopicRecord{Name: name, TopicID: unknownID}},
+		{&record.TopicRecord{Name: "another", TopicID: existingID}},
+		{&record.TopicRecord{Name: "another", TopicID: unknownID},
+			&record.PartitionRecord{TopicID: unknownID, PartitionID: -1}},
+		{&record.TopicRecord{Name: "another", TopicID: unknownID},
+			&record.PartitionRecord{TopicID: unknownID, PartitionID: 1}, &record.BeginTransactionRecord{}},
 		{&record.ClearELRRecord{TopicName: "another"}},
-		{&record.FenceBrokerRecord{BrokerID: stranger}},
+		{&record.FenceBrokerRecord{BrokerID: unknownBroker}},
 		{&record.UnregisterBrokerRecord{BrokerID: n.ID, BrokerEpoch: -7}},
 		{&record.ProducerIDsRecord{BrokerID: n.ID, NextProducerID: math.MinInt64}},
 		{&record.EndTransactionRecord{}}, {&record.AbortTransactionRecord{}},
@@ -49,7 +49,7 @@ func invalidMetadata(n *harness.Node) []fileFault {
 			metadatalog.Append(n, &files, records)
 		}))
 	}
-	good := record.Append(nil, &record.RemoveTopicRecord{TopicID: some})
+	good := record.Append(nil, &record.RemoveTopicRecord{TopicID: existingID})
 	for _, value := range append(malformedRecords(), nil, []byte{1}, good[:len(good)-1],
 		append(good[:len(good):len(good)], 0), []byte{9, 0, 0, 0}, []byte{1, 99, 0, 0},
 		[]byte{1, 0, 99, 0}, []byte{1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}) {
@@ -63,8 +63,8 @@ func invalidMetadata(n *harness.Node) []fileFault {
 	return append(all, invalidControls(n)...)
 }
 
-// malformedRecords have known types and one invalid field each: a null or oversized string or list,
-// a boolean of 2, or malformed tagged fields.
+// malformedRecords returns records of known types with one invalid field each: a null or oversized
+// string or list, a boolean of 2, or malformed tagged fields.
 func malformedRecords() (all [][]byte) {
 	const fieldsAt, flagAt, replicasAt = 3, 3 + 4, 3 + 4 + 16
 	topic := record.Append(nil, &record.TopicRecord{Name: "another"})
@@ -77,13 +77,13 @@ func malformedRecords() (all [][]byte) {
 	with(topic, fieldsAt, nameEnds, 0)
 	with(topic, fieldsAt, nameEnds, 0xff, 0xff, 0x7f)
 	with(topic, fieldsAt, nameEnds, 0xff, 0xff, 0xff, 0xff, 0x7f)
-	with(topic, len(topic)-1, len(topic), 2, 1, 0, 0, 0) // tags that are not in order
+	with(topic, len(topic)-1, len(topic), 2, 1, 0, 0, 0) // tags out of order
 	with(topic, len(topic)-1, len(topic), 1, 0, 99)
 	with(partition, replicasAt, replicasAt+1, 0)
 	with(partition, replicasAt, replicasAt+1, 99)
 	with(partition, len(partition)-1, len(partition), 1, 0, 0)
 	with(broker, flagAt, flagAt+1, 2)
-	with(broker, len(broker)-1, len(broker), 1, 0, 2, 1, 0) // a list, and one byte more
+	with(broker, len(broker)-1, len(broker), 1, 0, 2, 1, 0) // a list with a trailing byte
 	return all
 }
 
@@ -107,7 +107,8 @@ func invalidControls(n *harness.Node) (all []fileFault) {
 
 // foreignMetadata simulates appends to the metadata log by another program.
 func foreignMetadata(n *harness.Node, what string, do func()) fileFault {
-	return fileFault{what: "the metadata log continues with " + what, names: "metadata", refuse: true,
+	return fileFault{description: "the metadata log continues with " + what,
+		errorText: "metadata", mustFail: true,
 		do: func(n *harness.Node) {
 			n.Disk().Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
 			do()

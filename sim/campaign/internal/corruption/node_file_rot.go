@@ -15,14 +15,15 @@ import (
 	"odradek/sim/chance"
 )
 
-// Among the other faults, bits flip in the small files of all nodes and in the metadata log of one,
-// the victim. After healing the victim's files are corrupted while it is stopped, with the other
-// voters arranged so that a wrong vote would lose committed metadata, and then while it runs.
+// During the fault phase, bits flip in the small files of all nodes and in the metadata log of one
+// node, the victim. After healing, the victim's files are first corrupted while it is stopped, with
+// the other voters arranged so that a wrong vote would lose committed metadata. They are then
+// corrupted while it runs.
 
 const (
 	// One cluster or disks run in nodeFileRotOneIn has this scenario.
 	nodeFileRotOneIn = 4
-	// voterOutage is enough for two elections with the default times.
+	// voterOutage is long enough for two elections with the default timeouts.
 	voterOutage = 3 * time.Second
 )
 
@@ -32,7 +33,8 @@ type NodeFileRot struct {
 	draw chance.Stream
 	// victim is nil in a run without the scenario.
 	victim *harness.Node
-	// flips are those of the small files. logFlipped is set once the metadata log has had logFlip.
+	// flips are the flips in small files. logFlip is the flip in the metadata log, if logFlipped is
+	// set.
 	flips      []flippedFile
 	logFlip    flippedFile
 	logFlipped bool
@@ -144,7 +146,7 @@ func (s *NodeFileRot) awaitRecovered() {
 // corruptStopped stops the victim, corrupts its files and starts it during an outage.
 func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
 	r, n := s.run, s.victim
-	recoverable, strays := hasOtherVoters(n), partitionsAside(n)
+	recoverable, strays := hasOtherVoters(n), strayPartitions(n)
 	behind, ahead := s.leaveVotersBehind()
 	if n.KeepDown(); s.draw.OneIn(2) {
 		n.Kill()
@@ -159,7 +161,7 @@ func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
 	for _, other := range ahead {
 		r.Isolate(other)
 	}
-	if n.ComeBack(); s.draw.OneIn(2) { // it must not forget an unfinished recovery
+	if n.ComeBack(); s.draw.OneIn(2) { // an unfinished recovery must survive a crash
 		r.World.RunWhile(r.World.Now().Plus(voterOutage), func() bool { return !n.Up() })
 		r.World.RunFor(s.draw.Tail(20 * time.Millisecond))
 		n.Kill()
@@ -174,14 +176,15 @@ func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
 	for _, f := range restored {
 		expectRewritten(n, f)
 	}
-	if now := partitionsAside(n); len(now) > len(strays) && r.Shape.Workload != shape.Disks {
+	if now := strayPartitions(n); len(now) > len(strays) && r.Shape.Workload != shape.Disks {
 		n.Violation("I-RecoveryKeepsPartitions", "Corrupt node files cost no partition.",
 			"it has moved aside %v", now)
 	}
 }
 
-// leaveVotersBehind isolates a minority of the voters, in half of the cases, until it lacks
-// metadata that the victim has. With the victim it is a majority. ahead are the remaining voters.
+// leaveVotersBehind isolates a minority of the voters, in half of the cases, until they lack
+// metadata that the victim has. Together with the victim they form a majority. ahead are the
+// remaining voters.
 func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 	r, own := s.run, s.victim.Quorum()
 	if own == nil || !own.Votes() || len(own.Voters()) < 3 || s.draw.OneIn(2) {
@@ -208,7 +211,7 @@ func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool) (
 	restored []flippedFile) {
 	n, draw := s.victim, &s.draw
-	// Without a clean shutdown marker, only these states protect Kafka's checkpoints.
+	// Without a clean shutdown marker, only the log states file protects Kafka's checkpoints.
 	small := slices.DeleteFunc(nodeFiles(n, isNodeFile), func(f nodeFile) bool {
 		return f.name == logStates && len(nodeFile{f.disk, cleanShutdown}.contents()) == 0
 	})
@@ -239,8 +242,8 @@ func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool
 	return restored
 }
 
-// partitionsAside returns the partitions that the node has moved aside on its first disk.
-func partitionsAside(n *harness.Node) []string {
+// strayPartitions returns the stray partition directories on the node's first disk.
+func strayPartitions(n *harness.Node) []string {
 	return slices.DeleteFunc(n.Disk().Names(""), func(name string) bool {
 		return !strings.HasSuffix(name, "-stray") || strings.HasPrefix(name, metadatalog.Dir)
 	})

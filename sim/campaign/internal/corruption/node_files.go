@@ -26,7 +26,7 @@ type nodeFile struct {
 	name string
 }
 
-// nodeFiles returns the node's files that are not empty and have a name that matches.
+// nodeFiles returns the node's non-empty files whose names match.
 func nodeFiles(n *harness.Node, matches func(name string) bool) (all []nodeFile) {
 	disks := []*disk.Disk{n.Disk()}
 	for _, d := range n.LogDirs {
@@ -60,7 +60,7 @@ func isScrubbed(name string) bool {
 		"odradek.quorum-history", "odradek.scrub-0"}, name)
 }
 
-// isNodeFile matches all that a node reads back, apart from the metadata log and its snapshots.
+// isNodeFile matches every file that a node reads back, except the metadata log and its snapshots.
 func isNodeFile(name string) bool {
 	return isScrubbed(name) || isKafkaCheckpoint(name) || slices.Contains([]string{
 		cleanShutdown, logStates, "odradek.high-watermarks-recent",

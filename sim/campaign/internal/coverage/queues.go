@@ -16,7 +16,7 @@ const (
 	StaleDelivery        = "queues: records are delivered by a leader that may be deposed"
 )
 
-// QueueSites lists those that a few runs of the workload must reach.
+// QueueSites returns the sites that a few runs of the workload must reach.
 func QueueSites() []string {
 	return []string{AckConfirmedInFaults, LateAckRejected, InvalidAckRejected, ShareEpochRejected,
 		ShareSessionReplaced, LockRenewed, LastDelivery, DeadLetterCopied, QueuePartitionAdded,

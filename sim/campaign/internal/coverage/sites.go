@@ -39,7 +39,7 @@ const (
 	EmptyBatchRead        = "campaign: a reader of a compacted topic finds an empty batch"
 )
 
-// MustHappen lists all sites, named as in sim.Report.Sites.
+// MustHappen returns the sites that a campaign must reach, named as in sim.Report.Sites.
 func MustHappen() []string {
 	return append(CodecSites(), HeadersRead, TombstonesRead, ReaderOvertaken, SettingDeleted,
 		SettingsReplaced, CodecChanged, RecordsLost, WokenByRecord, PowerLossAfterStop, MemberExpired,
@@ -49,7 +49,7 @@ func MustHappen() []string {
 		TransactionEnded, ExternalAppend, ProducerThrottled)
 }
 
-// CodecSites are the places at which a batch of each codec was acknowledged.
+// CodecSites returns one site per codec, which is hit when a batch with that codec is acknowledged.
 func CodecSites() []string {
 	return []string{"campaign: an uncompressed batch is acknowledged",
 		"campaign: a gzip batch is acknowledged", "campaign: a snappy batch is acknowledged",

@@ -10,7 +10,7 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// A glob matches what path.Match does.
+// A glob matches the same names as path.Match.
 func TestGlob(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pattern := rapid.StringMatching(`[ab*]{0,6}(/[ab*]{0,6})?`).Draw(t, "pattern")

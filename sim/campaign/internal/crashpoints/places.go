@@ -9,13 +9,13 @@ import (
 // fileKind is a kind of file or directory that brokers change.
 type fileKind struct {
 	name string
-	// form is the path pattern.
-	form glob
-	// verbs are the operations that brokers do to files of the kind.
+	// pattern matches the paths of this kind.
+	pattern glob
+	// verbs are the operations that brokers perform on such files.
 	verbs []disk.Verb
 }
 
-// MetadataSnapshot is a kind of file at which crashes are aimed by name.
+// MetadataSnapshot is the kind of metadata snapshot files. Scenarios use it to target crashes.
 const MetadataSnapshot = "metadata snapshot"
 
 // CompactedIndex is an index that a compaction is writing. It is truncated only after a failed
@@ -25,7 +25,8 @@ const CompactedIndex = "compacted index"
 // otherFile is the kind of unclassified files.
 const otherFile = "other"
 
-// replaced are the operations of env.ReplaceFile: the new file is of the old one's kind.
+// replaced lists the operations of env.ReplaceFile. The temporary file has the same kind as the
+// file that it replaces.
 var replaced = []disk.Verb{disk.Create, disk.Write, disk.Sync, disk.Rename}
 
 // fileKinds lists the kinds. The first match wins.
@@ -88,7 +89,7 @@ func replacedOr(more ...disk.Verb) []disk.Verb { return slices.Concat(replaced, 
 // FileKindOf returns the kind of the file at a path.
 func FileKindOf(name string) string {
 	for i := range fileKinds {
-		if k := &fileKinds[i]; k.form.matches(name) {
+		if k := &fileKinds[i]; k.pattern.matches(name) {
 			return k.name
 		}
 	}

@@ -41,7 +41,8 @@ func (r replica) name() string { return log.DirName(r.topic, r.index) }
 func (r replica) isOn(dir sim.LogDir) bool { return slices.Contains(r.copies(), dir) }
 
 // copies returns the log directories that hold the replica. An empty log may exist only in a
-// journal, so then the broker is asked or, if it does not know, the metadata.
+// journal. In that case the directory comes from the broker's state or, failing that, from the
+// metadata.
 func (r replica) copies() []sim.LogDir {
 	n, topic := r.node, r.node.Run.NewestImage().Topic(r.topic)
 	if found := n.Copies(r.name()); len(found) > 0 || topic == nil {
@@ -68,7 +69,7 @@ func replicasOf(n *harness.Node) (all []replica) {
 	return all
 }
 
-// await runs the world until nothing blocks, and fails the run on timeout.
+// await runs the world until blocker returns the zero Blocker, and fails the run on timeout.
 func (w *Workload) await(expected string, blocker func() harness.Blocker) {
 	world := w.run.World
 	for end := world.Now().Plus(harness.ConvergenceTimeout); world.Failure() == nil; {
@@ -93,7 +94,7 @@ func (w *Workload) awaitPlacement() {
 	}
 }
 
-// misplaced names a difference between a healthy node's disks and the metadata.
+// misplaced describes a difference between a healthy node's disks and the metadata.
 func misplaced(n *harness.Node) harness.Blocker {
 	if len(n.Shards()) == 0 {
 		return harness.Blockerf(ruleIsolation, "%s does not serve: %v", n.Name(), n.LastWord())
@@ -132,7 +133,7 @@ func serves(n *harness.Node, r replica) bool {
 		r.Leader != kafka.NoBroker && open.Leads() == (r.Leader == n.ID)
 }
 
-// notIsolated names a replica whose state is wrong for a node with one failed directory.
+// notIsolated describes a replica whose state is wrong for a node with one failed directory.
 func notIsolated(n *harness.Node, failed sim.LogDir) harness.Blocker {
 	if len(n.Shards()) == 0 {
 		return harness.Blockerf(ruleIsolation, "%s does not serve: %v", n.Name(), n.LastWord())
@@ -157,7 +158,8 @@ func notIsolated(n *harness.Node, failed sim.LogDir) harness.Blocker {
 	return harness.Blocker{}
 }
 
-// misdescribed compares a DescribeLogDirs response with the disks of a node that moves nothing.
+// misdescribed compares a DescribeLogDirs response with the disks of a node that has no move in
+// progress.
 func misdescribed(n *harness.Node, response kmsg.Response) harness.Blocker {
 	var got, want []string
 	if reply, ok := response.(*kmsg.DescribeLogDirsResponse); ok {

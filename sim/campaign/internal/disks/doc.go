@@ -5,7 +5,7 @@
 // supervisor restarts such nodes. Afterwards scripted scenarios fail, fill, hang, stall, replace,
 // remove and remount one disk at a time.
 //
-// What it must never do: destroy the last copy of a committed record. The run's other checks apply
+// The workload must never destroy the last copy of a committed record. The run's other checks apply
 // unchanged.
 //
 // Read workload.go first; checks.go has the rules. See docs/simulation.md.

@@ -16,7 +16,7 @@ import (
 const (
 	siteHangs  = "disks: a file system hangs"
 	siteStalls = "disks: one device of several stalls"
-	// sparedBitsMax bounds the calls that still return after a hang is set up, as a power of two.
+	// sparedBitsMax is log2 of the limit on calls that still return after a hang is set up.
 	sparedBitsMax = 7
 	// The typical time between two hangs during the faults, and their typical length.
 	hangInterval, hangTime = 150 * time.Millisecond, 200 * time.Millisecond
@@ -108,8 +108,8 @@ func (s *scenario) freeze() {
 	}
 }
 
-// stopTarget hangs the target's file system, or stalls only its device. The broker's calls fail on
-// the first, but wait on the second, which needs other code.
+// stopTarget hangs the target's file system, or stalls only its device. The broker's calls fail in
+// the first case and block in the second, which exercises different code.
 func (s *scenario) stopTarget() (thaw func()) {
 	d, draw := s.target.Disk, &s.hangs
 	stalls := draw.OneIn(2)
@@ -123,7 +123,7 @@ func (s *scenario) stopTarget() (thaw func()) {
 	return d.Thaw
 }
 
-// awaitOthersServed waits until the node's replicas on other disks than the target are in the ISR.
+// awaitOthersServed waits until the node's replicas on all disks except the target are in the ISR.
 func (s *scenario) awaitOthersServed() {
 	s.await("the replicas on the other disks of a node with a hung one are served",
 		func() harness.Blocker {

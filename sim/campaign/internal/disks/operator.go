@@ -23,7 +23,8 @@ const (
 	operatorPause = 40 * time.Millisecond
 	// brokenTime is how long a disk typically stays broken.
 	brokenTime = 400 * time.Millisecond
-	// moveTime is the typical duration of a move, within which a fault is aimed at it.
+	// moveTime is the typical duration of a move. Faults that target a move fire within about that
+	// time.
 	moveTime = 15 * time.Millisecond
 )
 
@@ -56,7 +57,7 @@ func (o operator) Step(t *task.Task, op *chance.Stream) {
 // Finish implements harness.Role.
 func (operator) Finish(*task.Task) {}
 
-// after calls do outside any node's turn, unless the faults have ended by then.
+// after calls do after d, outside any node's turn, unless the faults have ended by then.
 func (o operator) after(d time.Duration, do func()) {
 	o.Run.World.RunAt(o.Run.World.Now().Plus(d), func() {
 		if !o.Run.Healed {

@@ -35,7 +35,7 @@ func Sites() []string {
 		siteUnmounted, siteRemounted, siteHangs, siteStalls}
 }
 
-// scenario is a script about one disk of a healed cluster.
+// scenario is a scripted test of one disk in a healed cluster.
 type scenario struct {
 	*Workload
 	owner *clients.TopicOwner
@@ -121,8 +121,8 @@ func (s *scenario) fail() {
 	n := s.node
 	s.move(s.probe, s.target)
 	s.settle()
-	// A writeback error from the fault phase may be pending, and would fail another disk. A halt by
-	// timeout would hide that the controller is never told.
+	// A writeback error from the fault phase may be pending, and would fail another disk. The long
+	// timeout keeps a halt from masking a broker that never reports the failure to the controller.
 	s.restartWith(func() { set(n, config.LogDirFailureTimeoutMs, "3600000") })
 	s.settle()
 	s.scripted = true
@@ -156,7 +156,7 @@ func (s *scenario) fail() {
 	s.restartWith(func() { setLogDirs(n, s.others) })
 }
 
-// awaitIsolation sends writes until the broken disk, and nothing else, is offline.
+// awaitIsolation sends writes until exactly the broken disk is offline.
 func (s *scenario) awaitIsolation() {
 	s.await("a failed disk takes only its replicas offline, and they get other leaders",
 		func() harness.Blocker {
@@ -219,7 +219,7 @@ func (s *scenario) move(r replica, to sim.LogDir) {
 	})
 }
 
-// restartWith ends the node's process in any way, calls change, and starts the node.
+// restartWith stops the node in a random way, calls change, and restarts the node.
 func (s *scenario) restartWith(change func()) {
 	n := s.node
 	if s.run.World.Failure() != nil {

@@ -28,7 +28,7 @@ import (
 const (
 	// unmountInterval is the typical time between two reboots without a disk during the faults.
 	unmountInterval = 1500 * time.Millisecond
-	// reactionTime bounds the wait for a state that a scenario only tries to create.
+	// reactionTime bounds the wait for a state that a scenario tries to reach but does not require.
 	reactionTime = 3 * time.Second
 )
 
@@ -51,7 +51,7 @@ func (w *Workload) mount(n *harness.Node) (hidden sim.LogDir) {
 	return hidden
 }
 
-// replace puts a disk in the place of the one with its path.
+// replace replaces the log directory that has dir's path with dir.
 func replace(n *harness.Node, dir sim.LogDir) {
 	dirs := slices.Clone(n.LogDirs)
 	dirs[slices.IndexFunc(dirs, func(d sim.LogDir) bool { return d.Path == dir.Path })] = dir
@@ -88,8 +88,8 @@ func (w *Workload) Start() {
 	later()
 }
 
-// remount loses a leader while its follower has an empty replica on a mount point. With the
-// follower's disk back, an unclean election must lose nothing.
+// remount kills a leader while its follower has an empty replica on a bare mount point. Once the
+// follower's disk is mounted again, an unclean election must lose no records.
 func (s *scenario) remount() {
 	r, follower := s.run, s.node
 	leader := oneOf(&s.draw, slices.DeleteFunc(slices.Clone(r.Cluster.Brokers),

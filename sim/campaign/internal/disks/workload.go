@@ -112,7 +112,7 @@ func (w *Workload) supervise() {
 	}
 }
 
-// restart ends the node's process without waiting.
+// restart stops the node's process and does not wait for it to restart.
 func restart(n *harness.Node, how shape.Shutdown) {
 	if how != shape.CleanShutdown {
 		n.Restart(how)

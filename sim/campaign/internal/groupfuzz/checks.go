@@ -11,13 +11,13 @@ import (
 
 // unexplained describes an unjustified UNKNOWN_SERVER_ERROR. Kafka returns it in two cases: the
 // records exceed the log's size limit, or a static member joins with the ID of a pending member.
-func (j *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
-	if why := j.otherProtocols(sent, response); why != "" {
-		return why
+func (f *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
+	if problem := f.otherProtocols(sent, response); problem != "" {
+		return problem
 	}
 	_, joins := sent.(*kmsg.JoinGroupRequest)
 	_, syncs := sent.(*kmsg.SyncGroupRequest) // members waiting in SyncGroup get the leader's error
-	if joins || syncs || j.profile.heavy || len(sent.AppendTo(nil)) > j.Run.Shape.MessageBytesMax/8 {
+	if joins || syncs || f.profile.heavy || len(sent.AppendTo(nil)) > f.Run.Shape.MessageBytesMax/8 {
 		return ""
 	}
 	if rpc.HasCode(response, func(code kafka.ErrorCode) bool {
@@ -29,9 +29,9 @@ func (j *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
 }
 
 // otherProtocols describes a wrong response from a broker whose consumer protocol is disabled.
-func (j *fuzzer) otherProtocols(sent kmsg.Request, response kmsg.Response) string {
+func (f *fuzzer) otherProtocols(sent kmsg.Request, response kmsg.Response) string {
 	beat, beats := response.(*kmsg.ConsumerGroupHeartbeatResponse)
-	if !beats || !j.Run.Shape.ClassicOnly ||
+	if !beats || !f.Run.Shape.ClassicOnly ||
 		kafka.ErrorCode(beat.ErrorCode) == kafka.ErrUnsupportedVersion {
 		return ""
 	}
@@ -40,7 +40,7 @@ func (j *fuzzer) otherProtocols(sent kmsg.Request, response kmsg.Response) strin
 }
 
 // checkOwnership checks that no partition has two owners.
-func (j *fuzzer) checkOwnership(g *kmsg.ConsumerGroupDescribeResponseGroup) {
+func (f *fuzzer) checkOwnership(g *kmsg.ConsumerGroupDescribeResponseGroup) {
 	has := map[kafka.TopicPartition]string{}
 	for i := range g.Members {
 		m := &g.Members[i]
@@ -48,7 +48,7 @@ func (j *fuzzer) checkOwnership(g *kmsg.ConsumerGroupDescribeResponseGroup) {
 			for _, p := range part.Partitions {
 				at := kafka.TopicPartition{Topic: part.TopicID, Partition: kafka.Partition(p)}
 				if other, taken := has[at]; taken {
-					j.Fail("group %s: %s and %s both own partition %d of %s", g.Group, other, m.MemberID, p,
+					f.Fail("group %s: %s and %s both own partition %d of %s", g.Group, other, m.MemberID, p,
 						part.Topic)
 				}
 				has[at] = m.MemberID

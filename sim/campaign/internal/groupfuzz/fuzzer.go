@@ -45,7 +45,7 @@ type groupMember struct {
 	epoch    int32
 	// protocol is the classic group's selected protocol.
 	protocol *string
-	has      []kmsg.ConsumerGroupHeartbeatRequestTopic
+	owned    []kmsg.ConsumerGroupHeartbeatRequestTopic
 }
 
 // connSlot is a connection to the coordinator that one member uses at a time.
@@ -103,70 +103,71 @@ func Draw(s *shape.Shape) {
 	}
 }
 
-func (j *fuzzer) Finish(*task.Task) { j.closeSlots() }
+func (f *fuzzer) Finish(*task.Task) { f.closeSlots() }
 
-func (j *fuzzer) closeSlots() {
-	for _, s := range j.slots {
+func (f *fuzzer) closeSlots() {
+	for _, s := range f.slots {
 		if s.conn != nil {
 			s.conn.Close()
 		}
 		s.client.Close()
 	}
-	j.slots, j.members = nil, nil
+	f.slots, f.members = nil, nil
 }
 
 // Step handles responses and sends requests, mostly for idle members.
-func (j *fuzzer) Step(t *task.Task, op *chance.Stream) {
-	if j.left == 0 {
-		j.closeSlots()
-		j.groups++
-		j.name, j.left = fmt.Sprintf("%s-group-%d", j.Actor.Name, j.groups), 1+op.Below(100)
+func (f *fuzzer) Step(t *task.Task, op *chance.Stream) {
+	if f.left == 0 {
+		f.closeSlots()
+		f.groups++
+		f.name, f.left = fmt.Sprintf("%s-group-%d", f.Actor.Name, f.groups), 1+op.Below(100)
 		next := op.Fork("manner")
-		j.drawProfile(&next)
+		f.drawProfile(&next)
 	}
-	j.left--
-	if j.simple != nil {
-		j.stepSimple(t, op)
+	f.left--
+	if f.simple != nil {
+		f.stepSimple(t, op)
 		return
 	}
-	j.receive(t)
-	var speak []*groupMember
-	for _, m := range j.members {
-		if op.OneIn(4) || j.waits(m) && !op.OneIn(4) {
+	f.receive(t)
+	var senders []*groupMember
+	for _, m := range f.members {
+		if op.OneIn(4) || f.hasInFlight(m) && !op.OneIn(4) {
 			continue
 		}
-		speak = append(speak, m)
+		senders = append(senders, m)
 	}
-	if len(j.members) < joinedMax && (len(j.members) == 0 || op.OneIn(4)) {
+	if len(f.members) < joinedMax && (len(f.members) == 0 || op.OneIn(4)) {
 		m := &groupMember{consumer: op.OneIn(2)}
-		if j.profile.heavy {
-			m.consumer = len(j.members) == 0
+		if f.profile.heavy {
+			m.consumer = len(f.members) == 0
 		}
-		speak = append(speak, m)
+		senders = append(senders, m)
 	}
-	together := j.profile.heavy && op.OneIn(8)
-	for _, m := range speak {
-		s := j.acquireSlot(t, op)
+	together := f.profile.heavy && op.OneIn(8)
+	for _, m := range senders {
+		s := f.acquireSlot(t, op)
 		if s == nil {
 			return
 		}
-		q := j.nextRequest(op, m)
+		q := f.nextRequest(op, m)
 		if together {
-			q = j.versioned(op, j.commit(op, m))
+			q = f.versioned(op, f.commit(op, m))
 		}
 		s.sender, s.call, s.since = m, s.conn.Send(q, true), t.Now()
 	}
 }
 
-// waits reports whether a member has a request in flight. It may still use another connection.
-func (j *fuzzer) waits(m *groupMember) bool {
-	return slices.ContainsFunc(j.slots,
+// hasInFlight reports whether a member has a request in flight. It may still use another
+// connection.
+func (f *fuzzer) hasInFlight(m *groupMember) bool {
+	return slices.ContainsFunc(f.slots,
 		func(s *connSlot) bool { return s.call != nil && s.sender == m })
 }
 
 // receive handles available responses and waits for overdue ones.
-func (j *fuzzer) receive(t *task.Task) {
-	for _, s := range j.slots {
+func (f *fuzzer) receive(t *task.Task) {
+	for _, s := range f.slots {
 		if s.call == nil || !s.call.Done() && t.Now().Since(s.since) < rpc.RebalanceWait {
 			continue
 		}
@@ -176,31 +177,31 @@ func (j *fuzzer) receive(t *task.Task) {
 		if response == nil {
 			continue
 		}
-		if why := j.unexplained(call.Request, response); why != "" {
-			j.Fail("group %s: %s", j.name, why)
+		if problem := f.unexplained(call.Request, response); problem != "" {
+			f.Fail("group %s: %s", f.name, problem)
 		}
 		if rpc.HasCode(response, rpc.IsNoCoordinator) {
-			j.listNow(t, s.conn)
+			f.listNow(t, s.conn)
 			s.release()
 			continue
 		}
-		j.learn(s.sender, call.Request, response)
+		f.updateMember(s.sender, call.Request, response)
 	}
 }
 
 // acquireSlot returns a connection to the coordinator, or nil if that is unknown or all slots are
 // busy.
-func (j *fuzzer) acquireSlot(t *task.Task, op *chance.Stream) *connSlot {
-	at := slices.IndexFunc(j.slots, func(s *connSlot) bool { return s.call == nil })
+func (f *fuzzer) acquireSlot(t *task.Task, op *chance.Stream) *connSlot {
+	at := slices.IndexFunc(f.slots, func(s *connSlot) bool { return s.call == nil })
 	if at < 0 {
-		if at = len(j.slots); at == slotsMax {
+		if at = len(f.slots); at == slotsMax {
 			return nil
 		}
-		j.slots = append(j.slots, &connSlot{client: j.NewClient()})
+		f.slots = append(f.slots, &connSlot{client: f.NewClient()})
 	}
-	s := j.slots[at]
+	s := f.slots[at]
 	if s.conn == nil || s.conn.Err() != nil {
-		if s.conn = s.client.Coordinator(t, j.name, rpc.DrawVersion(op, 0, 6)); s.conn == nil {
+		if s.conn = s.client.Coordinator(t, f.name, rpc.DrawVersion(op, 0, 6)); s.conn == nil {
 			return nil
 		}
 	}
@@ -212,62 +213,62 @@ func (s *connSlot) release() {
 	s.conn = nil
 }
 
-// learn updates a member from a response.
-func (j *fuzzer) learn(m *groupMember, requested kmsg.Request, response kmsg.Response) {
+// updateMember updates a member from a response.
+func (f *fuzzer) updateMember(m *groupMember, requested kmsg.Request, response kmsg.Response) {
 	switch r := response.(type) {
 	case *kmsg.JoinGroupResponse:
 		code := kafka.ErrorCode(r.ErrorCode)
 		if code != kafka.None && code != kafka.ErrMemberIDRequired {
-			j.forget(m, code)
+			f.dropMember(m, code)
 			return
 		}
 		m.id, m.epoch, m.consumer, m.protocol = r.MemberID, r.Generation, false, r.Protocol
 		m.instance = requested.(*kmsg.JoinGroupRequest).InstanceID
-		j.remember(m)
+		f.addMember(m)
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		if code := kafka.ErrorCode(r.ErrorCode); code != kafka.None || r.MemberID == nil {
-			j.forget(m, code)
+			f.dropMember(m, code)
 			return
 		}
 		m.id, m.epoch, m.consumer = *r.MemberID, r.MemberEpoch, true
 		m.instance = requested.(*kmsg.ConsumerGroupHeartbeatRequest).InstanceID
 		if r.Assignment != nil {
-			m.has = nil
+			m.owned = nil
 			for _, part := range r.Assignment.Topics {
-				m.has = append(m.has, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: part.TopicID,
+				m.owned = append(m.owned, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: part.TopicID,
 					Partitions: part.Partitions})
 			}
 		}
 		if m.epoch < 0 {
-			j.forget(m, kafka.ErrUnknownMemberID)
+			f.dropMember(m, kafka.ErrUnknownMemberID)
 			return
 		}
-		j.remember(m)
+		f.addMember(m)
 	case *kmsg.ConsumerGroupDescribeResponse:
 		for i := range r.Groups {
-			j.checkOwnership(&r.Groups[i])
+			f.checkOwnership(&r.Groups[i])
 		}
 	}
 }
 
-func (j *fuzzer) remember(m *groupMember) {
-	j.forget(m, kafka.ErrUnknownMemberID)
-	j.members = append(j.members, m)
+func (f *fuzzer) addMember(m *groupMember) {
+	f.dropMember(m, kafka.ErrUnknownMemberID)
+	f.members = append(f.members, m)
 }
 
-// forget drops a member unknown to the coordinator, and any other with the same ID.
-func (j *fuzzer) forget(m *groupMember, code kafka.ErrorCode) {
+// dropMember removes all members with m's ID if code means that the coordinator no longer knows m.
+func (f *fuzzer) dropMember(m *groupMember, code kafka.ErrorCode) {
 	switch code {
 	case kafka.ErrUnknownMemberID, kafka.ErrFencedMemberEpoch, kafka.ErrFencedInstanceID,
 		kafka.ErrGroupMaxSizeReached:
 	default:
 		return
 	}
-	kept := j.members[:0]
-	for _, other := range j.members {
+	kept := f.members[:0]
+	for _, other := range f.members {
 		if other.id != m.id {
 			kept = append(kept, other)
 		}
 	}
-	j.members = kept
+	f.members = kept
 }

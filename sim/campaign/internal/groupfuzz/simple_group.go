@@ -36,21 +36,22 @@ type simpleOffset struct {
 	late []int64
 }
 
-// longGroupBytesMax is the longest name of a group that a request can have, nearly.
+// longGroupBytesMax is just below the longest group ID that a request can carry.
 const longGroupBytesMax = 30_000
 
-// longGroupsBytesMax bounds the long names of a run together. Each record of a group has its name,
-// and each start reads them all: hundreds of such groups take as long as a hundred other runs.
+// longGroupsBytesMax bounds the total length of a run's long group IDs. Every record of a group
+// contains its ID, and every startup reads them all, so hundreds of such groups cost as much as a
+// hundred other runs.
 const longGroupsBytesMax = 12 * longGroupBytesMax
 
 // longGroupName returns a group ID sized to fit a given number of times in the largest batch, until
 // the run's budget is spent.
-func (j *fuzzer) longGroupName(fit int) string {
-	bytes := min(j.Run.Shape.MessageBytesMax/fit, longGroupBytesMax)
-	if j.longBytes += bytes; j.longBytes > longGroupsBytesMax {
-		return j.name
+func (f *fuzzer) longGroupName(fit int) string {
+	bytes := min(f.Run.Shape.MessageBytesMax/fit, longGroupBytesMax)
+	if f.longBytes += bytes; f.longBytes > longGroupsBytesMax {
+		return f.name
 	}
-	return j.name + strings.Repeat("-", bytes-len(j.name))
+	return f.name + strings.Repeat("-", bytes-len(f.name))
 }
 
 func (g *simpleGroup) at(p kafka.TopicPartition) *simpleOffset {
@@ -61,9 +62,9 @@ func (g *simpleGroup) at(p kafka.TopicPartition) *simpleOffset {
 }
 
 // stepSimple commits, fetches or deletes the group's offsets.
-func (j *fuzzer) stepSimple(t *task.Task, op *chance.Stream) {
-	topics := j.Run.Ledger.Usable()
-	at := j.acquireSlot(t, op)
+func (f *fuzzer) stepSimple(t *task.Task, op *chance.Stream) {
+	topics := f.Run.Ledger.Usable()
+	at := f.acquireSlot(t, op)
 	if at == nil || len(topics) == 0 {
 		return
 	}
@@ -71,29 +72,29 @@ func (j *fuzzer) stepSimple(t *task.Task, op *chance.Stream) {
 	switch topic := topics[op.Below(uint64(len(topics)))]; op.Below(16) {
 	case 0:
 		all := kmsg.NewPtrDeleteGroupsRequest()
-		all.Groups = []string{j.name, j.name}
+		all.Groups = []string{f.name, f.name}
 		q = all
 	case 1:
 		one := kmsg.NewPtrOffsetDeleteRequest()
 		part := kmsg.NewOffsetDeleteRequestTopic()
 		part.Topic = topic.Name
 		part.Partitions = []kmsg.OffsetDeleteRequestTopicPartition{{Partition: 0}}
-		one.Group, one.Topics = j.name, append(one.Topics, part)
+		one.Group, one.Topics = f.name, append(one.Topics, part)
 		q = one
 	case 2, 3, 4, 5:
-		q = j.fetchSimple(op, topic)
+		q = f.fetchSimple(op, topic)
 	default:
-		q = j.commitSimple(op, topic)
+		q = f.commitSimple(op, topic)
 	}
-	_, response := at.conn.Call(t, j.versioned(op, q))
+	_, response := at.conn.Call(t, f.versioned(op, q))
 	if response != nil && rpc.HasCode(response, rpc.IsNoCoordinator) {
-		j.listNow(t, at.conn)
+		f.listNow(t, at.conn)
 		at.release()
 	}
-	j.handleSimple(q, response)
+	f.handleSimple(q, response)
 }
 
-func (j *fuzzer) commitSimple(op *chance.Stream, topic *history.Topic) kmsg.Request {
+func (f *fuzzer) commitSimple(op *chance.Stream, topic *history.Topic) kmsg.Request {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	part := kmsg.NewOffsetCommitRequestTopic()
 	part.Topic, part.TopicID = topic.Name, topic.ID
@@ -102,25 +103,25 @@ func (j *fuzzer) commitSimple(op *chance.Stream, topic *history.Topic) kmsg.Requ
 	}
 	for p := range min(topic.Partitions, 4) {
 		at := kmsg.NewOffsetCommitRequestTopicPartition()
-		j.simple.count++
-		at.Partition, at.Offset = p, j.simple.count
+		f.simple.count++
+		at.Partition, at.Offset = p, f.simple.count
 		if op.OneIn(2) {
 			at.Metadata = kmsg.StringPtr("of nobody")
 		}
 		part.Partitions = append(part.Partitions, at)
 	}
-	q.Group, q.Topics = j.name, append(q.Topics, part)
+	q.Group, q.Topics = f.name, append(q.Topics, part)
 	return q
 }
 
 // fetchSimple requests a topic's offsets, listing one partition twice.
-func (j *fuzzer) fetchSimple(op *chance.Stream, topic *history.Topic) kmsg.Request {
+func (f *fuzzer) fetchSimple(op *chance.Stream, topic *history.Topic) kmsg.Request {
 	q, one := kmsg.NewPtrOffsetFetchRequest(), kmsg.NewOffsetFetchRequestGroup()
 	partitions := []int32{0}
 	for p := range topic.Partitions {
 		partitions = append(partitions, p)
 	}
-	q.Group, one.Group, q.RequireStable = j.name, j.name, op.OneIn(2)
+	q.Group, one.Group, q.RequireStable = f.name, f.name, op.OneIn(2)
 	q.Topics = append(q.Topics, kmsg.OffsetFetchRequestTopic{Topic: topic.Name,
 		Partitions: partitions})
 	one.Topics = append(one.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: topic.Name,
@@ -131,73 +132,73 @@ func (j *fuzzer) fetchSimple(op *chance.Stream, topic *history.Topic) kmsg.Reque
 
 // listNow sends ListGroups to a broker that has just denied being the coordinator, and may be about
 // to become it.
-func (j *fuzzer) listNow(t *task.Task, conn *client.Conn) {
+func (f *fuzzer) listNow(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrListGroupsRequest()
 	_, response := conn.Call(t, q)
 	list, ok := response.(*kmsg.ListGroupsResponse)
 	if code := kafka.ErrorCode(0); ok {
 		if code = kafka.ErrorCode(list.ErrorCode); code != kafka.None && !rpc.IsNoCoordinator(code) {
-			j.Fail("ListGroups returned %v", code)
+			f.Fail("ListGroups returned %v", code)
 		}
 	}
 }
 
 // handleSimple checks a response, which is nil if it was lost, against the expected state.
-func (j *fuzzer) handleSimple(requested kmsg.Request, response kmsg.Response) {
+func (f *fuzzer) handleSimple(requested kmsg.Request, response kmsg.Response) {
 	if response != nil && rpc.HasCode(response, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrUnknownServerError
 	}) {
-		j.Fail("%s for a group without members returned UNKNOWN_SERVER_ERROR",
+		f.Fail("%s for a group without members returned UNKNOWN_SERVER_ERROR",
 			kmsg.NameForKey(requested.Key()))
 	}
 	switch q := requested.(type) {
 	case *kmsg.OffsetCommitRequest:
-		j.handleCommit(q, response)
+		f.handleCommit(q, response)
 	case *kmsg.OffsetFetchRequest:
 		if r, ok := response.(*kmsg.OffsetFetchResponse); ok {
-			j.checkOffsets(r)
+			f.checkOffsets(r)
 		}
 	case *kmsg.OffsetDeleteRequest:
 		r, ok := response.(*kmsg.OffsetDeleteResponse)
 		if !ok || r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
 			r.Topics[0].Partitions[0].ErrorCode != 0 {
-			j.simple.mayBeDeleted = true
+			f.simple.mayBeDeleted = true
 			return
 		}
-		at := j.simple.at(j.partitionOf(q.Topics[0].Topic, kafka.TopicID{}, 0))
+		at := f.simple.at(f.partitionOf(q.Topics[0].Topic, kafka.TopicID{}, 0))
 		at.last, at.expires = -1, false
 	case *kmsg.DeleteGroupsRequest:
 		r, ok := response.(*kmsg.DeleteGroupsResponse)
 		if !ok || len(r.Groups) != 1 {
-			j.simple.mayBeDeleted = true
+			f.simple.mayBeDeleted = true
 			return
 		}
-		j.handleDelete(kafka.ErrorCode(r.Groups[0].ErrorCode))
+		f.handleDelete(kafka.ErrorCode(r.Groups[0].ErrorCode))
 	}
 }
 
 // handleDelete records the outcome of a deletion. A nonexistent group has no offsets.
-func (j *fuzzer) handleDelete(code kafka.ErrorCode) {
+func (f *fuzzer) handleDelete(code kafka.ErrorCode) {
 	if code != kafka.None && code != kafka.ErrGroupIDNotFound {
-		j.simple.mayBeDeleted = true
+		f.simple.mayBeDeleted = true
 		return
 	}
-	for _, one := range j.Run.Ledger.Usable() {
+	for _, one := range f.Run.Ledger.Usable() {
 		for i := range one.Partitions {
 			p := kafka.TopicPartition{Topic: one.ID, Partition: kafka.Partition(i)}
 			if code == kafka.ErrGroupIDNotFound {
-				j.checkOffset(p, 0, -1)
+				f.checkOffset(p, 0, -1)
 			}
-			at := j.simple.at(p)
+			at := f.simple.at(p)
 			at.last, at.expires = -1, false
 		}
 	}
 }
 
 // partitionOf resolves a partition by topic name or ID.
-func (j *fuzzer) partitionOf(name string, id kafka.TopicID, p int32) kafka.TopicPartition {
+func (f *fuzzer) partitionOf(name string, id kafka.TopicID, p int32) kafka.TopicPartition {
 	if id.IsZero() {
-		for _, one := range j.Run.Ledger.Usable() {
+		for _, one := range f.Run.Ledger.Usable() {
 			if one.Name == name {
 				id = one.ID
 			}
@@ -206,23 +207,23 @@ func (j *fuzzer) partitionOf(name string, id kafka.TopicID, p int32) kafka.Topic
 	return kafka.TopicPartition{Topic: id, Partition: kafka.Partition(p)}
 }
 
-func (j *fuzzer) handleCommit(q *kmsg.OffsetCommitRequest, response kmsg.Response) {
+func (f *fuzzer) handleCommit(q *kmsg.OffsetCommitRequest, response kmsg.Response) {
 	part := &q.Topics[0]
-	refused := map[int32]bool{}
+	failed := map[int32]bool{}
 	r, ok := response.(*kmsg.OffsetCommitResponse)
 	for i := range part.Partitions {
-		refused[part.Partitions[i].Partition] = !ok || len(r.Topics) != 1
+		failed[part.Partitions[i].Partition] = !ok || len(r.Topics) != 1
 	}
 	if ok && len(r.Topics) == 1 {
 		for _, one := range r.Topics[0].Partitions {
-			refused[one.Partition] = one.ErrorCode != 0
+			failed[one.Partition] = one.ErrorCode != 0
 		}
 	}
 	for i := range part.Partitions {
 		one := &part.Partitions[i]
-		at := j.simple.at(kafka.TopicPartition{Topic: part.TopicID,
+		at := f.simple.at(kafka.TopicPartition{Topic: part.TopicID,
 			Partition: kafka.Partition(one.Partition)})
-		if refused[one.Partition] {
+		if failed[one.Partition] {
 			at.late = append(at.late, one.Offset)
 			continue
 		}
@@ -231,35 +232,35 @@ func (j *fuzzer) handleCommit(q *kmsg.OffsetCommitRequest, response kmsg.Respons
 }
 
 // checkOffsets checks the fetched offsets.
-func (j *fuzzer) checkOffsets(r *kmsg.OffsetFetchResponse) {
+func (f *fuzzer) checkOffsets(r *kmsg.OffsetFetchResponse) {
 	for _, g := range r.Groups {
 		for _, topic := range g.Topics {
 			for _, p := range topic.Partitions {
-				j.checkOffset(j.partitionOf(topic.Topic, topic.TopicID, p.Partition), p.ErrorCode, p.Offset)
+				f.checkOffset(f.partitionOf(topic.Topic, topic.TopicID, p.Partition), p.ErrorCode, p.Offset)
 			}
 		}
 	}
 	for _, topic := range r.Topics {
 		for _, p := range topic.Partitions {
-			j.checkOffset(j.partitionOf(topic.Topic, kafka.TopicID{}, p.Partition), p.ErrorCode, p.Offset)
+			f.checkOffset(f.partitionOf(topic.Topic, kafka.TopicID{}, p.Partition), p.ErrorCode, p.Offset)
 		}
 	}
 }
 
 // checkOffset fails the run for an unexplained offset. Topic deletion, lost writes and disk loss
 // may all remove offsets.
-func (j *fuzzer) checkOffset(p kafka.TopicPartition, code int16, reported int64) {
-	s := j.Run.Shape
-	t := j.Run.Ledger.ByID[p.Topic]
+func (f *fuzzer) checkOffset(p kafka.TopicPartition, code int16, reported int64) {
+	s := f.Run.Shape
+	t := f.Run.Ledger.ByID[p.Topic]
 	if code != 0 || t == nil || t.Temporary || s.BackgroundFlush || s.BitRot || s.Nodes > 1 {
 		return
 	}
-	at := j.simple.at(p)
-	if reported == at.last || reported == -1 && (at.expires || j.simple.mayBeDeleted) ||
+	at := f.simple.at(p)
+	if reported == at.last || reported == -1 && (at.expires || f.simple.mayBeDeleted) ||
 		slices.Contains(at.late, reported) {
 		return
 	}
-	j.FailOnLoss("a group without members committed %s-%d at %d or %d, but OffsetFetch returned %d",
+	f.FailOnLoss("a group without members committed %s-%d at %d or %d, but OffsetFetch returned %d",
 		t.Name,
 		p.Partition, at.last, at.late, reported)
 }

@@ -17,7 +17,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// Role is what an actor does.
+// Role defines an actor's behaviour.
 type Role interface {
 	// Step performs one operation, with op as its source of randomness.
 	Step(t *task.Task, op *chance.Stream)
@@ -54,17 +54,17 @@ type Actor struct {
 	ExpectsErrors bool
 }
 
-// AddActor adds a client; make gives it its role.
-func (r *Run) AddActor(name string, make func(a *Actor) Role) {
+// AddActor adds a client with the role that newRole returns.
+func (r *Run) AddActor(name string, newRole func(a *Actor) Role) {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 1, ThinkTime: r.Shape.ThinkTime}
 	if len(r.auxiliaries) > 0 {
 		a.Process++ // skip the number of the first auxiliary client
 	}
-	a.role = make(a)
+	a.role = newRole(a)
 	r.actors = append(r.actors, a)
 	a.Node = r.World.AddClient(name, func(w *env.World) {
 		a.boot(w)
-		w.Loop.Spawn(name, a.live)
+		w.Loop.Spawn(name, a.main)
 	})
 }
 
@@ -97,19 +97,19 @@ func (r *Run) AddScripted(name string) *Actor {
 // Actors returns the clients that AddActor has added, in order.
 func (r *Run) Actors() []*Actor { return r.actors }
 
-// boot gives an actor its world.
+// boot sets the actor's world and creates its client.
 func (a *Actor) boot(w *env.World) {
 	a.World, a.Run.sites = w, w.Trace
 	a.Client = a.NewClient()
 }
 
-// NewClient makes a client of the cluster, which knows its addresses.
+// NewClient creates a client with the cluster's bootstrap addresses.
 func (a *Actor) NewClient() *client.Client {
 	return client.New(a.Options(), a.Run.Cluster.bootstrap()...)
 }
 
-// live is an actor's task.
-func (a *Actor) live(t *task.Task) {
+// main is the actor's task.
+func (a *Actor) main(t *task.Task) {
 	if a.Prepare != nil {
 		a.Prepare(t)
 	}
@@ -194,7 +194,7 @@ func (a *Actor) TraceEvent(kind, subject string, x, y int64) {
 	a.World.Trace.Event(kind, subject, x, y)
 }
 
-// DrawPartition picks a partition to write to or read from; nil when there is none.
+// DrawPartition chooses a partition to write to or read from. The topic is nil if there is none.
 func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
 	usable := a.Run.Ledger.Usable()
 	if len(usable) == 0 {
@@ -204,8 +204,8 @@ func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
 	return t, int32(op.Below(uint64(max(1, t.Partitions))))
 }
 
-// Do runs a function on the client and waits for it. what names the task, so changing it changes
-// the trace hash.
+// Do runs a function on the client and waits for it. The argument what names the task, so changing
+// it changes the trace hash.
 func (a *Actor) Do(what string, do func(t *task.Task)) {
 	if a.Run.World.Failure() != nil {
 		return

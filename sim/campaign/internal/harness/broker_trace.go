@@ -7,40 +7,40 @@ import (
 	"odradek/replica"
 )
 
-// brokerTrace reports every event of a broker, and every rare place that it reaches, as a state
-// transition. So new code gets aimed faults by calling Trace.Event or Trace.Sometimes.
+// brokerTrace reports every broker event and every coverage site that is hit as a state transition.
+// New code thus becomes a target for faults just by calling Trace.Event or Trace.Sometimes.
 type brokerTrace struct {
 	env.Trace
 	node *Node
 }
 
 // Event implements env.Trace.
-func (c brokerTrace) Event(kind, subject string, a, b int64) {
-	c.Trace.Event(kind, subject, a, b)
-	r := c.node.Run
+func (t brokerTrace) Event(kind, subject string, a, b int64) {
+	t.Trace.Event(kind, subject, a, b)
+	r := t.node.Run
 	if r.Shape.Nodes > 1 {
 		switch kind {
 		case replica.Leader.String():
 			r.hurry()
-			c.node.termBegins(subject, kafka.Partition(a))
+			t.node.termBegins(subject, kafka.Partition(a))
 		case broker.Appends:
-			c.node.HasNews()
+			t.node.HasNews()
 		}
 	}
 	for _, hook := range r.hooks.event {
-		hook(c.node, kind, subject)
+		hook(t.node, kind, subject)
 	}
 	if subject == kafka.ConsumerOffsetsTopic || subject == kafka.TransactionStateTopic ||
 		subject == kafka.ShareGroupStateTopic {
 		kind += " " + subject
 	}
-	c.node.Transition(kind)
+	t.node.Transition(kind)
 }
 
 // Sometimes implements env.Trace.
-func (c brokerTrace) Sometimes(site string, hit bool) {
-	if c.Trace.Sometimes(site, hit); hit {
-		c.node.Transition(site)
+func (t brokerTrace) Sometimes(site string, hit bool) {
+	if t.Trace.Sometimes(site, hit); hit {
+		t.node.Transition(site)
 	}
 }
 

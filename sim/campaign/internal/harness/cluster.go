@@ -40,7 +40,7 @@ func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluste
 	return c, nil
 }
 
-// Node finds a node by the ID that the metadata name; nil if there is none.
+// Node returns the node with the given ID, or nil.
 func (c *Cluster) Node(id kafka.BrokerID) *Node {
 	for _, n := range c.All {
 		if n.ID == id {
@@ -68,7 +68,7 @@ func (c *Cluster) Machines() []*sim.Node {
 	return all
 }
 
-// Any reports whether something holds for a node.
+// Any reports whether holds is true for any node.
 func (c *Cluster) Any(holds func(n *Node) bool) bool { return slices.ContainsFunc(c.All, holds) }
 
 // RefusesToStart reports whether startup fails permanently: see Node.RefusesToStart.
@@ -77,7 +77,7 @@ func (c *Cluster) RefusesToStart() bool {
 }
 
 // LossAllowed reports whether acknowledged records may have been lost undetectably: see
-// Node.recoveryBegins.
+// Node.detectUnsealedCorruption.
 func (c *Cluster) LossAllowed() bool { return c.Any(func(n *Node) bool { return n.endCorrupt }) }
 
 // heal records the end of the faults.

@@ -28,11 +28,11 @@ func Blockerf(rule, format string, args ...any) Blocker {
 // AwaitReplicas waits until every node serves, every replica is in the ISR and knows the high
 // watermark, and all reassignments are complete. Metadata may still lag.
 func (r *Run) AwaitReplicas() {
-	var judged BlockerCache
-	r.AwaitConvergence(AllInSync, func() Blocker { return r.ReplicaBlocker(&judged) })
+	var cache BlockerCache
+	r.AwaitConvergence(AllInSync, func() Blocker { return r.ReplicaBlocker(&cache) })
 }
 
-// AllInSync is what AwaitReplicas expects.
+// AllInSync describes the state that AwaitReplicas waits for.
 const AllInSync = "every replica is in the ISR and knows the high watermark"
 
 // AwaitConvergence runs the cluster until nothing blocks convergence, checking after every event.
@@ -41,14 +41,14 @@ func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 		return
 	}
 	var left Blocker
-	rests := func() bool {
+	converged := func() bool {
 		left = blocker()
 		return left == Blocker{} || r.Cluster.RefusesToStart()
 	}
-	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !rests() })
-	if !rests() && r.World.Failure() == nil {
+	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !converged() })
+	if !converged() && r.World.Failure() == nil {
 		if r.QuorumLeader() == nil {
-			left = r.noQuorumLeader() // the rest follows from that
+			left = r.noQuorumLeader() // this causes the other blockers
 		}
 		expected = fmt.Sprintf("Within %v after the faults end, %s.", ConvergenceTimeout, expected)
 		// The first blocker may not be the only one.
@@ -61,7 +61,7 @@ func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 	}
 }
 
-// unwritable names a partition whose leader is not serving it.
+// unwritable describes a partition whose leader is not serving it.
 func (r *Run) unwritable() Blocker {
 	led := map[kafka.TopicPartition]bool{}
 	for id := range r.Replicas(true) {
@@ -81,13 +81,13 @@ func (r *Run) unwritable() Blocker {
 
 // BlockerCache caches blockers by metadata image and by shard turn.
 type BlockerCache struct {
-	of           *image.Image
-	turns        uint64
-	left, behind Blocker
+	image                 *image.Image
+	turns                 uint64
+	metadata, replication Blocker
 }
 
-// ReplicaBlocker returns what AwaitReplicas would still have to wait for.
-func (r *Run) ReplicaBlocker(judged *BlockerCache) Blocker {
+// ReplicaBlocker returns the reason why AwaitReplicas would still wait, or the zero Blocker.
+func (r *Run) ReplicaBlocker(cache *BlockerCache) Blocker {
 	for _, n := range r.Cluster.All {
 		if len(n.Shards()) == 0 {
 			return Blocker{"IL-BrokerUnfences", n.Name() + " does not serve"}
@@ -96,26 +96,26 @@ func (r *Run) ReplicaBlocker(judged *BlockerCache) Blocker {
 	if n := r.Unregistered(); n != nil {
 		return Blocker{"IL-BrokerUnfences", n.Name() + " is not registered"}
 	}
-	if why := r.staleVoterAddress(); why != "" {
-		return Blocker{"RL-ReconfigNotStuck", why}
+	if reason := r.staleVoterAddress(); reason != "" {
+		return Blocker{"RL-ReconfigNotStuck", reason}
 	}
 	if v := r.LostVoter(); v != nil && r.Shape.DynamicQuorum {
 		return Blockerf("RL-ReconfigNotStuck", "voter %d lost its disk but is still in the voter set",
 			v.ID)
 	}
-	if newest := r.NewestImage(); newest != judged.of {
-		judged.of, judged.left = newest, r.metadataBlocker(newest)
+	if newest := r.NewestImage(); newest != cache.image {
+		cache.image, cache.metadata = newest, r.metadataBlocker(newest)
 	}
-	if judged.left != (Blocker{}) {
-		return judged.left
+	if cache.metadata != (Blocker{}) {
+		return cache.metadata
 	}
-	if turns := r.lastTurns(); turns != judged.turns {
-		judged.turns, judged.behind = turns, r.Unreplicated()
+	if turns := r.lastTurns(); turns != cache.turns {
+		cache.turns, cache.replication = turns, r.Unreplicated()
 	}
-	return judged.behind
+	return cache.replication
 }
 
-// lastTurns is a number that changes when a shard has run: most events are not such turns.
+// lastTurns returns a digest that changes whenever a shard runs. Most events do not run a shard.
 func (r *Run) lastTurns() (digest uint64) {
 	for _, n := range r.Cluster.Brokers {
 		for _, shard := range n.Shards() {
@@ -125,7 +125,8 @@ func (r *Run) lastTurns() (digest uint64) {
 	return digest
 }
 
-// metadataBlocker names a fenced node, or a partition with a wrong assignment or an incomplete ISR.
+// metadataBlocker describes a fenced node, or a partition with a wrong assignment or an incomplete
+// ISR.
 func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 	for b := range newest.Brokers() {
 		if b.Fenced {
@@ -159,7 +160,7 @@ func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 	return Blocker{}
 }
 
-// Unreplicated names a follower that lacks committed records or has a stale high watermark.
+// Unreplicated describes a follower that lacks committed records or has a stale high watermark.
 func (r *Run) Unreplicated() Blocker {
 	for id, f := range r.followers() {
 		if has := f.replica.Log.FlushedEndOffset(); has < f.committed {
@@ -170,7 +171,7 @@ func (r *Run) Unreplicated() Blocker {
 	return r.lagging()
 }
 
-// lagging names a follower with a stale high watermark, which delays its consumers.
+// lagging describes a follower with a stale high watermark, which delays its consumers.
 func (r *Run) lagging() Blocker {
 	for id, f := range r.followers() {
 		if f.replica.HighWatermark() != f.committed {
@@ -233,7 +234,7 @@ func (r *Run) NewestImage() *image.Image {
 	return newest
 }
 
-// Unregistered names a broker that the cluster does not know.
+// Unregistered returns a broker that is not registered, or nil.
 func (r *Run) Unregistered() *Node {
 	newest := r.NewestImage()
 	for _, n := range r.Cluster.Brokers {

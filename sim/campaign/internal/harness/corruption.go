@@ -13,13 +13,13 @@ import (
 	"odradek/sim/campaign/internal/shape"
 )
 
-// refusalsMin is the number of failed startups after healing that count as a permanent failure.
-const refusalsMin = 10
+// failedStartsMin is the number of failed startups after healing that count as a permanent failure.
+const failedStartsMin = 10
 
 // RefusesToStart reports whether startup fails permanently because essential data is corrupt or the
 // journals are missing after a crash. A single node has no replica to repair from.
 func (n *Node) RefusesToStart() bool {
-	if !n.Run.Healed || n.Up() || n.Incarnations() <= n.StartsAtHeal+refusalsMin {
+	if !n.Run.Healed || n.Up() || n.Incarnations() <= n.StartsAtHeal+failedStartsMin {
 		return false
 	}
 	last := n.LastWord()
@@ -66,15 +66,14 @@ func isCorruption(err error) bool {
 	return false
 }
 
-// sealedAfter is how long before a crash a shard's journal must have been written
-// last for its end to be sealed: the broker seals it after a second of quiet, and
-// may be stalled for a moment.
+// sealedAfter is how long a shard's journal must have been idle before a crash for its end to be
+// sealed. The broker seals it after one idle second, but may be stalled briefly.
 const sealedAfter = 2 * time.Second
 
-// recoveryBegins detects bit rot in the last, unsealed frame of a shard's journal. A single node
-// cannot distinguish that from a torn write, so acknowledged records may be lost silently. Fetched
-// data must still be correct.
-func (n *Node) recoveryBegins() {
+// detectUnsealedCorruption detects bit rot in the last, unsealed frame of a shard's journal. A
+// single node cannot distinguish that from a torn write, so acknowledged records may be lost
+// silently. Fetched data must still be correct.
+func (n *Node) detectUnsealedCorruption() {
 	stored := n.Disk()
 	for _, bit := range stored.FlippedBits() {
 		name, _, found := strings.Cut(bit.Name, "-")

@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Bits flip where a checksum covers them, and nowhere else.
+// Only the base offset and leader epoch of each batch are outside the checksum.
 func TestOutsideChecksum(t *testing.T) {
 	b := batch.NewBuilder()
 	b.Append(1, nil, []byte("value"))

@@ -1,7 +1,7 @@
 package harness
 
-// segmentsBeyondBound is how many segments a shard may have open on one disk besides those of its
-// bound: the metadata log's, and those of a compaction, a move, a scan and two new logs.
+// segmentsBeyondBound is the number of segments that a shard may have open on one disk beyond its
+// limit. They belong to the metadata log, a compaction, a move, a scan and two new logs.
 const segmentsBeyondBound = 10
 
 // SegmentsBound returns how many segments a serving shard may have open on each disk.
@@ -14,7 +14,7 @@ func (n *Node) SegmentsBound() int {
 func (n *Node) checkOpenSegments(open int) {
 	bound := n.SegmentsBound()
 	if open > bound && !n.Serves() {
-		bound *= n.Node.Node.Shards() // one shard recovers for all
+		bound *= n.Node.Node.Shards() // one shard recovers the logs of all shards
 	}
 	if n.Run.Shape.SegmentsOpen > 0 && open > bound {
 		n.Violation("descriptors-bounded", "A shard keeps a bounded number of segments open.",

@@ -32,8 +32,8 @@ func (n *Node) noteLogDirs() {
 // them since it started, or has started without one. Its replicas may be offline until a restart.
 func (n *Node) HasFailedLogDir() bool { return slices.ContainsFunc(n.mounted, mountedDir.failed) }
 
-// logDirsJustify reports whether failed log directories explain a halt: either none is left, or the
-// controller could not be told in time.
+// logDirsJustify reports whether failed log directories explain a halt: either all have failed, or
+// the broker could not report a failure to the controller in time.
 func (n *Node) logDirsJustify(reason error) bool {
 	return n.HasFailedLogDir() && (strings.Contains(reason.Error(), config.LogDirFailureTimeoutMs) ||
 		!slices.ContainsFunc(n.mounted, func(m mountedDir) bool { return !m.failed() }))
@@ -53,7 +53,7 @@ func (n *Node) DiskOf(name string) *disk.Disk {
 	return n.Disk()
 }
 
-// slowUntil returns when the last disk operation that a fault has delayed ends.
+// slowUntil returns the time at which the last disk operation delayed by a fault completes.
 func (n *Node) slowUntil() (until kafka.Instant) {
 	for _, d := range n.Disks() {
 		until = max(until, d.SlowUntil())

@@ -28,7 +28,7 @@ func (r *Run) FailureOf(verdict *check.Verdict) *sim.Failure {
 		r.BeforePowerLoss.FillProduceCalls()
 	}
 	concerned := slices.Clone(first.Operations)
-	for _, match := range operationNamed.FindAllStringSubmatch(first.Came, -1) {
+	for _, match := range operationPattern.FindAllStringSubmatch(first.Came, -1) {
 		if id, err := strconv.Atoi(match[1]); err == nil && !slices.Contains(concerned, id) {
 			concerned = append(concerned, id)
 		}
@@ -42,8 +42,8 @@ func (r *Run) FailureOf(verdict *check.Verdict) *sim.Failure {
 	return f
 }
 
-// operationNamed matches the other operations that a violation mentions.
-var operationNamed = regexp.MustCompile(`\b(?:operation|produce|fetch|scan|commit) (\d+)`)
+// operationPattern matches the other operations that a violation mentions.
+var operationPattern = regexp.MustCompile(`\b(?:operation|produce|fetch|scan|commit) (\d+)`)
 
 // clientOf returns a process's name, or "" if it never contacted a broker.
 func (r *Run) clientOf(process int) string {
@@ -56,8 +56,8 @@ func (r *Run) clientOf(process int) string {
 }
 
 // Violation fails the run because a node or client has violated a named rule.
-func (r *Run) Violation(rule, expected, who, came string, args ...any) {
-	came = fmt.Sprintf(came, args...)
-	r.World.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + came, Rule: rule,
-		Expected: expected, Came: came})
+func (r *Run) Violation(rule, expected, who, actual string, args ...any) {
+	actual = fmt.Sprintf(actual, args...)
+	r.World.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + actual, Rule: rule,
+		Expected: expected, Came: actual})
 }

@@ -10,7 +10,7 @@ import (
 // A broker that halts is restarted, and clients may never notice. So every halt needs a cause that
 // the run has injected into that node.
 
-// HaltCauses are the causes that the node's disk does not record.
+// HaltCauses holds the injected causes of a halt that the node's disk does not record.
 type HaltCauses struct {
 	// errorsAtBoot is how many I/O errors the disk had returned to earlier processes.
 	errorsAtBoot int
@@ -40,7 +40,7 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case errors.Is(reason, broker.ErrMetadataHistory):
 		return n.HaltCauses.SecondHistory
 	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
-		return true // it has founded a cluster at the address of a voter
+		return true // it has bootstrapped a new cluster at a voter's address
 	case broker.IsUnregistered(reason):
 		return n.HaltCauses.Unregistered
 	case errors.Is(reason, env.ErrNoSpace):

@@ -19,13 +19,13 @@ import (
 	"odradek/sim/trace"
 )
 
-// Node is one broker of a run, and what the run knows of its machine.
+// Node is one broker of a run, together with the run's record of its machine.
 type Node struct {
 	*server.Node
 	Run *Run
-	// StartsAtHeal is how often the broker had been started when the faults ended.
+	// StartsAtHeal is the number of startups before the faults ended.
 	StartsAtHeal int
-	// booted is when its process began to start.
+	// booted is when the current process started.
 	booted     kafka.Instant
 	HaltCauses HaltCauses
 	// mounted is empty for a node with one directory.
@@ -36,7 +36,7 @@ type Node struct {
 	// once the node has started without one of its disks, which makes that restart unclean.
 	MountPoint *disk.Disk
 	LostLogDir bool
-	// endCorrupt is set by recoveryBegins.
+	// endCorrupt is set by detectUnsealedCorruption.
 	endCorrupt bool
 	// JournalRemoved is set once all journal files have been removed.
 	JournalRemoved bool
@@ -53,7 +53,7 @@ func newNode(r *Run, id kafka.BrokerID,
 	c := server.Config{
 		ID: id, Cluster: voters, OnlyController: id >= shape.FirstControllerID, Joins: joins,
 		Shards: r.Shape.Shards, Settings: r.Shape.ConfigSources(id), Journal: r.Shape.Journal,
-		SegmentsOpen: r.Shape.SegmentsOpen, MemoryBytes: r.Shape.MemoryBytes(), Boots: n.boots}
+		SegmentsOpen: r.Shape.SegmentsOpen, MemoryBytes: r.Shape.MemoryBytes(), Boots: n.onBoot}
 	for _, edit := range configure {
 		edit(r.Shape, &c)
 	}
@@ -69,13 +69,13 @@ func newNode(r *Run, id kafka.BrokerID,
 	return n, nil
 }
 
-// boots is called on every shard before the broker boots there.
-func (n *Node) boots(w *env.World) {
+// onBoot is called on every shard before the broker boots there.
+func (n *Node) onBoot(w *env.World) {
 	if w.Shards.Self() == 0 {
 		n.booted, n.HaltCauses.errorsAtBoot = n.Run.World.Now(), n.Disk().Harm().Errors
 		w.Trace.Sometimes(coverage.RecoveriesInterrupted, n.CutShort() >= 5)
 		n.noteLogDirs()
-		n.recoveryBegins()
+		n.detectUnsealedCorruption()
 	}
 	w.Lower = n.Run.Shape.LowerLimit
 	for _, hook := range n.Run.hooks.boot {
@@ -105,7 +105,7 @@ func (n *Node) checkHalt(reason error) {
 		n.Fail("the broker exited because the disk is full: %v", reason)
 	}
 	if !n.Up() || n.Doomed() {
-		return // its calls have no effect any more, and may fail in any way
+		return // a dying process's calls have no effect and may fail in any way
 	}
 	n.checkHaltCause(reason)
 	// No fault removes or closes a file of a running process.
@@ -129,14 +129,14 @@ func (n *Node) crashLoops() bool {
 // checkLeaks checks that a broker without clients has released its resources.
 func (n *Node) checkLeaks() {
 	if n.Connections() > 0 {
-		return // clients that vanished in the middle of a frame
+		return // a client vanished in the middle of a frame
 	}
 	if held := n.Buffered(); held != 0 {
 		n.Fail("%d bytes of requests were never released", held)
 	}
 }
 
-// Restart stops the broker as the run's shape specifies. It restarts automatically.
+// Restart stops the broker in the given way. It restarts automatically.
 func (n *Node) Restart(how shape.Shutdown) {
 	r := n.Run
 	if r.Shape.BitRotAtRest > 0 {

@@ -26,16 +26,17 @@ const (
 	resumeAfter = 4
 	// suspendAfter is how long writes stall before faults are suspended. Until then faults overlap.
 	suspendAfter = 2 * paceInterval
-	// An outage is ended after one of these times. The long one outlasts the default timeouts.
+	// An outage is ended after shortOutage or longOutage. The latter outlasts the default timeouts.
 	shortOutage     = 3 * paceInterval
 	longOutage      = 20 * paceInterval
 	longOutageOneIn = 4
-	// overlapOneIn is the share of outages in which faults after transitions continue: elections,
-	// truncations and coordinator loads mostly happen then.
+	// In one outage of overlapOneIn, the faults that follow state transitions continue. Elections,
+	// truncations and coordinator loads mostly happen during outages.
 	overlapOneIn = 2
-	// setupFaultsLast is how long faults may delay the first topics.
-	setupFaultsLast = 2 * time.Second
-	// extensionMax bounds the extension of the fault phase, and pacedTimeMax the rest of it.
+	// setupFaultTime is how long faults may delay the initial topics.
+	setupFaultTime = 2 * time.Second
+	// extensionMax bounds the extension of the fault phase, and pacedTimeMax its length without the
+	// extension.
 	extensionMax = 2 * time.Second
 	pacedTimeMax = 5 * time.Second
 	// hurryBefore and hurryAfter are the periods at full speed; slowdown multiplies other pauses, up
@@ -45,10 +46,11 @@ const (
 	slowdown     = 10
 	slowPauseMax = 60 * time.Millisecond
 	// shortRequestTimeout exceeds the longest wait of a consumer's fetch. One connection in
-	// patientOneIn keeps client.Patience, and so receives the late responses of a deposed leader.
+	// longTimeoutOneIn keeps the default timeout, client.Patience, and so receives the late responses
+	// of a deposed leader.
 	shortDialTimeout    = 50 * time.Millisecond
 	shortRequestTimeout = 350 * time.Millisecond
-	patientOneIn        = 6
+	longTimeoutOneIn    = 6
 )
 
 // Activity measures how busy the clients of a run were during its fault phase.
@@ -68,8 +70,8 @@ type pace struct {
 	// acknowledged is set once a write has succeeded in the current interval.
 	acknowledged bool
 	hurryUntil   kafka.Instant
-	// owed is how many busy intervals the current suspension still needs.
-	owed int
+	// intervalsLeft is the number of busy intervals needed to end the current suspension.
+	intervalsLeft int
 	// exempt are the kinds that the current suspension does not cover.
 	exempt fault.Set
 	// stalled is the time since the last busy interval, and outage how long that may last.
@@ -82,7 +84,7 @@ type pace struct {
 func (r *Run) PaceSetup() {
 	if r.Shape.IsPaced() {
 		r.Shape.FaultDuration = min(r.Shape.FaultDuration, pacedTimeMax)
-		r.World.RunWhile(r.World.Now().Plus(setupFaultsLast), func() bool { return !r.TopicsCreated })
+		r.World.RunWhile(r.World.Now().Plus(setupFaultTime), func() bool { return !r.TopicsCreated })
 		r.World.Plan().Suspend(disruptive())
 	}
 }
@@ -94,7 +96,7 @@ func (r *Run) RunFaults() {
 	end := r.World.Now().Plus(r.Shape.FaultDuration)
 	latest := end.Plus(extensionMax)
 	for r.World.Now() < end && r.World.Failure() == nil {
-		if plan.Suspend(0); p.owed > 0 {
+		if plan.Suspend(0); p.intervalsLeft > 0 {
 			plan.Suspend(disruptive() &^ p.exempt)
 			end = min(latest, end.Plus(paceInterval))
 		}
@@ -108,7 +110,7 @@ func (r *Run) RunFaults() {
 	}
 }
 
-// disruptive are the kinds that a suspension covers: all but the effects of a crash.
+// disruptive returns the fault kinds that a suspension covers: all except the effects of a crash.
 func disruptive() fault.Set {
 	kinds := fault.Set(0).With(fault.NodeCrashInRecovery, fault.DiskStartError)
 	for _, k := range fault.All() {
@@ -144,7 +146,7 @@ func (p *pace) count(faults int, wasBusy bool) {
 // advance updates the suspension after an interval, and reports whether to end the outage now.
 func (p *pace) advance() (relieve bool) {
 	if p.acknowledged {
-		p.owed, p.stalled = max(0, p.owed-1), 0
+		p.intervalsLeft, p.stalled = max(0, p.intervalsLeft-1), 0
 		return false
 	}
 	if p.stalled == 0 {
@@ -156,7 +158,7 @@ func (p *pace) advance() (relieve bool) {
 		}
 	}
 	if p.stalled += paceInterval; p.stalled >= suspendAfter {
-		p.owed = resumeAfter
+		p.intervalsLeft = resumeAfter
 	}
 	return p.stalled%p.outage == 0
 }
@@ -174,7 +176,7 @@ func (r *Run) noteProgress(response kmsg.Response) {
 	}
 }
 
-// hurry has clients run at full speed for a moment.
+// hurry makes clients run at full speed for hurryAfter.
 func (r *Run) hurry() { r.pace.hurryUntil = r.World.Now().Plus(hurryAfter) }
 
 // paced stretches a client's pause, unless a fault or a leader change is near.
@@ -187,20 +189,20 @@ func (r *Run) paced(pause time.Duration) time.Duration {
 		return max(pause, aftermathPause)
 	}
 	slow := min(slowdown*pause, slowPauseMax)
-	if r.pace.owed == 0 {
+	if r.pace.intervalsLeft == 0 {
 		slow = min(slow, r.World.NextFault().Since(now)-hurryBefore)
 	}
 	return max(pause, slow)
 }
 
-// timeouts is client.Options.Timeouts for the actor.
+// timeouts returns the actor's client.Options.Timeouts.
 func (a *Actor) timeouts() func() (dial, request time.Duration) {
 	if !a.Run.Shape.IsPaced() {
 		return nil
 	}
 	draw := chance.New(a.Run.Shape.Seed, "timeouts of "+a.Name)
 	return func() (dial, request time.Duration) {
-		if a.ShortTimeouts && !draw.OneIn(patientOneIn) {
+		if a.ShortTimeouts && !draw.OneIn(longTimeoutOneIn) {
 			return shortDialTimeout, shortRequestTimeout
 		}
 		return shortDialTimeout, client.Patience

@@ -16,7 +16,8 @@ func (r *Run) AwaitQuorum() {
 	r.AwaitConvergence("all nodes have the same leader and the same metadata", r.QuorumBlocker)
 }
 
-// noQuorumLeader names a voter that does not know that it is one, if there is any.
+// noQuorumLeader returns the blocker for a leaderless quorum. It identifies any node that does not
+// know that it is a voter.
 func (r *Run) noQuorumLeader() Blocker {
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q != nil && !q.Votes() && r.Cluster.Any(n.IsVoterFor) {
@@ -48,7 +49,7 @@ func (r *Run) QuorumLeader() (leader *Node) {
 	return leader
 }
 
-// QuorumBlocker returns what AwaitQuorum would still have to wait for.
+// QuorumBlocker returns the reason why AwaitQuorum would still wait, or the zero Blocker.
 func (r *Run) QuorumBlocker() Blocker {
 	leader := r.QuorumLeader()
 	if leader == nil {
@@ -75,7 +76,7 @@ func (r *Run) QuorumBlocker() Blocker {
 	return r.pendingISRChange()
 }
 
-// pendingISRChange names a leader with a pending ISR change.
+// pendingISRChange describes a leader with a pending ISR change.
 func (r *Run) pendingISRChange() Blocker {
 	for id, one := range r.Replicas(true) {
 		if p := one.Proposed(); p != nil {
@@ -87,7 +88,7 @@ func (r *Run) pendingISRChange() Blocker {
 	return Blocker{}
 }
 
-// staleVoterAddress names a voter for which the quorum leader has a stale address.
+// staleVoterAddress describes a voter for which the quorum leader has a stale address.
 func (r *Run) staleVoterAddress() string {
 	for _, leader := range r.Cluster.All {
 		q := leader.Quorum()
@@ -125,8 +126,8 @@ func (r *Run) LostVoter() *record.VoterNode {
 	return nil
 }
 
-// IsVoterFor reports whether another node, which may be nil, has this one and its present disk
-// among the voters.
+// IsVoterFor reports whether the voter set of other, which may be nil, contains n with its current
+// directory ID.
 func (n *Node) IsVoterFor(other *Node) bool {
 	own := n.Quorum()
 	return own != nil && other != nil && other.Quorum() != nil &&

@@ -22,7 +22,7 @@ type Run struct {
 	Recorder history.Recorder
 	// BeforePowerLoss is the history before a power loss that was allowed to drop records, or nil.
 	BeforePowerLoss *history.Recorder
-	// Builder builds the batches of all clients, and reader decodes the batches that they fetch.
+	// Builder builds the batches of all clients, and Reader decodes the batches that they fetch.
 	Builder *client.Builder
 	Reader  *client.Reader
 	// Commits tracks what the cluster has committed. It is nil for a single node.
@@ -34,7 +34,7 @@ type Run struct {
 	TopicsCreated, Ready bool
 	// Healed is set once fault injection has ended.
 	Healed bool
-	// Stopping tells the actors to start no more operations.
+	// Stopping is set once the actors must start no more operations.
 	Stopping bool
 	// Idled is set once the brokers have been idle long enough to finish their housekeeping.
 	Idled bool

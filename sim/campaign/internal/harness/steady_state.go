@@ -12,7 +12,7 @@ import (
 // the history. Both are failures in a steady period: no fault is active, and no node, leader or ISR
 // has changed for a while.
 const (
-	// LatencyMax is how long a response may take beyond the wait that its request asks for.
+	// LatencyMax is how long a response may take beyond the wait that its request specifies.
 	LatencyMax = 200 * time.Millisecond
 	// settlesWithin is how long a cluster's layout must be unchanged before a steady period begins.
 	settlesWithin = 300 * time.Millisecond
@@ -22,8 +22,9 @@ const (
 	aftermathPause = 200 * time.Millisecond
 	// layoutInterval is how often the layout is sampled.
 	layoutInterval = 50 * time.Millisecond
-	// In one cluster run of calmTrafficOneIn clients continue for calmTrafficTime in a steady period.
-	// Some timeouts are so short that ISRs never settle, so the run waits calmWaitMax at most.
+	// In one cluster run of calmTrafficOneIn, clients continue for calmTrafficTime in a steady period.
+	// Some timeouts are so short that ISRs never settle, so the run waits at most calmWaitMax for that
+	// period.
 	calmTrafficOneIn = 4
 	calmTrafficTime  = 700 * time.Millisecond
 	calmWaitMax      = 3 * time.Second
@@ -31,7 +32,7 @@ const (
 
 // steadyWatch tracks steady periods while the run injects nothing.
 type steadyWatch struct {
-	// layout is the last sample, which has not changed after since.
+	// layout is the last sample, and since the time at which it last changed.
 	layout uint64
 	since  kafka.Instant
 	// earliest is the end of the aftermath.
@@ -77,7 +78,7 @@ func (r *Run) steadySince() kafka.Instant {
 // SteadyFor reports whether a steady period covers the last d.
 func (r *Run) SteadyFor(d time.Duration) bool { return r.steadySince() <= r.World.Now().Plus(-d) }
 
-// layout is a digest of the processes, leaders and ISRs. It is 0 unless all nodes are healthy and
+// layout returns a digest of the processes, leaders and ISRs, or 0 unless all nodes are healthy and
 // agree on them.
 func (r *Run) layout() uint64 {
 	if r.Shape.BitRot || r.Corruption.Pending() {

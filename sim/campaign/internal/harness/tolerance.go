@@ -45,10 +45,11 @@ func (r *Run) LeaderEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
 
 // HasLedSince reports whether a broker still leads a partition in the given epoch, according to the
 // newest metadata.
-func (r *Run) HasLedSince(who kafka.BrokerID, id kafka.TopicPartition, e kafka.LeaderEpoch) bool {
+func (r *Run) HasLedSince(broker kafka.BrokerID, id kafka.TopicPartition,
+	e kafka.LeaderEpoch) bool {
 	if r.Commits == nil {
 		return true
 	}
 	p := r.Commits.LatestImage().Partition(id)
-	return p != nil && p.Leader == who && p.LeaderEpoch == e
+	return p != nil && p.Leader == broker && p.LeaderEpoch == e
 }

@@ -26,8 +26,8 @@ func (n *Node) Remount() {
 		Subject: "its disk"})
 }
 
-// Quorum is that of server.Node. It is nil without the disk, because the invariants describe the
-// original history.
+// Quorum wraps server.Node.Quorum. It returns nil while the disk is unmounted, because the
+// invariants describe the original history.
 func (n *Node) Quorum() *quorum.Quorum {
 	if n.unmounted != nil {
 		return nil
@@ -35,7 +35,7 @@ func (n *Node) Quorum() *quorum.Quorum {
 	return n.Node.Quorum()
 }
 
-// Shards is that of server.Node, and likewise nil without the disk.
+// Shards wraps server.Node.Shards. Like Quorum, it returns nil while the disk is unmounted.
 func (n *Node) Shards() []*broker.Shard {
 	if n.unmounted != nil {
 		return nil

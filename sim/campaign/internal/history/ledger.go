@@ -19,7 +19,7 @@ type Ledger struct {
 	// Assigned holds the last assignment of each partition. It is nil after a lost response, because
 	// that request may take effect at any time.
 	Assigned map[kafka.TopicPartition][]int32
-	// ignored match the topics that workloads and scenarios manage themselves.
+	// ignored holds predicates for the topics that workloads and scenarios manage themselves.
 	ignored []func(name string) bool
 }
 
@@ -37,8 +37,8 @@ type Topic struct {
 	// AutoCreated topics are never deleted and their names never reused, because a delayed request
 	// could create them again.
 	AutoCreated bool
-	// requested is when creation was requested, and known when the topic certainly existed. refused is
-	// set if it certainly never did.
+	// requested is when creation was requested, and known when the topic certainly existed. Rejected
+	// is set if it certainly never did.
 	requested, known check.Event
 	Rejected         bool
 	// Created is when creation was acknowledged, after which every shard serves the topic. Other
@@ -47,7 +47,7 @@ type Topic struct {
 	// DeleteSent is when deletion was first requested, and Deleted when it was acknowledged. Both
 	// start as check.Never.
 	DeleteSent, Deleted check.Event
-	// Partitions is the minimum partition count since the event, and PartitionsMax the maximum.
+	// Partitions is the minimum partition count since PartitionsSince, and PartitionsMax the maximum.
 	Partitions, PartitionsMax int32
 	PartitionsSince           check.Event
 	Settings                  []*Setting
@@ -59,7 +59,7 @@ type Topic struct {
 // Setting is one of a topic's configurations.
 type Setting struct {
 	Name string
-	// Value is the last confirmed value since the event; "" is the default.
+	// Value is the last confirmed value, in effect from Since. "" is the default.
 	Value string
 	Since check.Event
 	// Possible holds values from requests with unknown outcomes, which may arrive long after their
@@ -69,16 +69,16 @@ type Setting struct {
 	MayBeReset bool
 }
 
-// NewLedger returns an empty ledger. Set lags if a broker may respond from stale metadata.
-func NewLedger(lags bool) *Ledger {
-	return &Ledger{MayBeStale: lags, Assigned: map[kafka.TopicPartition][]int32{},
+// NewLedger returns an empty ledger. Set mayBeStale if a broker may respond from stale metadata.
+func NewLedger(mayBeStale bool) *Ledger {
+	return &Ledger{MayBeStale: mayBeStale, Assigned: map[kafka.TopicPartition][]int32{},
 		ByID: map[kafka.TopicID]*Topic{}}
 }
 
 // Ignore exempts topics from the check that every listed topic is in the ledger.
 func (l *Ledger) Ignore(match func(name string) bool) { l.ignored = append(l.ignored, match) }
 
-// Partition names a partition as the history does.
+// Partition returns the history's key for one of the topic's partitions.
 func (t *Topic) Partition(index int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: t.ID, Partition: kafka.Partition(index)}
 }
@@ -121,7 +121,7 @@ func (l *Ledger) Confirm(t *Topic, id kafka.TopicID, now check.Event) string {
 	return ""
 }
 
-// Named finds the latest topic that may have a name, or nil.
+// Named returns the latest topic with a name whose creation was not rejected, or nil.
 func (l *Ledger) Named(name string) *Topic {
 	for _, t := range slices.Backward(l.Topics) {
 		if t.Name == name && !t.Rejected {
@@ -141,7 +141,7 @@ type ListedTopic struct {
 // Compare checks a list of all topics against the ledger and returns the first inconsistency. If
 // some shards lagged, a topic that was only observed may be missing, because another shard may have
 // responded.
-func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind bool) string {
+func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, shardsLag bool) string {
 	present, now := map[*Topic]bool{}, returned
 	if l.MayBeStale {
 		called, returned = 0, check.Never // the broker's metadata may be arbitrarily stale
@@ -160,8 +160,8 @@ func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind
 		if t == nil || t.Name != s.Name {
 			return fmt.Sprintf("topic %s exists, but no client created it", s.Name)
 		}
-		if wrong := l.Confirm(t, s.ID, min(returned, now)); wrong != "" {
-			return wrong
+		if problem := l.Confirm(t, s.ID, min(returned, now)); problem != "" {
+			return problem
 		}
 		if t.Deleted < called {
 			return fmt.Sprintf("topic %s exists after its deletion was acknowledged", t.Name)
@@ -174,7 +174,7 @@ func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, behind
 	}
 	for _, t := range l.Topics {
 		since := t.known
-		if behind {
+		if shardsLag {
 			since = t.Created
 		}
 		if !present[t] && since < called && t.DeleteSent > returned {
@@ -196,19 +196,19 @@ func (t *Topic) Setting(name string) *Setting {
 	return s
 }
 
-// Overrides reports whether a setting may have been another than the default.
+// Overrides reports whether a setting may ever have differed from the default.
 func (t *Topic) Overrides(name string) bool {
 	return slices.ContainsFunc(t.Settings, func(s *Setting) bool { return s.Name == name })
 }
 
-// RetainsNothing reports whether retention is to delete all of a topic's records, those of
-// the active segment, too.
+// RetainsNothing reports whether retention must delete all of a topic's records, including the
+// active segment.
 func (t *Topic) RetainsNothing() bool { return t.Setting(config.RetentionBytes).Value == "0" }
 
 // Set records a confirmed value; "" is the default.
 func (s *Setting) Set(value string, now check.Event) { s.Value, s.Since = value, now }
 
-// Allows reports whether a value is legal in the response to a request sent at an event.
+// Allows reports whether a value is legal in the response to a request that was sent at called.
 func (s *Setting) Allows(value string, called check.Event) bool {
 	return called < s.Since || s.MayBeReset || value == s.Value || slices.Contains(s.Possible, value)
 }

@@ -35,7 +35,7 @@ type Produced struct {
 	deliveries []delivery
 }
 
-// Stamp numbers requests and responses.
+// Stamp returns the next event number. Event numbers order requests and responses.
 func (r *Recorder) Stamp() int64 {
 	r.events++
 	if r.stamped != nil {
@@ -61,7 +61,7 @@ func (r *Recorder) Done(process int, call *client.Call) check.Operation {
 	return o
 }
 
-// Of is the history that a topic's partitions belong to.
+// Of returns the history that a topic's partitions belong to.
 func (r *Recorder) Of(t *Topic) *check.History {
 	switch {
 	case t.Compacted && t.Retention:
@@ -74,7 +74,7 @@ func (r *Recorder) Of(t *Topic) *check.History {
 	return &r.WithoutRetention
 }
 
-// Produce begins the history of a batch.
+// Produce records a new batch, whose outcome is initially unknown.
 func (r *Recorder) Produce(process int, called int64, t *Topic, partition int32,
 	contents []client.Content) *Produced {
 	p := &Produced{topic: t, Produce: check.Produce{
@@ -109,7 +109,7 @@ func Records(all []client.Read) []check.Record {
 	return list
 }
 
-// Check runs every check on all histories. keepsTombstones is set if compacted topics must retain
+// Check runs every check on all histories. tombstonesStay is set if compacted topics must retain
 // tombstones.
 func (r *Recorder) Check(
 	l *Ledger, search check.Search, tombstonesStay bool,

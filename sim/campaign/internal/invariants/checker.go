@@ -52,8 +52,8 @@ type Checker struct {
 	// order.
 	replicas []observedReplica
 	listed   []shardReplicas
-	// restored is a node that catches up from an undetectable old copy of its disk, or nil. It may
-	// be in the ELR meanwhile.
+	// restored is a node that is catching up after an undetectable restore of an old disk copy, or
+	// nil. It may be in the ELR meanwhile.
 	restored *harness.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
 	rolledBack *harness.Node
@@ -73,11 +73,12 @@ type shardReplicas struct {
 	newest *image.Image
 }
 
-// observedReplica is a node's replica of a partition, and what is known of the partition.
+// observedReplica is a node's replica of a partition, together with the partition's committed
+// state.
 type observedReplica struct {
 	*replica.Replica
 	id    kafka.TopicPartition
-	on    *harness.Node
+	node  *harness.Node
 	known *committed
 	past  *replicaSnapshot
 }
@@ -86,11 +87,11 @@ type observedReplica struct {
 type replicaSnapshot struct {
 	highWatermark kafka.Offset
 	resets        int
-	// epoch is the last one under which it was seen to follow.
+	// epoch is the last leader epoch in which the replica was seen as a follower.
 	epoch kafka.LeaderEpoch
-	// caughtUp is set once it was seen to have all that was committed then.
+	// caughtUp is set once a check has found that the replica has all committed records.
 	caughtUp bool
-	// isr is nil unless it led.
+	// isr is nil unless the replica was the leader.
 	isr []kafka.BrokerID
 	// facts holds the inputs of the last check. settled is set when two consecutive checks had the
 	// same inputs, so a third would find nothing new.
@@ -126,112 +127,112 @@ func Start(r *harness.Run) *Checker {
 }
 
 // handleEvent checks the nodes at the moments when a violation is visible only briefly.
-func (v *Checker) handleEvent(n *harness.Node, kind, _ string) {
+func (c *Checker) handleEvent(n *harness.Node, kind, _ string) {
 	switch kind {
 	case broker.SnapshotInstalled:
-		v.snapshotInstalled(n)
+		c.snapshotInstalled(n)
 	case broker.LogIsCut, broker.VotersChange, broker.ISRChanges:
-		// A moment later a follower has fetched what it should have had or kept, or a leader has
-		// committed what it should have waited for.
-		v.Check()
+		// Check now. A follower would soon refetch records that it wrongly lacks, and followers would
+		// catch up with a premature commit.
+		c.Check()
 	}
 }
 
 // LatestImage implements harness.CommitTracker.
-func (v *Checker) LatestImage() *image.Image { return v.newest }
+func (c *Checker) LatestImage() *image.Image { return c.newest }
 
 // DiskRestored records that a node restarts from an old copy of its disk. If the cluster cannot
 // detect that, the node may be in the ELR with an incomplete log until caughtUp is called.
-func (v *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func()) {
-	v.announced[n.ID], v.logs[n.ID] = raft.State{}, &observedLog{}
-	if v.rolledBack = n; !detectable {
-		v.restored = n
+func (c *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func()) {
+	c.announced[n.ID], c.logs[n.ID] = raft.State{}, &observedLog{}
+	if c.rolledBack = n; !detectable {
+		c.restored = n
 	}
-	return func() { v.restored = nil }
+	return func() { c.restored = nil }
 }
 
 // DiskLost records that a node has lost its disk, including its election state.
-func (v *Checker) DiskLost(n *harness.Node) {
-	delete(v.announced, n.ID)
-	delete(v.logs, n.ID)
+func (c *Checker) DiskLost(n *harness.Node) {
+	delete(c.announced, n.ID)
+	delete(c.logs, n.ID)
 }
 
-// QuorumStateLost records that a node has lost its election state. One that can vote has to recover
-// it, so the rules stay in force.
-func (v *Checker) QuorumStateLost(n *harness.Node) {
-	if v != nil && !n.IsController() {
-		delete(v.announced, n.ID)
+// QuorumStateLost records that a node has lost its election state. A controller must recover that
+// state, so the rules still apply to it.
+func (c *Checker) QuorumStateLost(n *harness.Node) {
+	if c != nil && !n.IsController() {
+		delete(c.announced, n.ID)
 	}
 }
 
-func (v *Checker) schedulePoll() {
-	v.run.World.RunAt(v.run.World.Now().Plus(pollInterval), v.nextPoll)
+func (c *Checker) schedulePoll() {
+	c.run.World.RunAt(c.run.World.Now().Plus(pollInterval), c.nextPoll)
 }
 
 // poll runs a check if one is due. Nodes change only through events, and most intervals have
 // none.
-func (v *Checker) poll() {
-	v.polls++
-	others := v.run.World.Trace().Events() - v.polls // each poll is itself an event
-	changed := others != v.checkedAfter
-	if changed && v.hasNewMetadata() || v.polls%checkEvery == 0 {
+func (c *Checker) poll() {
+	c.polls++
+	others := c.run.World.Trace().Events() - c.polls // each poll is itself an event
+	changed := others != c.checkedAfter
+	if changed && c.hasNewMetadata() || c.polls%checkEvery == 0 {
 		if changed {
-			v.checkAll((*broker.Shard).LastTurn)
-			v.checkedAfter = others
+			c.checkAll((*broker.Shard).LastTurn)
+			c.checkedAfter = others
 		}
-		v.checkMajorities()
+		c.checkMajorities()
 	}
-	v.schedulePoll()
+	c.schedulePoll()
 }
 
 // hasNewMetadata reports whether any node has new metadata.
-func (v *Checker) hasNewMetadata() (news bool) {
-	for _, n := range v.run.Cluster.All {
-		if shards := n.Shards(); len(shards) > 0 && v.seen[n.ID] != shards[0].Metadata() {
-			v.seen[n.ID], news = shards[0].Metadata(), true
+func (c *Checker) hasNewMetadata() (changed bool) {
+	for _, n := range c.run.Cluster.All {
+		if shards := n.Shards(); len(shards) > 0 && c.seen[n.ID] != shards[0].Metadata() {
+			c.seen[n.ID], changed = shards[0].Metadata(), true
 		}
 	}
-	return news
+	return changed
 }
 
 // Check inspects all nodes. It may be called during a shard's turn.
-func (v *Checker) Check() {
-	v.checkAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
+func (c *Checker) Check() {
+	c.checkAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
 }
 
 // checkAll updates the expected state and checks each node against it. lastTurn identifies the
 // shards that have not run since the last check.
-func (v *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
-	v.replicas = v.replicas[:0]
+func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
+	c.replicas = c.replicas[:0]
 	shards := 0
-	for _, n := range v.run.Cluster.All {
+	for _, n := range c.run.Cluster.All {
 		if q := n.Quorum(); q != nil {
-			if !q.Loss.Vote { // until then, nothing depends on its epoch
-				v.checkQuorum(n, q.Told())
+			if !q.Loss.Vote { // until the vote is recovered, nothing depends on the node's epoch
+				c.checkQuorum(n, q.Told())
 			}
-			v.checkQuorumLeader(n, q)
-			v.checkMetadataLog(n, q)
+			c.checkQuorumLeader(n, q)
+			c.checkMetadataLog(n, q)
 		}
 		for _, shard := range n.Shards() {
-			v.replicas = append(v.replicas, v.replicasOf(n, shard, shards)...)
-			v.checkLeaders(&v.listed[shards], lastTurn(shard))
+			c.replicas = append(c.replicas, c.replicasOf(n, shard, shards)...)
+			c.checkLeaders(&c.listed[shards], lastTurn(shard))
 			shards++
 		}
 	}
 	for i := range shards {
-		v.checkReplicas(&v.listed[i])
+		c.checkReplicas(&c.listed[i])
 	}
 }
 
 // checkLeaders checks a shard's leader replicas unless they are unchanged.
-func (v *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
-	if turn != unknownTurn && turn == l.turn && l.newest == v.newest {
+func (c *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
+	if turn != unknownTurn && turn == l.turn && l.newest == c.newest {
 		return
 	}
-	l.turn, l.newest = turn, v.newest
+	l.turn, l.newest = turn, c.newest
 	for _, one := range l.replicas {
 		if one.Leads() {
-			v.checkLeader(one)
+			c.checkLeader(one)
 		} else if one.past.isr != nil {
 			// It may have deleted records since the last check, while it was still the leader.
 			one.known.start = max(one.known.start, one.Log.LogStartOffset())
@@ -240,29 +241,29 @@ func (v *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
 }
 
 // checkReplicas checks the replicas of a shard that may have changed.
-func (v *Checker) checkReplicas(l *shardReplicas) {
+func (c *Checker) checkReplicas(l *shardReplicas) {
 	for _, one := range l.replicas {
-		facts := replicaFacts{l.turn, v.newest, v.restored, one.known.start, one.known.end}
+		facts := replicaFacts{l.turn, c.newest, c.restored, one.known.start, one.known.end}
 		same := l.turn != unknownTurn && facts == one.past.facts
 		if same && one.past.settled {
 			continue
 		}
-		if v.checkReplica(one); one.Leads() {
-			v.checkJoining(one)
+		if c.checkReplica(one); one.Leads() {
+			c.checkJoining(one)
 		}
-		v.checkProgress(one)
+		c.checkProgress(one)
 		if l.turn != unknownTurn {
-			v.checkIdle(one, l.shard)
+			c.checkIdle(one, l.shard)
 		}
-		v.checkRemoved(one, l.metadata)
+		c.checkRemoved(one, l.metadata)
 		one.past.facts, one.past.settled = facts, same && !(one.Leads() && one.Proposed() != nil)
 	}
 }
 
 // checkIdle checks that a shard has missed no change of a partition that it treats as idle.
-func (v *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
+func (c *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
 	if err := shard.CheckIdle(r.id); err != nil {
-		v.violation("I-Idle", "Fetch sessions and sweeps skip only unchanged partitions.", r.on,
+		c.violation("I-Idle", "Fetch sessions and sweeps skip only unchanged partitions.", r.node,
 			"%s-%d (%v, epoch %d, high watermark %d, log end offset %d): %v", r.Topic, r.id.Partition,
 			r.Role(), r.Epoch(), r.HighWatermark(), r.Log.LogEndOffset(), err)
 	}
@@ -270,16 +271,16 @@ func (v *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
 
 // replicasOf returns the cached replicas of the index-th shard. It checks the shard's metadata if
 // that is new, since one shard may be ahead of the others.
-func (v *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []observedReplica {
-	if index == len(v.listed) {
-		v.listed = append(v.listed, shardReplicas{})
+func (c *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []observedReplica {
+	if index == len(c.listed) {
+		c.listed = append(c.listed, shardReplicas{})
 	}
-	l := &v.listed[index]
+	l := &c.listed[index]
 	if l.shard == shard && l.metadata == shard.Metadata() && l.moves == shard.Moves() {
 		return l.replicas
 	}
 	if l.metadata != shard.Metadata() {
-		v.checkImage(n, shard.Metadata())
+		c.checkImage(n, shard.Metadata())
 	}
 	before := l.replicas
 	*l = shardReplicas{shard: shard, metadata: shard.Metadata(), moves: shard.Moves(),
@@ -289,15 +290,15 @@ func (v *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []
 		if at >= 0 {
 			l.replicas, before = append(l.replicas, before[at]), before[at+1:]
 		} else if r.Topic != UncleanTopic {
-			l.replicas = append(l.replicas, observedReplica{r, id, n, v.committedOf(id), &replicaSnapshot{}})
+			l.replicas = append(l.replicas, observedReplica{r, id, n, c.committedOf(id), &replicaSnapshot{}})
 		}
 	}
 	return l.replicas
 }
 
 // violation fails the run for a rule that a node has broken.
-func (v *Checker) violation(rule, expected string, n *harness.Node, came string, args ...any) {
-	n.Violation(rule, expected, came, args...)
+func (c *Checker) violation(rule, expected string, n *harness.Node, format string, args ...any) {
+	n.Violation(rule, expected, format, args...)
 }
 
 // UncleanTopic is exempt from the invariants: its scenario loses committed records on purpose.

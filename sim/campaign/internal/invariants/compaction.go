@@ -12,8 +12,8 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// Each replica compacts on its own schedule, so their records differ. What a read_committed
-// consumer builds from them must not.
+// Each replica compacts on its own schedule, so their records differ. The state that a
+// read_committed consumer builds from them must be the same.
 
 // effectiveState is the result of replaying a replica's log.
 type effectiveState struct {
@@ -40,31 +40,31 @@ func (k keyVersion) String() string {
 }
 
 // CompareReplicas checks each compacted partition's followers against its leader.
-func (v *Checker) CompareReplicas() {
-	if v.run.AwaitReplicas(); v.run.World.Failure() != nil {
+func (c *Checker) CompareReplicas() {
+	if c.run.AwaitReplicas(); c.run.World.Failure() != nil {
 		return
 	}
-	v.Check()
-	for _, leader := range v.replicas {
-		for _, other := range v.replicas {
-			if leader.Leads() && other.id == leader.id && other.on != leader.on &&
+	c.Check()
+	for _, leader := range c.replicas {
+		for _, other := range c.replicas {
+			if leader.Leads() && other.id == leader.id && other.node != leader.node &&
 				other.HighWatermark() == leader.HighWatermark() &&
 				max(leader.Log.CompactedEndOffset(), other.Log.CompactedEndOffset()) > 0 {
-				v.compareStates(leader, other)
+				c.compareStates(leader, other)
 			}
 		}
 	}
 }
 
-func (v *Checker) compareStates(leader, other observedReplica) {
+func (c *Checker) compareStates(leader, other observedReplica) {
 	start := max(leader.Log.LogStartOffset(), other.Log.LogStartOffset())
 	want, got := leader.replay(start), other.replay(start)
 	if want == nil || got == nil {
 		return
 	}
 	differs := func(what string, got, want any) {
-		v.violation("I-CompactedState", "All replicas agree on each key's value and on each "+
-			"transaction's outcome.", other.on, "%s-%d, %s: it has %v, the leader has %v", other.Topic,
+		c.violation("I-CompactedState", "All replicas agree on each key's value and on each "+
+			"transaction's outcome.", other.node, "%s-%d, %s: it has %v, the leader has %v", other.Topic,
 			other.id.Partition, what, got, want)
 	}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(want.latest)), maps.Keys(got.latest))
@@ -78,7 +78,7 @@ func (v *Checker) compareStates(leader, other observedReplica) {
 	if !maps.EqualFunc(got.open, want.open, slices.Equal) {
 		differs("open transactions", got.open, want.open)
 	}
-	// A replica that was filled later does not know of transactions below the log start.
+	// A replica that caught up later does not know of transactions below the log start offset.
 	if a, b := other.LastStableOffset(), leader.LastStableOffset(); a != b && start == 0 {
 		differs("last stable offset", a, b)
 	}
@@ -88,7 +88,7 @@ func (v *Checker) compareStates(leader, other observedReplica) {
 // time, so no compaction interferes. It returns nil if a fault has corrupted them.
 func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 	s := &effectiveState{latest: map[string]keyVersion{}, open: map[kafka.ProducerID][]keyVersion{}}
-	disk := r.on.DiskOf(r.Log.Dir())
+	disk := r.node.DiskOf(r.Log.Dir())
 	if r.Log.Failed() != nil || len(disk.FlippedBits()) > 0 {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (s *effectiveState) commit(versions []keyVersion) {
 
 // CountExpirable counts the tombstones and the markers of empty transactions in a node's replica.
 func CountExpirable(n *harness.Node, r *replica.Replica) int {
-	if s := (observedReplica{Replica: r, on: n}).replay(r.Log.LogStartOffset()); s != nil {
+	if s := (observedReplica{Replica: r, node: n}).replay(r.Log.LogStartOffset()); s != nil {
 		return s.expirable
 	}
 	return 0

@@ -10,11 +10,11 @@ import (
 )
 
 // keepsCache reports whether the node's page cache may hold the last copy of committed records.
-func (v *Checker) keepsCache(n *harness.Node) bool {
+func (c *Checker) keepsCache(n *harness.Node) bool {
 	if !n.Run.Shape.Durability.BackgroundFlush {
 		return false
 	}
-	newest := v.newest
+	newest := c.newest
 	for _, other := range n.Run.Cluster.Brokers {
 		for _, shard := range other.Shards() {
 			if img := shard.Metadata(); img.Provenance().LastOffset > newest.Provenance().LastOffset {
@@ -38,11 +38,11 @@ func (v *Checker) keepsCache(n *harness.Node) bool {
 
 // mayRecover reports whether a partition's unclean recovery is justified. A crash with
 // flush.policy=durable does not justify it.
-func (v *Checker) mayRecover(p *image.Partition) bool {
+func (c *Checker) mayRecover(p *image.Partition) bool {
 	if !controller.NeedsRecovery(p) || len(p.LastKnownELR) != 1 {
 		return false
 	}
-	return v.run.Shape.Durability.BackgroundFlush ||
-		v.run.Cluster.Node(p.LastKnownELR[0]).LostLogDir ||
-		v.rolledBack != nil && v.rolledBack.ID == p.LastKnownELR[0]
+	return c.run.Shape.Durability.BackgroundFlush ||
+		c.run.Cluster.Node(p.LastKnownELR[0]).LostLogDir ||
+		c.rolledBack != nil && c.rolledBack.ID == p.LastKnownELR[0]
 }

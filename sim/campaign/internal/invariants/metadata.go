@@ -42,9 +42,9 @@ func summarizeImage(img *image.Image) imageSummary {
 }
 
 // checkImage compares a node's metadata with that of other nodes at the same offset.
-func (v *Checker) checkImage(n *harness.Node, img *image.Image) {
+func (c *Checker) checkImage(n *harness.Node, img *image.Image) {
 	at, now := img.Provenance(), summarizeImage(img)
-	before, known := v.images[at.LastOffset]
+	before, known := c.images[at.LastOffset]
 	if known && before != now {
 		rule := "R-StateMachineSafety"
 		if before.epoch != now.epoch {
@@ -52,25 +52,25 @@ func (v *Checker) checkImage(n *harness.Node, img *image.Image) {
 		} else if before.digest = now.digest; before == now {
 			rule = "R-ReplayDeterministic"
 		}
-		v.violation(rule, "All nodes have the same metadata at an offset.", n,
-			"at offset %d it has %+v, and %+v was seen there", at.LastOffset, now, v.images[at.LastOffset])
+		c.violation(rule, "All nodes have the same metadata at an offset.", n,
+			"at offset %d it has %+v, and %+v was seen there", at.LastOffset, now, c.images[at.LastOffset])
 	}
-	v.images[at.LastOffset] = now
-	if at.LastOffset > v.newest.Provenance().LastOffset {
-		v.checkReassignments(n, v.newest, img)
-		v.checkCoordinatorTopics(n, v.newest, img)
-		v.checkSuccession(n, v.newest, img)
-		v.newest = img
-		v.checkMembership(n, img)
+	c.images[at.LastOffset] = now
+	if at.LastOffset > c.newest.Provenance().LastOffset {
+		c.checkReassignments(n, c.newest, img)
+		c.checkCoordinatorTopics(n, c.newest, img)
+		c.checkSuccession(n, c.newest, img)
+		c.newest = img
+		c.checkMembership(n, img)
 	}
 }
 
 // checkSuccession checks the epoch and leader changes between two images.
-func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
+func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 	const rise = "Broker, partition and leader epochs never decrease."
 	for b := range now.Brokers() {
 		if was := before.Broker(b.ID); was != nil && b.Epoch < was.Epoch {
-			v.violation("I-Epochs", rise, n, "broker %d has epoch %d, and had %d", b.ID, b.Epoch, was.Epoch)
+			c.violation("I-Epochs", rise, n, "broker %d has epoch %d, and had %d", b.ID, b.Epoch, was.Epoch)
 		}
 	}
 	for topic := range now.Topics() {
@@ -79,18 +79,18 @@ func (v *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 			p, was := topic.Partitions()[i], old.Partitions()[i]
 			if p.PartitionEpoch < was.PartitionEpoch || p.LeaderEpoch < was.LeaderEpoch ||
 				p.LeaderEpoch == was.LeaderEpoch && p.Leader != was.Leader {
-				v.violation("I-Epochs", rise, n, "%s-%d is %+v, and was %+v", topic.Name, i, *p, *was)
+				c.violation("I-Epochs", rise, n, "%s-%d is %+v, and was %+v", topic.Name, i, *p, *was)
 			}
 			// A change that completes a reassignment may add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
-				topic.Name != UncleanTopic && !v.mayRecover(was) {
-				v.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
+				topic.Name != UncleanTopic && !c.mayRecover(was) {
+				c.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
 					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)
 			}
 			if b := now.Broker(p.Leader); b != nil && b.Fenced && !slices.Contains(was.ISR, b.ID) {
-				v.violation("I-FencedNotInISR", "A fenced broker does not join the ISR.", n,
+				c.violation("I-FencedNotInISR", "A fenced broker does not join the ISR.", n,
 					"%s-%d: ISR %v gained fenced broker %d", topic.Name, i, was.ISR, b.ID)
 			}
 		}
@@ -102,25 +102,25 @@ func mayBeElected(p *image.Partition, id kafka.BrokerID) bool {
 }
 
 // checkMembership checks the leader, ISR and ELR in the metadata.
-func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
+func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 	for topic := range img.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
-				v.violation("I-LeaderInISR", "A partition's leader is in the ISR.", n,
+				c.violation("I-LeaderInISR", "A partition's leader is in the ISR.", n,
 					"%s-%d: leader %d is not in ISR %v", topic.Name, i, p.Leader, p.ISR)
 			}
 			if b := img.Broker(p.Leader); p.Leader != kafka.NoBroker && (b == nil || b.Fenced) {
-				v.violation("I-LeaderServes", "A partition's leader is not fenced.", n,
+				c.violation("I-LeaderServes", "A partition's leader is not fenced.", n,
 					"%s-%d: leader %d is fenced", topic.Name, i, p.Leader)
 			}
 			for _, id := range p.ISR {
 				if b := img.Broker(id); len(p.ISR) > 1 && (b == nil || b.Fenced) {
-					v.violation("I-FencedNotInISR", "A fenced broker is not in the ISR, unless it is the only "+
+					c.violation("I-FencedNotInISR", "A fenced broker is not in the ISR, unless it is the only "+
 						"member.", n, "%s-%d: ISR %v contains fenced broker %d", topic.Name, i, p.ISR, id)
 				}
 			}
-			if len(p.ISR) == 0 && !v.mayRecover(p) {
-				v.violation("I-MinISRRecoveryQuorum", "At least one replica is known to have all committed "+
+			if len(p.ISR) == 0 && !c.mayRecover(p) {
+				c.violation("I-MinISRRecoveryQuorum", "At least one replica is known to have all committed "+
 					"records.", n,
 					"%s-%d has an empty ISR", topic.Name, i)
 			}
@@ -128,7 +128,7 @@ func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
 				// The minimum ISR is 2, but may differ for the transaction log.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
-					v.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
+					c.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
 						"below its minimum size.", n,
 						"%s-%d: replicas %v, ISR %v, ELR %v", topic.Name, i, p.Replicas, p.ISR, p.ELR)
 				}
@@ -139,19 +139,19 @@ func (v *Checker) checkMembership(n *harness.Node, img *image.Image) {
 
 // checkCoordinatorTopics checks the coordinator topics created between two images. They never gain
 // replicas, so they must not be limited to the brokers that registered first.
-func (v *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
-	s := v.run.Shape
+func (c *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
+	s := c.run.Shape
 	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
 		return // the final cluster size is unknown, or a setting may require fewer
 	}
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
 		kafka.ShareGroupStateTopic} {
-		made := now.Topic(name)
-		if made == nil || before.Topic(name) != nil {
+		created := now.Topic(name)
+		if created == nil || before.Topic(name) != nil {
 			continue
 		}
-		if p := made.Partition(0); p != nil && len(p.Replicas) < min(3, s.Nodes) {
-			v.violation("I-CoordinatorsCopied", "Coordinator topics are created with three replicas.",
+		if p := created.Partition(0); p != nil && len(p.Replicas) < min(3, s.Nodes) {
+			c.violation("I-CoordinatorsCopied", "Coordinator topics are created with three replicas.",
 				n, "%s has %v, in a cluster of %d", name, p.Replicas, s.Nodes)
 		}
 	}

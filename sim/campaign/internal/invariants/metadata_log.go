@@ -23,12 +23,12 @@ type observedLog struct {
 }
 
 // checkMetadataLog checks a node's metadata log against its earlier state and the other logs.
-func (v *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
-	was := v.logs[n.ID]
+func (c *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
+	was := c.logs[n.ID]
 	if was == nil {
 		was = &observedLog{}
-		v.logs[n.ID] = was
-		v.checkIdentity(n, q.Self)
+		c.logs[n.ID] = was
+		c.checkIdentity(n, q.Self)
 	}
 	start, end := q.Log.LogStartOffset(), q.Log.LogEndOffset()
 	committed := q.HighWatermark()
@@ -37,24 +37,26 @@ func (v *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 	}
 	switch snapshot := q.Machine.Snapshot().End; {
 	case committed < was.committed:
-		v.violation("R-CommitMonotonic", "A process's metadata high watermark never decreases.", n,
+		c.violation("R-CommitMonotonic", "A process's metadata high watermark never decreases.", n,
 			"it is %d, and was %d", committed, was.committed)
 	case max(end, snapshot) < was.kept && !refetchesLog(n, q):
-		v.violation("R-NoTruncBelowHW", "A node never truncates metadata that it knows to be committed.",
+		c.violation("R-NoTruncBelowHW", "A node never truncates metadata that it knows to be committed.",
 			n, "its log ends at %d, and it had committed records up to %d", end, was.kept)
 	case snapshot < start:
-		v.violation("R-SnapshotCoversStart", "A snapshot covers all records below the log start offset.",
+		c.violation("R-SnapshotCoversStart", "A snapshot covers all records below the log start offset.",
 			n,
 			"its log begins at %d, and its snapshot ends at %d", start, snapshot)
 	}
-	if committed > was.committed && committed <= end { // else it is about to append them
-		v.checkCommit(n, q, committed)
+	// otherwise the node has yet to append those records
+	if committed > was.committed && committed <= end {
+		c.checkCommit(n, q, committed)
 	}
 	was.committed, was.kept = committed, max(was.kept, min(committed, q.Log.FlushedEndOffset()))
-	// A follower may have got the last set with a snapshot, and missed those between.
+	// Check only the leader: a follower may have received the last voter set in a snapshot, and
+	// skipped earlier ones.
 	if last := len(q.Sets) - 1; last > 0 && q.Leads() &&
 		q.Log.EpochAt(q.Sets[last].From) == q.Epoch() {
-		v.checkVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
+		c.checkVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
 	}
 }
 
@@ -64,28 +66,28 @@ func refetchesLog(n *harness.Node, q *quorum.Quorum) bool {
 }
 
 // checkIdentity is called when a node is first seen with a disk.
-func (v *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
-	if slices.Contains(v.directories, self.Directory) {
-		v.violation("R-IdentityNotReused", "Each new log directory has a unique ID.", n,
+func (c *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
+	if slices.Contains(c.directories, self.Directory) {
+		c.violation("R-IdentityNotReused", "Each new log directory has a unique ID.", n,
 			"directory ID %v was used before", self.Directory)
 	}
-	v.directories = append(v.directories, self.Directory)
+	c.directories = append(c.directories, self.Directory)
 }
 
 // checkCommit is called when a node's high watermark advances.
-func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
-	got, want := q.Log.EpochAt(committed-1), v.metadata.epochAt(committed-1)
-	if committed <= v.metadata.end && got != want && got >= 0 && want >= 0 {
-		v.violation("R-LogMatching", "All nodes have the same committed metadata.", n,
+func (c *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
+	got, want := q.Log.EpochAt(committed-1), c.metadata.epochAt(committed-1)
+	if committed <= c.metadata.end && got != want && got >= 0 && want >= 0 {
+		c.violation("R-LogMatching", "All nodes have the same committed metadata.", n,
 			"the record at %d has epoch %d but was committed with epoch %d", committed-1, got, want)
 	}
-	if !q.Leads() || committed <= v.metadata.end {
+	if !q.Leads() || committed <= c.metadata.end {
 		return
 	}
-	if q.Log.EpochAt(v.metadata.end-1) != q.Epoch() {
-		v.checkControlVersions(n, q)
+	if q.Log.EpochAt(c.metadata.end-1) != q.Epoch() {
+		c.checkControlVersions(n, q)
 	}
-	v.metadata.grow(q.Log, committed)
+	c.metadata.grow(q.Log, committed)
 	if last := len(q.Sets) - 1; last >= 0 && q.Sets[last].From >= committed {
 		return // other voters may have committed it
 	}
@@ -93,7 +95,7 @@ func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 	for _, voter := range voters {
 		// The log of a stopped node or a replaced disk cannot be inspected.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
-		other := v.run.Cluster.Node(voter.ID).Quorum()
+		other := c.run.Cluster.Node(voter.ID).Quorum()
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||
 			other.Loss.Log.End >= committed {
 			have++
@@ -104,13 +106,13 @@ func (v *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 		rule = "R-NonVoterLeaderNotCounted"
 	}
 	if have <= len(voters)/2 {
-		v.violation(rule, "Committed metadata is on the disks of a majority of voters.", n,
+		c.violation(rule, "Committed metadata is on the disks of a majority of voters.", n,
 			"it has committed up to %d, which %d of %d voters have", committed, have, len(voters))
 	}
 }
 
 // checkControlVersions checks the control records of a leader's epoch at its first commit.
-func (v *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
 	for _, name := range n.Disk().Names(q.Log.Dir()) {
 		if !strings.HasSuffix(name, ".log") {
 			continue
@@ -122,7 +124,7 @@ func (v *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
 			}
 			for records := b.Records(batch.Limits{}); records.Next(); {
 				if value := records.Record().Value; !bytes.HasPrefix(value, []byte{0, 0}) {
-					v.violation("R-KafkaReadsControls", "Control records have version 0, as Kafka assumes.",
+					c.violation("R-KafkaReadsControls", "Control records have version 0, as Kafka assumes.",
 						n, "the batch at %d has the record %x", b.BaseOffset(), value)
 				}
 			}
@@ -131,7 +133,7 @@ func (v *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
 }
 
 // checkVoters compares two consecutive voter sets.
-func (v *Checker) checkVoters(n *harness.Node, before, now []record.VoterNode) {
+func (c *Checker) checkVoters(n *harness.Node, before, now []record.VoterNode) {
 	both := 0
 	for _, one := range now {
 		if slices.ContainsFunc(before, func(old record.VoterNode) bool { return old.ID == one.ID }) {
@@ -139,16 +141,16 @@ func (v *Checker) checkVoters(n *harness.Node, before, now []record.VoterNode) {
 		}
 	}
 	if len(before)+len(now)-2*both > 1 {
-		v.violation("R-VoterOverlap", "Voters are added or removed one at a time, so majorities overlap.",
+		c.violation("R-VoterOverlap", "Voters are added or removed one at a time, so majorities overlap.",
 			n,
 			"%d voters have become %d, and %d are the same", len(before), len(now), both)
 	}
 }
 
-// snapshotInstalled is called when a node has got another's snapshot.
-func (v *Checker) snapshotInstalled(n *harness.Node) {
+// snapshotInstalled is called when a node has installed a snapshot from another node.
+func (c *Checker) snapshotInstalled(n *harness.Node) {
 	if q := n.Quorum(); q != nil && q.Leads() {
-		v.violation("R-LeaderNeverLoadsSnapshot", "A quorum leader never installs a snapshot.", n,
+		c.violation("R-LeaderNeverLoadsSnapshot", "A quorum leader never installs a snapshot.", n,
 			"it has installed a snapshot in epoch %d", q.Epoch())
 	}
 }

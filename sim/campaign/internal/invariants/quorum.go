@@ -10,45 +10,45 @@ import (
 )
 
 // checkQuorum checks a node's announced epoch and vote against all earlier announcements.
-func (v *Checker) checkQuorum(n *harness.Node, now raft.State) {
+func (c *Checker) checkQuorum(n *harness.Node, now raft.State) {
 	leads := now.Leader == n.ID
-	if other, known := v.led[now.Epoch]; leads && known && other != n.ID {
-		v.violation("R-ElectionSafety", "An epoch of the quorum has one leader at most.", n,
+	if other, known := c.led[now.Epoch]; leads && known && other != n.ID {
+		c.violation("R-ElectionSafety", "An epoch of the quorum has one leader at most.", n,
 			"it leads epoch %d, as node %d did", now.Epoch, other)
 	} else if leads {
-		v.led[now.Epoch] = n.ID
+		c.led[now.Epoch] = n.ID
 	}
-	before := v.announced[n.ID]
+	before := c.announced[n.ID]
 	switch {
 	case now.Epoch < before.Epoch:
-		v.violation("R-EpochMonotonic", "A node never goes back to an earlier epoch of the quorum.", n,
+		c.violation("R-EpochMonotonic", "A node never goes back to an earlier epoch of the quorum.", n,
 			"it is in epoch %d, and was in %d", now.Epoch, before.Epoch)
 	case now.Epoch == before.Epoch && before.Epoch > 0 && before.Voted != raft.NoVoter() &&
 		!now.Voted.Is(before.Voted) && now.Leader == kafka.NoBroker:
-		v.violation("R-VotePersist", "A node votes at most once per epoch and persists its vote.", n,
+		c.violation("R-VotePersist", "A node votes at most once per epoch and persists its vote.", n,
 			"in epoch %d it has voted for %d, and now for %d", now.Epoch, before.Voted.ID, now.Voted.ID)
 	}
-	v.announced[n.ID] = now
+	c.announced[n.ID] = now
 }
 
 // checkQuorumLeader checks the commits and voter changes of a quorum leader.
-func (v *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 	if !q.Leads() {
 		return
 	}
 	epoch, committed := q.Epoch(), q.HighWatermark()
-	if _, known := v.inherited[epoch]; !known {
-		v.inherited[epoch] = committed
+	if _, known := c.inherited[epoch]; !known {
+		c.inherited[epoch] = committed
 	}
-	if at := v.newest.Provenance(); at.LeaderEpoch < epoch && q.Log.LogEndOffset() <= at.LastOffset {
-		v.violation("R-LeaderCompleteness", "A quorum leader has all previously committed records.",
+	if at := c.newest.Provenance(); at.LeaderEpoch < epoch && q.Log.LogEndOffset() <= at.LastOffset {
+		c.violation("R-LeaderCompleteness", "A quorum leader has all previously committed records.",
 			n, "in epoch %d its log ends at %d, and offset %d was committed in epoch %d", epoch,
 			q.Log.LogEndOffset(), at.LastOffset, at.LeaderEpoch)
 	}
-	v.checkController(n, q)
+	c.checkController(n, q)
 	last := q.Log.EpochAt(committed - 1)
-	if committed > v.inherited[epoch] && last >= 0 && last < epoch {
-		v.violation("R-OwnTermCommit",
+	if committed > c.inherited[epoch] && last >= 0 && last < epoch {
+		c.violation("R-OwnTermCommit",
 			"A quorum leader commits records of earlier epochs only with a record of its own epoch.", n,
 			"in epoch %d it has committed up to %d, which is of epoch %d", epoch, committed, last)
 	}
@@ -58,21 +58,21 @@ func (v *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 			continue
 		}
 		if pending++; last >= 0 && last < epoch && q.Log.EpochAt(set.From) == epoch {
-			v.violation("R-ReconfigAfterOwnCommit",
+			c.violation("R-ReconfigAfterOwnCommit",
 				"A quorum leader changes the voter set only after a commit in its own epoch.", n,
 				"in epoch %d it has appended such a change, and has committed up to %d, which is of epoch %d",
 				epoch, committed, last)
 		}
 	}
 	if pending > 1 && last == epoch {
-		v.violation("R-OnePendingReconfig", "At most one voter change is uncommitted.", n,
+		c.violation("R-OnePendingReconfig", "At most one voter change is uncommitted.", n,
 			"%d changes are not committed", pending)
 	}
 }
 
 // checkController checks that a controller becomes active only after applying all records of
 // earlier epochs.
-func (v *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 	if len(n.Shards()) == 0 {
 		return
 	}
@@ -81,7 +81,7 @@ func (v *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 		return
 	}
 	if epoch := q.Log.EpochAt(next); epoch >= 0 && epoch < q.Epoch() {
-		v.violation("R-ReplayBeforeDeciding", "The active controller has applied all records of "+
+		c.violation("R-ReplayBeforeDeciding", "The active controller has applied all records of "+
 			"earlier epochs.",
 			n, "it is active in epoch %d without having applied offset %d of epoch %d",
 			q.Epoch(), next, epoch)
@@ -91,29 +91,29 @@ func (v *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 // checkMajorities checks that a quorum leader resigns when a majority stops fetching; otherwise
 // its clients would never find the new leader. It runs between turns, because during one the leader
 // may not have checked its timer yet.
-func (v *Checker) checkMajorities() {
-	for _, n := range v.run.Cluster.All {
+func (c *Checker) checkMajorities() {
+	for _, n := range c.run.Cluster.All {
 		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {
-			v.checkMajority(n, q)
+			c.checkMajority(n, q)
 		}
 	}
 }
 
-func (v *Checker) checkMajority(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkMajority(n *harness.Node, q *quorum.Quorum) {
 	timeout := 3*kafka.Milliseconds(q.Cluster.FetchMs)/2 + timerLateMax
-	now, hear, voters, followers := q.World.Loop.Now(), 0, q.Voters(), q.Followers()
+	now, fetching, voters, followers := q.World.Loop.Now(), 0, q.Voters(), q.Followers()
 	for _, voter := range voters {
 		if voter.ID == n.ID || slices.ContainsFunc(followers, func(f raft.Progress) bool {
 			return f.Voter.ID == voter.ID && !f.Observer && now < f.Heard.Plus(timeout)
 		}) {
-			hear++
+			fetching++
 		}
 	}
-	if hear <= len(voters)/2 {
-		v.violation("RL-CheckQuorum",
+	if fetching <= len(voters)/2 {
+		c.violation("RL-CheckQuorum",
 			"A quorum leader resigns when a majority stops fetching.",
 			n, "it leads epoch %d, but of %d voters only %d have fetched within %v",
-			q.Epoch(), len(voters), hear,
+			q.Epoch(), len(voters), fetching,
 			timeout)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // checkReassignments checks the reassignments completed between two images. Old replicas may be
 // removed only when the new ones have caught up and the ISR stays large enough (KAFKA-15665).
-func (v *Checker) checkReassignments(n *harness.Node, before, now *image.Image) {
+func (c *Checker) checkReassignments(n *harness.Node, before, now *image.Image) {
 	for topic := range now.Topics() {
 		old := before.TopicByID(topic.ID)
 		if old == nil {
@@ -20,11 +20,11 @@ func (v *Checker) checkReassignments(n *harness.Node, before, now *image.Image) 
 		for i, p := range topic.Partitions() {
 			was := old.Partition(kafka.Partition(i))
 			if was == nil || p.PartitionEpoch != was.PartitionEpoch+1 {
-				continue // more has happened since
+				continue // not a single change
 			}
 			if fewer := len(p.Replicas) < len(was.Replicas)-len(was.AddingReplicas); fewer &&
 				len(p.ISR) == 1 && len(p.Replicas) > 1 && len(was.ISR) > 1 {
-				v.violation("IL-WritesAcked", "A reassignment to fewer replicas leaves an ISR large enough "+
+				c.violation("IL-WritesAcked", "A reassignment to fewer replicas leaves an ISR large enough "+
 					"for writes.",
 					n,
 					"%s-%d was reassigned to %v with ISR %v (previously %v)", topic.Name, i, p.Replicas, p.ISR,
@@ -35,7 +35,7 @@ func (v *Checker) checkReassignments(n *harness.Node, before, now *image.Image) 
 			}
 			for _, id := range p.Replicas {
 				if !had(id) && !slices.Contains(p.AddingReplicas, id) && !slices.Contains(p.ISR, id) {
-					v.violation("I-MovesInSync", "A reassignment completes only when the new replicas are in "+
+					c.violation("I-MovesInSync", "A reassignment completes only when the new replicas are in "+
 						"the ISR.", n,
 						"%s-%d was reassigned to %v with ISR %v", topic.Name, i, p.Replicas, p.ISR)
 				}
@@ -46,13 +46,14 @@ func (v *Checker) checkReassignments(n *harness.Node, before, now *image.Image) 
 
 // checkRemoved checks that a removed replica stops fetching. It is about to delete its log, so if
 // it were added again its leader would wrongly consider it in sync.
-func (v *Checker) checkRemoved(r observedReplica, own *image.Image) {
+func (c *Checker) checkRemoved(r observedReplica, own *image.Image) {
 	if r.Role() != replica.Follower || r.Epoch() == r.past.epoch {
 		return
 	}
 	r.past.epoch = r.Epoch()
-	if p := own.Partition(r.id); p.LeaderEpoch == r.Epoch() && !slices.Contains(p.Replicas, r.on.ID) {
-		v.violation("I-RemovedIsOffline", "A removed replica stops fetching.", r.on,
+	if p := own.Partition(r.id); p.LeaderEpoch == r.Epoch() &&
+		!slices.Contains(p.Replicas, r.node.ID) {
+		c.violation("I-RemovedIsOffline", "A removed replica stops fetching.", r.node,
 			"%s-%d is on %v, and it follows %d", r.Topic, r.id.Partition, p.Replicas, r.Leader())
 	}
 }

@@ -11,10 +11,10 @@ import (
 // detect them immediately, even if the record is committed shortly afterwards.
 
 // checkCommitted checks that a leader has the last committed record of earlier epochs. A deposed
-// leader need not have what its successors commit.
-func (v *Checker) checkCommitted(r observedReplica) {
+// leader need not have records that its successors commit.
+func (c *Checker) checkCommitted(r observedReplica) {
 	last := r.known.end - 1
-	if last < r.Log.LogStartOffset() || r.known.by > r.Epoch() {
+	if last < r.Log.LogStartOffset() || r.known.lastEpoch > r.Epoch() {
 		return
 	}
 	want := r.known.epochAt(last)
@@ -23,40 +23,41 @@ func (v *Checker) checkCommitted(r observedReplica) {
 	}
 	ends, got := r.Log.LogEndOffset() <= last, r.Log.EpochAt(last)
 	if !ends && got == r.Epoch() {
-		v.violation("I-OffsetUnique", "A committed offset is never reused.", r.on,
+		c.violation("I-OffsetUnique", "A committed offset is never reused.", r.node,
 			"%s-%d: it has written at %d in epoch %d, which was committed in epoch %d", r.Topic,
 			r.id.Partition, last, got, want)
 	}
 	if ends || got >= 0 && got != want {
-		v.violation("I-NoCommittedLost", "Committed records are in the log of every later leader.", r.on,
+		c.violation("I-NoCommittedLost", "Committed records are in the log of every later leader.",
+			r.node,
 			"%s-%d: it leads epoch %d without the record that epoch %d has written at %d", r.Topic,
 			r.id.Partition, r.Epoch(), want, last)
 	}
 }
 
 // CheckAcknowledged is called when a batch is acknowledged with acks=all.
-func (v *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) {
-	if r := v.lacking(id, last); r != nil {
-		v.violation("I-AckImpliesCommitted", "Records acknowledged with acks=all are committed.", r.on,
+func (c *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) {
+	if r := c.lacking(id, last); r != nil {
+		c.violation("I-AckImpliesCommitted", "Records acknowledged with acks=all are committed.", r.node,
 			"%s-%d: offset %d was acknowledged, but the replica is durable only up to %d",
 			r.Topic, id.Partition, last,
 			r.Log.FlushedEndOffset())
 	}
 }
 
-// CheckRead is called with the last batch that a consumer is given.
-func (v *Checker) CheckRead(who string, id kafka.TopicPartition, b batch.Batch) {
+// CheckRead is called with the last batch that a consumer receives.
+func (c *Checker) CheckRead(consumer string, id kafka.TopicPartition, b batch.Batch) {
 	last := b.LastOffset()
-	if r := v.lacking(id, last); r != nil {
-		v.violation("I-ReadBelowHW", "Consumers receive only committed records.", r.on,
+	if r := c.lacking(id, last); r != nil {
+		c.violation("I-ReadBelowHW", "Consumers receive only committed records.", r.node,
 			"%s-%d: offset %d was read, but the replica is durable only up to %d",
 			r.Topic, id.Partition, last,
 			r.Log.FlushedEndOffset())
 	}
-	if known := v.committed[id]; known != nil && last < known.end {
+	if known := c.committed[id]; known != nil && last < known.end {
 		if want := known.epochAt(last); want >= 0 && want != b.LeaderEpoch() {
-			v.run.Violation("I-ConsistentRead", "A record that a consumer has received is never replaced.",
-				who, "offset %d of partition %d has leader epoch %d but was committed with epoch %d", last,
+			c.run.Violation("I-ConsistentRead", "A record that a consumer has received is never replaced.",
+				consumer, "offset %d of partition %d has leader epoch %d but was committed with epoch %d", last,
 				id.Partition, b.LeaderEpoch(), want)
 		}
 	}
@@ -64,18 +65,18 @@ func (v *Checker) CheckRead(who string, id kafka.TopicPartition, b batch.Batch) 
 
 // lacking returns an electable replica that lacks an offset, proving it uncommitted, or nil. High
 // watermarks cannot prove that, since a leader may commit and crash between checks.
-func (v *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observedReplica {
-	known := v.committed[id]
+func (c *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observedReplica {
+	known := c.committed[id]
 	if known == nil || offset < known.end ||
-		slices.ContainsFunc(v.replicas, func(r observedReplica) bool {
+		slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
 			return r.known == known && r.Leads() && offset < r.HighWatermark()
 		}) {
 		return nil
 	}
-	v.Check()
-	for i, r := range v.replicas {
-		if r.known == known && r.Log.FlushedEndOffset() <= offset && v.electable(r) != nil {
-			return &v.replicas[i]
+	c.Check()
+	for i, r := range c.replicas {
+		if r.known == known && r.Log.FlushedEndOffset() <= offset && c.electable(r) != nil {
+			return &c.replicas[i]
 		}
 	}
 	return nil

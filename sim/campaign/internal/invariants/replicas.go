@@ -14,10 +14,10 @@ import (
 type committed struct {
 	// start is the offset below which a leader has deleted records.
 	start, end kafka.Offset
-	// by is the leader epoch in which the last of them were committed.
-	by     kafka.LeaderEpoch
-	epochs []epochSince
-	terms  []term
+	// lastEpoch is the leader epoch in which end last advanced.
+	lastEpoch kafka.LeaderEpoch
+	epochs    []epochSince
+	terms     []term
 }
 
 // term is an epoch's leader and the offset committed before it.
@@ -61,7 +61,8 @@ func (c *committed) grow(l *log.Log, end kafka.Offset) {
 	c.start, c.end = max(c.start, start), max(c.end, end)
 }
 
-// epochAt is the leader epoch that has written a record, or NoLeaderEpoch if that was not seen.
+// epochAt returns the leader epoch of the record at an offset, or NoLeaderEpoch if it was not
+// observed.
 func (c *committed) epochAt(offset kafka.Offset) kafka.LeaderEpoch {
 	for _, one := range slices.Backward(c.epochs) {
 		if one.start <= offset {
@@ -71,73 +72,77 @@ func (c *committed) epochAt(offset kafka.Offset) kafka.LeaderEpoch {
 	return kafka.NoLeaderEpoch
 }
 
-func (v *Checker) committedOf(id kafka.TopicPartition) *committed {
-	known := v.committed[id]
+func (c *Checker) committedOf(id kafka.TopicPartition) *committed {
+	known := c.committed[id]
 	if known == nil {
 		known = &committed{}
-		v.committed[id] = known
+		c.committed[id] = known
 	}
 	return known
 }
 
 // checkLeader checks a leader and records its high watermark.
-func (v *Checker) checkLeader(r observedReplica) {
-	now := r.known.termOf(r.Epoch(), r.on.ID)
-	if now.leader != r.on.ID {
-		v.violation("I-Epochs", "A leader epoch of a partition has one leader.", r.on,
+func (c *Checker) checkLeader(r observedReplica) {
+	now := r.known.termOf(r.Epoch(), r.node.ID)
+	if now.leader != r.node.ID {
+		c.violation("I-Epochs", "A leader epoch of a partition has one leader.", r.node,
 			"%s-%d: it leads epoch %d, as node %d did", r.Topic, r.id.Partition, r.Epoch(), now.leader)
 	}
 	if known, _ := r.Log.EndOffsetForEpoch(r.Epoch()); known < 0 && r.Log.Failed() == nil {
-		v.violation("I-EpochCache", "A leader knows its epoch's end offset before its first append.",
-			r.on,
+		c.violation("I-EpochCache", "A leader knows its epoch's end offset before its first append.",
+			r.node,
 			"%s-%d: it leads epoch %d, which its log does not know", r.Topic, r.id.Partition, r.Epoch())
 	}
-	v.checkCommitted(r)
+	c.checkCommitted(r)
 	if r.HighWatermark() > r.known.end {
-		r.known.by = r.Epoch()
+		r.known.lastEpoch = r.Epoch()
 	}
 	r.known.grow(r.Log, r.HighWatermark())
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
-		v.violation("IL-WritesAcked", "Records that are durable on all ISR members are committed.", r.on,
+		c.violation("IL-WritesAcked", "Records that are durable on all ISR members are committed.",
+			r.node,
 			"%s-%d is committed up to %d, and all have it up to %d", r.Topic, r.id.Partition,
 			r.HighWatermark(), all)
 	}
-	p := v.newest.Partition(r.id)
+	p := c.newest.Partition(r.id)
 	if p == nil || p.LeaderEpoch != r.Epoch() {
 		return
 	}
 	for _, member := range p.Replicas {
-		if member != r.on.ID && mayBeElected(p, member) && !r.WaitsFor(member) {
-			v.violation("I-QuorumSuperset", "A leader waits for every member of the ISR and the ELR.", r.on,
+		if member != r.node.ID && mayBeElected(p, member) && !r.WaitsFor(member) {
+			c.violation("I-QuorumSuperset", "A leader waits for every member of the ISR and the ELR.",
+				r.node,
 				"%s-%d: ISR %v, ELR %v, but the leader does not wait for %d", r.Topic, r.id.Partition,
 				p.ISR, p.ELR, member)
 		}
 	}
 }
 
-// checkJoining checks that a leader, whose high watermark may be stale, adds no replica to the ISR
-// that lacks records committed in earlier epochs. After a delayed fetch its follower state may be
-// older than the state it decided on. The controller rejects a superseded process, so the
-// successor's log is ignored.
-func (v *Checker) checkJoining(r observedReplica) {
+// checkJoining checks that a leader adds no replica to the ISR that lacks records committed in
+// earlier epochs, even if the leader's high watermark is stale.
+//
+// After a delayed fetch, the leader's view of a follower may be older than when it proposed the
+// change, so the follower's log is checked too. A proposal with a stale broker epoch is skipped,
+// because the controller rejects it.
+func (c *Checker) checkJoining(r observedReplica) {
 	proposal := r.Proposed()
 	if proposal == nil {
 		return
 	}
-	begun := r.known.termOf(r.Epoch(), r.on.ID).begun
+	begun := r.known.termOf(r.Epoch(), r.node.ID).begun
 	for _, m := range proposal.ISR {
-		if b := v.newest.Broker(m.ID); slices.Contains(r.ISR(), m.ID) || b != nil && b.Epoch > m.Process {
+		if b := c.newest.Broker(m.ID); slices.Contains(r.ISR(), m.ID) || b != nil && b.Epoch > m.Process {
 			continue
 		}
 		switch _, end, known := r.FollowerLog(m.ID); {
 		case !known:
-			v.violation("I-FollowerFetchedThisEpoch", "A replica that joins the ISR has fetched in the "+
+			c.violation("I-FollowerFetchedThisEpoch", "A replica that joins the ISR has fetched in the "+
 				"current leader epoch.",
-				r.on, "%s-%d: the leader proposes adding %d to the ISR", r.Topic, r.id.Partition, m.ID)
-		case end < begun && v.endsBefore(v.run.Cluster.Node(m.ID), r.id, begun):
-			v.violation("I-AppliedHW", "A replica that joins the ISR has all records committed in earlier "+
+				r.node, "%s-%d: the leader proposes adding %d to the ISR", r.Topic, r.id.Partition, m.ID)
+		case end < begun && c.endsBefore(c.run.Cluster.Node(m.ID), r.id, begun):
+			c.violation("I-AppliedHW", "A replica that joins the ISR has all records committed in earlier "+
 				"epochs.",
-				r.on, "%s-%d: the leader proposes adding %d to the ISR, whose log ends at %d, below %d",
+				r.node, "%s-%d: the leader proposes adding %d to the ISR, whose log ends at %d, below %d",
 				r.Topic,
 				r.id.Partition, m.ID, end, begun)
 		}
@@ -146,33 +151,33 @@ func (v *Checker) checkJoining(r observedReplica) {
 
 // endsBefore reports whether a node's durable log ends before an offset. A stopped node cannot be
 // inspected.
-func (v *Checker) endsBefore(n *harness.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
-	return len(n.Shards()) > 0 && !slices.ContainsFunc(v.replicas, func(r observedReplica) bool {
-		return r.on == n && r.id == id && r.Log.FlushedEndOffset() >= offset
+func (c *Checker) endsBefore(n *harness.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
+	return len(n.Shards()) > 0 && !slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
+		return r.node == n && r.id == id && r.Log.FlushedEndOffset() >= offset
 	})
 }
 
 // checkReplica checks that an electable replica has all committed records on disk. Several rules
 // overlap here, so one bug may violate them all.
-func (v *Checker) checkReplica(r observedReplica) {
-	v.checkHistory(r)
+func (c *Checker) checkReplica(r observedReplica) {
+	c.checkHistory(r)
 	end, flushed := r.Log.LogEndOffset(), r.Log.FlushedEndOffset()
 	if flushed >= r.known.end {
 		r.past.caughtUp = true
 		return
 	}
-	p := v.electable(r)
+	p := c.electable(r)
 	if p == nil {
 		return
 	}
 	breaks := func(rule, expected string) {
-		v.violation(rule, expected, r.on, "%s-%d ends at %d, on disk at %d, and is committed up to %d",
+		c.violation(rule, expected, r.node, "%s-%d ends at %d, on disk at %d, and is committed up to %d",
 			r.Topic, r.id.Partition, end, flushed, r.known.end)
 	}
-	if end < r.known.end && p.Leader == r.on.ID {
+	if end < r.known.end && p.Leader == r.node.ID {
 		breaks("I-LeaderCompleteness", "A partition's leader has all committed records.")
 	}
-	if slices.Contains(p.ISR, r.on.ID) {
+	if slices.Contains(p.ISR, r.node.ID) {
 		breaks("I-StrongISR", "Every ISR member has all committed records on disk.")
 	}
 	breaks("I-LeaderCandidateCompleteness",
@@ -184,50 +189,50 @@ func (v *Checker) checkReplica(r observedReplica) {
 }
 
 // electable returns a replica's partition in the newest metadata, or nil if the replica cannot be
-// elected. A log that stays offline while the replica's own disk is absent does not stand for it.
-func (v *Checker) electable(r observedReplica) *image.Partition {
-	p := v.newest.Partition(r.id)
+// elected. It also returns nil for a log that is offline because the replica's own disk is absent.
+func (c *Checker) electable(r observedReplica) *image.Partition {
+	p := c.newest.Partition(r.id)
 	_, unconfirmed := errors.AsType[*log.MissingError](r.Log.Failed())
-	if p == nil || unconfirmed || !mayBeElected(p, r.on.ID) ||
-		r.on == v.restored && !slices.Contains(p.ISR, r.on.ID) {
+	if p == nil || unconfirmed || !mayBeElected(p, r.node.ID) ||
+		r.node == c.restored && !slices.Contains(p.ISR, r.node.ID) {
 		return nil
 	}
 	return p
 }
 
 // checkProgress compares a replica with its state at the last check.
-func (v *Checker) checkProgress(r observedReplica) {
+func (c *Checker) checkProgress(r observedReplica) {
 	was, now := *r.past, r.HighWatermark()
 	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
 	}
-	if v.run.Shape.Durability.BackgroundFlush && was.highWatermark == 0 {
+	if c.run.Shape.Durability.BackgroundFlush && was.highWatermark == 0 {
 		// A leader may have deleted committed records between the last check and a power loss.
 		r.known.start = max(r.known.start, min(r.Log.LogStartOffset(), r.known.end))
 	}
 	r.past.resets = r.Log.Resets()
 	switch end := r.Log.LogEndOffset(); {
-	case was.resets != r.past.resets && v.electable(r) == nil:
-		// It re-replicates its log, which no election depends on.
+	case was.resets != r.past.resets && c.electable(r) == nil:
+		// The replica is re-replicating its log, and cannot be elected meanwhile.
 	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
 		// It had no retained records and may reset its log, so any end offset is legal.
 	case end < was.highWatermark:
-		v.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
-			r.on,
+		c.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
+			r.node,
 			"%s-%d ends at %d, and was committed up to %d", r.Topic, r.id.Partition, end, was.highWatermark)
 	case now < was.highWatermark:
-		v.violation("I-TrueHWMonotonic", "A replica's high watermark never decreases.", r.on,
+		c.violation("I-TrueHWMonotonic", "A replica's high watermark never decreases.", r.node,
 			"%s-%d is committed up to %d, and was up to %d", r.Topic, r.id.Partition, now,
 			was.highWatermark)
 	case now > was.highWatermark && was.isr != nil && r.Leads():
-		for _, other := range v.replicas {
+		for _, other := range c.replicas {
 			if other.known == r.known && other.Log.FlushedEndOffset() < now &&
-				slices.Contains(was.isr, other.on.ID) && slices.Contains(r.ISR(), other.on.ID) &&
-				v.newest.Partition(r.id) != nil && mayBeElected(v.newest.Partition(r.id), other.on.ID) {
-				v.violation("I-WeakISR", "A leader commits only records that all members of its ISR have.",
-					r.on,
+				slices.Contains(was.isr, other.node.ID) && slices.Contains(r.ISR(), other.node.ID) &&
+				c.newest.Partition(r.id) != nil && mayBeElected(c.newest.Partition(r.id), other.node.ID) {
+				c.violation("I-WeakISR", "A leader commits only records that all members of its ISR have.",
+					r.node,
 					"%s-%d is committed up to %d, and %d has it up to %d", r.Topic, r.id.Partition, now,
-					other.on.ID, other.Log.FlushedEndOffset())
+					other.node.ID, other.Log.FlushedEndOffset())
 			}
 		}
 	}
@@ -235,14 +240,14 @@ func (v *Checker) checkProgress(r observedReplica) {
 
 // checkHistory checks that a replica's committed records match those of the others. If the last
 // has the same leader epoch, all earlier ones are equal.
-func (v *Checker) checkHistory(r observedReplica) {
+func (c *Checker) checkHistory(r observedReplica) {
 	last := r.HighWatermark() - 1
 	if last < r.Log.LogStartOffset() || last >= r.known.end {
 		return
 	}
 	got, want := r.Log.EpochAt(last), r.known.epochAt(last)
 	if got != want && got >= 0 && want >= 0 {
-		v.violation("I-LogMatching", sameRecords, r.on,
+		c.violation("I-LogMatching", sameRecords, r.node,
 			"%s-%d: the record at %d has leader epoch %d but was committed with epoch %d", r.Topic,
 			r.id.Partition, last, got, want)
 	}
@@ -250,7 +255,7 @@ func (v *Checker) checkHistory(r observedReplica) {
 	newest := r.known.epochs[len(r.known.epochs)-1]
 	if at := newest.start; newest.epoch >= 0 && at <= last && at > r.Log.LogStartOffset() &&
 		r.Log.EpochAt(at) > newest.epoch {
-		v.violation("I-EpochCache", sameEpochs, r.on, "%s-%d: it has epoch %d at %d, where %d begins",
+		c.violation("I-EpochCache", sameEpochs, r.node, "%s-%d: it has epoch %d at %d, where %d begins",
 			r.Topic, r.id.Partition, r.Log.EpochAt(at), at, newest.epoch)
 	}
 }
@@ -259,9 +264,9 @@ func (v *Checker) checkHistory(r observedReplica) {
 // expensive for each periodic check. A wrong epoch end or an unknown first epoch start lets other
 // replicas keep divergent records. Comparing only the last record would also miss a divergent
 // record before an epoch boundary.
-func (v *Checker) CheckEpochs() {
-	v.Check()
-	for _, r := range v.replicas {
+func (c *Checker) CheckEpochs() {
+	c.Check()
+	for _, r := range c.replicas {
 		for _, one := range r.known.epochs {
 			start := r.Log.LogStartOffset()
 			if one.epoch <= 0 || start > 0 && one.start <= start || one.start >= r.HighWatermark() {
@@ -269,12 +274,12 @@ func (v *Checker) CheckEpochs() {
 			}
 			if got, want := r.Log.EpochAt(one.start-1), r.known.epochAt(one.start-1); got != want &&
 				got >= 0 && want >= 0 {
-				v.violation("I-LogMatching", sameRecords, r.on,
+				c.violation("I-LogMatching", sameRecords, r.node,
 					"%s-%d: the record at %d has leader epoch %d but was committed with epoch %d", r.Topic,
 					r.id.Partition, one.start-1, got, want)
 			}
 			if got := r.Log.EpochAt(one.start); got != one.epoch {
-				v.violation("I-EpochCache", sameEpochs, r.on, "%s-%d: it has epoch %d at %d, where %d begins",
+				c.violation("I-EpochCache", sameEpochs, r.node, "%s-%d: it has epoch %d at %d, where %d begins",
 					r.Topic, r.id.Partition, got, one.start, one.epoch)
 			}
 		}
@@ -288,8 +293,8 @@ const (
 
 // Committed returns a partition's committed offset and the epoch that committed it. No leader of
 // that or a later epoch may report a lower end offset.
-func (v *Checker) Committed(id kafka.TopicPartition) (kafka.Offset, kafka.LeaderEpoch) {
-	known, p := v.committed[id], v.newest.Partition(id)
+func (c *Checker) Committed(id kafka.TopicPartition) (kafka.Offset, kafka.LeaderEpoch) {
+	known, p := c.committed[id], c.newest.Partition(id)
 	if known == nil || p == nil {
 		return 0, 0
 	}
@@ -297,6 +302,6 @@ func (v *Checker) Committed(id kafka.TopicPartition) (kafka.Offset, kafka.Leader
 }
 
 // CommittedEnd returns the offset after a partition's last committed record.
-func (v *Checker) CommittedEnd(id kafka.TopicPartition) kafka.Offset {
-	return v.committedOf(id).end
+func (c *Checker) CommittedEnd(id kafka.TopicPartition) kafka.Offset {
+	return c.committedOf(id).end
 }

@@ -11,8 +11,9 @@ import (
 	"odradek/sim/client"
 )
 
-// replicatesByteWithin extends the latency limit for a Produce that queues behind a burst: 5 MB/s.
-const replicatesByteWithin = 200 * time.Nanosecond
+// replicationTimePerByte extends the latency limit for a Produce that queues behind a burst. It
+// corresponds to 5 MB/s.
+const replicationTimePerByte = 200 * time.Nanosecond
 
 // With journal files of tinyJournalBytes, a few batches fill the journal, and a request may also
 // have to wait for a checkpoint of all logs.
@@ -66,7 +67,7 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	case *kmsg.ProduceRequest:
 		due += c.queueing(request, latency)
 	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:
-		return // they wait for other members; the checks of groups bound that
+		return // they wait for other members, which the group checks bound
 	}
 	// An older connection to a single node may still be retransmitting.
 	sound := call.Conn().Sound() || a.Run.Shape.Nodes > 1
@@ -77,8 +78,8 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	}
 }
 
-// queueing records a completed Produce, and returns the time that followers may have needed for
-// what all clients produced while it waited, or just before.
+// queueing records a completed Produce. It returns the time that followers may have needed to
+// replicate all data produced during or just before the request.
 func (c *responseChecker) queueing(request *kmsg.ProduceRequest,
 	latency time.Duration) (d time.Duration) {
 	done := producedBytes{at: c.run.World.Now()}
@@ -93,7 +94,7 @@ func (c *responseChecker) queueing(request *kmsg.ProduceRequest,
 	c.produced = append(c.produced, done)
 	for _, one := range c.produced {
 		if done.at.Since(one.at) <= latency+harness.LatencyMax {
-			d += time.Duration(one.bytes) * replicatesByteWithin
+			d += time.Duration(one.bytes) * replicationTimePerByte
 		}
 	}
 	return d

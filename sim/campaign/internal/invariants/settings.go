@@ -151,7 +151,7 @@ func drawOdd(draw *chance.Stream) settingCase {
 	return settingCase{config.NodeID, " 7 ", "7"}
 }
 
-// checkOddSettings gives a node some settings that are wrong or odd, one at a time.
+// checkOddSettings checks how a node parses invalid and unusual settings, one at a time.
 func checkOddSettings(n *harness.Node) {
 	draw := chance.New(n.Run.Shape.Seed, "odd settings")
 	if !draw.OneIn(wrongSettingsOneIn) {
@@ -159,8 +159,8 @@ func checkOddSettings(n *harness.Node) {
 	}
 	for _, odd := range slices.Concat(oddListeners(), oddClusters(), oddTimes(), oddNames(),
 		[]settingCase{drawOdd(&draw), drawOdd(&draw), drawOdd(&draw), drawOdd(&draw)}) {
-		if wrong := odd.check(); wrong != "" {
-			n.Fail("given %s=%s, %s", odd.name, odd.value, wrong)
+		if problem := odd.check(); problem != "" {
+			n.Fail("given %s=%s, %s", odd.name, odd.value, problem)
 		}
 	}
 }
@@ -173,7 +173,7 @@ func (o *settingCase) check() string {
 	case o.want == "" && err == nil:
 		return "the node started, want a startup error"
 	case o.want == "" && !strings.Contains(err.Error(), o.name) &&
-		!strings.Contains(err.Error(), "server.properties: line 1: "): // it can't be read at all
+		!strings.Contains(err.Error(), "server.properties: line 1: "): // a syntax error
 		return fmt.Sprintf("the startup error does not name the cause: %v", err)
 	case o.want == "", o.want == withoutEffect && err == nil:
 		return ""

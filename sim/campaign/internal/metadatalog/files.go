@@ -19,13 +19,13 @@ const Dir = "__cluster_metadata-0"
 type Files struct {
 	// Image is nil after a failure.
 	Image *image.Image
-	// last is the file to append to, next and epoch are those of the next batch.
+	// last is the file to append to. Next and Epoch are the offset and epoch of the next batch.
 	last  string
 	Next  kafka.Offset
 	Epoch kafka.LeaderEpoch
 }
 
-// Read reads the newest snapshot and what follows it.
+// Read reads the newest snapshot and the log after it.
 func Read(n *harness.Node) (m Files) {
 	disk := n.Disk()
 	delta := image.Empty().Begin()
@@ -38,19 +38,20 @@ func Read(n *harness.Node) (m Files) {
 				return
 			}
 			if bytes = rest; b.BaseOffset() >= from {
-				follow(n, delta, b)
+				applyBatch(n, delta, b)
 				m.Next, m.Epoch = b.NextOffset(), b.LeaderEpoch()
 			}
 		}
 	}
 	from := kafka.Offset(0)
 	names := disk.Names(Dir)
-	for _, name := range names { // they sort by offset, and the snapshots that count are newest
+	for _, name := range names { // names sort by offset, so the newest complete snapshot wins
 		if bytes, _ := disk.Contents(Dir + "/" + name); hasFooter(bytes) &&
 			strings.HasSuffix(name, ".checkpoint") {
 			delta = image.Empty().Begin()
 			read(name, 0)
-			// It is a snapshot's name. Nothing need follow it, and the offsets in it are its own.
+			// Take the end offset and epoch from the snapshot's name. The log after it may be empty, and the
+			// offsets inside it are not log offsets.
 			_, _ = fmt.Sscanf(name, "%d-%d", (*int64)(&from), (*int32)(&m.Epoch))
 			m.Next = from
 		}
@@ -70,8 +71,8 @@ func Read(n *harness.Node) (m Files) {
 	return m
 }
 
-// follow applies a batch of the metadata log.
-func follow(n *harness.Node, delta *image.Delta, b batch.Batch) {
+// applyBatch applies a batch of the metadata log.
+func applyBatch(n *harness.Node, delta *image.Delta, b batch.Batch) {
 	for records := b.Records(batch.Limits{}); !b.IsControl() && records.Next(); {
 		entry, err := record.Parse(records.Record().Value)
 		if err == nil {
@@ -84,7 +85,7 @@ func follow(n *harness.Node, delta *image.Delta, b batch.Batch) {
 	}
 }
 
-// hasFooter reports whether a metadata snapshot is whole.
+// hasFooter reports whether a metadata snapshot is complete.
 func hasFooter(snapshot []byte) (whole bool) {
 	for len(snapshot) > 0 {
 		b, rest, err := batch.Next(snapshot)

@@ -30,15 +30,16 @@ const modelResetSite = "a model client resets"
 // its own topics and groups.
 type modelClient struct {
 	*harness.Actor
-	// loadsUntil is until when the coordinators of a broker that has started again may be loading.
+	// loadsUntil is the deadline for a restarted broker's coordinators to finish loading.
 	loadsUntil kafka.Instant
 	apis       []wire.API
 	judge      *model.Judge
-	// prefixes counts the prefixes that it has used.
+	// prefixes counts the name prefixes used so far.
 	prefixes int
-	// conn is the connection that was used last, life the broker's process at its other end.
-	conn *client.Conn
-	life int
+	// conn is the last connection used, and incarnation identifies the broker process that it leads
+	// to.
+	conn        *client.Conn
+	incarnation int
 	// coordinated is set once a group coordinator exists. Until then group requests have no effect.
 	coordinated bool
 	// wall is the last reading of the broker's clock, and aged its total advance.
@@ -82,17 +83,17 @@ func New(a *harness.Actor) harness.Role {
 	return e
 }
 
-func (e *modelClient) Finish(*task.Task) {}
+func (c *modelClient) Finish(*task.Task) {}
 
 // usesAPI reports whether the client uses an API.
-func (e *modelClient) usesAPI(key int16) bool {
-	return slices.ContainsFunc(e.apis, func(api wire.API) bool { return api.Key == key })
+func (c *modelClient) usesAPI(key int16) bool {
+	return slices.ContainsFunc(c.apis, func(api wire.API) bool { return api.Key == key })
 }
 
 // nextPrefix switches to an unused name prefix.
-func (e *modelClient) nextPrefix() string {
-	e.prefixes++
-	return fmt.Sprintf("%s-%d-", e.Name, e.prefixes)
+func (c *modelClient) nextPrefix() string {
+	c.prefixes++
+	return fmt.Sprintf("%s-%d-", c.Name, c.prefixes)
 }
 
 // modelBroker describes the broker to the model.
@@ -106,20 +107,20 @@ func modelBroker(r *harness.Run) model.Broker {
 }
 
 // Step pipelines some requests and checks the responses in order.
-func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
-	conn := e.Client.Any(t)
+func (c *modelClient) Step(t *task.Task, op *chance.Stream) {
+	conn := c.Client.Any(t)
 	if conn == nil {
 		return
 	}
-	e.noticeJumps()
-	e.noteConnection(conn, t.Now())
-	e.resetIfAmbiguous()
-	if !e.coordinated {
-		e.findCoordinator(t, conn)
+	c.noticeJumps()
+	c.noteConnection(conn, t.Now())
+	c.resetIfAmbiguous()
+	if !c.coordinated {
+		c.findCoordinator(t, conn)
 		return
 	}
-	if e.usesAPI(wire.KeyJoinGroup) && op.OneIn(membersEvery) {
-		e.stepMembers(t, op)
+	if c.usesAPI(wire.KeyJoinGroup) && op.OneIn(membersEvery) {
+		c.stepMembers(t, op)
 		return
 	}
 	count := 1
@@ -127,143 +128,143 @@ func (e *modelClient) Step(t *task.Task, op *chance.Stream) {
 		count += int(op.Below(burstMax))
 	}
 	var calls []*client.Call
-	var requested []*model.Exchange
+	var exchanges []*model.Exchange
 	for i := range count {
-		x := e.exchange(t, e.draw(op, uint64(i)))
-		calls, requested = append(calls, conn.Send(x.Request, true)), append(requested, x)
+		x := c.exchange(t, c.draw(op, uint64(i)))
+		calls, exchanges = append(calls, conn.Send(x.Request, true)), append(exchanges, x)
 	}
-	for i, x := range requested {
+	for i, x := range exchanges {
 		_, produces := x.Request.(*kmsg.ProduceRequest)
-		x.Overlapped = produces && i+1 < count && requested[i+1].Request.Key() == x.Request.Key()
-		e.returned(t, x, conn.Answer(t, calls[i], rpc.RebalanceWait))
-		e.checkResponse(x, conn)
+		x.Overlapped = produces && i+1 < count && exchanges[i+1].Request.Key() == x.Request.Key()
+		c.returned(t, x, conn.Answer(t, calls[i], rpc.RebalanceWait))
+		c.checkResponse(x, conn)
 	}
-	e.resetIfAmbiguous()
+	c.resetIfAmbiguous()
 }
 
 // resetIfAmbiguous switches to new names when the model has too many possible states.
-func (e *modelClient) resetIfAmbiguous() {
-	if e.judge.Lost() {
-		e.judge.Anew(e.nextPrefix())
+func (c *modelClient) resetIfAmbiguous() {
+	if c.judge.Lost() {
+		c.judge.Anew(c.nextPrefix())
 	}
-	e.World.Trace.Sometimes(modelResetSite, e.prefixes > 1)
+	c.World.Trace.Sometimes(modelResetSite, c.prefixes > 1)
 }
 
 // noteConnection notifies the model of the first connection to a new broker process.
-func (e *modelClient) noteConnection(conn *client.Conn, now kafka.Instant) {
-	if conn != e.conn {
-		e.conn = conn
-		e.noticeRestart(now)
+func (c *modelClient) noteConnection(conn *client.Conn, now kafka.Instant) {
+	if conn != c.conn {
+		c.conn = conn
+		c.noticeRestart(now)
 	}
 }
 
 // noticeJumps reports the clock jumps since the last step to the model. The clock may have jumped
 // forward and back between requests.
-func (e *modelClient) noticeJumps() {
-	for _, jump := range e.newJumps() {
-		e.jumps++
-		e.observeClock(jump.From)
-		e.observeClock(jump.To)
-		e.report(e.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
+func (c *modelClient) noticeJumps() {
+	for _, jump := range c.newJumps() {
+		c.jumps++
+		c.observeClock(jump.From)
+		c.observeClock(jump.To)
+		c.report(c.judge.ClockJumped(min(jump.From, jump.To), max(jump.From, jump.To)))
 	}
 }
 
 // newJumps returns the clock jumps not yet reported to the model.
-func (e *modelClient) newJumps() []sim.Jump { return e.Run.Cluster.Brokers[0].Jumps()[e.jumps:] }
+func (c *modelClient) newJumps() []sim.Jump { return c.Run.Cluster.Brokers[0].Jumps()[c.jumps:] }
 
 // observeClock records a reading of the broker's clock.
-func (e *modelClient) observeClock(wall kafka.Timestamp) {
-	if wall > e.wall && e.wall > 0 {
-		e.aged += int64(wall - e.wall)
+func (c *modelClient) observeClock(wall kafka.Timestamp) {
+	if wall > c.wall && c.wall > 0 {
+		c.aged += int64(wall - c.wall)
 	}
-	e.wall = wall
+	c.wall = wall
 }
 
-// loadTimeout is how long coordinators may take to load in a healed world: a start that a fault has
-// caused may end after the faults have.
+// loadTimeout is how long coordinators may take to load in a healed world. A restart caused by a
+// fault may complete after the faults have ended.
 const loadTimeout = 250 * time.Millisecond
 
 // noticeRestart notifies the model of a new broker process, after which requests to the old one can
 // no longer take effect. A reachable process has started serving.
-func (e *modelClient) noticeRestart(now kafka.Instant) {
-	if life := e.Run.Cluster.Brokers[0].Incarnations(); life != e.life {
-		if e.life != 0 {
-			e.report(e.judge.Restarted(now, life-e.life))
-			e.loadsUntil = now.Plus(loadTimeout)
+func (c *modelClient) noticeRestart(now kafka.Instant) {
+	if current := c.Run.Cluster.Brokers[0].Incarnations(); current != c.incarnation {
+		if c.incarnation != 0 {
+			c.report(c.judge.Restarted(now, current-c.incarnation))
+			c.loadsUntil = now.Plus(loadTimeout)
 		}
-		e.life = life
+		c.incarnation = current
 	}
 }
 
 // draw chooses one request of a step. Topics are created first if the other requests need them.
-func (e *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
-	state := e.judge.Some()
+func (c *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
+	state := c.judge.Some()
 	one := op.ForkNumber("transactions", number)
-	if e.transacts && len(state.Topics) > 0 && one.OneIn(3) {
+	if c.transacts && len(state.Topics) > 0 && one.OneIn(3) {
 		return ask.Transactions(&one, state)
 	}
-	if limits := op.Fork("limits"); e.sendsLimits && limits.OneIn(16) {
+	if limits := op.Fork("limits"); c.sendsLimits && limits.OneIn(16) {
 		return ask.Limits(&limits, state)
 	}
-	if rare := op.Fork("rare"); e.sendsRare && rare.OneIn(4) {
+	if rare := op.Fork("rare"); c.sendsRare && rare.OneIn(4) {
 		return ask.Rare(&rare, state)
 	}
-	if len(state.Topics) == 0 && !e.usesAPI(wire.KeyCreateTopics) {
+	if len(state.Topics) == 0 && !c.usesAPI(wire.KeyCreateTopics) {
 		return ask.Topics(op, state)
 	}
-	request := ask.Request(op, state, &e.apis[op.Below(uint64(len(e.apis)))])
+	request := ask.Request(op, state, &c.apis[op.Below(uint64(len(c.apis)))])
 	if produce, is := request.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
-		produce.Acks = 1 // its survival of a crash would be unknown
+		produce.Acks = 1 // with acks=0 the model cannot know whether it survived a crash
 	}
-	if produce, is := request.(*kmsg.ProduceRequest); is && e.badBatches {
+	if produce, is := request.(*kmsg.ProduceRequest); is && c.badBatches {
 		wrong := op.Fork("wrong batches")
 		ask.Spoil(&wrong, produce)
 	}
 	return request
 }
 
-// exchange is a request that is sent now.
-func (e *modelClient) exchange(t *task.Task, request kmsg.Request) *model.Exchange {
-	e.observeClock(e.Run.Cluster.Brokers[0].Wall())
-	return &model.Exchange{Request: request, Called: t.Now(), Host: "/" + e.Node.Name(),
-		ClientID: e.Options().ClientID, WallFrom: e.wall, Aged: e.aged}
+// exchange returns a model.Exchange for a request that is about to be sent.
+func (c *modelClient) exchange(t *task.Task, request kmsg.Request) *model.Exchange {
+	c.observeClock(c.Run.Cluster.Brokers[0].Wall())
+	return &model.Exchange{Request: request, Called: t.Now(), Host: "/" + c.Node.Name(),
+		ClientID: c.Options().ClientID, WallFrom: c.wall, Aged: c.aged}
 }
 
 // returned records the arrival of a response. The broker's clock may have jumped meanwhile, so the
 // possible times include the intervals before, between and after the jumps.
-func (e *modelClient) returned(t *task.Task, x *model.Exchange, response kmsg.Response) {
+func (c *modelClient) returned(t *task.Task, x *model.Exchange, response kmsg.Response) {
 	x.Seen, x.Returned = response, t.Now()
-	wall := e.Run.Cluster.Brokers[0].Wall()
+	wall := c.Run.Cluster.Brokers[0].Wall()
 	while := kafka.Timestamp(x.Returned.Since(x.Called).Milliseconds())
 	x.WallFrom, x.WallUntil = min(x.WallFrom, wall-while-1), max(x.WallFrom+while+1, wall)
-	for _, jump := range e.newJumps() {
+	for _, jump := range c.newJumps() {
 		x.WallFrom, x.WallUntil = min(x.WallFrom, jump.To), max(x.WallUntil, jump.From)
 	}
 }
 
 // checkResponse checks one response.
-func (e *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
+func (c *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
 	if x.Seen != nil && rpc.HasCode(x.Seen, rpc.IsNoCoordinator) {
-		e.coordinated = false // ListGroups would return an empty list without an error
+		c.coordinated = false // ListGroups would return an empty list without an error
 	}
-	mayPass := !e.Run.Healed || e.Run.Cluster.Brokers[0].WasStopped(e.life)
+	mayPass := !c.Run.Healed || c.Run.Cluster.Brokers[0].WasStopped(c.incarnation)
 	if x.Seen == nil || mayPass && rpc.IsTransient(x.Seen) ||
-		x.Called < e.loadsUntil && isLoading(x) ||
+		x.Called < c.loadsUntil && isLoading(x) ||
 		rpc.HasCode(x.Seen, isTimedOut) {
-		e.report(e.judge.Unanswered(x))
+		c.report(c.judge.Unanswered(x))
 		return
 	}
-	e.report(e.judge.Answered(x))
+	c.report(c.judge.Answered(x))
 }
 
 // report reports a mismatch with the model.
-func (e *modelClient) report(wrong error) {
-	if wrong != nil {
-		e.Fail("the response to %v", wrong)
+func (c *modelClient) report(err error) {
+	if err != nil {
+		c.Fail("the response to %v", err)
 	}
 }
 
-// isTimedOut reports whether the disk took longer than the client wanted to wait.
+// isTimedOut reports whether code is REQUEST_TIMED_OUT, which a slow disk can cause.
 func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
 
 // isLoading reports whether a response indicates a loading coordinator. Produce returns

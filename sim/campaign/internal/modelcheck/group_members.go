@@ -19,45 +19,45 @@ const (
 
 // stepMembers sends concurrent member requests on separate connections and waits for all
 // responses.
-func (e *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
-	requests := ask.Members(op, e.judge.Some())
+func (c *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
+	requests := ask.Members(op, c.judge.Some())
 	conns := make([]*client.Conn, len(requests))
 	for i := range requests {
-		if i == len(e.members) {
-			e.members = append(e.members, e.NewClient())
+		if i == len(c.members) {
+			c.members = append(c.members, c.NewClient())
 		}
-		conns[i] = e.members[i].Any(t)
+		conns[i] = c.members[i].Any(t)
 	}
-	e.noticeJumps()
-	e.noticeRestart(t.Now())
+	c.noticeJumps()
+	c.noticeRestart(t.Now())
 	calls, requested := make([]*client.Call, len(requests)), make([]*model.Exchange, len(requests))
 	for i, conn := range conns {
 		if conn == nil {
 			continue
 		}
-		requested[i] = e.exchange(t, requests[i])
-		e.judge.Sent(requested[i])
+		requested[i] = c.exchange(t, requests[i])
+		c.judge.Sent(requested[i])
 		calls[i] = conn.Send(requests[i], true)
 	}
 	for i, x := range requested {
 		if x == nil {
 			continue
 		}
-		e.returned(t, x, conns[i].Answer(t, calls[i], rpc.RebalanceWait))
-		e.checkResponse(x, conns[i])
+		c.returned(t, x, conns[i].Answer(t, calls[i], rpc.RebalanceWait))
+		c.checkResponse(x, conns[i])
 	}
 }
 
 // findCoordinator looks up the group coordinator, which the first lookup creates, and the
 // transaction coordinator if needed.
-func (e *modelClient) findCoordinator(t *task.Task, conn *client.Conn) {
+func (c *modelClient) findCoordinator(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrFindCoordinatorRequest()
-	q.CoordinatorKey = e.Name
-	e.coordinated = isFound(conn.Call(t, q))
-	if e.coordinated && e.transacts {
+	q.CoordinatorKey = c.Name
+	c.coordinated = isFound(conn.Call(t, q))
+	if c.coordinated && c.transacts {
 		q = kmsg.NewPtrFindCoordinatorRequest()
-		q.Version, q.CoordinatorKey, q.CoordinatorType = 1, e.Name, 1
-		e.coordinated = isFound(conn.Call(t, q))
+		q.Version, q.CoordinatorKey, q.CoordinatorType = 1, c.Name, 1
+		c.coordinated = isFound(conn.Call(t, q))
 	}
 }
 

@@ -15,7 +15,8 @@ import (
 	"odradek/sim/client"
 )
 
-// logCopy is what ordinary fetches have read of a partition. Only records in it are ever deleted.
+// logCopy holds the records that ordinary fetches have read from a partition. The operator deletes
+// only records that it has copied.
 type logCopy struct {
 	entries []queues.Entry
 	// open holds the offsets of each producer's open transaction.

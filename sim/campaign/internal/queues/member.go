@@ -13,7 +13,7 @@ import (
 	"odradek/sim/client"
 )
 
-// finalEpoch leaves a group or closes a share session.
+// finalEpoch is the epoch that a member sends to leave a group or close a share session.
 const finalEpoch = -1
 
 // member is a share consumer: its group membership, share sessions and unacknowledged records.

@@ -23,7 +23,8 @@ const (
 	jobHeader = "job"
 )
 
-// producer writes jobs. It never retries, since the log and not the response defines what exists.
+// producer writes jobs. It never retries, because the checks take the set of jobs from the log and
+// not from responses.
 type producer struct {
 	*harness.Actor
 	shared *workload

@@ -17,7 +17,7 @@ import (
 // session is a member's share session on one connection.
 type session struct {
 	conn *client.Conn
-	// epoch is that of the next request; 0 opens the session.
+	// epoch is the session epoch of the next request; 0 opens the session.
 	epoch      int32
 	partitions []int32
 	history    *queues.Session
@@ -109,7 +109,8 @@ func (m *member) send(t *task.Task, s *session, x *exchange) []int32 {
 	return m.record(s, x, results)
 }
 
-// advance applies a response's top-level error to the session, and reports whether it has none.
+// advance applies a response's top-level error code to the session, and reports whether the request
+// succeeded.
 func (m *member) advance(s *session, x *exchange, code kafka.ErrorCode) bool {
 	switch {
 	case code == kafka.None && x.epochError == 0:

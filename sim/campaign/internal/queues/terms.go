@@ -47,7 +47,7 @@ func (l loadTrace) Event(kind, subject string, a, b int64) {
 	case kind == loadedEvent:
 		l.shared.beginTerm(l.node, subject, int32(a))
 	case kind == coordinators.Writes && subject == kafka.ShareGroupStateTopic:
-		l.node.HasWritten() // aims a fault
+		l.node.HasWritten() // makes this moment a target for faults
 	}
 }
 

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// floodPerConnection is the quota that each connection of the flooder uses at once.
+	// floodPerConnection is the amount of quota that each connection uses in one burst.
 	floodPerConnection = time.Second
-	// floodSlack is by how much each connection may be ahead of the quota: two requests, what its
-	// shard has not reported, and as much again for reports that are on their way.
+	// floodSlack is how far each connection may exceed the quota: two requests, the usage that its
+	// shard has not reported, and the same again for reports in flight.
 	floodSlack = 2*floodCostMax + 2*quota.ReportCostMax
-	// floodLate is by how much a healed broker may be behind the quota.
+	// floodLate is how much longer than the quota requires a healed broker may throttle a client.
 	floodLate = 3 * time.Second
 )
 
@@ -38,8 +38,8 @@ const (
 type flooder struct {
 	*harness.Actor
 	floods int
-	// holds is set when heldProducer has got its quota.
-	holds bool
+	// producerLimited is set once heldProducer's quota is in place.
+	producerLimited bool
 }
 
 // Add adds the flooding client and puts one producer under a quota, in runs with that trait.
@@ -75,7 +75,7 @@ type flood struct {
 	*flooder
 	load   floodLoad
 	entity []kmsg.AlterClientQuotasRequestEntryEntity
-	// admin alters the quota, conns are throttled by it.
+	// admin alters the quota, and conns are throttled by it.
 	admin *client.Conn
 	conns []*client.Conn
 	// used is the cost of the requests completed since began.
@@ -118,17 +118,17 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 // limitProducer sets the quota of heldProducer once. It allows one maximum batch per second, so
 // that no mute exceeds the request timeout.
 func (g *flooder) limitProducer(t *task.Task) {
-	if g.holds {
+	if g.producerLimited {
 		return
 	}
 	id := heldClientID
 	f := flood{flooder: g, admin: g.Client.Any(t),
 		entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.ClientID, Name: &id}}}
-	g.holds = f.admin != nil && f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{
+	g.producerLimited = f.admin != nil && f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{
 		Key: quota.Produce.String(), Value: float64(g.Run.Shape.MessageBytesMax)})
 }
 
-// alter changes a quota, and reports whether the broker has applied that.
+// alter changes a quota, and reports whether the broker has applied the change.
 func (f *flood) alter(t *task.Task, op kmsg.AlterClientQuotasRequestEntryOp) bool {
 	_, response := f.admin.Call(t, &kmsg.AlterClientQuotasRequest{Version: 1,
 		Entries: []kmsg.AlterClientQuotasRequestEntry{
@@ -181,7 +181,7 @@ func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) boo
 		took, count := t.Now().Since(f.began), time.Duration(len(f.conns))
 		allowed := took + f.load.credit
 		if !f.admin.Sound() {
-			allowed *= count // a stalled shard learns late what the others have used
+			allowed *= count // a stalled shard learns of the other shards' usage late
 		}
 		if f.used > allowed+count*floodSlack {
 			f.Fail("a client gets %v of its %v in %v, over %d connections", f.used, f.load.kind,
@@ -192,7 +192,8 @@ func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) boo
 	return true
 }
 
-// lift has a connection muted for long, and removes or raises its quota: it must be served again.
+// lift gets a connection muted for a long time, and then removes or raises its quota. The broker
+// must unmute it promptly.
 func (f *flood) lift(t *task.Task, op *chance.Stream) bool {
 	if _, response := f.conns[0].Call(t, f.load.request(5*floodLate)); response == nil {
 		return false
@@ -209,7 +210,8 @@ func (f *flood) lift(t *task.Task, op *chance.Stream) bool {
 	return response != nil
 }
 
-// mutate validates the creation of two topics, of which the first exceeds the quota.
+// mutate sends a validate-only CreateTopics for two topics. The first exceeds the controller
+// mutation quota, so the second must be throttled.
 func (f *flood) mutate(t *task.Task) {
 	if !f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{Key: quota.Mutations.String(), Value: 1}) {
 		return

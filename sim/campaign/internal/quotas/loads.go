@@ -16,8 +16,8 @@ const (
 	floodCost, floodCostMax = 40 * time.Millisecond, 50 * time.Millisecond
 )
 
-// floodLoad is a quota and the requests that use it up. A cost is the time in which the quota
-// allows something.
+// floodLoad is a quota and the requests that consume it. A request's cost is the time that it takes
+// at the quota's rate.
 type floodLoad struct {
 	kind  quota.Kind
 	value float64

@@ -25,8 +25,8 @@ func RejectsProduce(code kafka.ErrorCode) bool {
 	return false
 }
 
-// IsRetriableProduce reports whether a real client sends a batch again after an
-// error. Source: Kafka's RetriableException.
+// IsRetriableProduce reports whether a real client retries a batch after an error. Source: Kafka's
+// RetriableException.
 func IsRetriableProduce(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrRequestTimedOut, kafka.ErrNotLeaderOrFollower, kafka.ErrKafkaStorageError,
@@ -38,8 +38,8 @@ func IsRetriableProduce(code kafka.ErrorCode) bool {
 	return false
 }
 
-// RejectsChange reports whether an error of an API that changes metadata, or
-// deletes records, proves that nothing was changed.
+// RejectsChange reports whether an error from a metadata change or from DeleteRecords proves that
+// the request had no effect.
 func RejectsChange(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrUnknownServerError, kafka.ErrRequestTimedOut, kafka.ErrKafkaStorageError,

@@ -16,10 +16,10 @@ import (
 // AdminTimeoutMillis is the broker-side timeout of admin requests.
 const AdminTimeoutMillis = 1000
 
-// RebalanceWait is how much longer than others a request may take that waits for members.
+// RebalanceWait is the extra time allowed for a request that waits for other group members.
 const RebalanceWait = 10 * time.Second
 
-// Call sends a request on a connection, unless that is nil.
+// Call sends a request on conn. If conn is nil, it returns a nil response.
 func Call(t *task.Task, conn *client.Conn, request kmsg.Request) (*client.Call, kmsg.Response) {
 	if conn == nil {
 		return &client.Call{Request: request}, nil

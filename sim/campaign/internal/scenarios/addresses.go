@@ -7,14 +7,14 @@ import (
 	"odradek/sim/chance"
 )
 
-// Nodes change their addresses when they restart, and DNS follows later. Until then a name leads
-// other nodes to a third one, or to a machine on which nothing listens.
+// Nodes may change their addresses when they restart, and DNS lags behind. Until it is updated, a
+// node's name resolves to a different node, or to a machine with no listener.
 const (
 	staleNamesOneIn    = 8
 	changeAddressOneIn = 6
 )
 
-// InjectStaleDNS gives one node a stale address of another for as long as faults fire.
+// InjectStaleDNS gives one node a stale address for another node during the fault phase.
 func InjectStaleDNS(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "stale names")
 	if len(r.Cluster.All) >= 3 && draw.OneIn(staleNamesOneIn) {
@@ -29,8 +29,8 @@ func drawThreeNodes(r *harness.Run, draw *chance.Stream) (a, b, c *harness.Node)
 	return all[first], all[(first+1)%count], all[(first+2+draw.Below(count-2))%count]
 }
 
-// ChangeAddresses restarts two nodes. One takes the other's address, and that one takes the first's
-// or a new one. The cluster has to converge once the names are right.
+// ChangeAddresses restarts two nodes. The first takes the second's address, and the second takes
+// the first's or a new one. The cluster must converge once DNS is updated.
 func ChangeAddresses(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "addresses")
 	if len(r.Cluster.All) < 3 || !draw.OneIn(changeAddressOneIn) || r.World.Failure() != nil {

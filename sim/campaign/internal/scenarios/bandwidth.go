@@ -18,17 +18,17 @@ import (
 	"odradek/sim/client"
 )
 
-// Some cluster runs have bandwidth limits between their nodes for as long as faults fire. They have
-// too little data to saturate a link for long, so some also do that on purpose after healing.
+// Some cluster runs limit the bandwidth between nodes during the fault phase. They have too little
+// data to saturate a link for long, so some runs also saturate one deliberately after healing.
 const (
 	limitedLinksOneIn  = 6
 	saturatedLinkOneIn = 6
 	// saturatedBandwidth is in bytes per second, and bulkBatchBytes the size of a batch sent over it.
 	saturatedBandwidth = 64 << 10
 	bulkBatchBytes     = 8 << 10
-	// backlogBatches take several timeouts of a fetch to cross the link.
+	// backlogBatches is a backlog that takes several fetch timeouts to cross the link.
 	backlogBatches = 6 * saturatedBandwidth / bulkBatchBytes
-	// overload is how many times the bandwidth the producer offers.
+	// overload is the producer's rate as a multiple of the bandwidth.
 	overload = 4
 	// defaultLag is the default of replica.lag.time.max.ms.
 	defaultLag = 10 * time.Second
@@ -52,9 +52,9 @@ func LimitBandwidth(r *harness.Run) {
 // saturatedLink is a partition whose leader, a, has a slow link to its follower b.
 type saturatedLink struct{ failover }
 
-// SaturateLink has a follower catch up over a slow link, and then stay in the ISR under a producer
-// that is faster than the link. It needs the default timeouts: with the short ones, followers leave
-// the ISR on any link.
+// SaturateLink checks that a follower catches up over a slow link, and then stays in the ISR while
+// a producer writes faster than the link. It needs the default timeouts: with the short ones,
+// followers leave the ISR on any link.
 func SaturateLink(r *harness.Run) {
 	draw, nodes := chance.New(r.Shape.Seed, "saturated link"), r.Cluster.Brokers
 	if len(nodes) < 3 || !draw.OneIn(saturatedLinkOneIn) || r.World.Failure() != nil ||
@@ -78,7 +78,7 @@ func SaturateLink(r *harness.Run) {
 	r.AwaitReplicas()
 }
 
-// bulkSettings are the settings of a topic that accepts bulkBatch.
+// bulkSettings returns the topic settings that bulkBatch requires.
 func bulkSettings() [][2]string {
 	return [][2]string{{"segment.bytes", "4194304"}, {"max.message.bytes", "1048576"},
 		{"segment.ms", shape.Forever}, {"retention.bytes", "-1"}}

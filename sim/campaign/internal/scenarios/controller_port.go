@@ -19,8 +19,8 @@ func mayMove(n *harness.Node) {
 		return
 	}
 	draw := chance.New(r.Shape.Seed, "moves")
-	life := draw.ForkNumber("life", uint64(n.Incarnations()))
-	port := controllerPorts()[life.Below(2)]
+	restart := draw.ForkNumber("life", uint64(n.Incarnations()))
+	port := controllerPorts()[restart.Below(2)]
 	if err := n.MoveController(port); err != nil {
 		n.Fail("it cannot listen at port %d: %v", port, err)
 	}

@@ -22,8 +22,8 @@ const oldDiskOneIn = 4
 // DiskRollback is a copy of a node's files.
 type DiskRollback struct {
 	run *harness.Run
-	// of is nil until the copy is made.
-	of    *harness.Node
+	// node is nil until the copy is made.
+	node  *harness.Node
 	files map[string][]byte
 	// process is the incarnation that was running.
 	process int
@@ -41,16 +41,16 @@ func (d *DiskRollback) Start() {
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	r.World.RunAt(r.World.Now().Plus(draw.Between(0, r.Shape.FaultDuration)), func() {
-		// With a disk on which it is the only voter it would be a cluster of its own.
+		// Restored from a disk on which it is the only voter, the node would form its own cluster.
 		if q := n.Quorum(); q != nil && n.Serves() && (!q.Votes() || len(q.Voters()) > 2) {
-			d.of, d.files, d.process = n, n.CopyFiles(), n.Incarnations()
+			d.node, d.files, d.process = n, n.CopyFiles(), n.Incarnations()
 		}
 	})
 }
 
 // AfterHeal restarts the node from the copy.
 func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
-	r, n := d.run, d.of
+	r, n := d.run, d.node
 	if n == nil {
 		return
 	}

@@ -26,7 +26,7 @@ import (
 // the situation; the invariants check the outcome.
 const (
 	failoverTopic = "failover"
-	// failoversMax is how many cases a run has at most.
+	// failoversMax limits the cases per run.
 	failoversMax = 6
 	// slowLatency is the latency of a slow link, long enough for an election.
 	slowLatency = 150 * time.Millisecond
@@ -41,9 +41,9 @@ type failover struct {
 	draw    chance.Stream
 	// a is the leader at the start of a case, when all three are in the ISR with equal logs.
 	a, b, c *harness.Node
-	// readers counts the active consumers, which run until over is set.
+	// readers counts the active consumers, which run until done is set.
 	readers int
-	over    bool
+	done    bool
 }
 
 // FailOver runs several failover cases.
@@ -74,7 +74,7 @@ func FailOver(r *harness.Run, checker *invariants.Checker) {
 		}
 		f.heal()
 	}
-	f.over = true
+	f.done = true
 	r.Await("the consumers end", harness.StepTimeout, func() bool { return f.readers == 0 })
 	f.Close()
 }
@@ -97,7 +97,7 @@ func (f *failover) heal() {
 // readFrom long-polls one replica, which may be a follower.
 func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 	own, k := f.NewClient(), &clients.Cursor{Topic: f.Topic}
-	for ; !f.over; t.Sleep(client.RetryPause) {
+	for ; !f.done; t.Sleep(client.RetryPause) {
 		request := kmsg.NewPtrFetchRequest()
 		request.SetVersion(clients.FetchVersionMax)
 		request.MaxWaitMillis, request.MinBytes = 500, 1
@@ -114,7 +114,8 @@ func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 	f.readers--
 }
 
-// commit writes until a batch is committed: a follower may wait for a connection that was cut.
+// commit retries a write until it is committed. A follower may still be waiting on a connection
+// that was partitioned.
 func (f *failover) commit() {
 	f.Do("a batch is committed", func(t *task.Task) {
 		for !f.WriteBatch(t, f.NextBatch(), check.AcksAll) {
@@ -135,7 +136,8 @@ func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	})
 }
 
-// elect tries to make a node the leader and reports success. The next in line is random.
+// elect tries to make a node the leader and reports success. The order of the other replicas is
+// random.
 func (f *failover) elect(n *harness.Node) bool {
 	others := slices.DeleteFunc([]*harness.Node{f.a, f.b, f.c}, func(other *harness.Node) bool {
 		return other == n
@@ -148,13 +150,14 @@ func (f *failover) elect(n *harness.Node) bool {
 	return f.within(stepTimeout, func() bool { r := f.replicaOn(n); return r != nil && r.Leads() })
 }
 
-// within runs the world until something holds, for some time at most, and reports whether it does.
-func (f *failover) within(most time.Duration, holds func() bool) bool {
+// within runs the world until holds returns true or the limit expires, and reports whether holds
+// returned true.
+func (f *failover) within(limit time.Duration, holds func() bool) bool {
 	w := f.Run.World
-	return w.RunWhile(w.Now().Plus(most), func() bool { return !holds() })
+	return w.RunWhile(w.Now().Plus(limit), func() bool { return !holds() })
 }
 
-// replicaOn is a node's replica of the partition, or nil.
+// replicaOn returns a node's replica of the partition, or nil.
 func (f *failover) replicaOn(n *harness.Node) *replica.Replica {
 	for _, shard := range n.Shards() {
 		if r := shard.Replica(f.Topic.Partition(0)); r != nil {

@@ -34,12 +34,12 @@ func (f *failover) leadInTurn() {
 // flight. By the time that arrives, the others have committed the records. Source: KAFKA-13207,
 // KAFKA-18991.
 func (f *failover) respondLate() {
-	const tripsToAnswer = 7 // to connect, to agree on versions, and to fetch, with one to spare
+	const tripsToResponse = 7 // connect, ApiVersions and Fetch, plus one spare
 	f.slow(f.a, f.b)
 	f.slow(f.c, f.b)
 	f.writeTo(f.a, 1+f.draw.Below(2))
 	if f.elect(f.b) {
-		f.Run.World.RunFor(f.draw.Between(0, tripsToAnswer*slowLatency))
+		f.Run.World.RunFor(f.draw.Between(0, tripsToResponse*slowLatency))
 		f.takeDown(f.b)
 		f.Run.World.RunFor(2 * slowLatency)
 	}
@@ -64,8 +64,8 @@ func (f *failover) joinEarly() {
 	}
 }
 
-// readDivergent brings a back with divergent records at committed offsets. Its consumer fetches
-// before it truncates. Source: KAFKA-14704.
+// readDivergent restarts node a with divergent records at committed offsets. Its consumer fetches
+// before the log is truncated. Source: KAFKA-14704.
 func (f *failover) readDivergent() {
 	f.cut(f.a, f.b)
 	f.cut(f.a, f.c)

@@ -69,27 +69,28 @@ func FillDisk(r *harness.Run) {
 }
 
 // change requests a random change.
-func (f *topicAdmin) change(t *task.Task, draw *chance.Stream) {
+func (a *topicAdmin) change(t *task.Task, draw *chance.Stream) {
 	name := fmt.Sprint(fullPrefix, draw.Below(4))
 	kind := draw.Below(8)
 	switch {
-	case f.topics[name] == nil:
-		f.create(t, name)
+	case a.topics[name] == nil:
+		a.create(t, name)
 	case kind == 0:
-		f.delete(t, name)
+		a.delete(t, name)
 	case kind == 1:
-		f.grow(t, name)
+		a.grow(t, name)
 	case kind == 2:
-		f.collide(t, name)
+		a.collide(t, name)
 	default:
-		f.configure(t, name, strings.Repeat(" ", int(draw.Below(changeBytes)))+"604800000", kind < 5)
+		a.configure(t, name, strings.Repeat(" ", int(draw.Below(changeBytes)))+"604800000", kind < 5)
 	}
 }
 
-// refused reports whether a change was rejected, which only a full disk justifies.
-func (f *topicAdmin) refused(what, name string, code int16) bool {
+// rejected reports whether a change was rejected. It fails the run unless a full disk explains the
+// error.
+func (a *topicAdmin) rejected(what, name string, code int16) bool {
 	if code := kafka.ErrorCode(code); code != kafka.None && code != kafka.ErrKafkaStorageError {
-		f.Fail("%s for %s returned %v, which a full disk does not explain", what, name, code)
+		a.Fail("%s for %s returned %v, which a full disk does not explain", what, name, code)
 	}
 	return code != int16(kafka.None)
 }
@@ -105,65 +106,66 @@ func mustCall[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request
 	return reply
 }
 
-func (f *topicAdmin) create(t *task.Task, name string) {
+func (a *topicAdmin) create(t *task.Task, name string) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: 1, ReplicationFactor: 1}}
-	for _, one := range mustCall[*kmsg.CreateTopicsResponse](f, t, q).Topics {
-		if !f.refused("CreateTopics", name, one.ErrorCode) {
-			f.topics[name] = &fullTopic{partitions: 1}
+	for _, one := range mustCall[*kmsg.CreateTopicsResponse](a, t, q).Topics {
+		if !a.rejected("CreateTopics", name, one.ErrorCode) {
+			a.topics[name] = &fullTopic{partitions: 1}
 		}
 	}
 }
 
 // collide requests a topic whose name collides with another in metric names.
-func (f *topicAdmin) collide(t *task.Task, name string) {
+func (a *topicAdmin) collide(t *task.Task, name string) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strings.ReplaceAll(name, "_", "."),
 		NumPartitions: 1, ReplicationFactor: 1}}
-	for _, one := range mustCall[*kmsg.CreateTopicsResponse](f, t, q).Topics {
+	for _, one := range mustCall[*kmsg.CreateTopicsResponse](a, t, q).Topics {
 		if code := kafka.ErrorCode(one.ErrorCode); code != kafka.ErrInvalidTopicException {
-			f.Fail("%s exists, but CreateTopics for the colliding %s returned %v", name, one.Topic, code)
+			a.Fail("%s exists, but CreateTopics for the colliding %s returned %v", name, one.Topic, code)
 		}
 	}
 }
 
-func (f *topicAdmin) delete(t *task.Task, name string) {
+func (a *topicAdmin) delete(t *task.Task, name string) {
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.SetVersion(5)
 	q.TimeoutMillis, q.TopicNames = rpc.AdminTimeoutMillis, []string{name}
-	for _, one := range mustCall[*kmsg.DeleteTopicsResponse](f, t, q).Topics {
-		if !f.refused("DeleteTopics", name, one.ErrorCode) {
-			delete(f.topics, name)
+	for _, one := range mustCall[*kmsg.DeleteTopicsResponse](a, t, q).Topics {
+		if !a.rejected("DeleteTopics", name, one.ErrorCode) {
+			delete(a.topics, name)
 		}
 	}
 }
 
-func (f *topicAdmin) grow(t *task.Task, name string) {
+func (a *topicAdmin) grow(t *task.Task, name string) {
 	q := kmsg.NewPtrCreatePartitionsRequest()
 	q.SetVersion(3)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	q.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name,
-		Count: int32(f.topics[name].partitions) + 1}}
-	for _, one := range mustCall[*kmsg.CreatePartitionsResponse](f, t, q).Topics {
-		if !f.refused("CreatePartitions", name, one.ErrorCode) {
-			f.topics[name].partitions++
+		Count: int32(a.topics[name].partitions) + 1}}
+	for _, one := range mustCall[*kmsg.CreatePartitionsResponse](a, t, q).Topics {
+		if !a.rejected("CreatePartitions", name, one.ErrorCode) {
+			a.topics[name].partitions++
 		}
 	}
 }
 
-// configure sets the topic's only setting, in one of the two ways.
-func (f *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
+// configure sets the topic's only setting, with AlterConfigs if replace is set and otherwise with
+// IncrementalAlterConfigs.
+func (a *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 	const setting, ofTopic = "retention.ms", kmsg.ConfigResourceTypeTopic
 	code := int16(kafka.ErrUnknownServerError)
 	if replace {
 		q := kmsg.NewPtrAlterConfigsRequest()
 		q.Resources = []kmsg.AlterConfigsRequestResource{{ResourceType: ofTopic, ResourceName: name,
 			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: setting, Value: &value}}}}
-		for _, one := range mustCall[*kmsg.AlterConfigsResponse](f, t, q).Resources {
+		for _, one := range mustCall[*kmsg.AlterConfigsResponse](a, t, q).Resources {
 			code = one.ErrorCode
 		}
 	} else {
@@ -171,26 +173,26 @@ func (f *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 		q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: ofTopic,
 			ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 				{Name: setting, Value: &value}}}}
-		for _, one := range mustCall[*kmsg.IncrementalAlterConfigsResponse](f, t, q).Resources {
+		for _, one := range mustCall[*kmsg.IncrementalAlterConfigsResponse](a, t, q).Resources {
 			code = one.ErrorCode
 		}
 	}
-	if !f.refused("a change", name, code) {
-		f.topics[name].value = value
+	if !a.rejected("a change", name, code) {
+		a.topics[name].value = value
 	}
 }
 
 // check compares the metadata with the responses.
-func (f *topicAdmin) check(now *image.Image) {
+func (a *topicAdmin) check(now *image.Image) {
 	for i := range 4 {
 		name := fmt.Sprint(fullPrefix, i)
-		must, is := f.topics[name], now.Topic(name)
-		if f.Run.World.Failure() != nil || must == nil && is == nil {
+		want, got := a.topics[name], now.Topic(name)
+		if a.Run.World.Failure() != nil || want == nil && got == nil {
 			continue
 		}
 		value, _ := now.Config(image.TopicResource(name)).Get("retention.ms")
-		if must == nil || is == nil || must.partitions != is.PartitionCount() || must.value != value {
-			f.Fail("after a full disk, topic %s does not match the responses: %+v", name, must)
+		if want == nil || got == nil || want.partitions != got.PartitionCount() || want.value != value {
+			a.Fail("after a full disk, topic %s does not match the responses: %+v", name, want)
 		}
 	}
 }

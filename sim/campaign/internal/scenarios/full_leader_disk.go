@@ -14,7 +14,8 @@ import (
 )
 
 // In some cluster runs one node's disk stays full after the other faults have ended. The node must
-// hand over all that another can lead, writes must succeed, and it must catch up afterwards.
+// transfer every leadership that another node can take, writes must succeed, and the node must
+// catch up afterwards.
 const (
 	fullLeaderOneIn = 6
 	fullLeaderRule  = "IL-FullLeaderHandsOver"
@@ -57,8 +58,8 @@ func FillLeaderDisk(r *harness.Run) {
 	o.Close()
 }
 
-// keepsLeading names what the node still leads although another could: an epoch of the quorum, or
-// a partition.
+// keepsLeading describes a leadership, of the quorum or a partition, that the node still holds
+// although another node could take it.
 func keepsLeading(n *harness.Node, epoch kafka.LeaderEpoch) harness.Blocker {
 	if q := n.Quorum(); q != nil && q.Leads() && q.Epoch() == epoch && othersAreMajority(n) {
 		return harness.Blocker{Rule: fullLeaderRule, Reason: n.Name() + " still leads the quorum"}

@@ -28,13 +28,13 @@ const (
 	// One run with groups in lateGroupOneIn has this scenario, as does every run with the read error
 	// fault.
 	lateGroupOneIn = 8
-	// lateName is that of the topic, the group, its member and the client.
+	// lateName is the name of the topic, the group, its member and the client.
 	lateName = "late-group"
 	// lateTimeoutMillis is the member's session and rebalance timeout.
 	lateTimeoutMillis = 30_000
 )
 
-// upgradingMember is the client of that group.
+// upgradingMember is the scenario's client.
 type upgradingMember struct{ topicAdmin }
 
 // UpgradeGroup runs the group upgrade scenario.
@@ -93,7 +93,7 @@ func (l failingLoadTrace) Event(kind, subject string, a, b int64) {
 	l.Trace.Event(kind, subject, a, b)
 }
 
-// joinClassic makes the group, whose only member assigns the only partition to itself.
+// joinClassic creates a classic group, whose only member assigns the only partition to itself.
 func (m *upgradingMember) joinClassic(t *task.Task) {
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{lateName}}
 	join := kmsg.NewPtrJoinGroupRequest()

@@ -21,8 +21,8 @@ import (
 )
 
 // In some cluster runs one disk or shard stops making progress after the other faults have ended,
-// for as long as the scenario needs. Its roles must move and stay away, other disks must keep
-// theirs, and the node must return without a restart.
+// for as long as the scenario needs. Its roles must move to other nodes and stay there, healthy
+// disks must keep their roles, and the node must recover without a restart.
 const (
 	impairedOneIn, impairedOfDisksOneIn = 6, 2
 
@@ -30,7 +30,7 @@ const (
 	returnRule   = "IL-ImpairedReturns"
 	flapRule     = "IL-SlowDiskStable"
 
-	// staysAwayTime includes a preferred leader election.
+	// staysAwayTime is long enough to include a preferred leader election.
 	staysAwayTime = 11 * time.Second
 )
 
@@ -39,8 +39,8 @@ type impairment struct {
 	run  *harness.Run
 	draw chance.Stream
 	node *harness.Node
-	// dir is the affected directory. Its path is empty if that is the disk of the metadata log and
-	// no entry of LogDirs. Its disk is nil if a shard is affected.
+	// dir is the affected directory. Its Path is empty for a metadata disk that is not in LogDirs. Its
+	// Disk is nil if a shard is affected.
 	dir sim.LogDir
 	// full is set if the disk is full and not stalled.
 	full bool
@@ -73,8 +73,8 @@ func ImpairDisk(r *harness.Run) {
 	faults[m.draw.Below(uint64(len(faults)))]()
 	r.AwaitReplicas()
 	r.AwaitConvergence("a node whose disk has recovered is ready", func() harness.Blocker {
-		if why := n.NotReady(); why != "" || n.Incarnations() != process {
-			return harness.Blockerf(returnRule, "%s has restarted or is not ready: %s", n.Name(), why)
+		if reason := n.NotReady(); reason != "" || n.Incarnations() != process {
+			return harness.Blockerf(returnRule, "%s has restarted or is not ready: %s", n.Name(), reason)
 		}
 		return harness.Blocker{}
 	})
@@ -167,8 +167,8 @@ func (m *impairment) blockShard() {
 	resume()
 }
 
-// slow delays every write by a little less or more than the timeout. The first must not count as a
-// stall, and the second must do so without interruption.
+// slow delays every write by slightly less or slightly more than the stall timeout. The shorter
+// delay must never count as a stall, and the longer one must count as one continuously.
 func (m *impairment) slow() {
 	n, w, tooSlow := m.node, m.run.World, m.draw.OneIn(2)
 	stalled := func() bool { return strings.Contains(n.NotReady(), "stalled") }
@@ -186,7 +186,8 @@ func (m *impairment) slow() {
 	}
 }
 
-// checkHandOver checks that the roles move, that writes succeed, and that the roles stay away.
+// checkHandOver checks that the roles move to other nodes and do not return, and that writes
+// succeed.
 func (m *impairment) checkHandOver() {
 	const expected = "an impaired disk has no role that another can take, and others keep theirs"
 	r := m.run
@@ -216,8 +217,8 @@ func (m *impairment) write() {
 	}
 }
 
-// keptRole names a role that the node should have given up. Coordinators are the leaders of the
-// internal topics.
+// keptRole describes a role that the node should have handed over. Coordinators are the leaders of
+// the internal topics.
 func (m *impairment) keptRole() harness.Blocker {
 	n, newest := m.node, m.run.NewestImage()
 	whole := m.dir.Disk == nil || m.dir.Disk == n.Disk()
@@ -233,7 +234,8 @@ func (m *impairment) keptRole() harness.Blocker {
 	}, "keeps its role in")
 }
 
-// lostRole names a replica on a healthy disk that is outside the ISR. A fenced broker has none.
+// lostRole describes a replica on a healthy disk that is outside the ISR. It ignores a fenced
+// broker.
 func (m *impairment) lostRole() harness.Blocker {
 	if b := m.run.NewestImage().Broker(m.node.ID); b == nil || b.Fenced {
 		return harness.Blocker{}

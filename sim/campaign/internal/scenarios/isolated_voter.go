@@ -10,7 +10,8 @@ import (
 const (
 	// One cluster run in isolatedOneIn isolates a voter.
 	isolatedOneIn = 4
-	// isolationTime is enough for two elections with the default times, and for many with short ones.
+	// isolationTime is long enough for two elections with the default timeouts, and for many with
+	// short ones.
 	isolationTime = 3 * time.Second
 )
 

@@ -21,8 +21,8 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 		return
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
-	wholly := draw.OneIn(2) && !beginsCluster(n) && othersAreMajority(n) && !hasOnlyCopy(n) &&
-		!holdsUpMajority(n)
+	wholly := draw.OneIn(2) && !cannotFindCluster(n) && othersAreMajority(n) && !hasOnlyCopy(n) &&
+		!isAheadOfStaticVoter(n)
 	var behind, ahead *harness.Node
 	if wholly && !r.Shape.Durability.DefaultMinISR {
 		behind, ahead = leaveVoterBehind(r, n)
@@ -65,8 +65,9 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 }
 
 // leaveVoterBehind prepares the worst case for replacing the disk of one of three voters with
-// kraft.version=1: it isolates a second voter until that lacks committed metadata. With the third
-// away, the new disk must not help elect the second. Both results are nil in other clusters.
+// kraft.version=1: it isolates a second voter until that lacks committed metadata. While the third
+// voter is isolated, the node with the new disk must not help elect the second. Both results are
+// nil in other clusters.
 func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.Node) {
 	own := n.Quorum()
 	static := func(n *harness.Node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
@@ -91,20 +92,22 @@ func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.N
 	return behind, ahead
 }
 
-// beginsCluster reports whether a node on an empty disk cannot find its cluster: the first node
-// relies on the requests that a voter receives, and does not trust them in a secured cluster.
-func beginsCluster(n *harness.Node) bool {
+// cannotFindCluster reports whether the node would fail to find its cluster with an empty disk. The
+// first node discovers it from the requests that a voter receives, and does not trust those in a
+// secured cluster.
+func cannotFindCluster(n *harness.Node) bool {
 	return n.Run.Shape.DynamicQuorum && n.ID == n.Run.Cluster.Brokers[0].ID &&
 		(n.Run.Shape.Traits.Secured || n.Quorum() == nil || !n.Quorum().Votes())
 }
 
-// othersAreMajority reports whether the other voters are a majority. A new disk makes a node
-// another voter.
+// othersAreMajority reports whether the other voters are a majority. A node with a new disk counts
+// as a different voter.
 func othersAreMajority(n *harness.Node) bool { return n.QuorumCanSpare() }
 
-// holdsUpMajority reports whether the node has metadata that a node with a static voter set lacks.
-// That node cannot distinguish the new disk from the old one and would get its vote (KIP-853).
-func holdsUpMajority(n *harness.Node) bool {
+// isAheadOfStaticVoter reports whether the node has metadata that a node with a static voter set
+// lacks. That node cannot distinguish the new disk from the old one and would get its vote
+// (KIP-853).
+func isAheadOfStaticVoter(n *harness.Node) bool {
 	own := n.Quorum()
 	return n.IsController() && n.Run.Cluster.Any(func(other *harness.Node) bool {
 		q := other.Quorum()
@@ -117,7 +120,7 @@ func holdsUpMajority(n *harness.Node) bool {
 	})
 }
 
-// hasOnlyCopy reports whether the node has a partition that no other has.
+// hasOnlyCopy reports whether the node has the only replica of any partition.
 func hasOnlyCopy(n *harness.Node) bool {
 	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.Replicas })
 }
@@ -151,8 +154,8 @@ func partitionDirs(n *harness.Node) (dirs []string) {
 }
 
 // killToLoseData kills the node, and reports whether the cluster must survive the loss of its data.
-// With the default min.insync.replicas it need not if the node ends up as the last ISR member:
-// only an operator may give up what that alone might have had.
+// With the default min.insync.replicas it need not if the node ends up as the last ISR member,
+// because only an operator may accept the loss of records that no other replica has.
 func killToLoseData(n *harness.Node) bool {
 	r := n.Run
 	if !r.Shape.Durability.DefaultMinISR || !othersAreMajority(n) {
@@ -166,7 +169,7 @@ func killToLoseData(n *harness.Node) bool {
 	r.World.RunAt(r.World.Now(), n.ComeBack)
 	return fenced() && !isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID {
 		if len(p.Replicas) == 1 {
-			return nil // such a replica is never taken away
+			return nil // the scenario never removes a sole replica
 		}
 		return p.ISR
 	})

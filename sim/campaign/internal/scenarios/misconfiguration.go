@@ -61,24 +61,25 @@ func StartMisconfigured(r *harness.Run) {
 	}
 	n.HaltCauses.Misconfigured = true
 	for _, m := range mistakes {
-		mustRefuse(n, m)
+		expectStartupError(n, m)
 	}
 	n.HaltCauses.Misconfigured = false
 	n.ComeBack()
 	r.AwaitReplicas()
 }
 
-// dropRecordedMembership leaves meta.properties as releases before the odradek.* keys wrote it.
+// dropRecordedMembership removes the odradek.* keys from meta.properties, to simulate an older
+// release.
 func dropRecordedMembership(n *harness.Node) {
 	text, _ := n.Disk().Contents("meta.properties")
 	n.Disk().Put("meta.properties", regexp.MustCompile(`(?m)^odradek\..*\n`).ReplaceAll(text, nil))
 }
 
-func mustRefuse(n *harness.Node, m misconfiguration) {
+func expectStartupError(n *harness.Node, m misconfiguration) {
 	r := n.Run
 	restore, err := n.Reconfigure(m.edit)
 	if err != nil || r.World.Failure() != nil {
-		return // with this run's other settings, the mistake does not even load
+		return // the mistake is already invalid in combination with this run's other settings
 	}
 	defer restore()
 	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "is started with",

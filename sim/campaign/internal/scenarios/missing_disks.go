@@ -13,9 +13,9 @@ import (
 const missingDisksOneIn = 4
 
 // BootWithoutDisks restarts any number of nodes on empty mount points, and later mounts their disks
-// one by one. A majority may found a second history with the same cluster ID, which the other nodes
-// then meet, running or restarting. The Checker keeps watching every node that has its disk, and
-// the final scan reads every acknowledged record.
+// one by one. A majority may bootstrap a second metadata history with the same cluster ID. The
+// other nodes then encounter it, either while running or on restart. The Checker keeps checking
+// every node that has its disk, and the final scan reads every acknowledged record.
 func BootWithoutDisks(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "missing disks")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
@@ -61,7 +61,7 @@ func BootWithoutDisks(r *harness.Run) {
 		n.ClusterID = configured[n]
 	}
 	for _, n := range r.Cluster.All {
-		n.StartsAtHeal = n.Incarnations() // a node rejects another history at every start
+		n.StartsAtHeal = n.Incarnations() // a node fails each startup at which it finds the other history
 	}
 	r.AwaitReplicas()
 	r.AwaitQuorum()

@@ -27,7 +27,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 	if within(func() bool { return n.IsVoterFor(third) }) && r.QuorumLeader() == leader &&
 		len(third.Quorum().Voters()) == 3 {
 		r.Isolate(leader)
-		r.World.RunFor(isolationTime) // and so it is fenced, too
+		r.World.RunFor(isolationTime) // long enough for it to be fenced
 		elected := func() bool { now := r.QuorumLeader(); return now != nil && now != leader }
 		r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), func() bool {
 			return !elected()

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// overloadOneIn is the share of eligible cluster runs that are overloaded.
+	// One eligible cluster run in overloadOneIn is overloaded.
 	overloadOneIn = 4
-	// overloadTopics are created during the overload, and each node gets overloadBatches.
+	// overloadTopics is the number of topics created during the overload, and overloadBatches the
+	// number of batches sent to each node.
 	overloadTopics  = 6
 	overloadBatches = 24
 	// A delay is between these bounds, which exceed the default fetch and session timeouts.
@@ -41,8 +42,8 @@ type overloadedCluster struct {
 	creating int
 }
 
-// Overload produces in bulk and creates topics while disks or CPUs are saturated. The controller
-// must stay, and no broker may be fenced. It needs the default timeouts.
+// Overload produces in bulk and creates topics while disks or CPUs are saturated. The active
+// controller must not change, and no broker may be fenced. It needs the default timeouts.
 func Overload(r *harness.Run) {
 	o := &overloadedCluster{run: r, draw: chance.New(r.Shape.Seed, "overload")}
 	if len(r.Cluster.Brokers) < 3 || !o.draw.OneIn(overloadOneIn) || r.World.Failure() != nil ||
@@ -138,7 +139,7 @@ func (o *overloadedCluster) fillRunQueues(delay time.Duration) {
 	o.check("long run queues", delay+time.Second)
 }
 
-// stallHost pauses all nodes together, as a host or a file system that they share can.
+// stallHost pauses all nodes at once, as a shared host or file system can.
 func (o *overloadedCluster) stallHost(delay time.Duration) {
 	for _, n := range o.run.Cluster.All {
 		resume := n.Pause()

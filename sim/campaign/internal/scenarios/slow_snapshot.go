@@ -10,8 +10,8 @@ import (
 // of the usual one. One chunk still arrives well within the fetch timeout.
 const snapshotDelay = 4
 
-// needSnapshot makes the leader of three static voters depend on one with a new disk, which fetches
-// a snapshot over a slow link while the third is isolated.
+// needSnapshot makes the leader of three static voters depend on a voter with a new disk. That
+// voter fetches a snapshot over a slow link while the third is isolated.
 func needSnapshot(r *harness.Run, n *harness.Node) {
 	leader := r.QuorumLeader()
 	if leader == nil || leader == n || r.World.Failure() != nil {
@@ -26,7 +26,8 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 	committed := q.HighWatermark()
 	lacks := func() bool { return n.Quorum() == nil || n.Quorum().HighWatermark() < committed }
 	r.World.AddLatency(leader.Node.Node, n.Node.Node, snapshotDelay*r.World.Latency())
-	// An empty voter can keep a leader in office, but cannot elect one.
+	// A voter with an empty disk counts towards an existing leader's majority, but cannot elect a
+	// leader.
 	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout),
 		func() bool { return n.Quorum() == nil || !n.Quorum().HasLeader() })
 	if r.QuorumLeader() == leader {

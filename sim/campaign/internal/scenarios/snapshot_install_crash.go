@@ -21,9 +21,10 @@ import (
 // snapshot's end with uncommitted records. The Replication workload scripts this.
 const (
 	uncommittedTopic = "vain"
-	// uncommittedPartitions make more records than the others write until they have a snapshot.
+	// uncommittedPartitions is large enough to produce more records than the other nodes write before
+	// they take a snapshot.
 	uncommittedPartitions = 100
-	// uncommittedTimeoutMillis ends the request long before the node is connected again.
+	// uncommittedTimeoutMillis makes the request time out long before the node is reconnected.
 	uncommittedTimeoutMillis = 100
 )
 
@@ -47,7 +48,7 @@ func CrashInSnapshotInstall(r *harness.Run) {
 	}
 	late := r.World.Now().Plus(harness.StepTimeout / 2)
 	r.Await("another node leads the quorum", harness.StepTimeout, func() bool {
-		return other() || r.World.Now() > late && knowsVotersAlone(n)
+		return other() || r.World.Now() > late && hasUnreplicatedVoters(n)
 	})
 	if !other() { // n may lead again, and commit what it has written
 		r.Ledger.Ignore(func(name string) bool { return name == uncommittedTopic })
@@ -67,9 +68,10 @@ func CrashInSnapshotInstall(r *harness.Run) {
 	r.AwaitReplicas()
 }
 
-// knowsVotersAlone reports whether no other node has got the node's last change of voters. The
-// others may be unable to elect then: one of them has a new address, say, and the shorter log.
-func knowsVotersAlone(n *harness.Node) bool {
+// hasUnreplicatedVoters reports whether no other node has the node's latest voter set. The others
+// may then be unable to elect a leader, for example if one of them has a new address and the
+// shorter log.
+func hasUnreplicatedVoters(n *harness.Node) bool {
 	own := n.Quorum()
 	return own != nil && !n.Run.Cluster.Any(func(other *harness.Node) bool {
 		q := other.Quorum()

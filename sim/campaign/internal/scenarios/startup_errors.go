@@ -7,8 +7,9 @@ import (
 )
 
 // Any disk operation of a startup or recovery may fail, but random faults hit few of them. So some
-// runs restart healed brokers repeatedly, each time failing one early operation or one of the clean
-// shutdown. The broker may exit and restart; the final scan verifies that nothing was lost.
+// runs restart healed brokers repeatedly, each time failing one operation of early startup or of
+// the clean shutdown. The broker may exit and restart; the final scan verifies that nothing was
+// lost.
 const (
 	// One run in failedStartsOneIn has this scenario, with failedStarts startups in total.
 	failedStartsOneIn = 4

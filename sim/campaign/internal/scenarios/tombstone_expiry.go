@@ -17,16 +17,17 @@ import (
 	"odradek/sim/client"
 )
 
-// Half of the runs of the workload Failover continue with a compacted partition whose tombstones
-// and transaction markers reach their delete horizon while a replica is away.
+// Half of the Failover runs continue with a compacted partition whose tombstones and transaction
+// markers reach their delete horizon while a replica is unavailable.
 
 const (
-	// expiryPasses is how many passes let a marker expire: one removes its transaction's records,
-	// one sets its horizon and one removes it. The rest is margin.
+	// expiryPasses is the number of cleaner passes allowed for a marker to expire: one removes its
+	// transaction's records, one sets its delete horizon and one removes it. The rest is margin.
 	expiryPasses = 6
 )
 
-// expiry is that scenario. At the start of a case a leads, and a, b and c are in the ISR.
+// expiry is the scenario's state. At the start of a case, node a is the leader, and a, b and c are
+// in the ISR.
 type expiry struct {
 	*failover
 	producer expiryProducer
@@ -45,7 +46,7 @@ func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
 	e.a, e.b, e.c = r.Cluster.Brokers[0], r.Cluster.Brokers[1], r.Cluster.Brokers[2]
 	e.Do("the compacted topic is created", e.createCompacted)
 	e.Await("the topic is known", func(*image.Partition) bool { return true })
-	// The log's first batch is not of epoch 0, and is compacted.
+	// Give the log a first batch that has a non-zero epoch and will be compacted.
 	r.AwaitReplicas()
 	e.elect(e.b)
 	e.write("first")
@@ -69,8 +70,9 @@ func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
 	e.Close()
 }
 
-// deleteDuring replicates a value and an open transaction, and calls leave. Then it deletes the
-// key, ends the transaction and has the log compacted until both could have expired.
+// deleteDuring replicates a value and an open transaction, and calls leave. It then deletes the
+// key, ends the transaction and compacts the log until the tombstone and the marker could have
+// expired.
 func (e *expiry) deleteDuring(leave func()) {
 	deleted, transactional, commit := e.newKey(), e.newKey(), e.draw.OneIn(3)
 	e.write(deleted)
@@ -88,8 +90,8 @@ func (e *expiry) deleteDuring(leave func()) {
 	e.compact(expiryPasses)
 }
 
-// stayDown restarts c after the delete horizon, in some runs under another leader. The others have
-// held what it needs, so it keeps its log.
+// stayDown restarts c after the delete horizon, in some runs under a new leader. The other replicas
+// have retained the tombstones and markers that c needs, so c keeps its log.
 func (e *expiry) stayDown() {
 	e.deleteDuring(func() { e.takeDown(e.c) })
 	if e.draw.OneIn(2) {
@@ -103,7 +105,8 @@ func (e *expiry) stayDown() {
 	}
 }
 
-// pauseAfterFill pauses c in the leader epoch in which it was filled: it relies on the leader.
+// pauseAfterFill pauses c in the leader epoch in which it re-replicated its log, so it depends on
+// the leader to retain tombstones.
 func (e *expiry) pauseAfterFill() {
 	e.loseLog(e.c)
 	resume, usual, options := func() {}, e.Client, e.Options()
@@ -116,8 +119,9 @@ func (e *expiry) pauseAfterFill() {
 	e.Client = usual
 }
 
-// leaveAndReturn unassigns c while it is down, so that nothing is held for it, and assigns it again
-// before it can delete its log. In some runs the leader restarts, and forgets what has expired.
+// leaveAndReturn unassigns c while it is down, so that no tombstones are retained for it, and
+// reassigns it before it can delete its log. In some runs the leader restarts, which clears its
+// record of expired tombstones.
 func (e *expiry) leaveAndReturn() {
 	e.deleteDuring(func() {
 		e.takeDown(e.c)
@@ -128,11 +132,12 @@ func (e *expiry) leaveAndReturn() {
 		e.a.ComeBack()
 		e.awaitInSync(e.a)
 	}
-	e.elect(e.a) // which assigns all three
+	e.elect(e.a) // this assigns all three replicas
 	e.c.ComeBack()
 }
 
-// changeLeaderDuringFill has c copy one part of the log from a and the rest from b.
+// changeLeaderDuringFill makes c replicate the first part of the log from node a and the rest from
+// b.
 func (e *expiry) changeLeaderDuringFill() {
 	key := e.newKey()
 	e.write(key)
@@ -149,8 +154,9 @@ func (e *expiry) changeLeaderDuringFill() {
 	e.Run.World.Slow(e.a.Node.Node, e.c.Node.Node, 0)
 }
 
-// startInGap leaves a with uncommitted records at offsets that b then writes and compacts. The log
-// start moves into that gap, and c, which is filled afterwards, leads when a returns.
+// startInGap leaves node a with uncommitted records at offsets that b then writes and compacts. The
+// log start offset moves into that gap. Node c then re-replicates the log, and is the leader when a
+// returns.
 func (e *expiry) startInGap() {
 	const overwrites = 4
 	e.write(e.newKey())

@@ -18,8 +18,8 @@ import (
 
 const (
 	expiryTransactionalID = "deleter"
-	// expiryTimeoutMillis ends a transaction that the client could not, well within
-	// ConvergenceTimeout.
+	// expiryTimeoutMillis is the transaction timeout. It aborts a transaction that the client failed
+	// to end, well within ConvergenceTimeout.
 	expiryTimeoutMillis = 15_000
 )
 

@@ -38,10 +38,10 @@ const (
 	deletionTimeout = 2 * time.Second
 )
 
-// uncleanElection is the client of that topic.
+// uncleanElection is the scenario's client.
 type uncleanElection struct {
 	*clients.TopicOwner
-	// kept holds the batches that the log must contain from an offset on.
+	// kept holds the batches that the log must contain, starting at the offset in from.
 	kept []string
 	from kafka.Offset
 	// shared is the end offset of the replicas' common prefix.
@@ -55,7 +55,7 @@ func ElectUncleanly(r *harness.Run) {
 		!draw.OneIn(uncleanOneIn) {
 		return
 	}
-	r.AwaitQuorum() // else one of the two may be about to lead the quorum
+	r.AwaitQuorum() // otherwise one of the two nodes may be about to lead the quorum
 	a, b := twoToSpare(r, &draw)
 	if a == nil {
 		return
@@ -72,7 +72,7 @@ func ElectUncleanly(r *harness.Run) {
 		g.Do("records are deleted while the follower is in sync", g.deleteRecords)
 	}
 	g.Await("a replica leaves the ISR", func(p *image.Partition) bool { return len(p.ISR) == 1 })
-	// a may have been fenced, or b may have come to lead the quorum: then b has led by now.
+	// If a was fenced or b became the quorum leader, b has already led the partition.
 	if t := r.NewestImage().Topic(invariants.UncleanTopic); t != nil &&
 		t.Partition(0).Leader == a.ID && t.Partition(0).LeaderEpoch == 0 {
 		if deletes {
@@ -86,42 +86,42 @@ func ElectUncleanly(r *harness.Run) {
 }
 
 // replaceLeader stops a, elects b and writes to it until a returns.
-func (g *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batches int) {
-	r := g.Run
+func (u *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batches int) {
+	r := u.Run
 	a.KeepDown()
 	a.Kill()
 	if byRequest {
-		g.Await("the partition has no leader",
+		u.Await("the partition has no leader",
 			func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
-		g.Do("the other one is elected", g.elect)
+		u.Do("the other one is elected", u.elect)
 	}
-	g.Await("the other one leads", func(p *image.Partition) bool { return p.Leader == b.ID })
-	g.Do("other records", func(t *task.Task) { g.write(t, batches, true) })
+	u.Await("the other one leads", func(p *image.Partition) bool { return p.Leader == b.ID })
+	u.Do("other records", func(t *task.Task) { u.write(t, batches, true) })
 	r.World.Mend(a.Node.Node, b.Node.Node)
 	a.ComeBack()
-	if again := g.awaitReturn(a, b); again && !byRequest {
-		return // b's records are lost in their turn, as the topic allows
+	if again := u.awaitReturn(a, b); again && !byRequest {
+		return // a second unclean election has lost b's records, which the topic allows
 	}
-	g.Do("all is read", g.read)
+	u.Do("all is read", u.read)
 	b.Restart(shape.CleanShutdown)
 	r.AwaitReplicas()
-	g.Do("all is read again", g.read)
+	u.Do("all is read again", u.read)
 }
 
 // awaitReturn waits until a is back and the ISR is complete. It reports whether a second unclean
 // election occurred because b was fenced before a caught up. Heartbeats can be a second late after
 // a network partition heals.
-func (g *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
-	var judged harness.BlockerCache
+func (u *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
+	var cache harness.BlockerCache
 	back := false
-	g.Run.AwaitConvergence(harness.AllInSync, func() harness.Blocker {
-		newest := g.Run.NewestImage()
+	u.Run.AwaitConvergence(harness.AllInSync, func() harness.Blocker {
+		newest := u.Run.NewestImage()
 		if t := newest.Topic(invariants.UncleanTopic); t != nil && !back {
 			isr := t.Partition(0).ISR
 			back = slices.Contains(isr, a.ID)
 			again = back && len(isr) == 1 && newest.Broker(b.ID).Fenced
 		}
-		return g.Run.ReplicaBlocker(&judged)
+		return u.Run.ReplicaBlocker(&cache)
 	})
 	return again
 }
@@ -144,15 +144,15 @@ func twoToSpare(r *harness.Run, draw *chance.Stream) (a, b *harness.Node) {
 
 // write produces batches and returns their record count. Batches meant to be lost need only the
 // leader's acknowledgement.
-func (g *uncleanElection) write(t *task.Task, batches int, kept bool) (records kafka.Offset) {
+func (u *uncleanElection) write(t *task.Task, batches int, kept bool) (records kafka.Offset) {
 	for range batches {
-		b, acks := g.NextBatch(), int16(1)
+		b, acks := u.NextBatch(), int16(1)
 		if kept {
 			acks = check.AcksAll
-			g.kept = append(g.kept, sentPart(b))
+			u.kept = append(u.kept, sentPart(b))
 		}
-		if !g.WriteBatch(t, b, acks) {
-			g.Fail("Produce to topic %s timed out", invariants.UncleanTopic)
+		if !u.WriteBatch(t, b, acks) {
+			u.Fail("Produce to topic %s timed out", invariants.UncleanTopic)
 		}
 		records += b.NextOffset() - b.BaseOffset()
 	}
@@ -160,17 +160,17 @@ func (g *uncleanElection) write(t *task.Task, batches int, kept bool) (records k
 }
 
 // deleteRecords deletes the leader's committed records without the other replica's knowledge.
-func (g *uncleanElection) deleteRecords(t *task.Task) {
-	g.kept, g.from = nil, g.shared
+func (u *uncleanElection) deleteRecords(t *task.Task) {
+	u.kept, u.from = nil, u.shared
 	request := kmsg.NewPtrDeleteRecordsRequest()
 	request.SetVersion(2)
 	request.TimeoutMillis = 100
 	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: invariants.UncleanTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
 	began := t.Now()
-	g.CallLeader(t, g.Topic.Partition(0), request)
+	u.CallLeader(t, u.Topic.Partition(0), request)
 	if took := t.Now().Since(began); took > deletionTimeout {
-		g.Fail("DeleteRecords with a timeout of %d ms took %v", request.TimeoutMillis, took)
+		u.Fail("DeleteRecords with a timeout of %d ms took %v", request.TimeoutMillis, took)
 	}
 }
 
@@ -178,14 +178,14 @@ func (g *uncleanElection) deleteRecords(t *task.Task) {
 func sentPart(b batch.Batch) string { return string(b[17:]) }
 
 // elect requests an unclean election.
-func (g *uncleanElection) elect(t *task.Task) {
+func (u *uncleanElection) elect(t *task.Task) {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.SetVersion(2)
 	request.ElectionType, request.TimeoutMillis = 1, rpc.AdminTimeoutMillis
 	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: invariants.UncleanTopic,
 		Partitions: []int32{0}}}
 	for {
-		response := g.CallController(t, request).(*kmsg.ElectLeadersResponse)
+		response := u.CallController(t, request).(*kmsg.ElectLeadersResponse)
 		if len(response.Topics) == 1 {
 			switch code := kafka.ErrorCode(response.Topics[0].Partitions[0].ErrorCode); code {
 			case kafka.None, kafka.ErrElectionNotNeeded:
@@ -196,15 +196,15 @@ func (g *uncleanElection) elect(t *task.Task) {
 	}
 }
 
-// read reads everything, and compares it with what the log must hold.
-func (g *uncleanElection) read(t *task.Task) {
+// read reads the whole log and compares it with the expected batches.
+func (u *uncleanElection) read(t *task.Task) {
 	var found []string
-	for k := (&clients.Cursor{Topic: g.Topic, Offset: g.from}); len(found) < len(g.kept); {
+	for k := (&clients.Cursor{Topic: u.Topic, Offset: u.from}); len(found) < len(u.kept); {
 		request := kmsg.NewPtrFetchRequest()
 		request.SetVersion(clients.FetchVersionMax)
 		request.MaxBytes, request.SessionEpoch = 1<<20, -1
 		clients.AddFetch(request, k, 1<<20)
-		_, response := g.CallLeader(t, g.Topic.Partition(0), request)
+		_, response := u.CallLeader(t, u.Topic.Partition(0), request)
 		reply, ok := response.(*kmsg.FetchResponse)
 		if !ok || reply.ErrorCode != 0 || clients.FetchResult(reply, k).ErrorCode != 0 {
 			t.Sleep(client.RetryPause)
@@ -222,8 +222,8 @@ func (g *uncleanElection) read(t *task.Task) {
 			break
 		}
 	}
-	if !slices.Equal(found, g.kept) {
-		g.Fail("after an unclean election the log's %d batches differ from the %d expected",
-			len(found), len(g.kept))
+	if !slices.Equal(found, u.kept) {
+		u.Fail("after an unclean election the log's %d batches differ from the %d expected",
+			len(found), len(u.kept))
 	}
 }

@@ -18,17 +18,17 @@ import (
 	"odradek/sim/client"
 )
 
-// The usual workloads have few partitions. Some runs therefore add a topic with more partitions
-// than a shard may have files open, and than a small reserve has inodes.
+// The usual workloads have few partitions. Some runs therefore add a topic whose partitions
+// outnumber both a shard's open file limit and a small inode reserve.
 const (
 	wideTopicOneIn = 8
 	// widePartitionsPerShard exceeds harness.Node.SegmentsBound.
 	widePartitionsPerShard = 24
 	// wideBatchBytes makes a response for all partitions exceed the window of most connections.
 	wideBatchBytes = 6000
-	// wideInodesAside suffices for a restart, but not for a file in each partition.
-	wideInodesAside = 20
-	wideTopicRule   = "every-partition-served"
+	// wideReservedInodes suffices for a restart, but not for a file in each partition.
+	wideReservedInodes = 20
+	wideTopicRule      = "every-partition-served"
 )
 
 // wideTopic is a topic that one node leads.
@@ -39,7 +39,7 @@ type wideTopic struct {
 	written []batch.Batch
 }
 
-// UseWideTopic checks that all partitions are served next to paused consumers, while the harness
+// UseWideTopic checks that all partitions are served despite paused consumers, while the harness
 // checks the number of open files. A single node then restarts without free inodes.
 func UseWideTopic(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "wide topic")
@@ -97,7 +97,8 @@ func (w *wideTopic) untilAllDone(t *task.Task, call func(*client.Conn, []int32) 
 	}
 }
 
-// succeeded fails the run for an error that a healthy node must not return.
+// succeeded reports whether a partition has no error. It fails the run for an error that a healthy
+// node must not return.
 func (w *wideTopic) succeeded(partition int32, code int16) bool {
 	if code := kafka.ErrorCode(code); code == kafka.ErrKafkaStorageError ||
 		code != kafka.None && !w.Run.Tolerates(code) {
@@ -132,7 +133,7 @@ func (w *wideTopic) writeAll(t *task.Task) {
 	})
 }
 
-// fetchRequest requests the partitions from their start, beginning with the one at an index.
+// fetchRequest builds a Fetch of the partitions from offset 0, rotated to start at index first.
 func (w *wideTopic) fetchRequest(partitions []int32, first int) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(13)
@@ -172,7 +173,7 @@ func (w *wideTopic) readAll(t *task.Task) {
 // halts for lack of inodes.
 func (w *wideTopic) restartWithoutInodes(draw *chance.Stream) {
 	for _, d := range w.leader.Disks() {
-		d.LimitInodes(0, wideInodesAside, true)
+		d.LimitInodes(0, wideReservedInodes, true)
 	}
 	w.Run.RestartAll([]shape.Shutdown{shape.CleanShutdown, shape.Kill}[draw.Below(2)],
 		func(*harness.Node) {})

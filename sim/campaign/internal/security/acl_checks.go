@@ -15,10 +15,10 @@ import (
 
 // The rules of authorization.
 const (
-	// ruleRefusedHasNoEffect requires that a denied request writes and reads nothing.
-	ruleRefusedHasNoEffect = "A-RefusedHasNoEffect"
-	// ruleAllowedByACL requires a permission that may have applied at the node for every allowed
-	// request.
+	// ruleDeniedHasNoEffect requires that a denied request writes and reads nothing.
+	ruleDeniedHasNoEffect = "A-RefusedHasNoEffect"
+	// ruleAllowedByACL requires that every allowed request has a permission that may have been in
+	// effect on the node.
 	ruleAllowedByACL = "A-GrantedByRight"
 	// ruleACLIsHonored forbids denying a request whose permission certainly applied at the node.
 	ruleACLIsHonored = "A-RightIsGranted"
@@ -31,7 +31,7 @@ const (
 	aclChanging = "campaign: a request is answered while its right changes"
 )
 
-// aclEntry is one ACL of the user's.
+// aclEntry is one of the user's ACLs.
 type aclEntry struct {
 	resource   kmsg.ACLResourceType
 	pattern    kmsg.ACLResourcePatternType
@@ -40,10 +40,11 @@ type aclEntry struct {
 	permission kmsg.ACLPermissionType
 }
 
-// permits decides about the guarded topic or group. It shares no code with the broker's authorizer.
-func permits(rights []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
+// permits reports whether the ACLs allow an operation on the guarded topic or group. It shares no
+// code with the broker's authorizer.
+func permits(acls []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
 	allowed := false
-	for _, e := range rights {
+	for _, e := range acls {
 		if e.resource != resource || e.name != "*" && !strings.HasPrefix(guarded, e.name) {
 			continue
 		}
@@ -67,8 +68,9 @@ type aclHistory struct {
 	versions [][]aclEntry
 	// applied is the last version whose change a node has acknowledged itself.
 	applied map[*harness.Node]int
-	// lives has, for each committed version from 1 on, the processes that the nodes had at that time.
-	lives []map[*harness.Node]int
+	// incarnations holds, for each committed version from 1 on, each node's incarnation at the time of
+	// the commit.
+	incarnations []map[*harness.Node]int
 }
 
 func newACLHistory() aclHistory {
@@ -82,44 +84,44 @@ func (h *aclHistory) propose(next []aclEntry) { h.versions = append(h.versions, 
 func (h *aclHistory) appliedAt(n *harness.Node) { h.applied[n] = len(h.versions) - 1 }
 
 func (h *aclHistory) committed(nodes []*harness.Node) {
-	lives := map[*harness.Node]int{}
+	incarnations := map[*harness.Node]int{}
 	for _, n := range nodes {
-		lives[n] = n.Incarnations()
+		incarnations[n] = n.Incarnations()
 	}
-	h.lives = append(h.lives, lives)
+	h.incarnations = append(h.incarnations, incarnations)
 }
 
 // possible returns the versions that a process may be using: none older than the node's last
 // acknowledged one, or than the one committed before the process started.
-func (h *aclHistory) possible(n *harness.Node, life int) [][]aclEntry {
+func (h *aclHistory) possible(n *harness.Node, incarnation int) [][]aclEntry {
 	oldest := h.applied[n]
-	for oldest < len(h.lives) && h.lives[oldest][n] < life {
+	for oldest < len(h.incarnations) && h.incarnations[oldest][n] < incarnation {
 		oldest++
 	}
 	return h.versions[oldest:]
 }
 
 // check checks an authorization decision against the possible ACLs.
-func (q *aclProbe) check(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
-	refused bool) {
-	allows := func(rights []aclEntry) bool { return permits(rights, operation, resource) }
-	mayAllow := slices.ContainsFunc(q.possible, allows)
-	mayDeny := slices.ContainsFunc(q.possible, func(rights []aclEntry) bool { return !allows(rights) })
+func (p *aclProbe) check(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
+	denied bool) {
+	allows := func(acls []aclEntry) bool { return permits(acls, operation, resource) }
+	mayAllow := slices.ContainsFunc(p.possible, allows)
+	mayDeny := slices.ContainsFunc(p.possible, func(acls []aclEntry) bool { return !allows(acls) })
 	const text = "%s: %s has %s %v on the %v to %s, whose ACLs are %+v"
-	switch user := restrictedUser(q.user); {
-	case !refused && !mayAllow:
-		q.FailOnLoss(text, ruleAllowedByACL, q.at.Name(), "granted", operation, resource, user,
-			q.history.latest())
-	case refused && !mayDeny:
-		q.FailOnLoss(text, ruleACLIsHonored, q.at.Name(), "refused", operation, resource, user,
-			q.history.latest())
+	switch user := restrictedUser(p.user); {
+	case !denied && !mayAllow:
+		p.FailOnLoss(text, ruleAllowedByACL, p.node.Name(), "granted", operation, resource, user,
+			p.history.latest())
+	case denied && !mayDeny:
+		p.FailOnLoss(text, ruleACLIsHonored, p.node.Name(), "refused", operation, resource, user,
+			p.history.latest())
 	}
-	if refused {
-		q.refused[q.serial] = true
+	if denied {
+		p.denied[p.serial] = true
 	}
-	sometimes := q.World.Trace.Sometimes
-	sometimes(aclGranted, !refused)
-	sometimes(aclRevoked, !mayAllow && slices.ContainsFunc(q.history.versions, allows))
+	sometimes := p.World.Trace.Sometimes
+	sometimes(aclGranted, !denied)
+	sometimes(aclRevoked, !mayAllow && slices.ContainsFunc(p.history.versions, allows))
 	sometimes(aclChanging, mayAllow && mayDeny)
 }
 
@@ -129,8 +131,8 @@ func (c *aclClient) checkNoEffects(t *task.Task) {
 	for _, n := range c.Run.Cluster.Brokers {
 		for _, shard := range n.Shards() {
 			text, _ := shard.Metadata().Config(image.TopicResource(guarded)).Get(guardedSetting)
-			if value, _ := strconv.ParseInt(text, 10, 64); c.refused[value-guardedSettingBase] {
-				c.Fail("%s: %s=%s was refused, and is set", ruleRefusedHasNoEffect, guardedSetting, text)
+			if value, _ := strconv.ParseInt(text, 10, 64); c.denied[value-guardedSettingBase] {
+				c.Fail("%s: %s=%s was refused, and is set", ruleDeniedHasNoEffect, guardedSetting, text)
 			}
 		}
 	}
@@ -138,8 +140,8 @@ func (c *aclClient) checkNoEffects(t *task.Task) {
 		_, response := conn.Call(t, &kmsg.OffsetFetchRequest{Version: 7, Group: guarded})
 		conn.Close()
 		if r, ok := response.(*kmsg.OffsetFetchResponse); ok && len(r.Topics) > 0 {
-			if offset := r.Topics[0].Partitions[0].Offset; c.refused[offset] {
-				c.Fail("%s: offset %d was refused, and is committed", ruleRefusedHasNoEffect, offset)
+			if offset := r.Topics[0].Partitions[0].Offset; c.denied[offset] {
+				c.Fail("%s: offset %d was refused, and is committed", ruleDeniedHasNoEffect, offset)
 			}
 		}
 	}
@@ -153,8 +155,8 @@ func (c *aclClient) checkNoEffects(t *task.Task) {
 		c.Fail("the records of %s: %v", guarded, err)
 	}
 	for _, one := range fetched.Records {
-		if c.refusedRecords[one.Hash] {
-			c.Fail("%s: the record at offset %d was refused", ruleRefusedHasNoEffect, one.Offset)
+		if c.deniedRecords[one.Hash] {
+			c.Fail("%s: the record at offset %d was refused", ruleDeniedHasNoEffect, one.Offset)
 		}
 	}
 	c.readTo = fetched.Next(c.readTo)

@@ -27,7 +27,7 @@ const (
 	// restrictedUsers is the number of users. The client switches user when the response to a change
 	// is lost, because the change may still take effect.
 	restrictedUsers = 32
-	// healedSteps is how many operations it does after the faults.
+	// healedSteps is the number of operations that the client performs after the faults.
 	healedSteps = 16
 )
 
@@ -39,28 +39,29 @@ func authorizerSettings() []config.Entry {
 		{Name: config.SuperUsers, Value: "User:ANONYMOUS;User:" + nodeUser}}
 }
 
-// aclClient changes the ACLs of a user, as a super user, and meanwhile works as that user, over
-// connections that outlast the changes. acl_requests.go has its requests, acl_checks.go the rules.
+// aclClient acts as a super user to change a user's ACLs, and concurrently sends requests as that
+// user over connections that outlast the changes. acl_requests.go has its requests, and
+// acl_checks.go the rules.
 type aclClient struct {
 	*harness.Actor
 	topic kafka.TopicID
 	// user numbers the current user, and history holds its ACL versions.
 	user    int
 	history aclHistory
-	// conns are the user's, by address.
+	// conns are the user's connections, by address.
 	conns map[env.Address]*client.Conn
-	// serial makes each record, offset and setting distinct. refused holds the serials of denied
-	// requests, and refusedRecords their records.
-	serial         int64
-	refused        map[int64]bool
-	refusedRecords map[check.Hash]bool
-	// readTo is how far the topic was searched for them.
+	// serial makes each record, offset and setting distinct. denied holds the serials of denied
+	// requests, and deniedRecords their records.
+	serial        int64
+	denied        map[int64]bool
+	deniedRecords map[check.Hash]bool
+	// readTo is the offset up to which the topic has been searched for denied records.
 	readTo kafka.Offset
 }
 
 func newACLClient(a *harness.Actor) harness.Role {
 	return &aclClient{Actor: a, history: newACLHistory(), conns: map[env.Address]*client.Conn{},
-		refused: map[int64]bool{}, refusedRecords: map[check.Hash]bool{}}
+		denied: map[int64]bool{}, deniedRecords: map[check.Hash]bool{}}
 }
 
 func (c *aclClient) Step(t *task.Task, op *chance.Stream) {
@@ -101,7 +102,7 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 	if conn == nil {
 		return
 	}
-	sent, life := t.Now(), through.Incarnations()
+	sent, incarnation := t.Now(), through.Incarnations()
 	call := conn.Send(c.drawChange(op), true)
 	c.work(t, op, c.drawNode(op))
 	committed := false
@@ -118,13 +119,13 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 	}
 	c.history.committed(c.Run.Cluster.Brokers)
 	// A node that shuts down or times out responds without having applied the change.
-	if !through.WasStopped(life) && t.Now().Since(sent) < 5*client.Patience {
+	if !through.WasStopped(incarnation) && t.Now().Since(sent) < 5*client.Patience {
 		c.history.appliedAt(through)
 	}
 	c.work(t, op, through)
 }
 
-// drawChange adds a version to the history, and returns the request that makes it true.
+// drawChange adds a version to the history, and returns the request that applies it.
 func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 	now := c.history.latest()
 	if len(now) > int(op.Below(7)) {

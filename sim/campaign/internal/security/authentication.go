@@ -36,7 +36,7 @@ const (
 // response ends the operation.
 type authClient struct {
 	*harness.Actor
-	at    *harness.Node
+	node  *harness.Node
 	conns []*client.Conn
 }
 
@@ -46,7 +46,7 @@ func (c *authClient) Finish(*task.Task) {}
 
 func (c *authClient) Step(t *task.Task, op *chance.Stream) {
 	nodes := c.Run.Cluster.Brokers
-	c.at = nodes[op.Below(uint64(len(nodes)))]
+	c.node = nodes[op.Below(uint64(len(nodes)))]
 	all := []func(*task.Task, *chance.Stream){c.sendEarly, c.sendAfterFailure, c.deleteUser,
 		c.expireToken, c.sendBadToken, c.outliveSession}
 	all[op.Below(uint64(len(all)))](t, op)
@@ -84,7 +84,7 @@ func (c *authClient) sendAfterFailure(t *task.Task, _ *chance.Stream) {
 	conn.Send(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: config.MechanismPlain}, true)
 	conn.Send(&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte("\x00node\x00guess")}, true)
 	c.mustNotRespond(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "after a wrong password")
-	for _, shard := range c.at.Shards() {
+	for _, shard := range c.node.Shards() {
 		if shard.Metadata().Credential(user, int8(sasl.SHA256)) != nil {
 			c.Fail("%s: user %s was added after a wrong password", ruleLoginFirst, user)
 		}
@@ -155,7 +155,7 @@ func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// goodClaims hold from 1970 to 2255, whatever a broker's clock says.
+// goodClaims are valid from 1970 to 2255, so a broker's clock errors do not matter.
 const goodClaims = `{"sub":"bob","iss":"issuer","aud":"brokers","iat":1,"exp":9000000000}`
 
 func (c *authClient) sendBadToken(t *task.Task, op *chance.Stream) {
@@ -226,14 +226,14 @@ func (c *authClient) logIn(t *task.Task, as config.Login, byToken bool) (*client
 
 // connect opens a connection that lasts for the operation, or returns nil.
 func (c *authClient) connect(t *task.Task) *client.Conn {
-	conn, err := client.Dial(t, c.Options(), c.at.SecureAddress(), t.Now().Plus(client.Patience))
+	conn, err := client.Dial(t, c.Options(), c.node.SecureAddress(), t.Now().Plus(client.Patience))
 	if err == nil {
 		c.conns = append(c.conns, conn)
 	}
 	return conn
 }
 
-// freshUser has the two characters that SCRAM escapes.
+// freshUser returns a new user name that contains the two characters that SCRAM escapes.
 func (c *authClient) freshUser() string { return fmt.Sprintf("%s,op=%d", c.Name, c.Count) }
 
 // All fresh users have one password and one salt: salting takes as long as a thousand requests.

@@ -96,7 +96,7 @@ func security(s *shape.Shape) server.Security {
 		SigningKeys: func(_, _ string) *sasl.Keys { return keys }}
 }
 
-// loginAt is client.Options.LoginAt for clients that speak to controllers.
+// loginAt implements client.Options.LoginAt for clients that connect to controllers.
 func loginAt(r *harness.Run, to env.Address) *config.Login {
 	forClients := func(n *harness.Node) bool { return to == n.Address() || to == n.SecureAddress() }
 	if !r.Shape.Traits.InterBrokerSASL || r.Cluster.Any(forClients) {

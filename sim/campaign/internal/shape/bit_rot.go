@@ -25,7 +25,8 @@ func (s *Shape) ClusterRot() Rot {
 	return [8]Rot{RotScrubbed, RotScrubbed, RotUnscrubbed}[draw.Below(8)]
 }
 
-// scrubSettings make the scrub fast in some runs. Most runs of a single node disable it.
+// scrubSettings returns the scrub settings. Some runs make the scrub fast, and most single-node
+// runs disable it.
 func (s *Shape) scrubSettings() []config.Entry {
 	draw := chance.New(s.Seed, "scrub")
 	switch {

@@ -77,7 +77,8 @@ func (s *Shape) drawCompacted(draw *chance.Stream, name string) Topic {
 	return t
 }
 
-// ExpiryBackoff is log.cleaner.backoff.ms in these runs, and the time between two segments.
+// ExpiryBackoff is log.cleaner.backoff.ms in runs with the tombstone expiry scenario, and the time
+// between two segments.
 const ExpiryBackoff = 50 * time.Millisecond
 
 // RacesExpiry reports whether the run has the tombstone expiry scenario.

@@ -12,7 +12,8 @@ import (
 // These dominate startup and shutdown time, and clients never share one.
 const defaultCoordinatorsOneIn = 16
 
-// DrawCoordinatorTopics gives them few partitions, unless the run has decided on that already.
+// DrawCoordinatorTopics gives the coordinator topics few partitions, unless the run has already set
+// their count.
 func (s *Shape) DrawCoordinatorTopics() {
 	draw := chance.New(s.Seed, "coordinator topics")
 	if s.Takeover != 0 || draw.OneIn(defaultCoordinatorsOneIn) {

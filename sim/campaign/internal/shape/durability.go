@@ -8,14 +8,14 @@ import (
 
 // With flush.policy=background a cluster loses no committed record as long as one member of each
 // partition's ISR or ELR keeps its log (KIP-966). The simulator goes to that limit: a power loss
-// drops the page cache unless the node has the last such replica that is running. The node cannot
+// drops the page cache unless the node has the last running replica of that kind. The node cannot
 // tell the difference, and no check of the run is relaxed.
 
 // Durability is how a cluster run protects its records.
 type Durability struct {
-	// BackgroundFlush: all nodes have flush.policy=background.
+	// BackgroundFlush is set if all nodes have flush.policy=background.
 	BackgroundFlush bool
-	// DefaultMinISR: min.insync.replicas is not set. Otherwise it is 2.
+	// DefaultMinISR leaves min.insync.replicas unset. Otherwise it is 2.
 	DefaultMinISR bool
 }
 
@@ -32,7 +32,7 @@ func (s *Shape) drawDurability() {
 	}
 }
 
-// String continues the description of a shape.
+// String returns a suffix for the shape's description.
 func (d Durability) String() (text string) {
 	if d.BackgroundFlush {
 		text += "; flush.policy=background"
@@ -43,7 +43,8 @@ func (d Durability) String() (text string) {
 	return text
 }
 
-// faults leaves out the disk errors that discard dirty pages, which may be the last copy.
+// faults removes the disk errors that discard dirty pages, which may hold the last copy of a
+// record.
 func (d Durability) faults(allowed fault.Set) fault.Set {
 	if !d.BackgroundFlush {
 		return allowed

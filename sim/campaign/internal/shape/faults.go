@@ -39,11 +39,11 @@ func modelFaults(allowed fault.Set) fault.Set {
 		fault.DiskNoInodes)
 }
 
-// transitionsOneIn is the share of single-node runs that may have faults after transitions.
+// One single-node run in transitionsOneIn may have faults after state transitions.
 const transitionsOneIn = 4
 
-// LimitTransitions removes those faults from the other single-node runs, and from Failover, which
-// aims its own.
+// LimitTransitions removes fault.NodeAfterTransition from most single-node runs, and from Failover,
+// which scripts its own faults.
 func (s *Shape) LimitTransitions(allowed fault.Set) fault.Set {
 	draw := chance.New(s.Seed, "transitions")
 	if s.Workload == Failover || s.Nodes < 2 && s.Workload != Disks && !draw.OneIn(transitionsOneIn) {
@@ -52,7 +52,7 @@ func (s *Shape) LimitTransitions(allowed fault.Set) fault.Set {
 	return allowed
 }
 
-// unpacedOneIn is the share of cluster runs in which faults pile up regardless of progress.
+// In one cluster run of unpacedOneIn, faults accumulate regardless of progress.
 const unpacedOneIn = 8
 
 // IsPaced reports whether faults are suspended while writes stall.

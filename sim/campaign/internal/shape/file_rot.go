@@ -2,8 +2,8 @@ package shape
 
 import "odradek/sim/chance"
 
-// RotsFiles reports whether the run corrupts the files of partitions other than segments, and
-// journals. Such a run has a fast scrub.
+// RotsFiles reports whether the run corrupts journals and the partition files other than segments.
+// Such a run has a fast scrub.
 func (s *Shape) RotsFiles() bool {
 	if s.NoBitFlips || s.BitRot || s.ClusterRot() == RotUnscrubbed || s.Workload == Failover ||
 		s.ModelClients > 0 || s.MayLoseRecords() {

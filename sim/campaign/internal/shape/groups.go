@@ -26,7 +26,7 @@ type Group struct {
 	Regex bool
 	// Topics holds the indexes of the subscribed topics.
 	Topics []int
-	// Instances are the group.instance.id of its members; "" for a dynamic one.
+	// Instances holds each member's group.instance.id, or "" for a dynamic member.
 	Instances                     []string
 	Session, Rebalance, Heartbeat time.Duration
 }
@@ -41,11 +41,11 @@ type Groups struct {
 	// cleans makes coordinators check for expiry frequently instead of every 10 minutes. They then
 	// delete groups without members and offsets, regardless of retention.
 	cleans bool
-	// Session and heartbeat are those of the consumer protocol, which the broker decides.
+	// Session and heartbeat apply to the consumer protocol, in which the broker sets them.
 	Session, heartbeat time.Duration
 	settings           []config.Entry
-	// Suffix ends the ids of the groups and of their members, and the metadata of commits. In
-	// some runs it is U+FFFD, which the clients send as bytes that are not UTF-8.
+	// Suffix is appended to group IDs, member IDs and commit metadata. In some runs it is U+FFFD,
+	// which the clients send as invalid UTF-8.
 	Suffix string
 }
 
@@ -58,7 +58,7 @@ func (s *Shape) drawGroups(draw chance.Stream) {
 	if s.BitRot || s.MayLoseRecords() || s.LosesJournal || !draw.OneIn(groupsOneIn) {
 		return
 	}
-	if long := draw.Fork("long names"); long.OneIn(4) { // they are part of the group's hash
+	if long := draw.Fork("long names"); long.OneIn(4) { // topic names are part of the group's hash
 		s.Topics[0].Name += strings.Repeat("x", 50+int(long.Below(180)))
 	}
 	g := &Groups{OffsetsExpire: draw.OneIn(4)}
@@ -153,8 +153,8 @@ func (g *Groups) retentionMinutes() string {
 	return RetentionMinutesMax
 }
 
-// drawCompaction has __consumer_offsets compacted all the time, so that a coordinator loads
-// what a cleaner has left: the last record of each key, and tombstones of what is not there.
+// drawCompaction makes the cleaner compact __consumer_offsets continuously, so that coordinators
+// load compacted logs: the last record of each key, and tombstones for absent keys.
 func (g *Groups) drawCompaction(draw *chance.Stream) {
 	g.settings = append(g.settings,
 		config.Entry{Name: "log.roll.ms", Value: fmt.Sprint(50 + draw.Below(1000))},

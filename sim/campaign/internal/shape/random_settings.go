@@ -24,7 +24,7 @@ func reservedSettings() []string {
 	return []string{
 		// Addresses and identity.
 		"node.id", "listener", "advertised.", "controller.", "metrics.", "log.dir", "shards",
-		// A run has its own: see drawSettings, drawCompaction and Groups.
+		// Set elsewhere: see drawSettings, drawCompaction and Groups.
 		config.FlushPolicy, config.AutoCreateTopicsEnable, config.ProducerIDExpirationMs,
 		config.FetchMaxBytes, "message.max.", "log.cleaner.", "group.", "offset",
 		// All clients must be able to connect, send requests of any size and finish.
@@ -38,7 +38,7 @@ func reservedSettings() []string {
 	}
 }
 
-// ReservedTopicSettings is the equivalent list for topics.
+// ReservedTopicSettings lists the prefixes of topic settings that are not randomized.
 func ReservedTopicSettings() []string {
 	return []string{config.CleanupPolicy, "retention.", "delete.retention.", "min.insync.",
 		"unclean.", "max.message.", "message.timestamp.", "min.clean", "max.compaction.",
@@ -58,7 +58,7 @@ func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without 
 			func(e config.Entry) bool { return e.Name == d.Name }) {
 			continue
 		}
-		if value := ask.Value(draw, d); value != "" { // which denotes a deleted setting
+		if value := ask.Value(draw, d); value != "" { // "" denotes a deleted setting
 			drawn = append(drawn, config.Entry{Name: d.Name, Value: value})
 		}
 	}

@@ -17,7 +17,7 @@ const (
 
 // Roles assigns process roles to nodes. The brokers are always 1 to Shape.Nodes.
 type Roles struct {
-	// Voters are the nodes that are controllers, in order; nil where there is one node.
+	// Voters are the controller nodes, in order. It is nil for a single node.
 	Voters []kafka.BrokerID
 	// BrokersJoin makes broker-only nodes discover the voters instead of having a list.
 	BrokersJoin bool
@@ -33,7 +33,7 @@ func (s *Shape) drawRoles() {
 		if draw.OneIn(8) {
 			both, all = 0, 1
 		}
-		s.FakePeers = 0 // one expects a controller on every node
+		s.FakePeers = 0 // a fake peer expects a controller on every node
 	}
 	if s.Workload == Failover { // metadata keeps flowing while brokers are partitioned
 		both, all, s.FakePeers = 0, 1, 0

@@ -24,13 +24,13 @@ type Shape struct {
 	// DynamicQuorum is set if only the first node starts as a voter.
 	DynamicQuorum bool
 	Journal       journal.Options
-	// SegmentsOpen is how many segments a shard keeps open; 0 is any number.
+	// SegmentsOpen limits the segments that a shard keeps open; 0 means no limit.
 	SegmentsOpen int
 	// Settings apply to every broker.
 	Settings []config.Entry
-	// BackgroundFlush is flush.policy=background: the page cache is enough, so power
-	// losses and failing write-behind are left out of the faults. The power may fail
-	// once, when the faults are over; see scenarios/power_loss.go.
+	// BackgroundFlush selects flush.policy=background, which acknowledges writes from the page cache.
+	// Power losses and writeback errors are then excluded from the faults. The power may still fail
+	// once after the fault phase; see scenarios/power_loss.go.
 	BackgroundFlush bool
 	// BitRot enables bit flips on disk. Losses are then legal if the broker reports them.
 	BitRot bool
@@ -56,7 +56,7 @@ type Shape struct {
 	LongValues bool
 	// KeepsTombstones is set if compaction drops only overwritten tombstones.
 	KeepsTombstones bool
-	// CleanerSettings are the node's settings of a run with compacted topics.
+	// CleanerSettings are the node settings for a run with compacted topics.
 	CleanerSettings []config.Entry
 	// PowerLossAfterStop cuts the power right after a clean shutdown, which must lose nothing under
 	// any flush.policy.
@@ -102,7 +102,7 @@ const (
 )
 
 // String names the kind of shutdown.
-func (e Shutdown) String() string { return [...]string{"stop", "kill", "power loss"}[e] }
+func (s Shutdown) String() string { return [...]string{"stop", "kill", "power loss"}[s] }
 
 // faultTimeMax bounds the fault phase: minutes of busy clients take gigabytes of history.
 const faultTimeMax = 30 * time.Second
@@ -133,8 +133,8 @@ func Draw(seed uint64, workload string) *Shape {
 	}
 	long := draw.Fork("long values")
 	s.LongValues = long.OneIn(6)
-	// The files of the journal are so small that a run recycles them many times, and
-	// that the States of the logs may fill them all.
+	// Journal files are so small that a run recycles them many times, and that the log states alone
+	// may fill the journal.
 	s.Journal.FileBytes = int64(32<<10) << draw.Below(6)
 	s.Journal.FilesMax = 3 + int(draw.Below(4))
 	if opens := draw.Fork("open segments"); opens.OneIn(2) {
@@ -274,7 +274,8 @@ func codecName(draw *chance.Stream) string {
 	return []string{"gzip", "snappy", "lz4", "zstd", "uncompressed"}[draw.Below(5)]
 }
 
-// DrawSegments has segments roll often in most runs: by a full index or by time.
+// DrawSegments returns topic settings that, in most runs, roll segments often because of a full
+// index or their age.
 func DrawSegments(draw *chance.Stream) []config.Entry {
 	var list []config.Entry
 	if !draw.OneIn(4) {

@@ -14,14 +14,14 @@ func (s *Shape) drawTakeover(draw chance.Stream) {
 		return
 	}
 	s.Takeover = draw.Uint64()
-	s.Settings = append(s.Settings, s.takenGroupsSettings()...)
+	s.Settings = append(s.Settings, s.takeoverGroupSettings()...)
 	if s.CleanerSettings == nil {
 		s.Settings = append(s.Settings, config.Entry{Name: config.CleanerBackoffMs, Value: "50"})
 	}
 }
 
-// takenGroupsSettings are settings under which committed offsets outlast clocks that jump.
-func (s *Shape) takenGroupsSettings() []config.Entry {
+// takeoverGroupSettings returns settings under which committed offsets survive clock jumps.
+func (s *Shape) takeoverGroupSettings() []config.Entry {
 	if s.Groups != nil {
 		return nil
 	}

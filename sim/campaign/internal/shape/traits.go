@@ -25,11 +25,11 @@ type Traits struct {
 	HasRacks bool
 	// FakeController adds a bootstrap address that is not a node.
 	FakeController bool
-	// Throttles: a client exceeds its quotas; see quotas/flood.go.
+	// Throttles adds a client that exceeds its quotas; see quotas/flood.go.
 	Throttles bool
 	// DeletionDisabled sets delete.topic.enable=false.
 	DeletionDisabled bool
-	// AltersBrokerConfigs: settings of all brokers and of one are changed; see
+	// AltersBrokerConfigs makes the admin change cluster-wide and per-broker settings; see
 	// admin/broker_configs.go.
 	AltersBrokerConfigs bool
 	// Secured adds a SASL listener, and InterBrokerSASL uses SASL between nodes. See
@@ -55,7 +55,8 @@ func (s *Shape) DrawTraits() {
 		Throttles:            s.IsMixed() && s.ModelClients == 0 && has("applies throttles", 16),
 		DeletionDisabled:     !several && s.Workload != Disks && has("keeps topics", 16),
 		AltersBrokerConfigs: !several && !s.MayLoseRecords() && s.ModelClients == 0 &&
-			s.Workload != Disks && has("defaults", 8)} // it would throttle moves to a few bytes
+			// its values would throttle log directory moves to a few bytes per second
+			s.Workload != Disks && has("defaults", 8)}
 	// The model does not cover security, and Kafka's directory has its own users.
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&
 		has("secured", 6)
@@ -77,10 +78,10 @@ func (s *Shape) DrawTraits() {
 // racks is the number of racks.
 const racks = 2
 
-// RackOf is the rack of a broker, or of the client with that number.
+// RackOf returns the rack of the broker or client with that number.
 func RackOf(number int) string { return fmt.Sprint("rack-", number%racks) }
 
-// ConfigSources are the settings of one broker.
+// ConfigSources returns the settings of one broker.
 func (s *Shape) ConfigSources(id kafka.BrokerID) config.Sources {
 	all := s.sources()
 	all.Flags = append(all.Flags, s.scrubSettings()...)

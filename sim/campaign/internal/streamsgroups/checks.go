@@ -55,8 +55,9 @@ func (m *thread) checkNewTask(c taskCopy, r *kmsg.StreamsGroupHeartbeatResponse)
 	}
 }
 
-// mayHaveRevoked reports whether a delayed heartbeat could tell the coordinator that the thread
-// does not own a task. Heartbeats have no sequence numbers, so that is taken as a revocation.
+// mayHaveRevoked reports whether a delayed heartbeat could report to the coordinator that the
+// thread does not own a task. Heartbeats have no sequence numbers, so the coordinator treats that
+// as a revocation.
 func (m *thread) mayHaveRevoked(c taskCopy) bool {
 	return slices.ContainsFunc(m.inDoubt, func(q *kmsg.StreamsGroupHeartbeatRequest) bool {
 		return q.ActiveTasks != nil && !slices.Contains(copiesOf(q.ActiveTasks, q.StandbyTasks), c)

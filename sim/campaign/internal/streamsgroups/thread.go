@@ -16,7 +16,7 @@ type thread struct {
 	caller
 	process, id string
 	restarts    int
-	// inDoubt has the heartbeats under this ID whose outcome is unknown. They may still arrive.
+	// inDoubt holds the heartbeats under this ID whose outcome is unknown. They may still arrive.
 	inDoubt []*kmsg.StreamsGroupHeartbeatRequest
 	membership
 }
@@ -24,13 +24,13 @@ type thread struct {
 // membership is the state of a thread from a join until it learns that it was fenced.
 type membership struct {
 	epoch, endpointEpoch int32
-	// running has the assigned tasks and those that the thread has yet to revoke.
+	// running holds the assigned tasks and the tasks that the thread has yet to revoke.
 	running, assigned []taskCopy
 	// busyUntil delays revocation.
 	busyUntil kafka.Instant
 	// reported is set while the coordinator knows the running tasks.
 	reported bool
-	// conflicts are those since the thread's last commit.
+	// conflicts are the conflicts since the thread's last commit.
 	conflicts []*conflict
 }
 

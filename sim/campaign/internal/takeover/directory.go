@@ -30,14 +30,14 @@ type directory struct {
 	// clean is set if Kafka shut down cleanly.
 	clean   bool
 	logs    []*kafkaLog
-	refused []*offlineLog
-	// groups are those of __consumer_offsets, or nil; see groups.go.
+	offline []*offlineLog
+	// groups holds the contents of __consumer_offsets, or is nil; see groups.go.
 	groups *kafkaGroups
 	// lost is the state of the other brokers, or nil; see lost_brokers.go.
 	lost *lostBrokers
 }
 
-// isTaken reports whether a topic is one of Kafka's.
+// isTaken reports whether a topic comes from the generated Kafka directory.
 func isTaken(name string) bool { return strings.HasPrefix(name, takenPrefix) }
 
 // Setup restarts the broker on Kafka's directory. It does nothing if no clean shutdown completes.
@@ -63,7 +63,7 @@ func (w *Workload) Setup() {
 	}
 }
 
-// newDirectory picks the logs.
+// newDirectory generates a random directory.
 func newDirectory(seed uint64, n *harness.Node) *directory {
 	draw := chance.New(seed, "takeover")
 	k := &directory{clean: draw.OneIn(2)}
@@ -74,11 +74,11 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 				id: kafka.TopicPartition{Topic: topic, Partition: kafka.Partition(partition)}}, n.Wall()))
 		}
 	}
-	k.refused = drawOffline(&draw, k.clean, n.Wall())
+	k.offline = drawOffline(&draw, k.clean, n.Wall())
 	if more := draw.Fork("groups"); keepsOffsets(n.Run.Shape) && !more.OneIn(4) {
 		k.groups = drawGroups(&more, n.Wall())
 		for _, g := range k.groups.all {
-			g.members.heard = n.Run.World.Now() // their sessions begin when the broker starts
+			g.members.lastHeartbeat = n.Run.World.Now() // their sessions begin when the broker starts
 		}
 	}
 	if more := draw.Fork("other brokers"); more.OneIn(lostBrokersOneIn) {
@@ -88,55 +88,55 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 }
 
 // write writes the directory while the broker is down.
-func (k *directory) write(n *harness.Node) {
+func (d *directory) write(n *harness.Node) {
 	disk := n.Disk()
 	disk.RemoveAll(".kafka_cleanshutdown")
-	if k.clean {
+	if d.clean {
 		disk.Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
 	}
 	var recovery, starts []string
-	for _, l := range k.allLogs() {
-		l.write(disk, k.clean)
+	for _, l := range d.allLogs() {
+		l.write(disk, d.clean)
 		name := fmt.Sprint(l.topic, " ", l.id.Partition, " ")
-		recovery = append(recovery, fmt.Sprint(name, l.recoveryPoint(k.clean)))
+		recovery = append(recovery, fmt.Sprint(name, l.recoveryPoint(d.clean)))
 		if l.start > 0 {
 			starts = append(starts, fmt.Sprint(name, l.start))
 		}
 	}
-	for _, l := range k.refused {
+	for _, l := range d.offline {
 		l.write(disk)
 		recovery = append(recovery, fmt.Sprint(offlineTopic, " ", l.id.Partition, " ", l.durable))
 	}
-	if k.lost != nil {
-		k.lost.write(n)
+	if d.lost != nil {
+		d.lost.write(n)
 	}
 	addLines(disk, "recovery-point-offset-checkpoint", recovery)
 	addLines(disk, "log-start-offset-checkpoint", starts)
-	k.writeMetadata(n)
-	if k.lost != nil {
-		k.lost.begins()
+	d.writeMetadata(n)
+	if d.lost != nil {
+		d.lost.modelStartup()
 	}
 }
 
 // markersMayBeLost records that a power loss may have dropped transaction markers.
-func (k *directory) markersMayBeLost() {
-	for _, l := range k.allLogs() {
+func (d *directory) markersMayBeLost() {
+	for _, l := range d.allLogs() {
 		for _, t := range l.transactions {
 			if t.endedHere {
 				t.state = mayHaveEnded
 			}
 		}
 	}
-	if k.groups != nil {
-		k.groups.forget()
+	if d.groups != nil {
+		d.groups.markUnsure()
 	}
-	k.lost = nil // nor is it known which changes are left
+	d.lost = nil // it is also unknown which changes survived
 }
 
 // allLogs returns the logs that the broker serves.
-func (k *directory) allLogs() []*kafkaLog {
-	if k.groups == nil {
-		return k.logs
+func (d *directory) allLogs() []*kafkaLog {
+	if d.groups == nil {
+		return d.logs
 	}
-	return slices.Concat(k.logs, k.groups.logs, []*kafkaLog{k.groups.deleted})
+	return slices.Concat(d.logs, d.groups.logs, []*kafkaLog{d.groups.deleted})
 }

@@ -26,53 +26,53 @@ type fetchResult struct {
 }
 
 // check describes a problem with the result, or returns "".
-func (v *fetchResult) check() string {
-	if wrong := v.checkBounds(); wrong != "" {
-		return wrong
+func (f *fetchResult) check() string {
+	if problem := f.checkBounds(); problem != "" {
+		return problem
 	}
-	if v.committed {
-		v.dropAborted()
+	if f.committed {
+		f.dropAborted()
 	}
-	if v.healthy && len(v.batches) == 0 { // no records below the readable end
-		v.next = kafka.Offset(v.part.HighWatermark)
-		if v.committed {
-			v.next = kafka.Offset(v.part.LastStableOffset)
+	if f.healthy && len(f.batches) == 0 { // no records below the readable end
+		f.next = kafka.Offset(f.part.HighWatermark)
+		if f.committed {
+			f.next = kafka.Offset(f.part.LastStableOffset)
 		}
 	}
-	given := map[kafka.Offset]*client.Read{}
-	for i := range v.records {
-		if r := &v.records[i]; r.Offset >= v.from {
-			given[r.Offset] = r
+	fetched := map[kafka.Offset]*client.Read{}
+	for i := range f.records {
+		if r := &f.records[i]; r.Offset >= f.from {
+			fetched[r.Offset] = r
 		}
 	}
-	for _, r := range v.log.records {
-		if r.offset < v.from || r.offset >= v.next {
+	for _, r := range f.log.records {
+		if r.offset < f.from || r.offset >= f.next {
 			continue
 		}
-		got := given[r.offset]
-		delete(given, r.offset)
+		got := fetched[r.offset]
+		delete(fetched, r.offset)
 		switch {
 		case got == nil:
-			if !v.mayLack(r) {
+			if !f.mayLack(r) {
 				return fmt.Sprintf("offset %d is missing", r.offset)
 			}
 		case got.Hash != r.hash:
 			return fmt.Sprintf("the record at offset %d differs from the one Kafka wrote", r.offset)
-		case v.committed && r.in != nil && (r.in.state == isOpen || !r.in.commits):
+		case f.committed && r.txn != nil && (r.txn.state == isOpen || !r.txn.commits):
 			return fmt.Sprintf("read_committed returned offset %d of an uncommitted transaction",
 				r.offset)
 		}
 	}
-	if len(given) > 0 {
-		return fmt.Sprintf("%d fetched records were never written", len(given))
+	if len(fetched) > 0 {
+		return fmt.Sprintf("%d fetched records were never written", len(fetched))
 	}
 	return ""
 }
 
 // checkBounds checks the high watermark and the last stable offset.
-func (v *fetchResult) checkBounds() string {
-	l := v.log
-	stable := kafka.Offset(v.part.LastStableOffset)
+func (f *fetchResult) checkBounds() string {
+	l := f.log
+	stable := kafka.Offset(f.part.LastStableOffset)
 	if first := l.firstUnended(); first >= 0 && stable > max(first, l.start) {
 		return fmt.Sprintf("a transaction is open from offset %d on, and the last stable offset is %d",
 			first, stable)
@@ -82,7 +82,7 @@ func (v *fetchResult) checkBounds() string {
 			"%d", first,
 			stable)
 	}
-	if end := kafka.Offset(v.part.HighWatermark); end < l.end {
+	if end := kafka.Offset(f.part.HighWatermark); end < l.end {
 		return fmt.Sprintf("it ended at offset %d, and ends at %d now", l.end, end)
 	}
 	return ""
@@ -100,26 +100,26 @@ func (l *kafkaLog) firstUnended() kafka.Offset {
 }
 
 // mayLack reports whether a record may be absent because it was aborted or compacted.
-func (v *fetchResult) mayLack(r *kafkaRecord) bool {
-	if r.gone || r.in != nil && !r.in.commits && r.in.state != isOpen &&
-		(v.committed || v.log.compacted) {
+func (f *fetchResult) mayLack(r *kafkaRecord) bool {
+	if r.removed || r.txn != nil && !r.txn.commits && r.txn.state != isOpen &&
+		(f.committed || f.log.compacted) {
 		return true
 	}
-	return v.log.compacted && slices.ContainsFunc(v.log.records, func(other *kafkaRecord) bool {
+	return f.log.compacted && slices.ContainsFunc(f.log.records, func(other *kafkaRecord) bool {
 		return other.offset > r.offset && slices.Equal(other.content.Key, r.content.Key) &&
-			(other.in == nil || other.in.commits && other.in.state != isOpen)
+			(other.txn == nil || other.txn.commits && other.txn.state != isOpen)
 	})
 }
 
 // dropAborted filters out aborted transactions as a consumer does. Source: Kafka, CompletedFetch.
-func (v *fetchResult) dropAborted() {
-	waiting := slices.Clone(v.part.AbortedTransactions)
+func (f *fetchResult) dropAborted() {
+	waiting := slices.Clone(f.part.AbortedTransactions)
 	order.Sort(waiting, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
 		return int(a.FirstOffset - b.FirstOffset)
 	})
 	aborted := map[kafka.ProducerID]bool{}
 	var dropped []batch.Batch
-	for _, b := range v.batches {
+	for _, b := range f.batches {
 		for len(waiting) > 0 && waiting[0].FirstOffset <= int64(b.LastOffset()) {
 			aborted[kafka.ProducerID(waiting[0].ProducerID)] = true
 			waiting = waiting[1:]
@@ -130,7 +130,7 @@ func (v *fetchResult) dropAborted() {
 			dropped = append(dropped, b)
 		}
 	}
-	v.records = slices.DeleteFunc(slices.Clone(v.records), func(r client.Read) bool {
+	f.records = slices.DeleteFunc(slices.Clone(f.records), func(r client.Read) bool {
 		return slices.ContainsFunc(dropped, func(b batch.Batch) bool {
 			return r.Offset >= b.BaseOffset() && r.Offset <= b.LastOffset()
 		})

@@ -16,47 +16,47 @@ import (
 )
 
 // heartbeat sends heartbeats for the members that joined under Kafka.
-func (c *reader) heartbeat(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+func (r *reader) heartbeat(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	switch g.kind {
 	case classicMembers:
-		began, heard := t.Now(), 0
+		began, succeeded := t.Now(), 0
 		for _, id := range g.members.ids {
-			if c.heartbeatClassic(t, op, g, id) {
-				heard++
+			if r.heartbeatClassic(t, op, g, id) {
+				succeeded++
 			}
 		}
-		if heard == len(g.members.ids) {
-			g.members.heard = began
+		if succeeded == len(g.members.ids) {
+			g.members.lastHeartbeat = began
 		}
 	case consumerMembers:
-		c.heartbeatConsumer(t, op, g)
+		r.heartbeatConsumer(t, op, g)
 	case shareGroup, streamsGroup:
-		c.joinOther(t, op, g)
+		r.joinOther(t, op, g)
 	default:
-		c.describeOther(t, op, g)
+		r.describeOther(t, op, g)
 	}
 }
 
 // heartbeatClassic sends a Heartbeat and reports whether it succeeded.
-func (c *reader) heartbeatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id string) bool {
+func (r *reader) heartbeatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup, id string) bool {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 4))
 	q.Group, q.MemberID, q.Generation = g.id, id, g.members.epoch
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.HeartbeatResponse)
-	if !ok || c.unavailable(reply.ErrorCode) {
+	if !ok || r.unavailable(reply.ErrorCode) {
 		return false
 	}
 	code := kafka.ErrorCode(reply.ErrorCode)
-	g.members.unsettled = c.mayBeEmpty(t, g) // the group drops them or rebalances
+	g.members.unsettled = r.mayBeEmpty(t, g) // the coordinator may expire the members or rebalance
 	if code != kafka.None && !g.members.unsettled {
-		c.Fail("member %s of group %s predates the takeover but received %v", id, g.id,
+		r.Fail("member %s of group %s predates the takeover but received %v", id, g.id,
 			code)
 	}
 	return code == kafka.None
 }
 
-// consumerSession is the session timeout of the consumer protocol.
+// consumerSession returns the session timeout of the consumer protocol.
 func consumerSession(s *shape.Shape) time.Duration {
 	if s.Groups != nil {
 		return s.Groups.Session
@@ -65,7 +65,7 @@ func consumerSession(s *shape.Shape) time.Duration {
 }
 
 // heartbeatConsumer sends a ConsumerGroupHeartbeat. A fenced member rejoins, as real clients do.
-func (c *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+func (r *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	m := &g.members
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 1))
@@ -79,27 +79,27 @@ func (c *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGrou
 		q.Topics = m.owned()
 	}
 	began := t.Now()
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
-	if !ok || c.unavailable(reply.ErrorCode) {
+	if !ok || r.unavailable(reply.ErrorCode) {
 		m.unsettled = true // its epoch may have risen more than once
 		return
 	}
 	switch code := kafka.ErrorCode(reply.ErrorCode); {
 	case code == kafka.None:
 		if reply.MemberEpoch < m.epoch {
-			c.Fail("member %s of group %s has epoch %d but received epoch %d", m.ids[0], g.id, m.epoch,
+			r.Fail("member %s of group %s has epoch %d but received epoch %d", m.ids[0], g.id, m.epoch,
 				reply.MemberEpoch)
 		}
-		m.epoch, m.heard = reply.MemberEpoch, began
+		m.epoch, m.lastHeartbeat = reply.MemberEpoch, began
 		if reply.Assignment != nil {
-			m.has = reply.Assignment.Topics
+			m.assignment = reply.Assignment.Topics
 		}
 	case (code == kafka.ErrUnknownMemberID || code == kafka.ErrFencedMemberEpoch ||
-		code == kafka.ErrGroupIDNotFound) && c.mayBeEmpty(t, g):
-		m.epoch, m.has = 0, nil
+		code == kafka.ErrGroupIDNotFound) && r.mayBeEmpty(t, g):
+		m.epoch, m.assignment = 0, nil
 	default:
-		c.Fail("member %s of group %s has epoch %d but received %v %s", m.ids[0], g.id, m.epoch,
+		r.Fail("member %s of group %s has epoch %d but received %v %s", m.ids[0], g.id, m.epoch,
 			code, textOf(reply.ErrorMessage))
 	}
 }
@@ -114,7 +114,7 @@ func textOf(text *string) string {
 // owned returns the partitions that a member reports as owned.
 func (m *groupMembers) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 	all := []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-	for _, topic := range m.has {
+	for _, topic := range m.assignment {
 		all = append(all, kmsg.ConsumerGroupHeartbeatRequestTopic(topic))
 	}
 	return all
@@ -122,31 +122,31 @@ func (m *groupMembers) owned() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 
 // awaitAssignment sends heartbeats until a group's only member owns all partitions that it
 // subscribes to by name or regular expression.
-func (c *reader) awaitAssignment(t *task.Task, g *kafkaGroup) {
+func (r *reader) awaitAssignment(t *task.Task, g *kafkaGroup) {
 	if g.kind != consumerMembers {
 		return
 	}
-	wanted := c.shared.taken.partitionsOf(takenRegex)
-	var has []string
+	wanted := r.shared.taken.partitionsOf(takenRegex)
+	var owned []string
 	for began := t.Now(); t.Now().Since(began) < assignTimeout; t.Sleep(heartbeatPoll) {
-		c.Count++
-		op := chance.New(uint64(c.Count), "settle")
-		c.heartbeatConsumer(t, &op, g)
-		has = nil
-		for _, topic := range g.members.has {
+		r.Count++
+		op := chance.New(uint64(r.Count), "settle")
+		r.heartbeatConsumer(t, &op, g)
+		owned = nil
+		for _, topic := range g.members.assignment {
 			for _, partition := range topic.Partitions {
-				has = append(has, fmt.Sprint(kafka.TopicID(topic.TopicID), "-", partition))
+				owned = append(owned, fmt.Sprint(kafka.TopicID(topic.TopicID), "-", partition))
 			}
 		}
-		slices.Sort(has)
-		if slices.Equal(has, wanted) {
+		slices.Sort(owned)
+		if slices.Equal(owned, wanted) {
 			return
 		}
 	}
-	c.Fail("the member of group %s should own partitions %v but owns %v", g.id, wanted, has)
+	r.Fail("the member of group %s should own partitions %v but owns %v", g.id, wanted, owned)
 }
 
-// heartbeatPoll is the interval between that member's heartbeats.
+// heartbeatPoll is the interval between heartbeats in awaitAssignment.
 const heartbeatPoll = 20 * time.Millisecond
 
 // assignTimeout is how long a member may wait for its assignment.
@@ -154,8 +154,8 @@ const assignTimeout = 10 * time.Second
 
 // partitionsOf returns the partitions of the first topic and of the topics that match the regular
 // expression's prefix.
-func (k *directory) partitionsOf(regex string) (all []string) {
-	for _, l := range k.logs {
+func (d *directory) partitionsOf(regex string) (all []string) {
+	for _, l := range d.logs {
 		if l.topic == takenPrefix || strings.HasPrefix(l.topic, strings.TrimSuffix(regex, ".*")) {
 			all = append(all, fmt.Sprint(l.id.Topic, "-", l.id.Partition))
 		}
@@ -166,7 +166,7 @@ func (k *directory) partitionsOf(regex string) (all []string) {
 
 // joinOther checks that a consumer cannot join a share or streams group. A classic member would
 // replace an empty streams group.
-func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+func (r *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	if g.members.unsettled {
 		return
 	}
@@ -179,7 +179,7 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		protocol := kmsg.NewJoinGroupRequestProtocol()
 		protocol.Name = "range"
 		q.Protocols = append(q.Protocols, protocol)
-		_, response := c.Call(t, q)
+		_, response := r.Call(t, q)
 		reply, ok := response.(*kmsg.JoinGroupResponse)
 		if !ok {
 			return
@@ -191,29 +191,29 @@ func (c *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 		q.Group, q.MemberID, q.RebalanceTimeoutMillis = g.id, "a-member", 1000
 		q.SubscribedTopicNames = []string{takenPrefix}
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-		_, response := c.Call(t, q)
+		_, response := r.Call(t, q)
 		reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 		if !ok {
 			return
 		}
 		code, wanted = reply.ErrorCode, kafka.ErrGroupIDNotFound
 	}
-	if kafka.ErrorCode(code) != wanted && !c.unavailable(code) {
-		c.Fail("joining group %s as a consumer returned %v", g.id, kafka.ErrorCode(code))
+	if kafka.ErrorCode(code) != wanted && !r.unavailable(code) {
+		r.Fail("joining group %s as a consumer returned %v", g.id, kafka.ErrorCode(code))
 	}
 }
 
 // describeOther sends StreamsGroupDescribe for a group of another type.
-func (c *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+func (r *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrStreamsGroupDescribeRequest()
 	q.Groups = []string{g.id}
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.StreamsGroupDescribeResponse)
 	if !ok {
 		return
 	}
 	one := reply.Groups[0]
-	if kafka.ErrorCode(one.ErrorCode) != kafka.ErrGroupIDNotFound && !c.unavailable(one.ErrorCode) {
-		c.Fail("group %s is described as a streams group: %+v", g.id, one)
+	if kafka.ErrorCode(one.ErrorCode) != kafka.ErrGroupIDNotFound && !r.unavailable(one.ErrorCode) {
+		r.Fail("group %s is described as a streams group: %+v", g.id, one)
 	}
 }

@@ -13,22 +13,22 @@ import (
 
 // groupMembers is the membership of a group from Kafka. The members continue as after a reconnect.
 type groupMembers struct {
-	// ids holds the member IDs.
 	ids []string
-	// epoch is that of the consumer protocol, or the generation.
+	// epoch is the member epoch for the consumer protocol, or the generation for the classic one.
 	epoch int32
-	// unsettled is set if the broker may force them to rejoin, or the group may have been deleted.
+	// unsettled is set if the broker may force the members to rejoin, or the group may have been
+	// deleted.
 	unsettled bool
-	// heard is when all members last sent a heartbeat or began their sessions.
-	heard kafka.Instant
-	// has is the assignment of the consumer protocol member.
-	has []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic
+	// lastHeartbeat is when all members last sent a heartbeat or began their sessions.
+	lastHeartbeat kafka.Instant
+	// assignment is the consumer protocol member's assignment.
+	assignment []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic
 }
 
-// contentOf is a record's key and value.
+// contentOf returns a record with the given key and value.
 func contentOf(key, value []byte) client.Content { return client.Content{Key: key, Value: value} }
 
-// appendUnknown writes records of kinds that this broker does not have.
+// appendUnknown writes records of types that this broker does not know.
 func (w *logWriter) appendUnknown() {
 	w.appendAll(nil, 0, contentOf([]byte{0, 98, 0, 1, 'g'}, []byte{0, 0}),
 		contentOf([]byte{0, 99}, nil))
@@ -62,7 +62,7 @@ func (w *logWriter) appendOther(kind uint16, id string, value []byte) {
 	w.appendAll(nil, 0, contentOf(append(key, id...), value))
 }
 
-// appendClassic writes a generation of a classic group as some release of Kafka did.
+// appendClassic writes a classic group's metadata record in a random version.
 func (w *logWriter) appendClassic(g *kafkaGroup) {
 	g.members = groupMembers{ids: []string{"member-1", "member-2"}, epoch: 7}
 	key := kmsg.NewGroupMetadataKey()
@@ -98,19 +98,20 @@ const (
 	takenRegex = takenPrefix + "-c.*"
 )
 
-// appendConsumers writes a group of the consumer protocol as Kafka 4.0 did, with a member that is
-// subscribed by name and by a regular expression, and what compaction has left of another member.
+// appendConsumers writes a consumer protocol group as Kafka 4.0 did. It has a member that
+// subscribes by name and by regular expression, and a tombstone that compaction has left from
+// another member.
 func (w *logWriter) appendConsumers(g *kafkaGroup) {
 	const epoch = 5
 	topic := kafka.TopicID{201}
 	has := kmsg.NewConsumerGroupHeartbeatResponseAssignmentTopic()
 	has.TopicID, has.Partitions = topic, []int32{0}
 	g.members = groupMembers{ids: []string{"member-1"}, epoch: epoch,
-		has: []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{has}}
+		assignment: []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{has}}
 	id, regex := g.members.ids[0], takenRegex
 	state := int8(0)
 	if w.draw.OneIn(4) {
-		state, g.members.unsettled = 9, true // only a newer release knows what it means
+		state, g.members.unsettled = 9, true // a state from a newer release
 	}
 	first := []kafka.Partition{0}
 	all := []record.Record{

@@ -16,37 +16,37 @@ import (
 )
 
 // stepGroups performs a random operation on Kafka's groups.
-func (c *reader) stepGroups(t *task.Task, op *chance.Stream) {
-	k := c.shared.taken.groups
+func (r *reader) stepGroups(t *task.Task, op *chance.Stream) {
+	k := r.shared.taken.groups
 	g := k.all[op.Below(uint64(len(k.all)))]
 	switch kind := op.Below(64); {
 	case kind < 20:
-		c.fetchOffsets(t, op, g)
+		r.fetchOffsets(t, op, g)
 	case kind < 28:
-		c.endTransaction(t, op, g.log)
+		r.endTransaction(t, op, g.log)
 	case kind < 32:
-		c.checkProducers(t, g.log)
+		r.checkProducers(t, g.log)
 	case kind < 40:
-		c.commitOffset(t, op, g)
+		r.commitOffset(t, op, g)
 	case kind < 54:
-		c.heartbeat(t, op, g)
+		r.heartbeat(t, op, g)
 	case kind < 60:
-		c.listGroups(t, op)
+		r.listGroups(t, op)
 	case kind < 63:
-		c.deleteGroup(t, op, g)
+		r.deleteGroup(t, op, g)
 	default:
-		c.deleteTopic(t)
+		r.deleteTopic(t)
 	}
 }
 
 // unavailable reports whether an error only means that the coordinator is unavailable.
-func (c *reader) unavailable(code int16) bool {
-	return rpc.IsNoCoordinator(kafka.ErrorCode(code)) && c.Run.HealthySince == 0
+func (r *reader) unavailable(code int16) bool {
+	return rpc.IsNoCoordinator(kafka.ErrorCode(code)) && r.Run.HealthySince == 0
 }
 
-// takenTopics are the topics in which groups have offsets, by name and id.
-func (k *directory) takenTopics() (names []string, ids []kafka.TopicID) {
-	for _, l := range append(slices.Clone(k.logs), k.groups.deleted) {
+// takenTopics returns the names and IDs of the topics in which groups have offsets.
+func (d *directory) takenTopics() (names []string, ids []kafka.TopicID) {
+	for _, l := range append(slices.Clone(d.logs), d.groups.deleted) {
 		if !slices.Contains(names, l.topic) {
 			names, ids = append(names, l.topic), append(ids, l.id.Topic)
 		}
@@ -55,14 +55,14 @@ func (k *directory) takenTopics() (names []string, ids []kafka.TopicID) {
 }
 
 // checkGroups checks each group's committed offsets after healing.
-func (c *reader) checkGroups(t *task.Task, op *chance.Stream) {
-	if c.shared.taken.groups == nil {
+func (r *reader) checkGroups(t *task.Task, op *chance.Stream) {
+	if r.shared.taken.groups == nil {
 		return
 	}
-	for _, g := range c.shared.taken.groups.all {
-		for tries := 0; g.kind != shareGroup && !c.fetchOffsets(t, op, g); tries++ {
+	for _, g := range r.shared.taken.groups.all {
+		for tries := 0; g.kind != shareGroup && !r.fetchOffsets(t, op, g); tries++ {
 			if tries == clients.ScanRetries*clients.ScanRetries {
-				c.Fail("cannot fetch the offsets of group %s", g.id)
+				r.Fail("cannot fetch the offsets of group %s", g.id)
 				return
 			}
 			t.Sleep(harness.PollInterval)
@@ -71,8 +71,8 @@ func (c *reader) checkGroups(t *task.Task, op *chance.Stream) {
 }
 
 // fetchOffsets fetches a group's offsets and reports success.
-func (c *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bool {
-	names, ids := c.shared.taken.takenTopics()
+func (r *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bool {
+	names, ids := r.shared.taken.takenTopics()
 	q := kmsg.NewPtrOffsetFetchRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 10))
 	q.Group, q.RequireStable = g.id, op.OneIn(2)
@@ -86,7 +86,7 @@ func (c *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bo
 		}
 	}
 	q.Groups = append(q.Groups, one)
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.OffsetFetchResponse)
 	if !ok {
 		return false
@@ -104,7 +104,7 @@ func (c *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bo
 	}
 	if code := kafka.ErrorCode(reply.Groups[0].ErrorCode); code != kafka.None {
 		if !rpc.IsNoCoordinator(code) {
-			c.Fail("OffsetFetch for group %s returned %v", g.id, code)
+			r.Fail("OffsetFetch for group %s returned %v", g.id, code)
 		}
 		return false
 	}
@@ -117,31 +117,31 @@ func (c *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bo
 			if q.Version < 5 {
 				reported.LeaderEpoch = epochAbsent
 			}
-			c.checkOffset(g, topic.Topic, reported, q.RequireStable && q.Version >= 7)
+			r.checkOffset(g, topic.Topic, reported, q.RequireStable && q.Version >= 7)
 		}
 	}
 	return true
 }
 
 // checkOffset checks a fetched offset against the known commits.
-func (c *reader) checkOffset(g *kafkaGroup, topic string,
+func (r *reader) checkOffset(g *kafkaGroup, topic string,
 	reported *kmsg.OffsetFetchResponseGroupTopicPartition, stable bool) {
-	k := c.shared.taken.groups
+	k := r.shared.taken.groups
 	at := namedPartition{topic, reported.Partition}
 	deleted := topic == k.deleted.topic && k.mayBeGone
 	may, must := g.unstableAt(at)
 	switch code := kafka.ErrorCode(reported.ErrorCode); {
 	case code == kafka.ErrUnstableOffsetCommit && stable && may:
-		c.World.Trace.Sometimes(coverage.UnstableOffset, true)
+		r.World.Trace.Sometimes(coverage.UnstableOffset, true)
 		return
 	case code == kafka.ErrUnknownTopicID && deleted:
 		return
 	case code != kafka.None:
-		c.Fail("OffsetFetch for group %s returned %v for %s-%d", g.id, code, topic,
+		r.Fail("OffsetFetch for group %s returned %v for %s-%d", g.id, code, topic,
 			reported.Partition)
 		return
 	case stable && must && !deleted:
-		c.Fail("group %s: the offset of %s-%d is reported as stable during an open transaction",
+		r.Fail("group %s: the offset of %s-%d is reported as stable during an open transaction",
 			g.id, topic, reported.Partition)
 		return
 	}
@@ -149,21 +149,21 @@ func (c *reader) checkOffset(g *kafkaGroup, topic string,
 	if reported.Metadata != nil {
 		got.metadata = *reported.Metadata
 	}
-	if deleted && k.goneIn == c.Run.Cluster.Brokers[0].Incarnations() && c.Run.HealthySince > 0 &&
+	if deleted && k.goneIn == r.Run.Cluster.Brokers[0].Incarnations() && r.Run.HealthySince > 0 &&
 		got.offset >= 0 {
-		c.Fail("topic %s was deleted, and group %s still has an offset of it", topic, g.id)
+		r.Fail("topic %s was deleted, and group %s still has an offset of it", topic, g.id)
 		return
 	}
-	if wrong := g.offsetAt(at, got, deleted); wrong != "" {
-		c.Fail("%s", wrong)
+	if problem := g.offsetAt(at, got, deleted); problem != "" {
+		r.Fail("%s", problem)
 	}
 }
 
 // commitOffset commits an offset without a member ID.
-func (c *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+func (r *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	commit := &offsetCommit{at: namedPartition{topic: takenPrefix}, here: true, unsure: true,
 		value: committedOffset{offset: int64(op.Below(1000)), leaderEpoch: int32(op.Below(3)),
-			metadata: fmt.Sprint("commit here ", c.Count)}}
+			metadata: fmt.Sprint("commit here ", r.Count)}}
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.SetVersion(rpc.DrawVersion(op, 6, 9))
 	q.Group, q.Generation = g.id, -1
@@ -175,7 +175,7 @@ func (c *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	g.commits = append(g.commits, commit)
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.OffsetCommitResponse)
 	if !ok {
 		return
@@ -185,14 +185,14 @@ func (c *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	case code == kafka.None && (g.kind != shareGroup || g.members.unsettled):
 		commit.unsure = false
 		return
-	case c.unavailable(int16(code)): // it may have been written all the same
+	case r.unavailable(int16(code)): // it may still have been written
 		return
 	case code == kafka.ErrGroupIDNotFound && g.kind == shareGroup,
 		code == kafka.ErrUnknownMemberID && g.hasMembers():
 		g.commits = g.commits[:len(g.commits)-1]
 		return
 	}
-	c.Fail("OffsetCommit to group %s without a member ID returned %v", g.id, code)
+	r.Fail("OffsetCommit to group %s without a member ID returned %v", g.id, code)
 }
 
 func (g *kafkaGroup) hasMembers() bool {
@@ -205,59 +205,60 @@ func (g *kafkaGroup) otherType() string {
 }
 
 // listGroups checks that all groups with offsets are listed with their types.
-func (c *reader) listGroups(t *task.Task, op *chance.Stream) {
+func (r *reader) listGroups(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrListGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 5))
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.ListGroupsResponse)
-	if !ok || c.unavailable(reply.ErrorCode) {
+	if !ok || r.unavailable(reply.ErrorCode) {
 		return
 	}
-	for _, g := range c.shared.taken.groups.all {
+	for _, g := range r.shared.taken.groups.all {
 		at := slices.IndexFunc(reply.Groups, func(one kmsg.ListGroupsResponseGroup) bool {
 			return one.Group == g.id
 		})
-		sure := !c.mayBeEmpty(t, g)
+		sure := !r.mayBeEmpty(t, g)
 		switch {
 		case at < 0 && g.hasMembers() && sure:
-			c.Fail("group %s has members, and is not listed", g.id)
+			r.Fail("group %s has members, and is not listed", g.id)
 		case g.otherType() != "" && !g.members.unsettled &&
 			(at < 0 || q.Version >= 5 && reply.Groups[at].GroupType != g.otherType()):
-			c.Fail("group %s is not listed as a %s group: %+v", g.id, g.otherType(), reply.Groups)
+			r.Fail("group %s is not listed as a %s group: %+v", g.id, g.otherType(), reply.Groups)
 		case at >= 0 && q.Version >= 5 && sure && (reply.Groups[at].GroupType == "consumer") !=
 			(g.kind == consumerMembers):
-			c.Fail("group %s is listed as %+v", g.id, reply.Groups[at])
+			r.Fail("group %s is listed as %+v", g.id, reply.Groups[at])
 		}
 	}
 }
 
 // deleteGroup deletes a group if it is empty.
-func (c *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
+func (r *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrDeleteGroupsRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 2))
 	q.Groups = []string{g.id}
-	deletable := !g.hasMembers() || c.mayBeEmpty(t, g)
+	deletable := !g.hasMembers() || r.mayBeEmpty(t, g)
 	g.members.unsettled = g.members.unsettled || g.otherType() != ""
 	g.mayBeDeleted = g.mayBeDeleted || deletable
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.DeleteGroupsResponse)
-	if !ok || c.unavailable(reply.Groups[0].ErrorCode) {
+	if !ok || r.unavailable(reply.Groups[0].ErrorCode) {
 		return
 	}
 	switch code := kafka.ErrorCode(reply.Groups[0].ErrorCode); {
 	case code == kafka.None && deletable:
 		g.members.unsettled = true
-		if !c.Run.Shape.MayLoseRecords() {
+		if !r.Run.Shape.MayLoseRecords() {
 			g.markDeleted()
 		}
 	case code == kafka.ErrNonEmptyGroup && g.hasMembers():
 	case code == kafka.ErrGroupIDNotFound && deletable:
 	default:
-		c.Fail("DeleteGroups for %s returned %v", g.id, code)
+		r.Fail("DeleteGroups for %s returned %v", g.id, code)
 	}
 }
 
-// markDeleted records the group's deletion. An unconfirmed one may still take effect or be undone.
+// markDeleted records the group's deletion. An unconfirmed commit may still take effect or be
+// undone.
 func (g *kafkaGroup) markDeleted() {
 	g.commits = slices.DeleteFunc(g.commits, func(one *offsetCommit) bool {
 		return !one.unsure && !one.legacy
@@ -269,24 +270,24 @@ func (g *kafkaGroup) markDeleted() {
 }
 
 // mayBeEmpty reports whether the members of a group may all be gone.
-func (c *reader) mayBeEmpty(t *task.Task, g *kafkaGroup) bool {
+func (r *reader) mayBeEmpty(t *task.Task, g *kafkaGroup) bool {
 	session := takenSession
 	if g.kind == consumerMembers {
-		session = consumerSession(c.Run.Shape)
+		session = consumerSession(r.Run.Shape)
 	}
-	return g.members.unsettled || t.Now().Since(g.members.heard) >= session
+	return g.members.unsettled || t.Now().Since(g.members.lastHeartbeat) >= session
 }
 
 // deleteTopic deletes a topic in which groups have offsets.
-func (c *reader) deleteTopic(t *task.Task) {
-	k := c.shared.taken.groups
+func (r *reader) deleteTopic(t *task.Task) {
+	k := r.shared.taken.groups
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.SetVersion(4)
 	q.TopicNames, q.TimeoutMillis = []string{k.deleted.topic}, 1000
 	k.mayBeGone = true
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.DeleteTopicsResponse)
-	if ok && reply.Topics[0].ErrorCode == 0 && !c.Run.Shape.MayLoseRecords() {
-		k.goneIn = c.Run.Cluster.Brokers[0].Incarnations()
+	if ok && reply.Topics[0].ErrorCode == 0 && !r.Run.Shape.MayLoseRecords() {
+		k.goneIn = r.Run.Cluster.Brokers[0].Incarnations()
 	}
 }

@@ -27,12 +27,12 @@ type kafkaGroups struct {
 	goneIn    int
 }
 
-// kafkaGroup is one of the groups.
+// kafkaGroup is a group that Kafka wrote, and its expected state.
 type kafkaGroup struct {
 	id   string
 	kind groupKind
 	log  *kafkaLog
-	// commits are in the order of the log.
+	// commits are in log order.
 	commits []*offsetCommit
 	// mayBeDeleted is set if the group and its offsets may have been deleted.
 	mayBeDeleted bool
@@ -56,8 +56,8 @@ const (
 type offsetCommit struct {
 	at    namedPartition
 	value committedOffset
-	// in is the transaction that it belongs to, or nil.
-	in *transaction
+	// txn is the commit's transaction, or nil.
+	txn *transaction
 	// here is set if a client of the run made the commit. unsure is set if its response was lost or a
 	// power loss may have dropped it.
 	here, unsure bool
@@ -68,7 +68,7 @@ type offsetCommit struct {
 	expired bool
 }
 
-// namedPartition is a partition as a commit names it.
+// namedPartition identifies a partition by topic name.
 type namedPartition struct {
 	topic     string
 	partition int32
@@ -125,7 +125,7 @@ func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 		}
 	}
 	for _, w := range writers {
-		w.end()
+		w.finish()
 	}
 	for _, g := range k.all {
 		if g.kind == streamsGroup && !g.hasLastingOffset() {
@@ -138,7 +138,7 @@ func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 // hasLastingOffset reports whether the group has an offset that only DeleteGroups can remove.
 func (g *kafkaGroup) hasLastingOffset() (lasting bool) {
 	for _, c := range g.commits {
-		if c.at.topic == takenPrefix && c.in == nil {
+		if c.at.topic == takenPrefix && c.txn == nil {
 			lasting = !c.expired
 		}
 	}
@@ -164,7 +164,7 @@ func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
 		value: committedOffset{offset: int64(draw.Below(1000)),
 			leaderEpoch: -1, metadata: fmt.Sprint("commit ", w.log.end)}}
 	if p != nil {
-		c.in = p.current
+		c.txn = p.current
 	}
 	g.commits = append(g.commits, c)
 	w.appendCommit(p, g, c, now)
@@ -176,7 +176,7 @@ func drawPartition(draw *chance.Stream) namedPartition {
 		takenPrefix + "-deleted"}[draw.Below(3)]}
 }
 
-// appendCommit writes a commit as some release of Kafka did.
+// appendCommit writes an offset commit record in a random version.
 func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommit,
 	now kafka.Timestamp) {
 	key := kmsg.NewOffsetCommitKey()
@@ -184,7 +184,7 @@ func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommi
 	value := kmsg.NewOffsetCommitValue()
 	value.Version = int16(w.draw.Below(5))
 	if p != nil {
-		value.Version = max(value.Version, 1) // there were no transactions before
+		value.Version = max(value.Version, 1) // version 0 predates transactions
 	}
 	switch {
 	case value.Version == 0:
@@ -208,7 +208,7 @@ func (g *kafkaGroup) offsetAt(at namedPartition, reported committedOffset, mayBe
 	sure := false
 	for i := len(g.commits) - 1; i >= 0; i-- {
 		c := g.commits[i]
-		may, counts := c.counts()
+		may, counts := c.inEffect()
 		if c.at != at || !may || sure && !c.unsure && !g.mayBeDeleted && !(c.legacy && mayBeGone) {
 			continue
 		}
@@ -233,28 +233,28 @@ func (g *kafkaGroup) offsetAt(at namedPartition, reported committedOffset, mayBe
 		at.partition, legal, reported)
 }
 
-// counts reports whether a commit is possibly and whether it is certainly in effect.
-func (c *offsetCommit) counts() (may, does bool) {
-	if c.in == nil {
+// inEffect reports whether a commit may be in effect, and whether it certainly is.
+func (c *offsetCommit) inEffect() (may, does bool) {
+	if c.txn == nil {
 		return true, !c.unsure
 	}
-	return c.in.commits && c.in.state != isOpen, c.in.commits && c.in.state == hasEnded
+	return c.txn.commits && c.txn.state != isOpen, c.txn.commits && c.txn.state == hasEnded
 }
 
-// unstableAt reports whether an open transaction possibly and whether one certainly has an offset
-// for the partition.
+// unstableAt reports whether an open transaction may have an offset for the partition, and whether
+// one certainly does.
 func (g *kafkaGroup) unstableAt(at namedPartition) (may, does bool) {
 	for _, c := range g.commits {
-		if c.at == at && c.in != nil {
-			may = may || c.in.state != hasEnded
-			does = does || c.in.state == isOpen
+		if c.at == at && c.txn != nil {
+			may = may || c.txn.state != hasEnded
+			does = does || c.txn.state == isOpen
 		}
 	}
 	return may, does && !g.mayBeDeleted
 }
 
-// forget records that a power loss may have undone the clients' changes.
-func (k *kafkaGroups) forget() {
+// markUnsure records that a power loss may have undone the clients' commits.
+func (k *kafkaGroups) markUnsure() {
 	for _, g := range k.all {
 		for _, c := range g.commits {
 			c.unsure = c.unsure || c.here

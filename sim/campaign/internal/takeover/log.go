@@ -32,7 +32,8 @@ type kafkaLog struct {
 type kafkaSegment struct {
 	base    kafka.Offset
 	batches []*kafkaBatch
-	// producers is the producer state at its start, and aborted lists its abort markers' transactions.
+	// producers is the producer state at the segment's start. aborted lists the transactions whose
+	// abort markers are in the segment.
 	producers []kafkaProducer
 	aborted   []abortedEntry
 }
@@ -44,12 +45,12 @@ type kafkaBatch struct {
 	at      kafka.Timestamp
 	codec   batch.Codec
 	from    kafkaProducer
-	in      *transaction
+	txn     *transaction
 	records []*kafkaRecord
 	// marker is nil unless the batch is a transaction marker.
 	marker batch.Batch
-	// gone is set if compaction has removed the whole batch.
-	gone bool
+	// removed is set if compaction has removed the whole batch.
+	removed bool
 }
 
 // kafkaRecord is a record, in a transaction or not.
@@ -57,9 +58,9 @@ type kafkaRecord struct {
 	offset  kafka.Offset
 	content client.Content
 	hash    check.Hash
-	in      *transaction
-	// gone is set if compaction has removed the record.
-	gone bool
+	txn     *transaction
+	// removed is set if compaction has removed the record.
+	removed bool
 }
 
 // transaction is a producer's transaction in one partition.
@@ -84,12 +85,12 @@ const (
 	hasEnded
 )
 
-// kafkaProducer is a producer as a .snapshot has it.
+// kafkaProducer is a producer's state, as stored in a .snapshot file.
 type kafkaProducer struct {
 	id       kafka.ProducerID
 	epoch    kafka.ProducerEpoch
 	sequence kafka.Sequence
-	// last is the offset of its last batch's end, delta that batch's lastOffsetDelta.
+	// last is the last offset of its last batch, and delta that batch's lastOffsetDelta.
 	last    kafka.Offset
 	delta   int32
 	at      kafka.Timestamp
@@ -103,21 +104,21 @@ const (
 	takenKeys         = 6
 )
 
-// drawLog writes a log as some producers would have in the last seconds.
+// drawLog generates a log that several producers wrote in the last minute.
 func drawLog(draw *chance.Stream, empty kafkaLog, now kafka.Timestamp) *kafkaLog {
 	w := newLogWriter(draw, empty, now)
 	l := w.log
 	for range 8 + draw.Below(40) {
 		w.step()
 	}
-	w.end()
+	w.finish()
 	if draw.OneIn(3) && len(l.segments) > 1 {
 		l.dropFirst()
 	}
 	return l
 }
 
-// newLogWriter begins a log.
+// newLogWriter returns a writer for an empty log.
 func newLogWriter(draw *chance.Stream, l kafkaLog, now kafka.Timestamp) *logWriter {
 	w := &logWriter{draw: draw, log: &l, at: now - 60_000}
 	for i := range w.producers {
@@ -129,8 +130,8 @@ func newLogWriter(draw *chance.Stream, l kafkaLog, now kafka.Timestamp) *logWrit
 	return w
 }
 
-// end is called when all batches are there.
-func (w *logWriter) end() {
+// finish completes the log after its last batch, and sometimes compacts it.
+func (w *logWriter) finish() {
 	l := w.log
 	l.leaderEpoch = kafka.LeaderEpoch(len(l.epochs) - 1)
 	if l.compacted && w.draw.OneIn(2) {
@@ -161,7 +162,7 @@ func (w *logWriter) step() {
 	w.append(p)
 }
 
-// advance lets time pass, in which a segment or a leader epoch may begin.
+// advance advances the timestamp, and sometimes starts a new segment or leader epoch.
 func (w *logWriter) advance() {
 	l, draw := w.log, w.draw
 	w.at += kafka.Timestamp(draw.Below(100))
@@ -205,7 +206,7 @@ func (w *logWriter) appendAll(p *kafkaProducer, codec batch.Codec, all ...client
 	}
 	p.sequence, p.at = p.sequence.Plus(1+p.delta), w.at
 	for _, content := range all {
-		r := &kafkaRecord{offset: l.end, in: p.current, content: content, hash: content.Hash()}
+		r := &kafkaRecord{offset: l.end, txn: p.current, content: content, hash: content.Hash()}
 		b.records, l.records = append(b.records, r), append(l.records, r)
 		l.end++
 	}
@@ -216,7 +217,7 @@ func (w *logWriter) appendAll(p *kafkaProducer, codec batch.Codec, all ...client
 func (w *logWriter) newBatch(p *kafkaProducer) *kafkaBatch {
 	s := w.log.segments[len(w.log.segments)-1]
 	b := &kafkaBatch{base: w.log.end, epoch: kafka.LeaderEpoch(len(w.log.epochs) - 1), at: w.at,
-		from: *p, in: p.current}
+		from: *p, txn: p.current}
 	s.batches = append(s.batches, b)
 	return b
 }
@@ -238,7 +239,7 @@ func (w *logWriter) endTransaction(p *kafkaProducer) {
 	}
 }
 
-// roll begins a segment.
+// roll starts a new segment.
 func (w *logWriter) roll() {
 	w.log.segments = append(w.log.segments, &kafkaSegment{base: w.log.end,
 		producers: slices.Clone(w.producers[:])})
@@ -255,23 +256,24 @@ func (l *kafkaLog) firstOpen() kafka.Offset {
 	return l.end
 }
 
-// compact does what Kafka's cleaner does to all segments but the last, below the first open
-// transaction. A producer's last batch stays without records: its next sequence follows from it.
+// compact simulates Kafka's cleaner on all segments but the last, below the first open transaction.
+// A producer's last batch is kept even if it is empty, because it determines the producer's next
+// sequence.
 func (l *kafkaLog) compact() {
 	end := min(l.segments[len(l.segments)-1].base, l.firstOpen())
 	newest := map[string]bool{}
 	for _, r := range slices.Backward(l.records) {
-		counts := r.in == nil || r.in.commits
+		counts := r.txn == nil || r.txn.commits
 		key := string(r.content.Key)
-		r.gone = r.offset < end && (!counts || newest[key])
+		r.removed = r.offset < end && (!counts || newest[key])
 		newest[key] = newest[key] || counts && r.offset < end
 	}
 	followed := map[kafka.ProducerID]bool{}
 	for _, s := range slices.Backward(l.segments) {
 		for _, b := range slices.Backward(s.batches) {
 			if b.marker == nil {
-				b.gone = followed[b.from.id] && !slices.ContainsFunc(b.records,
-					func(r *kafkaRecord) bool { return !r.gone })
+				b.removed = followed[b.from.id] && !slices.ContainsFunc(b.records,
+					func(r *kafkaRecord) bool { return !r.removed })
 				followed[b.from.id] = true
 			}
 		}
@@ -294,11 +296,11 @@ func (b *kafkaBatch) build() batch.Batch {
 	}
 	builder := batch.NewBuilder().Compress(b.codec, batch.DefaultLevel).At(b.base, b.epoch).
 		Producer(b.from.id, b.from.epoch, b.from.sequence).Span(int32(len(b.records) - 1))
-	if b.in != nil {
+	if b.txn != nil {
 		builder.Transactional()
 	}
 	for i, r := range b.records {
-		if !r.gone {
+		if !r.removed {
 			builder.AppendAt(int32(i), b.at, batch.Record{Key: r.content.Key, Value: r.content.Value})
 		}
 	}

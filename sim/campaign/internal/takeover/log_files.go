@@ -26,8 +26,8 @@ func (l *kafkaLog) recoveryPoint(clean bool) kafka.Offset {
 	return l.segments[len(l.segments)-1].base
 }
 
-// write puts the log's directory on a disk. If Kafka was killed, the last segment ends in half a
-// batch, its .txnindex need not be there, and there are files that Kafka was about to remove.
+// write writes the log's directory to a disk. If Kafka was killed, the last segment ends in a torn
+// batch and lacks its .txnindex, and a .deleted file remains.
 func (l *kafkaLog) write(to *disk.Disk, clean bool) {
 	dir := fmt.Sprint(l.topic, "-", l.id.Partition)
 	to.Put(dir+"/partition.metadata", fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", l.id.Topic))
@@ -60,17 +60,17 @@ func (l *kafkaLog) write(to *disk.Disk, clean bool) {
 	}
 }
 
-// bytes is the contents of a segment's .log.
+// bytes returns the contents of the segment's .log file.
 func (s *kafkaSegment) bytes() (all []byte) {
 	for _, b := range s.batches {
-		if !b.gone {
+		if !b.removed {
 			all = append(all, b.build()...)
 		}
 	}
 	return all
 }
 
-// indexOf is the contents of a .txnindex. Source: Kafka, AbortedTxn.
+// indexOf returns the contents of a .txnindex file. Source: Kafka, AbortedTxn.
 func indexOf(all []abortedEntry) []byte {
 	var bytes []byte
 	for _, a := range all {
@@ -83,7 +83,7 @@ func indexOf(all []abortedEntry) []byte {
 	return bytes
 }
 
-// snapshotOf is the contents of a .snapshot. Source: Kafka, ProducerStateManager.
+// snapshotOf returns the contents of a .snapshot file. Source: Kafka, ProducerStateManager.
 func snapshotOf(all []kafkaProducer) []byte {
 	var entries []byte
 	count := uint32(0)
@@ -113,7 +113,7 @@ func snapshotOf(all []kafkaProducer) []byte {
 	return append(bytes, checked...)
 }
 
-// addLines adds lines to one of Kafka's checkpoints of a log directory.
+// addLines appends entries to a Kafka checkpoint file in the log directory.
 func addLines(to *disk.Disk, name string, more []string) {
 	text, _ := to.Contents(name)
 	var lines []string

@@ -74,9 +74,9 @@ func (s *lostBrokers) records() []record.Record {
 	return all
 }
 
-// begins models the startup of a lone node: it leads the partitions whose ISR contains it, and the
-// rest have no leader.
-func (s *lostBrokers) begins() {
+// modelStartup models the startup of a lone node: it leads the partitions whose ISR contains it,
+// and the rest have no leader.
+func (s *lostBrokers) modelStartup() {
 	for _, p := range s.partitions {
 		p.leader = kafka.NoBroker
 		if slices.Contains(p.isr, s.self) {
@@ -85,7 +85,7 @@ func (s *lostBrokers) begins() {
 	}
 }
 
-// content is the only record of a partition.
+// content returns the only record of a partition.
 func (s *lostBrokers) content(partition int) client.Content {
 	return client.Content{Value: fmt.Append(nil, reserved.LostBrokersTopic, "-", partition)}
 }
@@ -109,13 +109,13 @@ func (s *lostBrokers) write(n *harness.Node) {
 const changesPerScan = 4
 
 // recoverLostBrokers changes the lost brokers or their partitions and checks the result.
-func (c *reader) recoverLostBrokers(t *task.Task, op *chance.Stream) {
-	s := c.shared.taken.lost
+func (r *reader) recoverLostBrokers(t *task.Task, op *chance.Stream) {
+	s := r.shared.taken.lost
 	if s == nil {
 		return
 	}
-	c.checkPartitions(t, op)
-	c.electEverywhere(t)
+	r.checkPartitions(t, op)
+	r.electEverywhere(t)
 	for range changesPerScan {
 		i := int(op.Below(uint64(len(s.partitions))))
 		var got, want kafka.ErrorCode
@@ -124,22 +124,22 @@ func (c *reader) recoverLostBrokers(t *task.Task, op *chance.Stream) {
 		case kind < 1:
 			id := 78 + kafka.BrokerID(op.Below(2))
 			what, want = fmt.Sprint("unregistering broker ", id), s.unregister(id)
-			got = c.unregister(t, id)
+			got = r.unregister(t, id)
 		case kind < 4:
 			unclean := op.OneIn(2)
 			what, want = fmt.Sprint("an election, unclean: ", unclean), s.elect(i, unclean)
-			got = c.electLeader(t, op, i, unclean)
+			got = r.electLeader(t, op, i, unclean)
 		default:
 			to, mayShrink := s.drawReplicas(op, i), !op.OneIn(4)
 			what, want = fmt.Sprint("reassignment to ", to), s.assign(i, to, mayShrink)
-			got = c.reassign(t, i, to, mayShrink)
+			got = r.reassign(t, i, to, mayShrink)
 		}
-		if got != want && c.Run.World.Failure() == nil {
-			c.Fail("%s-%d: %s returned %v, want %v", reserved.LostBrokersTopic, i, what, got,
+		if got != want && r.Run.World.Failure() == nil {
+			r.Fail("%s-%d: %s returned %v, want %v", reserved.LostBrokersTopic, i, what, got,
 				want)
 		}
 	}
-	c.checkPartitions(t, op)
+	r.checkPartitions(t, op)
 }
 
 // drawReplicas chooses an assignment; nil cancels a reassignment.
@@ -222,16 +222,16 @@ func (s *lostBrokers) assign(i int, to []kafka.BrokerID, mayShrink bool) kafka.E
 	return kafka.None
 }
 
-func (c *reader) unregister(t *task.Task, id kafka.BrokerID) kafka.ErrorCode {
+func (r *reader) unregister(t *task.Task, id kafka.BrokerID) kafka.ErrorCode {
 	q := kmsg.NewPtrUnregisterBrokerRequest()
 	q.BrokerID = int32(id)
-	if _, response := c.Call(t, q); response != nil {
+	if _, response := r.Call(t, q); response != nil {
 		return kafka.ErrorCode(response.(*kmsg.UnregisterBrokerResponse).ErrorCode)
 	}
 	return kafka.ErrUnknownServerError
 }
 
-func (c *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean bool) kafka.ErrorCode {
+func (r *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean bool) kafka.ErrorCode {
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.SetVersion(rpc.DrawVersion(op, 1, 2))
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
@@ -240,7 +240,7 @@ func (c *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean boo
 	}
 	q.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: reserved.LostBrokersTopic,
 		Partitions: []int32{int32(i)}}}
-	if _, response := c.Call(t, q); response != nil {
+	if _, response := r.Call(t, q); response != nil {
 		return kafka.ErrorCode(response.(*kmsg.ElectLeadersResponse).Topics[0].Partitions[0].ErrorCode)
 	}
 	return kafka.ErrUnknownServerError
@@ -248,9 +248,9 @@ func (c *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean boo
 
 // electEverywhere requests preferred leaders for all partitions. The response must list the
 // failures.
-func (c *reader) electEverywhere(t *task.Task) {
+func (r *reader) electEverywhere(t *task.Task) {
 	var want, got []int32
-	for i, p := range c.shared.taken.lost.partitions {
+	for i, p := range r.shared.taken.lost.partitions {
 		if p.leader != p.replicas[0] {
 			want = append(want, int32(i))
 		}
@@ -258,7 +258,7 @@ func (c *reader) electEverywhere(t *task.Task) {
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.SetVersion(2)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.ElectLeadersResponse)
 	if !ok {
 		return
@@ -272,12 +272,12 @@ func (c *reader) electEverywhere(t *task.Task) {
 		}
 	}
 	if !slices.Equal(got, want) {
-		c.Fail("%s: partitions %v lack their preferred leaders, and %v are named",
+		r.Fail("%s: partitions %v lack their preferred leaders, and %v are named",
 			reserved.LostBrokersTopic, want, got)
 	}
 }
 
-func (c *reader) reassign(t *task.Task, i int, to []kafka.BrokerID,
+func (r *reader) reassign(t *task.Task, i int, to []kafka.BrokerID,
 	mayShrink bool) kafka.ErrorCode {
 	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	q.SetVersion(1)
@@ -289,26 +289,26 @@ func (c *reader) reassign(t *task.Task, i int, to []kafka.BrokerID,
 	}
 	q.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: reserved.LostBrokersTopic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{p, p}}}
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	if response == nil {
 		return kafka.ErrUnknownServerError
 	}
 	reply := response.(*kmsg.AlterPartitionAssignmentsResponse).Topics[0].Partitions
 	code, again := kafka.ErrorCode(reply[0].ErrorCode), kafka.ErrorCode(reply[1].ErrorCode)
 	if again != code && (code != kafka.None || again != kafka.ErrInvalidRequest) {
-		c.Fail("%s-%d: a duplicate entry returned %v and %v", reserved.LostBrokersTopic, i,
+		r.Fail("%s-%d: a duplicate entry returned %v and %v", reserved.LostBrokersTopic, i,
 			code, again)
 	}
 	return code
 }
 
 // checkPartitions compares the partitions' metadata with the model and reads them.
-func (c *reader) checkPartitions(t *task.Task, op *chance.Stream) {
-	s := c.shared.taken.lost
+func (r *reader) checkPartitions(t *task.Task, op *chance.Stream) {
+	s := r.shared.taken.lost
 	q := kmsg.NewPtrMetadataRequest()
 	q.SetVersion(9)
 	q.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(reserved.LostBrokersTopic)}}
-	_, response := c.Call(t, q)
+	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.MetadataResponse)
 	if !ok {
 		return
@@ -318,27 +318,27 @@ func (c *reader) checkPartitions(t *task.Task, op *chance.Stream) {
 		p := s.partitions[i]
 		if kafka.BrokerID(reported.Leader) != p.leader || !sameIDs(reported.Replicas, p.replicas) ||
 			!sameIDs(reported.ISR, p.isr) {
-			c.Fail("%s-%d is reported as %+v, want %+v", reserved.LostBrokersTopic, i, reported, *p)
+			r.Fail("%s-%d is reported as %+v, want %+v", reserved.LostBrokersTopic, i, reported, *p)
 			return
 		}
 		if p.leader != s.self {
 			continue
 		}
 		id := kafka.TopicPartition{Topic: s.topicID(), Partition: kafka.Partition(i)}
-		_, part := c.fetchLog(t, op, reserved.LostBrokersTopic, id, 0)
+		_, part := r.fetchLog(t, op, reserved.LostBrokersTopic, id, 0)
 		if part == nil {
 			continue
 		}
-		got, err := c.Run.Reader.ReadAll(part.RecordBatches)
+		got, err := r.Run.Reader.ReadAll(part.RecordBatches)
 		if content := s.content(i); err != nil || part.ErrorCode != 0 || len(got.Records) != 1 ||
 			got.Records[0].Hash != content.Hash() {
-			c.Fail("%s-%d: its record is not read: %v, %v", reserved.LostBrokersTopic, i,
+			r.Fail("%s-%d: its record is not read: %v, %v", reserved.LostBrokersTopic, i,
 				kafka.ErrorCode(part.ErrorCode), err)
 		}
 	}
 }
 
-// sameIDs compares brokers as a message and as the metadata have them.
+// sameIDs reports whether the broker IDs in a response equal the expected ones.
 func sameIDs(reported []int32, want []kafka.BrokerID) bool {
 	return slices.EqualFunc(reported, want, func(a int32, b kafka.BrokerID) bool {
 		return kafka.BrokerID(a) == b

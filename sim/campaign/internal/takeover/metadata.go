@@ -14,9 +14,9 @@ import (
 // abortedTopic is a topic whose creation was interrupted when Kafka was killed.
 const abortedTopic = "never-made"
 
-// writeMetadata appends to the metadata log what Kafka's controller has written: the topics, and
-// everything else that it may write in the life of a cluster.
-func (k *directory) writeMetadata(n *harness.Node) {
+// writeMetadata appends the records of Kafka's controller to the metadata log: the topics, and
+// every other kind of record that it may write during a cluster's lifetime.
+func (d *directory) writeMetadata(n *harness.Node) {
 	m := metadatalog.Read(n)
 	if m.Image == nil {
 		return
@@ -24,13 +24,13 @@ func (k *directory) writeMetadata(n *harness.Node) {
 	appendControls(n, &m, &record.KRaftVersion{Level: 1}, &record.Voters{Voters: []record.VoterNode{
 		{Voter: record.Voter{ID: n.ID, DirectoryID: record.UUID{1}}, KRaftMax: 1,
 			Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "localhost", Port: 9093}}}}})
-	metadatalog.Append(n, &m, k.topics(n.ID))
+	metadatalog.Append(n, &m, d.topics(n.ID))
 	metadatalog.Append(n, &m, otherBroker())
 	metadatalog.Append(n, &m, revokedAccess())
-	if k.lost != nil {
-		metadatalog.Append(n, &m, k.lost.records())
+	if d.lost != nil {
+		metadatalog.Append(n, &m, d.lost.records())
 	}
-	if k.clean {
+	if d.clean {
 		return
 	}
 	reason := "an example"
@@ -44,7 +44,7 @@ func (k *directory) writeMetadata(n *harness.Node) {
 }
 
 // topics returns the records that create the topics.
-func (k *directory) topics(broker kafka.BrokerID) []record.Record {
+func (d *directory) topics(broker kafka.BrokerID) []record.Record {
 	const other = "transaction.version"
 	all := []record.Record{&record.NoOpRecord{}, &record.ZkMigrationStateRecord{},
 		&record.FeatureLevelRecord{Name: other, Level: 2}, &record.FeatureLevelRecord{Name: other}}
@@ -62,16 +62,16 @@ func (k *directory) topics(broker kafka.BrokerID) []record.Record {
 			Replicas: only, ISR: only, Leader: broker, LeaderEpoch: epoch,
 			Directories: []record.UUID{dir}, LastKnownELR: only})
 	}
-	for _, l := range k.allLogs() {
+	for _, l := range d.allLogs() {
 		partition(l.topic, l.id, l.leaderEpoch, record.UUID{}, l.settings()...)
 	}
-	for _, l := range k.refused {
+	for _, l := range d.offline {
 		partition(offlineTopic, l.id, l.leaderEpoch, l.directory)
 	}
 	return append(all, &record.ClearELRRecord{TopicName: offlineTopic}, &record.ClearELRRecord{})
 }
 
-// otherBroker are the records of a broker that was in the cluster once, and of its controller.
+// otherBroker returns the records of a former broker of the cluster, and of its controller.
 func otherBroker() []record.Record {
 	const id, epoch = 77, 7
 	where := []record.Endpoint{{Name: "PLAINTEXT", Host: "gone", Port: 9092},

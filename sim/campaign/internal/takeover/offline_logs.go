@@ -19,40 +19,40 @@ const offlineTopic = takenPrefix + "-refused"
 
 // offlineLog is a log that must stay offline and unmodified, so that an operator can repair it.
 type offlineLog struct {
-	id  kafka.TopicPartition
-	why string
+	id     kafka.TopicPartition
+	reason string
 	// files holds the directory's contents by name. It is empty if the directory is missing.
 	files map[string][]byte
-	// durable is its line in recovery-point-offset-checkpoint.
+	// durable is its offset in recovery-point-offset-checkpoint.
 	durable kafka.Offset
 	// directory is its log directory according to the metadata.
 	directory record.UUID
-	// leaderEpoch is the partition's: the first one, or a later one.
+	// leaderEpoch is the partition's leader epoch, 0 or 1.
 	leaderEpoch kafka.LeaderEpoch
 }
 
-// drawOffline makes one log of each kind.
+// drawOffline generates one offline log of each kind.
 func drawOffline(draw *chance.Stream, clean bool, now kafka.Timestamp) []*offlineLog {
 	builder := batch.NewBuilder()
 	builder.Append(now, nil, []byte("what must not get lost"))
 	good := builder.At(0, 0).Build()
 	next := builder.At(1, 0).Build()
-	damaged := slices.Clone(good)
-	damaged[len(damaged)-1-int(draw.Below(10))] ^= 1
+	corrupt := slices.Clone(good)
+	corrupt[len(corrupt)-1-int(draw.Below(10))] ^= 1
 	const first, second = "/00000000000000000000.log", "/00000000000000000001.log"
 	all := []*offlineLog{
-		{why: "a segment before the last is corrupt",
-			files: map[string][]byte{first: damaged, second: next}},
-		{why: "it is corrupt below its recovery point",
-			files: map[string][]byte{first: damaged}, durable: 1},
-		{why: "it has records in a pre-0.11 format", files: map[string][]byte{first: oldRecord()}},
-		{why: "its directory is missing", durable: 1},
-		{why: "it is in another log directory", directory: record.UUID{1}},
-		{why: "its partition.metadata has no topic ID",
+		{reason: "a segment before the last is corrupt",
+			files: map[string][]byte{first: corrupt, second: next}},
+		{reason: "it is corrupt below its recovery point",
+			files: map[string][]byte{first: corrupt}, durable: 1},
+		{reason: "it has records in a pre-0.11 format", files: map[string][]byte{first: oldRecord()}},
+		{reason: "its directory is missing", durable: 1},
+		{reason: "it is in another log directory", directory: record.UUID{1}},
+		{reason: "its partition.metadata has no topic ID",
 			files: map[string][]byte{first: good, "/partition.metadata": []byte("version: 0\n")}},
 	}
 	if !clean {
-		all = append(all, &offlineLog{why: "Kafka was killed during its compaction",
+		all = append(all, &offlineLog{reason: "Kafka was killed during its compaction",
 			files: map[string][]byte{"/00000000000000000000.log.swap": good, second: next}})
 	}
 	for i, l := range all {
@@ -65,9 +65,9 @@ func drawOffline(draw *chance.Stream, clean bool, now kafka.Timestamp) []*offlin
 	return all
 }
 
-// oldRecord is a record of message format v1.
+// oldRecord returns a record in message format v1.
 func oldRecord() []byte {
-	message := []byte{1, 0} // the format, and no compression
+	message := []byte{1, 0} // magic 1, no compression
 	message = binary.BigEndian.AppendUint64(message, 1_500_000_000_000)
 	message = append(message, 0, 0, 0, 1, 'k', 0, 0, 0, 1, 'v')
 	bytes := binary.BigEndian.AppendUint64(nil, 0)
@@ -99,10 +99,10 @@ func (w *Workload) checkOffline(n *harness.Node) {
 	if w.taken == nil {
 		return
 	}
-	for _, l := range w.taken.refused {
+	for _, l := range w.taken.offline {
 		for _, name := range l.names() {
 			if now, there := n.Disk().Contents(l.dir() + name); !there || !slices.Equal(now, l.files[name]) {
-				n.Fail("%s is offline because %s, but %s was modified", l.dir(), l.why, name)
+				n.Fail("%s is offline because %s, but %s was modified", l.dir(), l.reason, name)
 			}
 		}
 	}

@@ -15,48 +15,48 @@ import (
 	"odradek/sim/chance"
 )
 
-// reader is the client of the logs that Kafka has left: it reads them, and ends their
-// transactions as kafka-transactions.sh abort does.
+// reader is the client of the logs that Kafka has left. It reads them, and ends their transactions
+// as kafka-transactions.sh abort does.
 type reader struct {
 	*harness.Actor
 	shared *Workload
 }
 
-func (c *reader) Finish(t *task.Task) {
-	if k := c.shared.taken; k != nil && k.groups != nil {
+func (r *reader) Finish(t *task.Task) {
+	if k := r.shared.taken; k != nil && k.groups != nil {
 		for _, g := range k.groups.all {
-			c.awaitAssignment(t, g)
+			r.awaitAssignment(t, g)
 		}
 	}
 }
 
 // Step sends one query about a log, or ends a transaction.
-func (c *reader) Step(t *task.Task, op *chance.Stream) {
-	if c.shared.taken == nil {
+func (r *reader) Step(t *task.Task, op *chance.Stream) {
+	if r.shared.taken == nil {
 		return
 	}
-	if groups := op.Fork("groups"); c.shared.taken.groups != nil && groups.OneIn(2) {
-		c.stepGroups(t, &groups)
+	if groups := op.Fork("groups"); r.shared.taken.groups != nil && groups.OneIn(2) {
+		r.stepGroups(t, &groups)
 		return
 	}
-	logs := c.shared.taken.logs
+	logs := r.shared.taken.logs
 	l := logs[op.Below(uint64(len(logs)))]
 	switch kind := op.Below(16); {
 	case kind < 8:
-		c.readLog(t, op, l, l.start+kafka.Offset(op.Below(uint64(l.end-l.start+1))))
+		r.readLog(t, op, l, l.start+kafka.Offset(op.Below(uint64(l.end-l.start+1))))
 	case kind < 10:
-		c.endTransaction(t, op, l)
+		r.endTransaction(t, op, l)
 	case kind < 12:
-		c.checkProducers(t, l)
+		r.checkProducers(t, l)
 	case kind < 13:
-		c.checkEpochEnd(t, op, l)
+		r.checkEpochEnd(t, op, l)
 	default:
-		c.queryOffline(t, op)
+		r.queryOffline(t, op)
 	}
 }
 
 // fetchLog fetches one partition. It returns nil if the response is lost.
-func (c *reader) fetchLog(t *task.Task, op *chance.Stream, name string, id kafka.TopicPartition,
+func (r *reader) fetchLog(t *task.Task, op *chance.Stream, name string, id kafka.TopicPartition,
 	offset kafka.Offset) (*kmsg.FetchRequest, *kmsg.FetchResponseTopicPartition) {
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(rpc.DrawVersion(op, clients.FetchVersionMin, clients.FetchVersionMax))
@@ -65,88 +65,88 @@ func (c *reader) fetchLog(t *task.Task, op *chance.Stream, name string, id kafka
 	k := &clients.Cursor{Topic: &history.Topic{Name: name, ID: id.Topic},
 		Partition: int32(id.Partition), Offset: offset}
 	clients.AddFetch(request, k, clients.DrawPartitionBytes(op))
-	_, response := c.CallLeader(t, id, request)
+	_, response := r.CallLeader(t, id, request)
 	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return request, nil
 	}
 	part := clients.FetchResult(reply, k)
 	if part == nil {
-		c.Fail("the Fetch response omits %s-%d", name, id.Partition)
+		r.Fail("the Fetch response omits %s-%d", name, id.Partition)
 	}
 	return request, part
 }
 
 // readLog fetches once from an offset and returns the next offset.
-func (c *reader) readLog(t *task.Task, op *chance.Stream, l *kafkaLog,
+func (r *reader) readLog(t *task.Task, op *chance.Stream, l *kafkaLog,
 	offset kafka.Offset) (next kafka.Offset) {
-	request, part := c.fetchLog(t, op, l.topic, l.id, offset)
+	request, part := r.fetchLog(t, op, l.topic, l.id, offset)
 	if part == nil {
 		return offset
 	}
-	if c.hasError(l, kafka.ErrorCode(part.ErrorCode), request) {
+	if r.hasError(l, kafka.ErrorCode(part.ErrorCode), request) {
 		return offset
 	}
-	got, err := c.Run.Reader.ReadAll(part.RecordBatches)
+	got, err := r.Run.Reader.ReadAll(part.RecordBatches)
 	if err != nil {
-		c.Fail("%s-%d: cannot decode the fetched records: %v", l.topic, l.id.Partition, err)
+		r.Fail("%s-%d: cannot decode the fetched records: %v", l.topic, l.id.Partition, err)
 		return offset
 	}
 	view := fetchResult{log: l, from: offset, next: got.Next(offset), batches: got.Batches,
 		records: got.Records, committed: request.IsolationLevel == 1, part: part,
-		healthy: c.Run.HealthySince > 0}
-	if wrong := view.check(); wrong != "" {
-		c.Fail("%s-%d, read from offset %d on: %s", l.topic, l.id.Partition, offset, wrong)
+		healthy: r.Run.HealthySince > 0}
+	if problem := view.check(); problem != "" {
+		r.Fail("%s-%d, read from offset %d on: %s", l.topic, l.id.Partition, offset, problem)
 	}
 	return view.next
 }
 
 // hasError reports whether a response has an error, which is legal only during faults.
-func (c *reader) hasError(l *kafkaLog, code kafka.ErrorCode, requested kmsg.Request) bool {
+func (r *reader) hasError(l *kafkaLog, code kafka.ErrorCode, request kmsg.Request) bool {
 	switch code {
 	case kafka.None:
 		return false
 	case kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable:
-		if c.Run.HealthySince == 0 {
+		if r.Run.HealthySince == 0 {
 			return true
 		}
 	}
-	c.Fail("%s-%d: %s returned %v", l.topic, l.id.Partition,
-		kmsg.NameForKey(requested.Key()), code)
+	r.Fail("%s-%d: %s returned %v", l.topic, l.id.Partition,
+		kmsg.NameForKey(request.Key()), code)
 	return true
 }
 
 // readAllLogs reads all logs after healing, at both isolation levels.
-func (c *reader) readAllLogs(t *task.Task, op *chance.Stream) {
-	if c.shared.taken == nil {
+func (r *reader) readAllLogs(t *task.Task, op *chance.Stream) {
+	if r.shared.taken == nil {
 		return
 	}
-	for _, l := range c.shared.taken.logs {
-		c.checkOpenWarning(l)
+	for _, l := range r.shared.taken.logs {
+		r.checkOpenWarning(l)
 		for offset := l.start; offset < l.end; {
-			next := c.readLog(t, op, l, offset)
+			next := r.readLog(t, op, l, offset)
 			if next == offset {
 				break // the last stable offset, or an already reported failure
 			}
 			offset = next
 		}
 	}
-	c.queryOffline(t, op)
-	c.checkGroups(t, op)
-	c.recoverLostBrokers(t, op)
+	r.queryOffline(t, op)
+	r.checkGroups(t, op)
+	r.recoverLostBrokers(t, op)
 }
 
 // checkOpenWarning checks that the broker warns of open transactions, which block consumers.
-func (c *reader) checkOpenWarning(l *kafkaLog) {
+func (r *reader) checkOpenWarning(l *kafkaLog) {
 	if slices.ContainsFunc(l.transactions, func(x *transaction) bool { return x.state == isOpen }) &&
-		!c.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
-		c.Fail("%s-%d has an open transaction, but no warning was logged", l.topic, l.id.Partition)
+		!r.Run.Cluster.Brokers[0].Tells("topic "+l.topic+" has open transactions") {
+		r.Fail("%s-%d has an open transaction, but no warning was logged", l.topic, l.id.Partition)
 	}
 }
 
 // endTransaction ends an open transaction with its planned outcome, and retries if the response is
 // lost. Half of the producers bump their epoch per transaction (KIP-890).
-func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
+func (r *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	for _, x := range l.transactions {
 		if x.state == hasEnded || op.OneIn(3) {
 			continue
@@ -166,33 +166,33 @@ func (c *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 		}
 		request.Markers = append(request.Markers, marker)
 		x.state = mayHaveEnded
-		_, response := c.CallLeader(t, l.id, request)
+		_, response := r.CallLeader(t, l.id, request)
 		reply, ok := response.(*kmsg.WriteTxnMarkersResponse)
 		if !ok {
 			return
 		}
 		code := kafka.ErrorCode(reply.Markers[0].Topics[0].Partitions[0].ErrorCode)
-		if !c.hasError(l, code, request) {
+		if !r.hasError(l, code, request) {
 			x.state, x.endedHere = hasEnded, true
-			c.World.Trace.Sometimes(coverage.TransactionEnded, true)
+			r.World.Trace.Sometimes(coverage.TransactionEnded, true)
 		}
 		return
 	}
 }
 
 // checkProducers checks that DescribeProducers lists each open transaction.
-func (c *reader) checkProducers(t *task.Task, l *kafkaLog) {
+func (r *reader) checkProducers(t *task.Task, l *kafkaLog) {
 	request := kmsg.NewPtrDescribeProducersRequest()
 	topic := kmsg.NewDescribeProducersRequestTopic()
 	topic.Topic, topic.Partitions = l.topic, []int32{int32(l.id.Partition)}
 	request.Topics = append(request.Topics, topic)
-	_, response := c.CallLeader(t, l.id, request)
+	_, response := r.CallLeader(t, l.id, request)
 	reply, ok := response.(*kmsg.DescribeProducersResponse)
 	if !ok {
 		return
 	}
 	part := &reply.Topics[0].Partitions[0]
-	if c.hasError(l, kafka.ErrorCode(part.ErrorCode), request) {
+	if r.hasError(l, kafka.ErrorCode(part.ErrorCode), request) {
 		return
 	}
 	began := map[int64]int64{}
@@ -202,14 +202,14 @@ func (c *reader) checkProducers(t *task.Task, l *kafkaLog) {
 	for _, x := range l.transactions {
 		if at, shown := began[int64(x.producer)]; x.state == isOpen && (!shown ||
 			at != int64(x.first)) {
-			c.Fail("%s-%d: producer %d has a transaction from offset %d on, and is shown with %d",
+			r.Fail("%s-%d: producer %d has a transaction from offset %d on, and is shown with %d",
 				l.topic, l.id.Partition, x.producer, x.first, at)
 		}
 	}
 }
 
 // checkEpochEnd checks that a leader epoch ends where the next begins.
-func (c *reader) checkEpochEnd(t *task.Task, op *chance.Stream, l *kafkaLog) {
+func (r *reader) checkEpochEnd(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	epoch := int(op.Below(uint64(len(l.epochs))))
 	if epoch+1 == len(l.epochs) || l.epochs[epoch+1] <= l.start {
 		return
@@ -223,25 +223,25 @@ func (c *reader) checkEpochEnd(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	one.Partition, one.CurrentLeaderEpoch, one.LeaderEpoch = int32(l.id.Partition), -1, int32(epoch)
 	topic.Partitions = append(topic.Partitions, one)
 	request.Topics = append(request.Topics, topic)
-	_, response := c.CallLeader(t, l.id, request)
+	_, response := r.CallLeader(t, l.id, request)
 	reply, ok := response.(*kmsg.OffsetForLeaderEpochResponse)
 	if !ok {
 		return
 	}
 	part := &reply.Topics[0].Partitions[0]
-	if !c.hasError(l, kafka.ErrorCode(part.ErrorCode), request) &&
+	if !r.hasError(l, kafka.ErrorCode(part.ErrorCode), request) &&
 		kafka.Offset(part.EndOffset) != l.epochs[epoch+1] {
-		c.Fail("%s-%d: leader epoch %d ended at offset %d, but the broker reports %d", l.topic,
+		r.Fail("%s-%d: leader epoch %d ended at offset %d, but the broker reports %d", l.topic,
 			l.id.Partition, epoch, l.epochs[epoch+1], part.EndOffset)
 	}
 }
 
 // queryOffline checks that an unusable log stays offline.
-func (c *reader) queryOffline(t *task.Task, op *chance.Stream) {
-	all := c.shared.taken.refused
+func (r *reader) queryOffline(t *task.Task, op *chance.Stream) {
+	all := r.shared.taken.offline
 	l := all[op.Below(uint64(len(all)))]
-	_, part := c.fetchLog(t, op, offlineTopic, l.id, 0)
+	_, part := r.fetchLog(t, op, offlineTopic, l.id, 0)
 	if part != nil && part.ErrorCode == 0 {
-		c.Fail("%s is served, though %s", l.dir(), l.why)
+		r.Fail("%s is served, though %s", l.dir(), l.reason)
 	}
 }

@@ -42,7 +42,7 @@ func (w *Workload) RoundTrip(n *harness.Node) {
 			fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", kafka.TopicID{200}))
 		disk.Put(dir+unknownLog, unknownRecords(n))
 	}
-	stopInMetadata(n)
+	appendShutdownRecords(n)
 	w.roundTripped = true
 }
 
@@ -59,7 +59,7 @@ func (w *Workload) checkRoundTrip(n *harness.Node) {
 	if !w.roundTripped || n.Run.World.Failure() != nil {
 		return
 	}
-	if !unknownIsAside(n) {
+	if !strayLogPreserved(n) {
 		n.Fail("the broker did not set aside a stray log")
 	}
 	if secured := n.Run.Shape.Traits.Secured; n.Tells("1 ACLs exist") == secured {
@@ -111,7 +111,7 @@ func raiseLevel(a *harness.Actor, t *task.Task) {
 	}
 }
 
-func unknownIsAside(n *harness.Node) bool {
+func strayLogPreserved(n *harness.Node) bool {
 	disk := n.Disk()
 	return slices.ContainsFunc(disk.Names(""), func(name string) bool {
 		if !strings.HasPrefix(name, unknownDir+".") || !strings.HasSuffix(name, "-stray") {
@@ -122,8 +122,9 @@ func unknownIsAside(n *harness.Node) bool {
 	})
 }
 
-// stopInMetadata appends what Kafka's controller writes when the only broker stops.
-func stopInMetadata(n *harness.Node) {
+// appendShutdownRecords appends the records that Kafka's controller writes when the only broker
+// stops.
+func appendShutdownRecords(n *harness.Node) {
 	m := metadatalog.Read(n)
 	if m.Image == nil {
 		return
@@ -148,7 +149,7 @@ func stopInMetadata(n *harness.Node) {
 	metadatalog.Append(n, &m, all)
 }
 
-// accessRecords holds access control and quota records.
+// accessRecords returns access control and quota records.
 func accessRecords() []record.Record {
 	ann, client := "ann", "client"
 	quota := func(name string, clients ...record.QuotaEntity) record.Record {

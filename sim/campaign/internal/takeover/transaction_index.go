@@ -15,7 +15,8 @@ import (
 // change what read_committed consumers receive. After healing, some indexes are removed or
 // corrupted while the broker is down.
 
-// CorruptTransactionIndexes does that in half of the runs with transactions, and reads all again.
+// CorruptTransactionIndexes corrupts transaction indexes in half of the takeover runs, and then
+// scans again.
 func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
 	r := w.run
 	if w.taken == nil || r.World.Failure() != nil {

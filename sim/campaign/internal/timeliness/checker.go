@@ -20,12 +20,12 @@ import (
 	"odradek/sim/client"
 )
 
-// Busy clients hide a missed wake-up or timer, because the next request does the work, and no
-// history shows a setting without effect or data that is never deleted. So some runs end with a
-// single client on idle brokers. It triggers one thing at a time and checks the effect against a
-// deadline: see long_poll.go, idle_session.go, dynamic_configs.go and expiry.go.
+// Busy clients hide a missed wake-up or timer, because the next request does the work. A history
+// also cannot reveal a setting that has no effect or data that is never deleted. So some runs end
+// with a single client on idle brokers. It triggers one action at a time and checks the effect
+// against a deadline: see long_poll.go, idle_session.go, dynamic_configs.go and expiry.go.
 const (
-	// timelyOneIn is the share of runs that end this way, with timelyChecks random checks each.
+	// One run in timelyOneIn ends this way, with timelyChecks random checks.
 	timelyOneIn  = 4
 	timelyChecks = 3
 	// housekeeping is the interval of the brokers' periodic tasks during the checks.
@@ -36,7 +36,7 @@ const (
 	timelyPoll = 25 * time.Millisecond
 )
 
-// checker is that client. Each check has a topic of its own.
+// checker is the client that runs the checks. Each check has its own topic.
 type checker struct {
 	*clients.TopicOwner
 	draw     chance.Stream
@@ -75,7 +75,7 @@ func Check(r *harness.Run) {
 
 // prepare synchronizes the clocks, and restarts the brokers with short intervals and with the
 // default timeouts, under which an idle cluster is stable.
-func (k *checker) prepare() {
+func (c *checker) prepare() {
 	var flags []config.Entry
 	set := func(value any, names ...string) {
 		for _, name := range names {
@@ -97,19 +97,19 @@ func (k *checker) prepare() {
 			set(d.Default, d.Name)
 		}
 	}
-	k.advanceClocks(0)
-	for _, n := range k.Run.Cluster.All {
+	c.advanceClocks(0)
+	for _, n := range c.Run.Cluster.All {
 		if err := n.AddFlags(flags...); err != nil {
 			n.Fail("its settings are rejected: %v", err)
 		}
-		k.Do("a node restarts", func(t *task.Task) { k.restart(t, n, n.Stop) })
+		c.Do("a node restarts", func(t *task.Task) { c.restart(t, n, n.Stop) })
 	}
-	k.Run.AwaitReplicas()
+	c.Run.AwaitReplicas()
 }
 
 // advanceClocks sets all wall clocks to the latest of them plus d.
-func (k *checker) advanceClocks(d time.Duration) {
-	machines, latest := append(k.Run.Cluster.Machines(), k.Node), k.Node.Wall()
+func (c *checker) advanceClocks(d time.Duration) {
+	machines, latest := append(c.Run.Cluster.Machines(), c.Node), c.Node.Wall()
 	for _, m := range machines {
 		latest = max(latest, m.Wall())
 	}
@@ -118,13 +118,13 @@ func (k *checker) advanceClocks(d time.Duration) {
 	}
 }
 
-// restart ends a node's process and waits until the next one serves.
-func (k *checker) restart(t *task.Task, n *harness.Node, end func()) {
+// restart stops a node's process by calling end, and waits until the next process serves.
+func (c *checker) restart(t *task.Task, n *harness.Node, end func()) {
 	for len(n.Shards()) == 0 {
 		t.Sleep(timelyPoll)
 	}
 	before := n.Incarnations()
-	k.Run.World.RunAt(k.Run.World.Now(), end)
+	c.Run.World.RunAt(c.Run.World.Now(), end)
 	for n.Incarnations() == before || len(n.Shards()) == 0 {
 		t.Sleep(timelyPoll)
 	}
@@ -132,76 +132,77 @@ func (k *checker) restart(t *task.Task, n *harness.Node, end func()) {
 
 // mayRestart sometimes restarts a broker: a deadline or a setting must survive a recovery, a leader
 // change and a coordinator reload.
-func (k *checker) mayRestart(t *task.Task, n *harness.Node) {
-	if !k.draw.OneIn(3) {
+func (c *checker) mayRestart(t *task.Task, n *harness.Node) {
+	if !c.draw.OneIn(3) {
 		return
 	}
 	end := n.Stop
-	if k.draw.OneIn(2) {
+	if c.draw.OneIn(2) {
 		end = n.Kill
 	}
-	k.restart(t, n, end)
-	k.settle(t)
+	c.restart(t, n, end)
+	c.settle(t)
 }
 
 // settle waits for a steady period.
-func (k *checker) settle(t *task.Task) {
-	k.within(t, "T-Settles", harness.ConvergenceTimeout, "leaders and ISRs stop changing",
-		func() bool { return k.Run.SteadyFor(0) })
+func (c *checker) settle(t *task.Task) {
+	c.within(t, "T-Settles", harness.ConvergenceTimeout, "leaders and ISRs stop changing",
+		func() bool { return c.Run.SteadyFor(0) })
 }
 
 // within fails the run unless a condition holds before a limit. A change of leader or ISR, such as
 // a preferred leader election, restarts the wait.
-func (k *checker) within(t *task.Task, rule string, limit time.Duration, what string,
+func (c *checker) within(t *task.Task, rule string, limit time.Duration, what string,
 	holds func() bool) {
 	for began := t.Now(); !holds(); t.Sleep(timelyPoll) {
 		waited := t.Now().Since(began)
-		if waited > limit && k.Run.SteadyFor(limit) || waited > harness.ConvergenceTimeout {
-			k.violates(rule, "not true after %v: %s", waited, what)
+		if waited > limit && c.Run.SteadyFor(limit) || waited > harness.ConvergenceTimeout {
+			c.violates(rule, "not true after %v: %s", waited, what)
 			return
 		}
 	}
-	k.World.Trace.Sometimes("campaign: "+rule+" is checked", true)
+	c.World.Trace.Sometimes("campaign: "+rule+" is checked", true)
 }
 
-func (k *checker) violates(rule, format string, args ...any) {
-	k.Run.Violation(rule, "On idle, healthy brokers things happen when they are due.", k.Name,
-		"%s: %s", k.Topic.Name, fmt.Sprintf(format, args...))
+func (c *checker) violates(rule, format string, args ...any) {
+	c.Run.Violation(rule, "On idle, healthy brokers things happen when they are due.", c.Name,
+		"%s: %s", c.Topic.Name, fmt.Sprintf(format, args...))
 }
 
-// onAllReplicas turns a condition on one broker into one on all that host the topic.
-func (k *checker) onAllReplicas(holds func(n *harness.Node) bool) func() bool {
+// onAllReplicas returns a condition that is true if holds is true for every broker that hosts the
+// topic.
+func (c *checker) onAllReplicas(holds func(n *harness.Node) bool) func() bool {
 	return func() bool {
-		return !slices.ContainsFunc(k.replicas, func(n *harness.Node) bool {
-			return n.Replica(k.Topic.Name, 0) == nil || !holds(n)
+		return !slices.ContainsFunc(c.replicas, func(n *harness.Node) bool {
+			return n.Replica(c.Topic.Name, 0) == nil || !holds(n)
 		})
 	}
 }
 
-// leaderNode is the broker that leads the topic.
-func (k *checker) leaderNode() *harness.Node {
-	return k.Run.Cluster.Node(k.Run.NewestImage().Topic(k.Topic.Name).Partition(0).Leader)
+// leaderNode returns the broker that leads the topic.
+func (c *checker) leaderNode() *harness.Node {
+	return c.Run.Cluster.Node(c.Run.NewestImage().Topic(c.Topic.Name).Partition(0).Leader)
 }
 
 // record builds a batch of one record with the current time.
-func (k *checker) record(key, value []byte) batch.Batch {
+func (c *checker) record(key, value []byte) batch.Batch {
 	b := batch.NewBuilder()
-	b.Append(k.World.Clock.Wall(), key, value)
+	b.Append(c.World.Clock.Wall(), key, value)
 	return b.Build()
 }
 
 // produce sends a batch to the leader, and returns the first result that is not transient.
-func (k *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopicPartition {
+func (c *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopicPartition {
 	request := rpc.NewProduce(check.AcksAll)
-	request.Add(k.Topic, 0, b)
+	request.Add(c.Topic, 0, b)
 	request.SetVersion(rpc.ProduceWithID)
 	if b.IsTransactional() {
-		request.TransactionID = &k.Topic.Name
+		request.TransactionID = &c.Topic.Name
 	}
 	for ; ; t.Sleep(client.RetryPause) {
-		_, response := k.CallLeader(t, k.Topic.Partition(0), &request.ProduceRequest)
+		_, response := c.CallLeader(t, c.Topic.Partition(0), &request.ProduceRequest)
 		if response, ok := response.(*kmsg.ProduceResponse); ok {
-			part := rpc.ProduceResult(response, k.Topic, 0)
+			part := rpc.ProduceResult(response, c.Topic, 0)
 			if !rpc.IsTransientInCluster(kafka.ErrorCode(part.ErrorCode)) {
 				return part
 			}
@@ -209,11 +210,11 @@ func (k *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopi
 	}
 }
 
-// write is produce for a batch that must be accepted. It returns the base offset.
-func (k *checker) write(t *task.Task, b batch.Batch) kafka.Offset {
-	part := k.produce(t, b)
+// write produces a batch that must be accepted, and returns its base offset.
+func (c *checker) write(t *task.Task, b batch.Batch) kafka.Offset {
+	part := c.produce(t, b)
 	if part.ErrorCode != 0 {
-		k.Fail("%s: Produce fails with %v", k.Topic.Name, kafka.ErrorCode(part.ErrorCode))
+		c.Fail("%s: Produce fails with %v", c.Topic.Name, kafka.ErrorCode(part.ErrorCode))
 	}
 	return kafka.Offset(part.BaseOffset)
 }

@@ -11,8 +11,8 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// checkLog compares the recovered log with the appended batches, and stops expecting those legally
-// lost in a crash.
+// checkLog compares the recovered log with the appended batches, and drops the batches that a crash
+// legally lost from the expected state.
 func (f *Follower) checkLog(t *task.Task, l *log.Log) error {
 	end := l.LogEndOffset()
 	least := f.flushed
@@ -106,16 +106,16 @@ func (f *Follower) Check() {
 	if r.World.Failure() != nil {
 		return
 	}
-	looked := func(what string) {
+	killAndVerify := func(what string) {
 		before := f.verified
 		if f.Node.Up() {
 			f.Node.Kill()
 		}
 		r.Await(what, harness.StepTimeout, func() bool { return f.verified > before })
 	}
-	looked("the follower has its log")
+	killAndVerify("the follower has its log")
 	if !r.Shape.BackgroundFlush {
 		r.World.Plan().During(f.Node.PowerLoss)
-		looked("the follower has its log after a loss of power")
+		killAndVerify("the follower has its log after a loss of power")
 	}
 }

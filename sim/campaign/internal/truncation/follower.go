@@ -26,7 +26,7 @@ import (
 //	truncated   0 .. to                       also legal if the crash interrupts a truncation
 
 const (
-	// followerPause is how long a follower waits for its leader.
+	// followerPause is the pause between the follower's operations.
 	followerPause = 3 * time.Millisecond
 )
 

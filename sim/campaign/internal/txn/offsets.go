@@ -14,14 +14,14 @@ import (
 )
 
 // commitOffset commits the transaction's number as the group's offset.
-func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt, old bool) bool {
+func (p *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt, old bool) bool {
 	if old {
 		q := kmsg.NewPtrAddOffsetsToTxnRequest()
 		q.SetVersion(rpc.DrawVersion(op, 0, 4))
-		q.TransactionalID, q.ProducerID, q.ProducerEpoch = m.id, int64(m.producer), int16(m.epoch)
+		q.TransactionalID, q.ProducerID, q.ProducerEpoch = p.id, int64(p.producer), int16(p.epoch)
 		q.Group = transactedGroup
-		if m.retry(t, func() kafka.ErrorCode {
-			response, ok := m.coordinate(t, op, q).(*kmsg.AddOffsetsToTxnResponse)
+		if p.retry(t, func() kafka.ErrorCode {
+			response, ok := p.coordinate(t, op, q).(*kmsg.AddOffsetsToTxnResponse)
 			if !ok {
 				return kafka.ErrNetworkException
 			}
@@ -36,77 +36,78 @@ func (m *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 		q.SetVersion(rpc.DrawVersion(op, 0, 4))
 	}
 	q.Group = transactedGroup
-	one.commits(transactedGroup, m.shared.transactedPartition(m.place), int64(m.count))
-	if m.commit(t, op, q, m.place, int64(m.count)) != kafka.None {
+	one.recordOffset(transactedGroup, p.shared.transactedPartition(p.offsetPartition), int64(p.count))
+	if p.commit(t, op, q, p.offsetPartition, int64(p.count)) != kafka.None {
 		return false
 	}
 	// In a cluster, a deposed coordinator may still respond.
-	if m.Run.Shape.Nodes == 1 && op.OneIn(4) {
-		if conn := m.Client.Coordinator(t, transactedGroup, rpc.DrawVersion(op, 0, 6)); conn != nil {
-			_, one.stable = stableOffset(t, conn, transactedGroup, m.place)
+	if p.Run.Shape.Nodes == 1 && op.OneIn(4) {
+		if conn := p.Client.Coordinator(t, transactedGroup, rpc.DrawVersion(op, 0, 6)); conn != nil {
+			_, one.stable = stableOffset(t, conn, transactedGroup, p.offsetPartition)
 			conn.Close()
 		}
 	}
 	if q.Version >= 3 && op.OneIn(8) {
-		m.commitAsZombie(t, op, q)
+		p.commitAsZombie(t, op, q)
 	}
-	if m.Run.Healed && op.OneIn(4) {
-		m.commitOutsideTxn(t, op)
+	if p.Run.Healed && op.OneIn(4) {
+		p.commitOutsideTxn(t, op)
 	}
 	return true
 }
 
-// commits records a transaction's offset commit.
-func (a *attempt) commits(group string, partition kafka.TopicPartition, offset int64) {
+// recordOffset records a transaction's offset commit.
+func (a *attempt) recordOffset(group string, partition kafka.TopicPartition, offset int64) {
 	a.Offsets = []transactions.Offset{{Group: group, Partition: partition,
 		Offset: kafka.Offset(offset)}}
 }
 
 // commitAsZombie commits as an unknown member, like a client that missed a rebalance (KIP-447).
-func (m *txnProducer) commitAsZombie(t *task.Task, op *chance.Stream,
+func (p *txnProducer) commitAsZombie(t *task.Task, op *chance.Stream,
 	q *kmsg.TxnOffsetCommitRequest) {
-	if q.MemberID, q.Generation = "gone", 1; m.count%2 == 0 {
-		q.Group = derivedGroup // which may have members
+	if q.MemberID, q.Generation = "gone", 1; p.count%2 == 0 {
+		q.Group = derivedGroup // this group may have members
 	}
-	response, ok := m.callGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
+	response, ok := p.callGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
 	if ok && len(response.Topics) == 1 && response.Topics[0].Partitions[0].ErrorCode == 0 {
-		m.Fail("%s accepted transactional offsets from an unknown member", q.Group)
+		p.Fail("%s accepted transactional offsets from an unknown member", q.Group)
 	}
 }
 
-// commitOutsideTxn commits an offset outside the transaction while that has one pending. The later
-// commit wins, whatever the transaction's outcome.
-func (m *txnProducer) commitOutsideTxn(t *task.Task, op *chance.Stream) {
+// commitOutsideTxn commits an offset outside the transaction while the transaction has a pending
+// offset. The later commit wins, whatever the transaction's outcome.
+func (p *txnProducer) commitOutsideTxn(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.SetVersion(7)
 	q.Group = transactedGroup
-	p := kmsg.NewOffsetCommitRequestTopicPartition()
-	p.Partition, p.Offset = m.place, plainOffsets+int64(m.count)
+	part := kmsg.NewOffsetCommitRequestTopicPartition()
+	part.Partition, part.Offset = p.offsetPartition, plainOffsets+int64(p.count)
 	q.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: transacted,
-		Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
-	response, ok := m.callGroup(t, op, q.Group, q).(*kmsg.OffsetCommitResponse)
+		Partitions: []kmsg.OffsetCommitRequestTopicPartition{part}}}
+	response, ok := p.callGroup(t, op, q.Group, q).(*kmsg.OffsetCommitResponse)
 	if !ok || len(response.Topics) != 1 || response.Topics[0].Partitions[0].ErrorCode != 0 {
-		m.unsure = true
+		p.unsure = true
 		return
 	}
-	plain := m.attempt(fmt.Sprintf("what %s commits outside of transactions", m.Name))
-	plain.Outcome, plain.Producer = check.OK, transactions.Producer{} // no epoch matters for it
-	plain.commits(q.Group, m.shared.transactedPartition(m.place), p.Offset)
+	plain := p.attempt(fmt.Sprintf("what %s commits outside of transactions", p.Name))
+	// it does not depend on a producer epoch
+	plain.Outcome, plain.Producer = check.OK, transactions.Producer{}
+	plain.recordOffset(q.Group, p.shared.transactedPartition(p.offsetPartition), part.Offset)
 }
 
 // plainOffsets is the first offset used for non-transactional commits.
 const plainOffsets = 1 << 40
 
 // commit retries an offset commit until it has a definite outcome.
-func (m *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetCommitRequest,
+func (p *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetCommitRequest,
 	partition int32, offset int64) kafka.ErrorCode {
-	q.TransactionalID, q.ProducerID, q.ProducerEpoch = m.id, int64(m.producer), int16(m.epoch)
-	p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
-	p.Partition, p.Offset = partition, offset
+	q.TransactionalID, q.ProducerID, q.ProducerEpoch = p.id, int64(p.producer), int16(p.epoch)
+	part := kmsg.NewTxnOffsetCommitRequestTopicPartition()
+	part.Partition, part.Offset = partition, offset
 	q.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: transacted,
-		Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
-	return m.retry(t, func() kafka.ErrorCode {
-		conn := m.Client.Coordinator(t, q.Group, rpc.DrawVersion(op, 0, 6))
+		Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{part}}}
+	return p.retry(t, func() kafka.ErrorCode {
+		conn := p.Client.Coordinator(t, q.Group, rpc.DrawVersion(op, 0, 6))
 		if conn == nil {
 			return kafka.ErrNetworkException
 		}
@@ -121,9 +122,9 @@ func (m *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetC
 }
 
 // callGroup sends one request to a group's coordinator.
-func (m *txnProducer) callGroup(t *task.Task, op *chance.Stream, group string,
+func (p *txnProducer) callGroup(t *task.Task, op *chance.Stream, group string,
 	q kmsg.Request) kmsg.Response {
-	conn := m.Client.Coordinator(t, group, rpc.DrawVersion(op, 0, 6))
+	conn := p.Client.Coordinator(t, group, rpc.DrawVersion(op, 0, 6))
 	if conn == nil {
 		return nil
 	}

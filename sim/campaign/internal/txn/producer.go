@@ -27,13 +27,14 @@ import (
 type txnProducer struct {
 	*harness.Actor
 	shared *workload
-	// id is the transactional ID, place the partition whose offset only this one commits.
-	id    string
-	place int32
+	// id is the transactional ID. offsetPartition is the partition whose group offset only this
+	// producer commits.
+	id              string
+	offsetPartition int32
 	// member is the member ID for offset commits, or "".
 	member string
 	conn   *client.Conn
-	// producer and epoch are NoProducerID before the first, and after an error.
+	// producer is NoProducerID before the first InitProducerId and after an error. epoch is its epoch.
 	producer kafka.ProducerID
 	epoch    kafka.ProducerEpoch
 	// old is set if the last transaction used the old protocol.
@@ -46,7 +47,7 @@ type txnProducer struct {
 	// abortedEarly is set if the last transaction was aborted with a batch in flight. The epoch must
 	// be bumped before the next.
 	abortedEarly bool
-	// seenTo is the position of its read_committed fetches during the workload.
+	// seenTo is the furthest position of its read_committed fetches in each partition.
 	seenTo [transactedPartitions]int64
 	// unsure is set if a non-transactional commit may still take effect.
 	unsure bool
@@ -54,17 +55,17 @@ type txnProducer struct {
 	// the next transaction.
 	late *kmsg.EndTxnRequest
 	// marked lists the partitions that have the last transaction's marker before they accept the next
-	// one's records; see ended.
+	// one's records; see recordMarkers.
 	marked [transactedPartitions]bool
 }
 
 // attempt is one transaction and its known outcome.
 type attempt struct {
 	transactions.Transaction
-	// counts are how many records it has sent to each partition.
+	// counts holds the number of records sent to each partition.
 	counts [transactedPartitions]int
-	// stable is set if the group's offset was reported as stable after this transaction sent another,
-	// so it must have ended by then.
+	// stable is set if OffsetFetch reported the group's offset as stable after this transaction had
+	// sent an offset commit. The transaction must have ended by then.
 	stable bool
 }
 
@@ -82,202 +83,204 @@ const (
 func (w *workload) newTransactor(a *harness.Actor) harness.Role {
 	a.ShortTimeouts = true
 	m := &txnProducer{Actor: a, shared: w, producer: kafka.NoProducerID,
-		place: int32(len(w.transactors))}
-	m.id = fmt.Sprintf("transactor-%d", len(w.transactors)/2) // two share one
+		offsetPartition: int32(len(w.transactors))}
+	m.id = fmt.Sprintf("transactor-%d", len(w.transactors)/2) // two producers share each ID
 	w.transactors = append(w.transactors, m)
 	return m
 }
 
-func (m *txnProducer) Step(t *task.Task, op *chance.Stream) {
-	if m.shared.transactedID == (kafka.TopicID{}) &&
-		!m.ensureTopic(t, transacted, &m.shared.transactedID) {
+func (p *txnProducer) Step(t *task.Task, op *chance.Stream) {
+	if p.shared.transactedID == (kafka.TopicID{}) &&
+		!p.ensureTopic(t, transacted, &p.shared.transactedID) {
 		return
 	}
 	// A client that switches to the new protocol bumps its epoch first. Otherwise its writes could
 	// join the previous transaction until the markers are written (KAFKA-18227).
 	old := op.OneIn(3)
-	if (m.producer == kafka.NoProducerID || m.old && !old || m.abortedEarly) && !m.begin(t, op) {
+	if (p.producer == kafka.NoProducerID || p.old && !old || p.abortedEarly) &&
+		!p.initProducerID(t, op) {
 		return
 	}
-	m.old, m.abortedEarly = old, false
-	m.transact(t, op, old)
+	p.old, p.abortedEarly = old, false
+	p.transact(t, op, old)
 }
 
-// Finish ends any open transaction after healing.
-func (m *txnProducer) Finish(*task.Task) { m.leave() }
+// Finish closes the connection to the coordinator.
+func (p *txnProducer) Finish(*task.Task) { p.disconnect() }
 
-func (m *txnProducer) leave() {
-	if m.conn != nil {
-		m.conn.Close()
-		m.conn = nil
+func (p *txnProducer) disconnect() {
+	if p.conn != nil {
+		p.conn.Close()
+		p.conn = nil
 	}
 }
 
 // ensureTopic creates one of the workload's topics unless it exists, and stores its ID in id.
-func (m *txnProducer) ensureTopic(t *task.Task, name string, id *kafka.TopicID) bool {
+func (p *txnProducer) ensureTopic(t *task.Task, name string, id *kafka.TopicID) bool {
 	policy := config.CleanupDelete
-	// where each record has its own key
-	if name == transacted && len(m.Run.Shape.CleanerSettings) > 0 {
+	// Compaction is safe for this topic, because each record has a unique key.
+	if name == transacted && len(p.Run.Shape.CleanerSettings) > 0 {
 		policy = config.CleanupCompact
 	}
-	return clients.EnsureTopic(m.Actor, t, name, transactedPartitions, policy, id)
+	return clients.EnsureTopic(p.Actor, t, name, transactedPartitions, policy, id)
 }
 
-// begin sends InitProducerId, which also aborts any open transaction of the transactional ID.
-func (m *txnProducer) begin(t *task.Task, op *chance.Stream) bool {
+// initProducerID sends InitProducerId, which also aborts any open transaction of the transactional
+// ID.
+func (p *txnProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	q := kmsg.NewPtrInitProducerIDRequest()
 	q.SetVersion(rpc.DrawVersion(op, 0, 5))
-	m.timeout = 200*time.Millisecond + time.Duration(op.Below(3000))*time.Millisecond
-	q.TransactionalID, q.TransactionTimeoutMillis = &m.id, int32(m.timeout.Milliseconds())
-	if m.producer != kafka.NoProducerID && q.Version >= 3 {
-		q.ProducerID, q.ProducerEpoch = int64(m.producer), int16(m.epoch)
+	p.timeout = 200*time.Millisecond + time.Duration(op.Below(3000))*time.Millisecond
+	q.TransactionalID, q.TransactionTimeoutMillis = &p.id, int32(p.timeout.Milliseconds())
+	if p.producer != kafka.NoProducerID && q.Version >= 3 {
+		q.ProducerID, q.ProducerEpoch = int64(p.producer), int16(p.epoch)
 	}
-	replaced := q.ProducerID >= 0 && m.isReplaced()
-	response, ok := m.coordinate(t, op, q).(*kmsg.InitProducerIDResponse)
+	replaced := q.ProducerID >= 0 && p.isReplaced()
+	response, ok := p.coordinate(t, op, q).(*kmsg.InitProducerIDResponse)
 	if !ok || response.ErrorCode != 0 {
-		m.producer = kafka.NoProducerID
+		p.producer = kafka.NoProducerID
 		return false
 	}
 	if replaced {
-		m.Fail("InitProducerId accepted fenced epoch %d of %s",
-			m.epoch, m.id)
+		p.Fail("InitProducerId accepted fenced epoch %d of %s",
+			p.epoch, p.id)
 	}
-	m.producer = kafka.ProducerID(response.ProducerID)
-	m.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
-	m.sequences, m.marked = [transactedPartitions]kafka.Sequence{}, [transactedPartitions]bool{}
+	p.producer = kafka.ProducerID(response.ProducerID)
+	p.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
+	p.sequences, p.marked = [transactedPartitions]kafka.Sequence{}, [transactedPartitions]bool{}
 	return true
 }
 
 // isReplaced reports whether another producer is known to have taken over the transactional ID.
-func (m *txnProducer) isReplaced() bool {
-	return slices.ContainsFunc(m.shared.transactors, func(other *txnProducer) bool {
-		return other.id == m.id && other.producer == m.producer && other.epoch > m.epoch
+func (p *txnProducer) isReplaced() bool {
+	return slices.ContainsFunc(p.shared.transactors, func(other *txnProducer) bool {
+		return other.id == p.id && other.producer == p.producer && other.epoch > p.epoch
 	})
 }
 
 // attempt records the start of a transaction.
-func (m *txnProducer) attempt(name string) *attempt {
-	m.began = m.Run.World.Now()
-	begun := m.Run.Recorder.Stamp()
+func (p *txnProducer) attempt(name string) *attempt {
+	p.began = p.Run.World.Now()
+	begun := p.Run.Recorder.Stamp()
 	one := &attempt{Transaction: transactions.Transaction{Name: name, Begun: check.Event(begun),
-		Operation: m.Run.Recorder.Operation(m.Process, begun),
-		Producer:  transactions.Producer{TransactionalID: m.id, ID: m.producer, Epoch: m.epoch}}}
+		Operation: p.Run.Recorder.Operation(p.Process, begun),
+		Producer:  transactions.Producer{TransactionalID: p.id, ID: p.producer, Epoch: p.epoch}}}
 	one.Call, one.Outcome = check.Never, check.Failed
-	m.shared.attempts = append(m.shared.attempts, one)
+	p.shared.attempts = append(p.shared.attempts, one)
 	return one
 }
 
 // transact runs one transaction.
-func (m *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
-	m.count++
-	one := m.attempt(fmt.Sprintf("%s/%d", m.Name, m.count))
+func (p *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
+	p.count++
+	one := p.attempt(fmt.Sprintf("%s/%d", p.Name, p.count))
 	for range 1 + op.Below(4) {
-		if !m.write(t, op, one, int32(op.Below(transactedPartitions)), old) {
-			m.producer = kafka.NoProducerID
+		if !p.write(t, op, one, int32(op.Below(transactedPartitions)), old) {
+			p.producer = kafka.NoProducerID
 			return
 		}
 	}
-	if m.late != nil && op.OneIn(8) {
-		m.coordinate(t, op, m.late)
+	if p.late != nil && op.OneIn(8) {
+		p.coordinate(t, op, p.late)
 	}
 	marker := op.Fork("late marker")
-	if partition := int32(marker.Below(transactedPartitions)); !old && m.marked[partition] &&
+	if partition := int32(marker.Below(transactedPartitions)); !old && p.marked[partition] &&
 		one.counts[partition] > 0 && marker.OneIn(4) {
-		m.sendStaleMarker(t, &marker, partition)
+		p.sendStaleMarker(t, &marker, partition)
 	}
-	if op.OneIn(2) && !m.commitOffset(t, op, one, old) {
-		m.producer = kafka.NoProducerID
+	if op.OneIn(2) && !p.commitOffset(t, op, one, old) {
+		p.producer = kafka.NoProducerID
 		return
 	}
 	if op.OneIn(2) {
-		m.sampleCommitted(t, op)
+		p.sampleCommitted(t, op)
 	}
 	if op.OneIn(12) {
-		m.abortInFlight(t, op, one, old)
+		p.abortInFlight(t, op, one, old)
 		return
 	}
 	if op.OneIn(10) {
-		t.Sleep(m.timeout * 3 / 2)
+		t.Sleep(p.timeout * 3 / 2)
 	}
 	if op.OneIn(20) { // the client crashes with the transaction open
-		m.producer = kafka.NoProducerID
+		p.producer = kafka.NoProducerID
 		return
 	}
-	if m.conn != nil && op.OneIn(12) { // the client crashes before the response arrives
-		one.Call, one.Outcome = check.Event(m.Run.Recorder.Stamp()), check.Unknown
-		m.conn.Send(m.endRequest(op, true, old), true)
-		m.producer = kafka.NoProducerID
+	if p.conn != nil && op.OneIn(12) { // the client crashes before the response arrives
+		one.Call, one.Outcome = check.Event(p.Run.Recorder.Stamp()), check.Unknown
+		p.conn.Send(p.endRequest(op, true, old), true)
+		p.producer = kafka.NoProducerID
 		return
 	}
-	m.end(t, op, one, !op.OneIn(3), old)
-	if !old && m.producer != kafka.NoProducerID && op.OneIn(8) {
+	p.end(t, op, one, !op.OneIn(3), old)
+	if !old && p.producer != kafka.NoProducerID && op.OneIn(8) {
 		// A new client may abort an empty transaction while the previous markers are being written.
 		t.Sleep(op.Tail(time.Millisecond))
-		m.end(t, op, m.attempt(one.Name+" and nothing"), false, old)
+		p.end(t, op, p.attempt(one.Name+" and nothing"), false, old)
 	}
 }
 
 // write retries a batch until it has an outcome. It reports false if the transaction cannot
 // continue.
-func (m *txnProducer) write(t *task.Task, op *chance.Stream, one *attempt, partition int32,
+func (p *txnProducer) write(t *task.Task, op *chance.Stream, one *attempt, partition int32,
 	old bool) bool {
-	if old && !m.add(t, op, partition) {
+	if old && !p.add(t, op, partition) {
 		return false
 	}
-	b, records := m.batchFor(op, one, partition)
-	code := m.send(t, op, transacted, m.shared.transactedPartition(partition), b, old)
-	m.sequences[partition] = m.sequences[partition].Plus(records)
+	b, records := p.batchFor(op, one, partition)
+	code := p.send(t, op, transacted, p.shared.transactedPartition(partition), b, old)
+	p.sequences[partition] = p.sequences[partition].Plus(records)
 	return code == kafka.None
 }
 
 // batchFor returns a partition's next batch and its record count.
-func (m *txnProducer) batchFor(op *chance.Stream, one *attempt,
+func (p *txnProducer) batchFor(op *chance.Stream, one *attempt,
 	partition int32) (batch.Batch, int32) {
-	b := batch.NewBuilder().Producer(m.producer, m.epoch, m.sequences[partition]).Transactional()
+	b := batch.NewBuilder().Producer(p.producer, p.epoch, p.sequences[partition]).Transactional()
 	records := int32(1 + op.Below(3))
 	for range records {
 		value := fmt.Sprintf("%s/%d/%d", one.Name, partition, one.counts[partition])
 		one.counts[partition]++
 		one.Records = append(one.Records, transactions.Record{
-			Partition: m.shared.transactedPartition(partition), Hash: check.HashOf([]byte(value))})
-		b.Append(m.World.Clock.Wall(), []byte(value), []byte(value))
+			Partition: p.shared.transactedPartition(partition), Hash: check.HashOf([]byte(value))})
+		b.Append(p.World.Clock.Wall(), []byte(value), []byte(value))
 	}
 	return b.Build(), records
 }
 
 // abortInFlight aborts the transaction with a batch in flight.
-func (m *txnProducer) abortInFlight(t *task.Task, op *chance.Stream, one *attempt, old bool) {
+func (p *txnProducer) abortInFlight(t *task.Task, op *chance.Stream, one *attempt, old bool) {
 	partition := int32(op.Below(transactedPartitions))
-	if old && !m.add(t, op, partition) {
-		m.producer = kafka.NoProducerID
+	if old && !p.add(t, op, partition) {
+		p.producer = kafka.NoProducerID
 		return
 	}
-	b, _ := m.batchFor(op, one, partition)
-	to := m.shared.transactedPartition(partition)
-	if conn := m.Client.Leader(t, to); conn != nil {
-		conn.Send(m.produceRequest(op, transacted, to, b, old), true)
+	b, _ := p.batchFor(op, one, partition)
+	to := p.shared.transactedPartition(partition)
+	if conn := p.Client.Leader(t, to); conn != nil {
+		conn.Send(p.produceRequest(op, transacted, to, b, old), true)
 	}
-	m.abortedEarly = true
-	m.end(t, op, one, false, old)
+	p.abortedEarly = true
+	p.end(t, op, one, false, old)
 }
 
 // end commits or aborts the transaction and records the outcome.
-func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit, old bool) {
-	q := m.endRequest(op, commit, old)
+func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit, old bool) {
+	q := p.endRequest(op, commit, old)
 	if commit {
-		one.Call = check.Event(m.Run.Recorder.Stamp())
+		one.Call = check.Event(p.Run.Recorder.Stamp())
 	}
 	var response *kmsg.EndTxnResponse
 	again := false
-	code := m.retry(t, func() kafka.ErrorCode {
+	code := p.retry(t, func() kafka.ErrorCode {
 		code := kafka.ErrNetworkException
 		var ok bool
-		if response, ok = m.coordinate(t, op, q).(*kmsg.EndTxnResponse); ok {
+		if response, ok = p.coordinate(t, op, q).(*kmsg.EndTxnResponse); ok {
 			code = kafka.ErrorCode(response.ErrorCode)
 		}
 		if rpc.IsRetriableInTxn(code) {
 			if again = true; commit {
-				one.Outcome = check.Unknown // it may have had its effect
+				one.Outcome = check.Unknown // it may have taken effect
 			}
 		}
 		return code
@@ -285,19 +288,20 @@ func (m *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	if code == kafka.None && commit {
 		one.Outcome = check.OK
 		if one.stable {
-			m.Fail("%s received a stable offset while %s had a pending offset commit", m.Name, one.Name)
+			p.Fail("%s received a stable offset while %s had a pending offset commit", p.Name, one.Name)
 		}
 	}
 	if code != kafka.None || old && again {
-		// An earlier request may still be in flight. An old client's could end the next transaction.
-		m.producer = kafka.NoProducerID
+		// An earlier request may still be in flight. With the old protocol it could end the next
+		// transaction.
+		p.producer = kafka.NoProducerID
 		return
 	}
-	m.ended(one, old)
-	if m.late = nil; !old {
-		m.late = q
-		m.producer = kafka.ProducerID(response.ProducerID)
-		m.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
-		m.sequences = [transactedPartitions]kafka.Sequence{}
+	p.recordMarkers(one, old)
+	if p.late = nil; !old {
+		p.late = q
+		p.producer = kafka.ProducerID(response.ProducerID)
+		p.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
+		p.sequences = [transactedPartitions]kafka.Sequence{}
 	}
 }

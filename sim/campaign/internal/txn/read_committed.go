@@ -12,8 +12,8 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// committedReader reads a partition as a consumer with isolation.level=read_committed does: the
-// broker says which transactions were aborted, and the client leaves their records out.
+// committedReader reads a partition like a consumer with isolation.level=read_committed: the broker
+// lists the aborted transactions, and the client skips their records.
 type committedReader struct {
 	topic     string
 	partition kafka.TopicPartition
@@ -47,7 +47,7 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	if !ok || len(reply.Topics) != 1 || reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return nil, false
 	}
-	got, err := r.take(&reply.Topics[0].Partitions[0])
+	got, err := r.process(&reply.Topics[0].Partitions[0])
 	if err != nil {
 		a.Fail("%s-%d: cannot decode the fetched records: %v", r.topic, r.partition.Partition, err)
 		return nil, false
@@ -55,11 +55,11 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	return got, true
 }
 
-// take processes fetched batches and advances past them.
-func (r *committedReader) take(part *kmsg.FetchResponseTopicPartition) (got []committedRecord,
+// process filters fetched batches and advances past them.
+func (r *committedReader) process(part *kmsg.FetchResponseTopicPartition) (got []committedRecord,
 	err error) {
-	over := part.AbortedTransactions
-	order.Sort(over, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
+	pending := part.AbortedTransactions
+	order.Sort(pending, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
 		return cmp.Compare(a.FirstOffset, b.FirstOffset)
 	})
 	for rest := part.RecordBatches; len(rest) > 0; {
@@ -67,9 +67,9 @@ func (r *committedReader) take(part *kmsg.FetchResponseTopicPartition) (got []co
 		if b, rest, err = batch.Next(rest); err != nil {
 			return got, err
 		}
-		for len(over) > 0 && over[0].FirstOffset <= int64(b.LastOffset()) {
-			r.aborted[kafka.ProducerID(over[0].ProducerID)] = true
-			over = over[1:]
+		for len(pending) > 0 && pending[0].FirstOffset <= int64(b.LastOffset()) {
+			r.aborted[kafka.ProducerID(pending[0].ProducerID)] = true
+			pending = pending[1:]
 		}
 		from := r.offset
 		r.offset = int64(b.NextOffset())

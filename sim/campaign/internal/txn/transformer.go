@@ -29,7 +29,7 @@ type transformer struct {
 const (
 	derived      = "derived"
 	derivedGroup = "derived-group"
-	// derivedMax is how many records a transaction of a transformer has at most.
+	// derivedMax limits the records in a transformer's transaction.
 	derivedMax = 5
 )
 
@@ -46,7 +46,7 @@ func (f *transformer) Step(t *task.Task, op *chance.Stream) {
 		f.shared.derivedID == (kafka.TopicID{}) && !f.ensureTopic(t, derived, &f.shared.derivedID),
 		!f.heartbeat(t, op, f.memberEpoch), len(f.assigned) == 0:
 		return
-	case f.producer == kafka.NoProducerID && !f.begin(t, op):
+	case f.producer == kafka.NoProducerID && !f.initProducerID(t, op):
 		f.resetPositions() // the last transaction's outcome is unknown
 		return
 	}
@@ -79,23 +79,24 @@ func (f *transformer) transform(t *task.Task, op *chance.Stream, partition int32
 	}
 	f.sequences[partition] = f.sequences[partition].Plus(int32(len(got)))
 	to := kafka.TopicPartition{Topic: f.shared.derivedID, Partition: kafka.Partition(partition)}
-	fine := f.send(t, op, derived, to, b.Build(), false) == kafka.None
-	if fine {
+	succeeded := f.send(t, op, derived, to, b.Build(), false) == kafka.None
+	if succeeded {
 		q := kmsg.NewPtrTxnOffsetCommitRequest()
 		q.SetVersion(5)
 		q.Group, q.MemberID, q.Generation = derivedGroup, f.member, f.memberEpoch
-		one.commits(derivedGroup, f.shared.transactedPartition(partition), f.readers[partition].offset)
-		fine = f.commit(t, op, q, partition, f.readers[partition].offset) == kafka.None
+		one.recordOffset(derivedGroup, f.shared.transactedPartition(partition),
+			f.readers[partition].offset)
+		succeeded = f.commit(t, op, q, partition, f.readers[partition].offset) == kafka.None
 	}
-	if f.end(t, op, one, fine && !op.OneIn(5), false); one.Outcome != check.OK {
+	if f.end(t, op, one, succeeded && !op.OneIn(5), false); one.Outcome != check.OK {
 		f.resetPositions()
 	}
 }
 
 func (f *transformer) resetPositions() { f.readers = [transactedPartitions]*committedReader{} }
 
-// heartbeat sends a heartbeat, joins with epoch 0 and leaves with -1. It reports whether it is a
-// member.
+// heartbeat sends a ConsumerGroupHeartbeat. Epoch 0 joins the group and -1 leaves it. It reports
+// whether the transformer is a member.
 func (f *transformer) heartbeat(t *task.Task, op *chance.Stream, epoch int32) bool {
 	conn := f.Client.Coordinator(t, derivedGroup, rpc.DrawVersion(op, 0, 6))
 	if conn == nil {
@@ -114,7 +115,7 @@ func (f *transformer) heartbeat(t *task.Task, op *chance.Stream, epoch int32) bo
 	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	switch {
 	case !ok || epoch < 0:
-		return false // it does not learn that it has left
+		return false // keep the old membership, and continue as a zombie
 	case reply.ErrorCode != 0:
 		if code := kafka.ErrorCode(reply.ErrorCode); code == kafka.ErrUnknownMemberID ||
 			code == kafka.ErrFencedMemberEpoch {
@@ -142,10 +143,10 @@ func (f *transformer) fetchPosition(t *task.Task, op *chance.Stream, partition i
 		return false
 	}
 	defer conn.Close()
-	place, ok := stableOffset(t, conn, derivedGroup, partition)
+	offset, ok := stableOffset(t, conn, derivedGroup, partition)
 	if ok {
 		from := kafka.TopicPartition{Topic: f.shared.transactedID, Partition: kafka.Partition(partition)}
-		f.readers[partition] = newCommittedReader(transacted, from, max(0, place))
+		f.readers[partition] = newCommittedReader(transacted, from, max(0, offset))
 	}
 	return ok
 }

@@ -31,52 +31,52 @@ type verifier struct {
 
 // checkTransactions reads the committed data and checks it against the clients' history with
 // jepsen/check/transactions.
-func (s *verifier) checkTransactions(t *task.Task) {
-	if s.shared.transactedID == (kafka.TopicID{}) || s.Run.Cluster.RefusesToStart() {
+func (v *verifier) checkTransactions(t *task.Task) {
+	if v.shared.transactedID == (kafka.TopicID{}) || v.Run.Cluster.RefusesToStart() {
 		return
 	}
-	h := &transactions.History{Rules: transactions.Rules{Loses: s.Run.Cluster.LossAllowed()},
-		Reads: slices.Clone(s.shared.committedReads),
-		Names: map[kafka.TopicID]string{s.shared.transactedID: transacted, s.shared.derivedID: derived}}
-	for _, one := range s.shared.attempts {
+	h := &transactions.History{Rules: transactions.Rules{Loses: v.Run.Cluster.LossAllowed()},
+		Reads: slices.Clone(v.shared.committedReads),
+		Names: map[kafka.TopicID]string{v.shared.transactedID: transacted, v.shared.derivedID: derived}}
+	for _, one := range v.shared.attempts {
 		h.Transactions = append(h.Transactions, one.Transaction)
 	}
 	for partition := range int32(transactedPartitions) {
-		p := s.shared.transactedPartition(partition)
-		all, end, fine := s.readCommitted(t, transacted, p)
-		if !fine {
+		p := v.shared.transactedPartition(partition)
+		all, end, complete := v.readCommitted(t, transacted, p)
+		if !complete {
 			return // the failure is already reported
 		}
 		h.Scans = append(h.Scans, transactions.Scan{Partition: p, Stable: end, End: end,
 			Records: hashed(all)})
 	}
-	for _, m := range s.shared.transactors {
+	for _, m := range v.shared.transactors {
 		if m.unsure {
 			continue
 		}
-		got, ok := s.awaitStable(t, transactedGroup, m.place)
-		if ok && (got != -1 || !s.Run.Shape.OffsetsExpire()) {
+		got, ok := v.awaitStable(t, transactedGroup, m.offsetPartition)
+		if ok && (got != -1 || !v.Run.Shape.OffsetsExpire()) {
 			h.Progress = append(h.Progress, transactions.Progress{Group: transactedGroup,
-				Partition: s.shared.transactedPartition(m.place), Committed: kafka.Offset(got)})
+				Partition: v.shared.transactedPartition(m.offsetPartition), Committed: kafka.Offset(got)})
 		}
 	}
-	if !s.readDerived(t, h) {
+	if !v.readDerived(t, h) {
 		return
 	}
 	if verdict := transactions.Run(h); verdict.Result == check.Fail {
-		s.Run.World.FailWith(s.Run.FailureOf(&verdict))
+		v.Run.World.FailWith(v.Run.FailureOf(&verdict))
 	}
-	for _, m := range s.shared.transactors {
-		s.awaitComplete(t, m.id)
+	for _, m := range v.shared.transactors {
+		v.awaitComplete(t, m.id)
 	}
 }
 
 // awaitComplete waits until the coordinator has completed a prepared transaction. Consumers might
 // not notice a stuck one, but it blocks the producer.
-func (s *verifier) awaitComplete(t *task.Task, id string) {
+func (v *verifier) awaitComplete(t *task.Task, id string) {
 	state := "unknown"
 	for until := t.Now().Plus(stableTimeout); t.Now() < until; t.Sleep(harness.PollInterval) {
-		conn := s.Client.TransactionCoordinator(t, id, 4)
+		conn := v.Client.TransactionCoordinator(t, id, 4)
 		if conn == nil {
 			continue
 		}
@@ -90,8 +90,8 @@ func (s *verifier) awaitComplete(t *task.Task, id string) {
 			return
 		}
 	}
-	came := fmt.Sprintf("after %v the state of %s is %s", stableTimeout, id, state)
-	s.Run.World.FailWith(&sim.Failure{Who: s.Name, Reason: "TL-TxnCompletes: " + came, Came: came,
+	actual := fmt.Sprintf("after %v the state of %s is %s", stableTimeout, id, state)
+	v.Run.World.FailWith(&sim.Failure{Who: v.Name, Reason: "TL-TxnCompletes: " + actual, Came: actual,
 		Rule: "TL-TxnCompletes", Expected: "A prepared transaction eventually completes."})
 }
 
@@ -106,16 +106,16 @@ func hashed(all []committedRecord) []check.Record {
 }
 
 // sampleCommitted makes a read_committed fetch while transactions are open.
-func (m *txnProducer) sampleCommitted(t *task.Task, op *chance.Stream) {
+func (p *txnProducer) sampleCommitted(t *task.Task, op *chance.Stream) {
 	partition := int32(op.Below(transactedPartitions))
-	seenTo := &m.seenTo[partition]
+	seenTo := &p.seenTo[partition]
 	from := int64(op.Below(uint64(*seenTo) + 1))
-	r := newCommittedReader(transacted, m.shared.transactedPartition(partition), from)
-	called := m.Run.Recorder.Stamp()
-	got, _ := r.read(t, m.Actor)
-	*seenTo = max(*seenTo, r.offset)
-	m.shared.committedReads = append(m.shared.committedReads, committedRead(m.Run, m.Process, called,
-		r.partition, kafka.Offset(from), kafka.Offset(r.offset), got))
+	reader := newCommittedReader(transacted, p.shared.transactedPartition(partition), from)
+	called := p.Run.Recorder.Stamp()
+	got, _ := reader.read(t, p.Actor)
+	*seenTo = max(*seenTo, reader.offset)
+	p.shared.committedReads = append(p.shared.committedReads, committedRead(p.Run, p.Process, called,
+		reader.partition, kafka.Offset(from), kafka.Offset(reader.offset), got))
 }
 
 // committedRead converts a fetch that has just completed to its form in the history.
@@ -127,11 +127,11 @@ func committedRead(r *harness.Run, process int, called int64, p kafka.TopicParti
 	return read
 }
 
-// awaitStable is stableOffset once no transaction is open any more.
-func (s *verifier) awaitStable(t *task.Task, group string, partition int32) (offset int64,
+// awaitStable retries stableOffset until no transactional commit is pending.
+func (v *verifier) awaitStable(t *task.Task, group string, partition int32) (offset int64,
 	ok bool) {
 	for until := t.Now().Plus(stableTimeout); t.Now() < until; t.Sleep(harness.PollInterval) {
-		conn := s.Client.Coordinator(t, group, 4)
+		conn := v.Client.Coordinator(t, group, 4)
 		if conn == nil {
 			continue
 		}
@@ -141,7 +141,7 @@ func (s *verifier) awaitStable(t *task.Task, group string, partition int32) (off
 			return offset, true
 		}
 	}
-	s.Fail("the offset of %s in partition %d does not become stable", group, partition)
+	v.Fail("the offset of %s in partition %d does not become stable", group, partition)
 	return 0, false
 }
 
@@ -164,16 +164,16 @@ func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32
 
 // readCommitted returns a partition's committed records and end offset. It returns false after
 // reporting a failure.
-func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.TopicPartition) (
-	all []committedRecord, end kafka.Offset, fine bool) {
+func (v *verifier) readCommitted(t *task.Task, topic string, partition kafka.TopicPartition) (
+	all []committedRecord, end kafka.Offset, complete bool) {
 	until := t.Now().Plus(stableTimeout)
 	r := newCommittedReader(topic, partition, 0)
-	for end := s.endOf(t, topic, partition, until); r.offset < end; {
+	for end := v.endOf(t, topic, partition, until); r.offset < end; {
 		before := r.offset
-		got, ok := r.read(t, s.Actor)
+		got, ok := r.read(t, v.Actor)
 		all = append(all, got...)
 		if t.Now() > until {
-			s.Fail("%s-%d: after %v an open transaction still blocks read_committed at offset %d",
+			v.Fail("%s-%d: after %v an open transaction still blocks read_committed at offset %d",
 				topic, partition.Partition, stableTimeout, r.offset)
 			return all, 0, false
 		}
@@ -185,7 +185,7 @@ func (s *verifier) readCommitted(t *task.Task, topic string, partition kafka.Top
 }
 
 // endOf returns a partition's read_uncommitted end offset.
-func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartition,
+func (v *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartition,
 	until kafka.Instant) int64 {
 	q := kmsg.NewPtrListOffsetsRequest()
 	q.SetVersion(1)
@@ -195,43 +195,43 @@ func (s *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartit
 	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
 	for ; t.Now() < until; t.Sleep(harness.PollInterval) {
-		_, response := s.CallLeader(t, partition, q)
+		_, response := v.CallLeader(t, partition, q)
 		reply, ok := response.(*kmsg.ListOffsetsResponse)
 		if ok && len(reply.Topics) == 1 && reply.Topics[0].Partitions[0].ErrorCode == 0 {
 			return reply.Topics[0].Partitions[0].Offset
 		}
 	}
-	s.Fail("%s-%d: cannot get the end offset", topic, partition.Partition)
+	v.Fail("%s-%d: cannot get the end offset", topic, partition.Partition)
 	return 0
 }
 
 // readDerived reads the transformers' committed offsets and output. It returns false after
 // reporting a failure.
-func (s *verifier) readDerived(t *task.Task, h *transactions.History) bool {
-	if s.shared.derivedID == (kafka.TopicID{}) {
+func (v *verifier) readDerived(t *task.Task, h *transactions.History) bool {
+	if v.shared.derivedID == (kafka.TopicID{}) {
 		return true
 	}
 	for partition := range int32(transactedPartitions) {
-		place, ok := s.awaitStable(t, derivedGroup, partition)
+		committed, ok := v.awaitStable(t, derivedGroup, partition)
 		if !ok {
 			return false
 		}
-		from := s.shared.transactedPartition(partition)
-		called := s.Run.Recorder.Stamp()
-		again, end, fine := s.readCommitted(t, transacted, from)
-		h.Reads = append(h.Reads, committedRead(s.Run, s.Process, called, from, 0, end, again))
-		to := kafka.TopicPartition{Topic: s.shared.derivedID, Partition: from.Partition}
-		got, _, finer := s.readCommitted(t, derived, to)
-		if !fine || !finer {
+		from := v.shared.transactedPartition(partition)
+		called := v.Run.Recorder.Stamp()
+		again, end, complete := v.readCommitted(t, transacted, from)
+		h.Reads = append(h.Reads, committedRead(v.Run, v.Process, called, from, 0, end, again))
+		to := kafka.TopicPartition{Topic: v.shared.derivedID, Partition: from.Partition}
+		got, _, derivedComplete := v.readCommitted(t, derived, to)
+		if !complete || !derivedComplete {
 			return false
 		}
-		p := transactions.Progress{Group: derivedGroup, Partition: from, Committed: kafka.Offset(place),
-			Transforms: true}
+		p := transactions.Progress{Group: derivedGroup, Partition: from,
+			Committed: kafka.Offset(committed), Transforms: true}
 		for _, one := range got {
 			offset, value, _ := strings.Cut(one.value, " of ")
 			at, err := strconv.ParseInt(offset, 10, 64)
 			if err != nil {
-				s.Fail("%s-%d contains %q, which was never written", derived, partition, one.value)
+				v.Fail("%s-%d contains %q, which was never written", derived, partition, one.value)
 				return false
 			}
 			p.Derived = append(p.Derived, check.Record{Offset: kafka.Offset(at),

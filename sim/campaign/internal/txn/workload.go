@@ -66,7 +66,7 @@ func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
 	v.checkTransactions(t)
 }
 
-// transactedPartition names a partition of transacted.
+// transactedPartition returns a partition of the transacted topic.
 func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: w.transactedID, Partition: kafka.Partition(partition)}
 }

@@ -13,18 +13,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// retryPause is how long a member waits after a coordinator that does not serve it.
+// retryPause is the backoff after a retriable coordinator error.
 const retryPause = 10 * time.Millisecond
 
 // findCoordinatorMax is the latest version of FindCoordinator.
 const findCoordinatorMax = 6
 
-// lostAfter is how long a connection lives on after a question whose answer gets lost:
-// usually long enough for the question to arrive.
+// lostAfter is how long a connection stays open after a request whose response is to be dropped. It
+// is usually long enough for the request to arrive.
 const lostAfter = 2 * time.Millisecond
 
-// connect sees to it that there is a connection to the coordinator. The first question for one
-// makes the topic of offsets.
+// connect ensures that there is a connection to the coordinator. The first FindCoordinator request
+// creates the offsets topic.
 func (m *Member) connect(t *task.Task, op *chance.Stream) bool {
 	if m.conn != nil && m.conn.Err() == nil {
 		return true
@@ -33,26 +33,27 @@ func (m *Member) connect(t *task.Task, op *chance.Stream) bool {
 	return m.conn != nil
 }
 
-func (m *Member) hangUp() {
+func (m *Member) disconnect() {
 	if m.conn != nil {
 		m.conn.Close()
 		m.conn = nil
 	}
 }
 
-// send sends a request over the present connection and waits for the answer. A nil response
-// means that nobody knows what became of it.
+// send sends a request on the current connection and waits for the response. A nil response means
+// that the outcome is unknown.
 func (m *Member) send(t *task.Task, request kmsg.Request) (*client.Call, kmsg.Response) {
 	call, response := m.conn.Call(t, request)
 	if response == nil {
-		m.hangUp()
+		m.disconnect()
 	}
 	return call, response
 }
 
-// ask asks the coordinator as a member, and writes it down; the answer is entered by
-// answered. A nil response means that nobody knows, or that it was never sent.
-func (m *Member) ask(t *task.Task, op *chance.Stream, kind groups.Kind, asked groups.Epoch,
+// call sends a membership request to the coordinator and adds it to the history. The caller adds
+// the result with recordResponse. A nil response means that the request was not sent, or that its
+// outcome is unknown.
+func (m *Member) call(t *task.Task, op *chance.Stream, kind groups.Kind, epoch groups.Epoch,
 	request kmsg.Request) (index int, response kmsg.Response) {
 	if !m.connect(t, op) {
 		return -1, nil
@@ -61,12 +62,13 @@ func (m *Member) ask(t *task.Task, op *chance.Stream, kind groups.Kind, asked gr
 	index = len(m.Record.Asks)
 	m.Record.Asks = append(m.Record.Asks, groups.Ask{
 		Operation: m.Record.Operation(m.Process, call.Called), Kind: kind, Group: m.Group,
-		Member: m.id, Instance: m.Instance, Consumer: m.Protocol == Consumer, Asked: asked,
-		Subscribed: m.says(request), Sent: m.Record.Now(), Session: m.Session, Rebalance: m.Rebalance})
-	if m.deaf > 0 {
-		m.deaf--
+		Member: m.id, Instance: m.Instance, Consumer: m.Protocol == Consumer, Asked: epoch,
+		Subscribed: m.subscribedIn(request), Sent: m.Record.Now(), Session: m.Session,
+		Rebalance: m.Rebalance})
+	if m.dropResponses > 0 {
+		m.dropResponses--
 		t.Sleep(lostAfter)
-		m.hangUp()
+		m.disconnect()
 		return index, nil
 	}
 	extra := time.Duration(0)
@@ -74,7 +76,7 @@ func (m *Member) ask(t *task.Task, op *chance.Stream, kind groups.Kind, asked gr
 		extra = m.Rebalance
 	}
 	if response = m.conn.Answer(t, call, extra); response == nil {
-		m.hangUp()
+		m.disconnect()
 		return index, nil
 	}
 	m.Record.Asks[index].Return = check.Event(call.Returned)
@@ -82,8 +84,9 @@ func (m *Member) ask(t *task.Task, op *chance.Stream, kind groups.Kind, asked gr
 	return index, response
 }
 
-// says is what a question says of the topics that the member asks for.
-func (m *Member) says(request kmsg.Request) []kafka.TopicID {
+// subscribedIn returns the topics that a request subscribes to by name, or nil if it carries no
+// subscription.
+func (m *Member) subscribedIn(request kmsg.Request) []kafka.TopicID {
 	switch request := request.(type) {
 	case *kmsg.JoinGroupRequest:
 	case *kmsg.ConsumerGroupHeartbeatRequest:
@@ -94,17 +97,18 @@ func (m *Member) says(request kmsg.Request) []kafka.TopicID {
 		return nil
 	}
 	ids := make([]kafka.TopicID, 0, len(m.subscribed))
-	for _, topic := range m.named() { // what a regular expression matches counts some time later
+	for _, topic := range m.namedTopics() { // regex matches take effect only later
 		ids = append(ids, topic.ID)
 	}
 	return ids
 }
 
-// answered enters the answer to a question.
-func (m *Member) answered(index int, id groups.MemberID, code kafka.ErrorCode, told groups.Epoch) {
+// recordResponse adds the response to the history entry of a request.
+func (m *Member) recordResponse(index int, id groups.MemberID, code kafka.ErrorCode,
+	epoch groups.Epoch) {
 	a := &m.Record.Asks[index]
 	a.Given = a.Member == "" && id != ""
-	a.Member, a.Code, a.Told, a.Outcome = id, code, told, check.OK
+	a.Member, a.Code, a.Told, a.Outcome = id, code, epoch, check.OK
 	if code != kafka.None {
 		a.Outcome = check.Failed
 		if groups.Indeterminate(code) {
@@ -114,32 +118,32 @@ func (m *Member) answered(index int, id groups.MemberID, code kafka.ErrorCode, t
 	}
 }
 
-// beginAnew has a member that was thrown out give up everything, and join again.
-func (m *Member) beginAnew() {
-	m.lose()
+// reset makes a member that was removed from the group drop its partitions and rejoin.
+func (m *Member) reset() {
+	m.releaseAll()
 	m.joining = true
 	m.setEpoch(0)
 	m.consumer = consumer{full: true}
 }
 
-// refused has the member do what every refusal asks for; it reports false if the error is
-// not one that a member in good order may be given.
-func (m *Member) refused(t *task.Task, code kafka.ErrorCode) bool {
+// handleError performs the standard recovery for an error code. It returns false if a correct
+// member should never receive that code.
+func (m *Member) handleError(t *task.Task, code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrCoordinatorLoadInProgress:
 		t.Sleep(retryPause)
 	case kafka.ErrCoordinatorNotAvailable, kafka.ErrNotCoordinator, kafka.ErrRequestTimedOut,
 		kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower, kafka.ErrUnknownServerError:
-		m.hangUp() // look for the coordinator again
+		m.disconnect() // rediscover the coordinator
 		m.consumer.full = true
 		t.Sleep(retryPause)
 	case kafka.ErrUnknownMemberID, kafka.ErrGroupIDNotFound:
-		m.beginAnew()
+		m.reset()
 		if m.Protocol != Consumer {
 			m.id = ""
 		}
 	case kafka.ErrIllegalGeneration, kafka.ErrFencedMemberEpoch:
-		m.beginAnew()
+		m.reset()
 	case kafka.ErrRebalanceInProgress:
 		m.joining = true
 	case kafka.ErrFencedInstanceID:

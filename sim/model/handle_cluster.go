@@ -2,11 +2,11 @@ package model
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// answerCluster answers what is about all of a cluster: what it can do, who may do what and how
-// much of it, who belongs to it. A request whose answer is lost must have changed nothing.
-func (k *Kafka) answerCluster(x *Exchange) kmsg.Response {
+// handleCluster dispatches cluster-wide requests, such as those for features, ACLs, quotas and
+// membership. It assumes that a request whose response was lost changed nothing.
+func (k *Kafka) handleCluster(x *Exchange) kmsg.Response {
 	if x.Seen == nil {
-		return nil // and nobody learns anything
+		return nil // and the client learns nothing
 	}
 	switch q := x.Request.(type) {
 	case *kmsg.ApiVersionsRequest:

@@ -2,10 +2,10 @@ package disk
 
 import "odradek/core/assert"
 
-// What follows is done to a disk while no program of the world runs: by people, or by programs
-// that are not simulated. It is durable at once, and no fault meets it.
+// The methods in this file model an operator or external tool working on the disk while no
+// simulated program runs. Their effects are immediately durable and not subject to faults.
 
-// Names are the names in a directory, in order; none if there is no such directory.
+// Names returns the sorted names in a directory, or nil if it does not exist.
 func (d *Disk) Names(dir string) []string {
 	found, err := d.directoryNamed(dir)
 	if err != nil {
@@ -18,7 +18,7 @@ func (d *Disk) Names(dir string) []string {
 	return names
 }
 
-// Contents is what a file holds; ok is false when there is none of that name.
+// Contents returns a file's contents. ok is false if the file does not exist.
 func (d *Disk) Contents(name string) (bytes []byte, ok bool) {
 	e, _, err := d.lookup(name)
 	if err != nil || e.file == nil {
@@ -29,7 +29,7 @@ func (d *Disk) Contents(name string) (bytes []byte, ok bool) {
 	return bytes, true
 }
 
-// Put makes a file, in place of what may have its name, and the directory that it is in.
+// Put creates or replaces a file, creating its parent directory if necessary.
 func (d *Disk) Put(name string, contents []byte) {
 	d.RemoveAll(name)
 	dir, last, err := d.walk(name)

@@ -2,8 +2,8 @@ package model
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// answerTopics answers what is about topics, settings and the cluster.
-func (k *Kafka) answerTopics(x *Exchange) kmsg.Response {
+// handleTopics dispatches requests about topics, configs and the cluster.
+func (k *Kafka) handleTopics(x *Exchange) kmsg.Response {
 	switch q := x.Request.(type) {
 	case *kmsg.CreateTopicsRequest:
 		return k.createTopics(x, q)
@@ -40,5 +40,5 @@ func (k *Kafka) answerTopics(x *Exchange) kmsg.Response {
 	case *kmsg.ListPartitionReassignmentsRequest:
 		return k.listReassignments()
 	}
-	return k.answerCluster(x)
+	return k.handleCluster(x)
 }

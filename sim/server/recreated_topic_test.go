@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// remake deletes a topic, if it is there, and makes it again, some times.
-func remake(on *task.Task, of *client.Client, name string, times int) {
-	ask := func(q kmsg.Request, code func(answer kmsg.Response) int16, other kafka.ErrorCode) {
+// recreate repeatedly deletes a topic, if it exists, and creates it again.
+func recreate(on *task.Task, of *client.Client, name string, times int) {
+	call := func(q kmsg.Request, code func(response kmsg.Response) int16, other kafka.ErrorCode) {
 		for {
 			if conn := of.Any(on); conn != nil {
-				_, answer := conn.Call(on, q)
-				if answer != nil && (code(answer) == 0 || code(answer) == int16(other)) {
+				_, response := conn.Call(on, q)
+				if response != nil && (code(response) == 0 || code(response) == int16(other)) {
 					return
 				}
 			}
@@ -29,23 +29,23 @@ func remake(on *task.Task, of *client.Client, name string, times int) {
 	for range times {
 		remove := kmsg.NewPtrDeleteTopicsRequest()
 		remove.Version, remove.TimeoutMillis, remove.TopicNames = 5, 10_000, []string{name}
-		ask(remove, func(answer kmsg.Response) int16 {
-			return answer.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode
+		call(remove, func(response kmsg.Response) int16 {
+			return response.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode
 		}, kafka.ErrUnknownTopicOrPartition)
 		create := kmsg.NewPtrCreateTopicsRequest()
 		create.Version, create.TimeoutMillis = 7, 10_000
 		topic := kmsg.NewCreateTopicsRequestTopic()
 		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 4, 3
 		create.Topics = append(create.Topics, topic)
-		ask(create, func(answer kmsg.Response) int16 {
-			return answer.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode
+		call(create, func(response kmsg.Response) int16 {
+			return response.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode
 		}, kafka.ErrTopicAlreadyExists)
 	}
 }
 
-// A topic is deleted and made again while a node is away. When that hears of it, the directories of
-// the new topic have the names of the old one's, and belong to other shards.
-func TestTopicIsMadeAgainWhileANodeIsAway(t *testing.T) {
+// A topic is deleted and recreated while a node is paused. When the node catches up, the new
+// partitions' directories have the same names as the old ones, but belong to other shards.
+func TestTopicIsRecreatedWhileANodeIsPaused(t *testing.T) {
 	suite.LongOnly(t)
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)
@@ -56,7 +56,7 @@ func TestTopicIsMadeAgainWhileANodeIsAway(t *testing.T) {
 			w.Loop.Spawn("make topics", func(on *task.Task) {
 				of := c.client(w)
 				defer of.Close()
-				remake(on, of, "brief", 4)
+				recreate(on, of, "brief", 4)
 				done = true
 			})
 		})

@@ -14,7 +14,8 @@ import (
 	"odradek/sim/server"
 )
 
-// expectOpenableByKafka waits for a node to exit, and checks what it leaves.
+// expectOpenableByKafka waits for a node to exit, and checks that it left a clean shutdown marker
+// and no journal.
 func (s *adminScript) expectOpenableByKafka(n *server.Node) {
 	s.t.Helper()
 	s.world.RunWhile(s.world.Now().Plus(time.Minute), n.Up)

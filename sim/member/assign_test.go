@@ -11,14 +11,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawPeers draws some topics and members, who subscribe to some of them.
-func drawPeers(t *rapid.T) (all []named, peers []*peer) {
+// drawPeers generates topics, and members that subscribe to some of them.
+func drawPeers(t *rapid.T) (all []namedPartition, peers []*peer) {
 	var topics []string
 	for i := range rapid.IntRange(1, 3).Draw(t, "topics") {
 		name := fmt.Sprint("t", i)
 		topics = append(topics, name)
 		for partition := range rapid.IntRange(1, 5).Draw(t, "partitions") {
-			all = append(all, named{name, kafka.Partition(partition)})
+			all = append(all, namedPartition{name, kafka.Partition(partition)})
 		}
 	}
 	for i := range rapid.IntRange(1, 4).Draw(t, "members") {
@@ -29,11 +29,11 @@ func drawPeers(t *rapid.T) (all []named, peers []*peer) {
 	return all, peers
 }
 
-// holders counts who was given a partition, and sees that it subscribes.
-func holders(t *rapid.T, one named, peers []*peer) int {
+// holders counts the members assigned a partition, and checks that they subscribe to its topic.
+func holders(t *rapid.T, one namedPartition, peers []*peer) int {
 	count := 0
 	for _, p := range peers {
-		if slices.Contains(p.given, one) {
+		if slices.Contains(p.assigned, one) {
 			count++
 			if !slices.Contains(p.topics, one.topic) {
 				t.Fatalf("%s has %v and does not subscribe to it", p.id, one)
@@ -43,11 +43,11 @@ func holders(t *rapid.T, one named, peers []*peer) int {
 	return count
 }
 
-// Whoever divides anew gives each partition that somebody wants to exactly one.
-func TestDivideAnew(t *testing.T) {
+// Eager assignment gives each subscribed partition to exactly one member.
+func TestAssignEagerly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all, peers := drawPeers(t)
-		divideAnew(all, peers)
+		assignEagerly(all, peers)
 		for _, one := range all {
 			want := min(1, len(subscribers(one.topic, peers)))
 			if got := holders(t, one, peers); got != want {
@@ -57,9 +57,9 @@ func TestDivideAnew(t *testing.T) {
 	})
 }
 
-// Cooperatively, nothing goes to another while somebody has it; and after some rounds
-// everything is with one, and nobody has two more than another who wants the same.
-func TestDivideCooperatively(t *testing.T) {
+// Cooperative assignment never moves a partition that is still owned. After some rounds every
+// partition has one owner, and the assignment is balanced to within one partition.
+func TestAssignCooperatively(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all, peers := drawPeers(t)
 		for _, one := range all {
@@ -68,23 +68,23 @@ func TestDivideCooperatively(t *testing.T) {
 			}
 		}
 		for generation := range groups.Epoch(20) {
-			before := map[named]*peer{}
+			before := map[namedPartition]*peer{}
 			for _, p := range peers {
-				p.generation, p.given = generation, nil
+				p.generation, p.assigned = generation, nil
 				for _, one := range p.owned {
 					before[one] = p
 				}
 			}
-			divideCooperatively(all, peers)
+			assignCooperatively(all, peers)
 			for _, p := range peers {
-				for _, one := range p.given {
+				for _, one := range p.assigned {
 					if other := before[one]; other != nil && other != p {
 						t.Fatalf("%v goes from %s to %s at once", one, other.id, p.id)
 					}
 				}
 			}
 			for _, p := range peers {
-				p.owned = p.given
+				p.owned = p.assigned
 			}
 		}
 		for _, one := range all {
@@ -94,8 +94,8 @@ func TestDivideCooperatively(t *testing.T) {
 			}
 			for _, a := range wanting {
 				for _, b := range wanting {
-					if slices.Contains(a.given, one) && len(a.given) > len(b.given)+1 {
-						t.Fatalf("%s has %d, and %s only %d", a.id, len(a.given), b.id, len(b.given))
+					if slices.Contains(a.assigned, one) && len(a.assigned) > len(b.assigned)+1 {
+						t.Fatalf("%s has %d, and %s only %d", a.id, len(a.assigned), b.id, len(b.assigned))
 					}
 				}
 			}
@@ -103,20 +103,20 @@ func TestDivideCooperatively(t *testing.T) {
 	})
 }
 
-// A claim of a generation that is over is not believed: somebody else may have been given
-// the partition since.
-func TestOldClaimsAreNotBelieved(t *testing.T) {
-	one := named{"orders", 0}
-	old := &peer{id: "old", topics: []string{"orders"}, owned: []named{one}, generation: 3}
-	present := &peer{id: "present", topics: []string{"orders"}, owned: []named{one}, generation: 5}
-	divideCooperatively([]named{one}, []*peer{old, present})
-	if len(old.given) != 0 || len(present.given) != 1 {
-		t.Errorf("the old one is given %v, the present one %v", old.given, present.given)
+// A claim from an old generation is ignored, because the partition may have been reassigned since.
+func TestStaleClaimsAreIgnored(t *testing.T) {
+	one := namedPartition{"orders", 0}
+	old := &peer{id: "old", topics: []string{"orders"}, owned: []namedPartition{one}, generation: 3}
+	present := &peer{id: "present", topics: []string{"orders"}, owned: []namedPartition{one},
+		generation: 5}
+	assignCooperatively([]namedPartition{one}, []*peer{old, present})
+	if len(old.assigned) != 0 || len(present.assigned) != 1 {
+		t.Errorf("the old one is given %v, the present one %v", old.assigned, present.assigned)
 	}
 }
 
 func TestAssignmentsAreRead(t *testing.T) {
-	given := []named{{"a", 0}, {"a", 3}, {"b", 1}}
+	given := []namedPartition{{"a", 0}, {"a", 3}, {"b", 1}}
 	got, err := parseAssignment(appendAssignment(given))
 	if err != nil || !slices.Equal(got, given) {
 		t.Errorf("%v, %v", got, err)

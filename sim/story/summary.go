@@ -10,24 +10,24 @@ import (
 	"odradek/core/kafka"
 )
 
-// Messages are told by the names of their fields, as Kafka's message definitions have them. A
-// message is a tree: topics with partitions in them, or groups, or neither. Each partition, topic
-// or group becomes a part, with the facts that stand beside its name.
+// Messages are summarised by field name, following Kafka's message definitions. A message is a tree
+// of topics and partitions, of groups, or of neither. Each partition, topic or group becomes a part
+// that lists its notable fields.
 
-// part is what a message says of one partition, topic or group, or of itself.
+// part summarises one partition, topic or group of a message, or its top-level fields.
 type part struct {
 	subject string
 	facts   []string
 	failed  bool
 }
 
-// String is the part as a person reads it.
+// String returns the subject followed by the facts.
 func (p *part) String() string {
 	return strings.TrimSpace(p.subject + " " + strings.Join(p.facts, ", "))
 }
 
-// words say what a field's number or text means; a field that is not here is not told.
-func words() map[string]string {
+// fieldFormats returns the format for each field that is shown.
+func fieldFormats() map[string]string {
 	return map[string]string{
 		"FetchOffset": "from offset %v", "BaseOffset": "at offset %v", "Offset": "offset %v",
 		"HighWatermark": "high watermark %v", "LowWatermark": "low watermark %v",
@@ -40,10 +40,10 @@ func words() map[string]string {
 	}
 }
 
-// topicNames are the names of topics by their ids, as answers have told them.
+// topicNames maps topic IDs to the names seen in messages.
 type topicNames map[kafka.TopicID]string
 
-// learn takes in the names in a message.
+// learn records the topic names in a message.
 func (n topicNames) learn(message any) {
 	if message == nil {
 		return
@@ -67,7 +67,7 @@ func (n topicNames) learn(message any) {
 	}
 }
 
-// textOf is a field's text, "" if there is none.
+// textOf returns the value of a string or *string field, or "".
 func textOf(v reflect.Value) string {
 	if v.Kind() == reflect.Pointer && !v.IsNil() {
 		v = v.Elem()
@@ -78,22 +78,22 @@ func textOf(v reflect.Value) string {
 	return v.String()
 }
 
-// teller goes through a message.
-type teller struct {
-	names topicNames
-	words map[string]string
-	parts []part
+// summariser splits a message into parts.
+type summariser struct {
+	names        topicNames
+	fieldFormats map[string]string
+	parts        []part
 }
 
-func (t *teller) tell(message any) {
+func (t *summariser) summarise(message any) {
 	if message != nil {
-		t.words = words()
+		t.fieldFormats = fieldFormats()
 		t.walk(reflect.Indirect(reflect.ValueOf(message)), "")
 	}
 }
 
-// walk tells a struct and what is in it; topic is the one that it belongs to, or "".
-func (t *teller) walk(v reflect.Value, topic string) {
+// walk summarises a struct recursively. topic is the enclosing topic, or "".
+func (t *summariser) walk(v reflect.Value, topic string) {
 	subject := t.subjectOf(v, &topic)
 	p := part{subject: subject}
 	var inner []reflect.Value
@@ -102,7 +102,7 @@ func (t *teller) walk(v reflect.Value, topic string) {
 		switch {
 		case name == "Records" || name == "RecordBatches":
 			if field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Uint8 {
-				p.tellRecords(field.Bytes())
+				p.addRecords(field.Bytes())
 			}
 		case name == "Partitions" && field.Kind() == reflect.Slice &&
 			field.Type().Elem().Kind() == reflect.Int32:
@@ -112,12 +112,12 @@ func (t *teller) walk(v reflect.Value, topic string) {
 		case field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Struct:
 			inner = append(inner, field)
 		case name == "Timestamp" && v.FieldByName("Offset").IsValid():
-			// An answer's time is that of a record, and no question for an end of the log.
+			// In a response this is a record's timestamp, not the latest or earliest sentinel.
 		default:
-			p.tellField(name, field, t.words[name])
+			p.addField(name, field, t.fieldFormats[name])
 		}
 	}
-	// A topic whose partitions are told of needs no part of its own.
+	// A topic needs no part of its own if its partitions are listed.
 	partitions := v.FieldByName("Partitions")
 	implied := subject != "" && subject == topic && partitions.IsValid() && len(p.facts) == 0 &&
 		partitions.Kind() == reflect.Slice && partitions.Len() > 0
@@ -131,8 +131,8 @@ func (t *teller) walk(v reflect.Value, topic string) {
 	}
 }
 
-// subjectOf finds what a struct is about: a partition, a topic or a group, or "".
-func (t *teller) subjectOf(v reflect.Value, topic *string) string {
+// subjectOf returns the partition, topic or group that a struct describes, or "".
+func (t *summariser) subjectOf(v reflect.Value, topic *string) string {
 	own := textOf(v.FieldByName("Topic"))
 	if id := v.FieldByName("TopicID"); own == "" && id.IsValid() && !id.IsZero() {
 		key := kafka.TopicID(id.Interface().([16]byte))
@@ -154,19 +154,19 @@ func (t *teller) subjectOf(v reflect.Value, topic *string) string {
 	return own
 }
 
-// groupPrefix begins the name of a group as a subject.
+// groupPrefix marks a subject as a group.
 const groupPrefix = "group "
 
 func partitionName(topic string, number int64) string { return fmt.Sprintf("%s-%d", topic, number) }
 
-// Times that ListOffsets asks for, which stand for an end of the log.
+// The ListOffsets timestamps that select an end of the log.
 const (
 	latest   = -1
 	earliest = -2
 )
 
-// tellField tells one field, if it says something: -1 and "" are what is left out.
-func (p *part) tellField(name string, field reflect.Value, word string) {
+// addField adds one field to the facts. It omits unset values such as -1 and "".
+func (p *part) addField(name string, field reflect.Value, word string) {
 	if field.Kind() == reflect.Pointer {
 		field = reflect.ValueOf(textOf(field))
 	}
@@ -200,8 +200,8 @@ func (p *part) tellField(name string, field reflect.Value, word string) {
 	p.facts = append(p.facts, fmt.Sprintf(word, field))
 }
 
-// tellRecords tells which records there are, by the headers of their batches.
-func (p *part) tellRecords(bytes []byte) {
+// addRecords summarises records from their batch headers.
+func (p *part) addRecords(bytes []byte) {
 	records, first, last := int32(0), kafka.NoOffset, kafka.NoOffset
 	sequence := kafka.Sequence(-1)
 	for len(bytes) > 0 {

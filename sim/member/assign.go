@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// PartitionCount is how many partitions a topic has.
+// PartitionCount is a topic's number of partitions.
 type PartitionCount struct {
 	Topic string
 	Count int32
@@ -21,8 +21,8 @@ type PartitionCount struct {
 
 func sameCounts(a, b []PartitionCount) bool { return slices.Equal(a, b) }
 
-// CountPartitions asks how many partitions the group's topics have, in the order of their
-// names; nil if nobody says.
+// CountPartitions fetches the partition counts of the group's topics, sorted by name. It returns
+// nil if the request fails.
 func (m *Member) CountPartitions(t *task.Task, op *chance.Stream) []PartitionCount {
 	if !m.connect(t, op) {
 		return nil
@@ -36,13 +36,13 @@ func (m *Member) CountPartitions(t *task.Task, op *chance.Stream) []PartitionCou
 		request.Topics = append(request.Topics, one)
 	}
 	_, response := m.send(t, request)
-	answer, ok := response.(*kmsg.MetadataResponse)
+	result, ok := response.(*kmsg.MetadataResponse)
 	if !ok {
 		return nil
 	}
 	var counts []PartitionCount
-	for i := range answer.Topics {
-		if one := &answer.Topics[i]; one.ErrorCode == 0 && one.Topic != nil {
+	for i := range result.Topics {
+		if one := &result.Topics[i]; one.ErrorCode == 0 && one.Topic != nil {
 			counts = append(counts, PartitionCount{*one.Topic, int32(len(one.Partitions))})
 		}
 	}
@@ -50,23 +50,23 @@ func (m *Member) CountPartitions(t *task.Task, op *chance.Stream) []PartitionCou
 	return counts
 }
 
-// named is a partition by its topic's name, as assignments have it.
-type named struct {
+// namedPartition identifies a partition by topic name, as classic assignments do.
+type namedPartition struct {
 	topic     string
 	partition kafka.Partition
 }
 
-// peer is a member as the leader knows it.
+// peer is the leader's view of a member.
 type peer struct {
 	id         string
 	topics     []string
-	owned      []named
+	owned      []namedPartition
 	generation groups.Epoch
-	given      []named
+	assigned   []namedPartition
 }
 
-// divide has the leader decide who reads what.
-func (m *Member) divide(joined *kmsg.JoinGroupResponse) []kmsg.SyncGroupRequestGroupAssignment {
+// assign computes the group's assignment on the leader.
+func (m *Member) assign(joined *kmsg.JoinGroupResponse) []kmsg.SyncGroupRequestGroupAssignment {
 	var peers []*peer
 	for i := range joined.Members {
 		one := &joined.Members[i]
@@ -79,39 +79,39 @@ func (m *Member) divide(joined *kmsg.JoinGroupResponse) []kmsg.SyncGroupRequestG
 			generation: groups.Epoch(metadata.Generation)}
 		for _, owned := range metadata.OwnedPartitions {
 			for _, partition := range owned.Partitions {
-				p.owned = append(p.owned, named{owned.Topic, kafka.Partition(partition)})
+				p.owned = append(p.owned, namedPartition{owned.Topic, kafka.Partition(partition)})
 			}
 		}
 		peers = append(peers, p)
 	}
 	slices.SortFunc(peers, func(a, b *peer) int { return cmp.Compare(a.id, b.id) })
-	var all []named
+	var all []namedPartition
 	for _, topic := range m.classic.counts {
 		for partition := range topic.Count {
-			all = append(all, named{topic.Topic, kafka.Partition(partition)})
+			all = append(all, namedPartition{topic.Topic, kafka.Partition(partition)})
 		}
 	}
 	if m.classic.protocol == protocolCooperative {
-		divideCooperatively(all, peers)
+		assignCooperatively(all, peers)
 	} else {
-		divideAnew(all, peers)
+		assignEagerly(all, peers)
 	}
 	var list []kmsg.SyncGroupRequestGroupAssignment
 	for _, p := range peers {
 		one := kmsg.NewSyncGroupRequestGroupAssignment()
-		one.MemberID, one.MemberAssignment = p.id, appendAssignment(p.given)
+		one.MemberID, one.MemberAssignment = p.id, appendAssignment(p.assigned)
 		list = append(list, one)
 	}
 	return list
 }
 
-// divideAnew gives the partitions to those who subscribe to their topics, turn by turn.
-func divideAnew(all []named, peers []*peer) {
+// assignEagerly distributes the partitions round-robin among the subscribers of their topics.
+func assignEagerly(all []namedPartition, peers []*peer) {
 	for i, one := range all {
 		wanting := subscribers(one.topic, peers)
 		if len(wanting) > 0 {
 			p := wanting[i%len(wanting)]
-			p.given = append(p.given, one)
+			p.assigned = append(p.assigned, one)
 		}
 	}
 }
@@ -126,15 +126,15 @@ func subscribers(topic string, peers []*peer) []*peer {
 	return all
 }
 
-// divideCooperatively leaves partitions with whom they are, unless another has two fewer.
-// What is to move is given to nobody this time: who has it must give it up first. A claim
-// of an older generation than another's, or than any, is not believed.
-func divideCooperatively(all []named, peers []*peer) {
+// assignCooperatively keeps each partition with its owner, unless another subscriber has at least
+// two fewer. A partition that must move stays unassigned in this round, so that its owner revokes
+// it first. Only ownership claims from the newest generation count.
+func assignCooperatively(all []namedPartition, peers []*peer) {
 	newest := groups.Epoch(0)
 	for _, p := range peers {
 		newest = max(newest, p.generation)
 	}
-	var free []named
+	var free []namedPartition
 	for _, one := range all {
 		holder := holderOf(one, newest, peers)
 		if holder == nil {
@@ -142,39 +142,39 @@ func divideCooperatively(all []named, peers []*peer) {
 			continue
 		}
 		if slices.Contains(holder.topics, one.topic) {
-			holder.given = append(holder.given, one)
+			holder.assigned = append(holder.assigned, one)
 		}
 	}
-	give := func(one named) bool {
+	give := func(one namedPartition) bool {
 		wanting := subscribers(one.topic, peers)
 		if len(wanting) == 0 {
 			return false
 		}
 		least := slices.MinFunc(wanting, func(a, b *peer) int {
-			return cmp.Compare(len(a.given), len(b.given))
+			return cmp.Compare(len(a.assigned), len(b.assigned))
 		})
-		least.given = append(least.given, one)
+		least.assigned = append(least.assigned, one)
 		return true
 	}
 	for _, one := range free {
 		give(one)
 	}
 	for _, p := range peers {
-		for i := 0; i < len(p.given); i++ {
-			one := p.given[i]
+		for i := 0; i < len(p.assigned); i++ {
+			one := p.assigned[i]
 			poorer := slices.ContainsFunc(subscribers(one.topic, peers), func(other *peer) bool {
-				return len(other.given)+1 < len(p.given)
+				return len(other.assigned)+1 < len(p.assigned)
 			})
 			if poorer && slices.Contains(p.owned, one) {
-				p.given = slices.Delete(p.given, i, i+1)
+				p.assigned = slices.Delete(p.assigned, i, i+1)
 				i--
 			}
 		}
 	}
 }
 
-// holderOf is who has a partition, as far as it is to be believed; or nil.
-func holderOf(one named, newest groups.Epoch, peers []*peer) *peer {
+// holderOf returns the member of the newest generation that owns a partition, or nil.
+func holderOf(one namedPartition, newest groups.Epoch, peers []*peer) *peer {
 	for _, p := range peers {
 		if p.generation == newest && slices.Contains(p.owned, one) {
 			return p
@@ -184,7 +184,7 @@ func holderOf(one named, newest groups.Epoch, peers []*peer) *peer {
 }
 
 // appendAssignment encodes an assignment.
-func appendAssignment(given []named) []byte {
+func appendAssignment(given []namedPartition) []byte {
 	assignment := kmsg.NewConsumerMemberAssignment()
 	assignment.Version = 1
 	for _, one := range given {
@@ -201,8 +201,8 @@ func appendAssignment(given []named) []byte {
 	return assignment.AppendTo(nil)
 }
 
-// parseAssignment decodes one. No bytes are an assignment of nothing.
-func parseAssignment(bytes []byte) ([]named, error) {
+// parseAssignment decodes an assignment. Empty input is an empty assignment.
+func parseAssignment(bytes []byte) ([]namedPartition, error) {
 	if len(bytes) == 0 {
 		return nil, nil
 	}
@@ -210,10 +210,10 @@ func parseAssignment(bytes []byte) ([]named, error) {
 	if err := assignment.ReadFrom(bytes); err != nil {
 		return nil, err
 	}
-	var given []named
+	var given []namedPartition
 	for _, topic := range assignment.Topics {
 		for _, partition := range topic.Partitions {
-			given = append(given, named{topic.Topic, kafka.Partition(partition)})
+			given = append(given, namedPartition{topic.Topic, kafka.Partition(partition)})
 		}
 	}
 	return given, nil
