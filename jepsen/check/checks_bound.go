@@ -8,7 +8,7 @@ import (
 	"odradek/core/order"
 )
 
-// boundChecks are about the two ends of the log as clients are told them.
+// boundChecks cover the log start offsets and high watermarks that clients receive.
 func boundChecks() []Check {
 	return []Check{
 		{"high-watermark-rises", "A later request never returns a lower high watermark.",
@@ -22,8 +22,8 @@ func boundChecks() []Check {
 	}
 }
 
-// checkHighWatermarkRises compares each process with itself and, unless fetches
-// may be stale, all with each other.
+// checkHighWatermarkRises compares all responses that must be up to date. If fetches may be stale,
+// it also compares each process's responses with its own earlier ones.
 func checkHighWatermarkRises(v *view) []finding {
 	marks := v.marks()
 	var all []finding
@@ -32,7 +32,7 @@ func checkHighWatermarkRises(v *view) []finding {
 	var together []step
 	for i, m := range marks {
 		s := step{int64(m.end), m.by.Call, m.by.Return, i}
-		if m.firm {
+		if m.fresh {
 			together = append(together, s)
 		}
 		if byProcess[m.by.Process] == nil {
@@ -58,15 +58,15 @@ func checkHighWatermarkRises(v *view) []finding {
 	return all
 }
 
-// start is an operation that was told where the log starts.
+// start is a log start offset that an operation observed.
 type start struct {
 	offset kafka.Offset
 	by     Operation
-	// firm: the answer had to be up to date.
-	firm bool
+	// fresh is set if the response had to be up to date.
+	fresh bool
 }
 
-// starts are all operations that were told where the log starts.
+// starts returns all observed log start offsets.
 func (v *view) starts() []start {
 	var all []start
 	for _, f := range v.fetches {
@@ -94,7 +94,7 @@ func checkLogStartRises(v *view) []finding {
 	starts := v.starts()
 	var steps []step
 	for i, s := range starts {
-		if s.firm {
+		if s.fresh {
 			steps = append(steps, step{int64(s.offset), s.by.Call, s.by.Return, i})
 		}
 	}
@@ -117,21 +117,21 @@ func checkLogStartJustified(v *view) []finding {
 	starts := v.starts()
 	order.Sort(starts, func(a, b start) int { return cmp.Compare(a.by.Return, b.by.Return) })
 	var all []finding
-	asked, next := kafka.Offset(0), 0
+	requested, next := kafka.Offset(0), 0
 	for _, s := range starts {
 		for ; next < len(deletes) && deletes[next].Call < s.by.Return; next++ {
-			asked = max(asked, deletes[next].bound())
+			requested = max(requested, deletes[next].bound())
 		}
-		if s.offset > asked {
+		if s.offset > requested {
 			all = append(all, found([]int{s.by.ID},
 				"operation %d returned log start offset %d, but no client had requested deletion beyond "+
-					"offset %d", s.by.ID, s.offset, asked))
+					"offset %d", s.by.ID, s.offset, requested))
 		}
 	}
 	return all
 }
 
-// bound is how far the delete may have moved the log start offset.
+// bound returns the highest log start offset that the deletion may have set.
 func (d *DeleteRecords) bound() kafka.Offset {
 	switch {
 	case d.Before != kafka.NoOffset:
@@ -139,7 +139,7 @@ func (d *DeleteRecords) bound() kafka.Offset {
 	case d.Outcome == OK:
 		return d.LogStart
 	default:
-		return kafka.Offset(Never) // whatever the high watermark was
+		return kafka.Offset(Never) // the high watermark at the time is unknown
 	}
 }
 

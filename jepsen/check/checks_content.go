@@ -7,16 +7,17 @@ import (
 	"odradek/core/kafka"
 )
 
-// contentChecks are about which records are in the log, and where.
+// contentChecks cover which records are in the log, and at which offsets.
 func contentChecks() []Check {
 	return []Check{
 		{"nothing-made-up", "Every record that is read was produced, byte for byte.",
-			checkNothingMadeUp},
+			checkNoUnknownRecords},
 		{"failure-without-effect", "A batch that was definitely rejected is never read.",
 			checkFailureWithoutEffect},
 		{"one-value-per-offset", "No two batches have the same offset, at any time, for " +
 			"any reader.", checkOneValuePerOffset},
-		{"place-as-told", "A batch is stored at the offset in its acknowledgement.", checkPlaceAsTold},
+		{"place-as-told", "A batch is stored at the offset in its acknowledgement.",
+			checkAcknowledgedOffset},
 		{"no-duplicates", "An idempotent batch is in the log at most once, and any other batch at most " +
 			"as often as it was sent.", checkNoDuplicates},
 		{"acknowledged-kept", "Every record that was read, or acknowledged with acks=all, is in the " +
@@ -26,9 +27,9 @@ func contentChecks() []Check {
 	}
 }
 
-func checkNothingMadeUp(v *view) []finding {
+func checkNoUnknownRecords(v *view) []finding {
 	var all []finding
-	for _, s := range v.strangers {
+	for _, s := range v.unknownRecords {
 		all = append(all, found([]int{s.by.ID},
 			"operation %d read a record at offset %d that was never produced: it is truncated, corrupt or "+
 				"from another partition", s.by.ID, s.record.Offset))
@@ -52,11 +53,11 @@ func checkFailureWithoutEffect(v *view) []finding {
 func checkOneValuePerOffset(v *view) []finding {
 	var all []finding
 	sorted := v.sortedPlaces()
-	var widest *place // of the places so far, the one that ends last
+	var widest *place // the place with the highest end offset so far
 	for i := range sorted {
 		at := &sorted[i]
 		if widest != nil && at.base < v.end(widest) {
-			all = append(all, found(slices.Concat(v.concerned(widest), v.concerned(at)),
+			all = append(all, found(slices.Concat(v.witnesses(widest), v.witnesses(at)),
 				"offset %d was assigned twice: %s with %s, and %s", at.base, v.proof(widest),
 				plural(len(v.of(widest).Records), "record"), v.proof(at)))
 		}
@@ -67,7 +68,7 @@ func checkOneValuePerOffset(v *view) []finding {
 	return all
 }
 
-func checkPlaceAsTold(v *view) []finding {
+func checkAcknowledgedOffset(v *view) []finding {
 	var all []finding
 	for i, p := range v.produces {
 		if p.Outcome != OK || p.Acks == AcksNone || p.Base == kafka.NoOffset {
@@ -82,7 +83,7 @@ func checkPlaceAsTold(v *view) []finding {
 			continue // other copies may be elsewhere
 		}
 		for j := v.firstPlace[i]; j >= 0; j = v.places[j].next {
-			if at := &v.places[j]; at.base != p.Base && !v.forgotten(at) {
+			if at := &v.places[j]; at.base != p.Base && !v.mayBeForgotten(at) {
 				all = append(all, found([]int{p.ID, at.readBy},
 					"produce %d was acknowledged at offset %d, but operation %d read it at %d",
 					p.ID, p.Base, at.readBy, at.base))
@@ -108,41 +109,41 @@ func checkNoDuplicates(v *view) []finding {
 		if p.Idempotent() {
 			rule = "its producer is idempotent"
 		}
-		all = append(all, found(slices.Concat(v.concerned(first), v.concerned(last)),
+		all = append(all, found(slices.Concat(v.witnesses(first), v.witnesses(last)),
 			"produce %d is in the log %d times, at offset %d and again at %d, although %s",
 			p.ID, len(places), first.base, last.base, rule))
 	}
 	return all
 }
 
-// checkKept looks for each place in the final scan.
+// checkKept verifies that every place is in the final scan.
 func checkKept(v *view) []finding {
 	if v.final == nil || v.rules.Compacted {
-		return nil // C-LastValue says what may be gone of a compacted log
+		return nil // C-LastValue covers compacted logs
 	}
-	there := v.finalPlaces()
+	present := v.finalPlaces()
 	var all []finding
 	for i := range v.places {
 		at := &v.places[i]
 		p := v.of(at)
 		kept := max(at.base, v.final.LogStart)
 		expected := int(max(v.end(at)-kept, 0))
-		if p.Outcome == Failed || there[i] >= expected {
+		if p.Outcome == Failed || present[i] >= expected {
 			continue
 		}
-		why := "but it is missing from the final log"
+		detail := "but it is missing from the final log"
 		if v.end(at) > v.final.End {
-			why = fmt.Sprintf("but the final log ends at %d", v.final.End)
-		} else if there[i] > 0 {
-			why = fmt.Sprintf("but the final log has only %d of its %s",
-				there[i], plural(expected, "record"))
+			detail = fmt.Sprintf("but the final log ends at %d", v.final.End)
+		} else if present[i] > 0 {
+			detail = fmt.Sprintf("but the final log has only %d of its %s",
+				present[i], plural(expected, "record"))
 		}
-		all = append(all, found(append(v.concerned(at), v.final.ID), "%s, %s", v.proof(at), why))
+		all = append(all, found(append(v.witnesses(at), v.final.ID), "%s, %s", v.proof(at), detail))
 	}
 	return append(all, v.lostWithoutPlace()...)
 }
 
-// finalPlaces counts, by place, the records that the final scan has of it.
+// finalPlaces returns, for each place, how many of its records are in the final scan.
 func (v *view) finalPlaces() []int {
 	counts := make([]int, len(v.places))
 	for _, record := range v.final.Records {
@@ -160,8 +161,8 @@ func (v *view) finalPlaces() []int {
 	return counts
 }
 
-// lostWithoutPlace finds batches that were acknowledged without an offset, as a
-// retry of an old batch may be, and that nobody ever saw.
+// lostWithoutPlace finds batches that were never read and were acknowledged without an offset, as a
+// retry of an old batch may be.
 func (v *view) lostWithoutPlace() []finding {
 	var all []finding
 	for i, p := range v.produces {
@@ -194,7 +195,7 @@ func checkFinalScan(v *view) []finding {
 	return all
 }
 
-// finalHoles finds what is missing in the final scan, of a log that is not compacted.
+// finalHoles finds offsets missing from the final scan of an uncompacted log.
 func (v *view) finalHoles() (all []finding) {
 	if v.rules.Compacted {
 		return nil

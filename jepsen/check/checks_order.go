@@ -8,8 +8,7 @@ import (
 	"odradek/core/order"
 )
 
-// orderChecks are about the order of appends, against time and against each
-// other.
+// orderChecks cover the order of appends, in real time and per producer.
 func orderChecks() []Check {
 	return []Check{
 		{"linearizable", "Appends and reads of the end offset are linearizable: one order explains " +
@@ -20,15 +19,15 @@ func orderChecks() []Check {
 	}
 }
 
-// mark is an operation that was told where the committed log ends.
+// mark is a high watermark that an operation observed.
 type mark struct {
 	end kafka.Offset
 	by  Operation
-	// firm: the answer had to be up to date.
-	firm bool
+	// fresh is set if the response had to be up to date.
+	fresh bool
 }
 
-// marks are all operations that saw the end of the log.
+// marks returns all observed high watermarks. With elections, only scans count.
 func (v *view) marks() []mark {
 	var all []mark
 	for _, s := range v.scans {
@@ -48,14 +47,13 @@ func (v *view) marks() []mark {
 	return all
 }
 
-// steps puts all places and marks at their positions:
+// steps assigns each place and mark its position in the linearization order:
 //
 //	an append whose last offset is o     2*o + 1
-//	an end e that was seen               2*e
+//	an observed end offset e             2*e
 //
-// so that whoever saw end e comes after the append of offset e-1 and before
-// that of offset e. The index of a place is its own in places, that of a mark is
-// len(places) plus its own in marks.
+// An observation of e thus falls between the appends of offsets e-1 and e. A step's index is i for
+// places[i], and len(places)+i for marks[i].
 func (v *view) steps(places []place, marks []mark) []step {
 	steps := make([]step, 0, len(places)+len(marks))
 	for i := range places {
@@ -66,8 +64,8 @@ func (v *view) steps(places []place, marks []mark) []step {
 	}
 	for i, m := range marks {
 		s := step{2 * int64(m.end), m.by.Call, m.by.Return, len(places) + i}
-		if !m.firm {
-			s.call = 0 // what it saw may be as old as the log, but not from the future
+		if !m.fresh {
+			s.call = 0 // the value may be arbitrarily stale, but not from the future
 		}
 		steps = append(steps, s)
 	}
@@ -91,9 +89,9 @@ func checkLinearizable(v *view) []finding {
 	return append(all, v.checkHoles(places, marks, steps)...)
 }
 
-// explain tells the story of an inversion.
+// explain describes an inversion as a finding.
 func (v *view) explain(later, earlier step, places []place, marks []mark) finding {
-	tell := func(s step) (id int, told string) {
+	describe := func(s step) (id int, text string) {
 		if s.index < len(places) {
 			at := &places[s.index]
 			if at.read && at.before < v.of(at).Return {
@@ -105,28 +103,28 @@ func (v *view) explain(later, earlier step, places []place, marks []mark) findin
 		return m.by.ID, fmt.Sprintf("operation %d returned end offset %d",
 			m.by.ID, m.end)
 	}
-	laterID, laterTold := tell(later)
-	earlierID, earlierTold := tell(earlier)
+	laterID, laterText := describe(later)
+	earlierID, earlierText := describe(earlier)
 	return found([]int{laterID, earlierID},
 		"%s, which completed (event %d) before operation %d began (event %d), but %s",
-		laterTold, later.before, earlierID, earlier.call, earlierTold)
+		laterText, later.before, earlierID, earlier.call, earlierText)
 }
 
 func checkOwnOrder(v *view) []finding {
-	var mine []place
+	var idempotent []place
 	for _, at := range v.sortedPlaces() {
 		if v.of(&at).Idempotent() {
-			mine = append(mine, at)
+			idempotent = append(idempotent, at)
 		}
 	}
-	order.SortStable(mine, func(a, b place) int {
+	order.SortStable(idempotent, func(a, b place) int {
 		first, second := v.of(&a), v.of(&b)
 		return cmp.Or(cmp.Compare(first.ProducerID, second.ProducerID),
 			cmp.Compare(first.Call, second.Call))
 	})
 	var all []finding
-	for i := 1; i < len(mine); i++ {
-		earlier, later := &mine[i-1], &mine[i]
+	for i := 1; i < len(idempotent); i++ {
+		earlier, later := &idempotent[i-1], &idempotent[i]
 		first, second := v.of(earlier), v.of(later)
 		if first.ProducerID == second.ProducerID && later.base < earlier.base {
 			all = append(all, found([]int{first.ID, second.ID},

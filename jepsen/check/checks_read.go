@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// readChecks are about what one fetch may give.
+// readChecks cover the contents of a single fetch response.
 func readChecks() []Check {
 	return []Check{
 		{"fetch-contiguous", "A fetch returns consecutive offsets, starting with the batch that " +
@@ -21,7 +21,7 @@ func readChecks() []Check {
 
 func checkFetchContiguous(v *view) []finding {
 	if v.rules.Compacted {
-		return nil // C-SubsetOrder and C-LastValue say which gaps there may be
+		return nil // C-SubsetOrder and C-LastValue define the legal gaps
 	}
 	var all []finding
 	for _, f := range v.fetches {
@@ -48,8 +48,8 @@ func checkFetchContiguous(v *view) []finding {
 	return all
 }
 
-// sameBatch reports whether a record's batch reaches up to an offset. Of a
-// record that nobody wrote there is nothing to say.
+// sameBatch reports whether the record's batch extends to offset. It returns true for a record that
+// was never produced, which another check reports.
 func (v *view) sameBatch(record Record, offset kafka.Offset) bool {
 	wrote, known := v.owners[record.Hash]
 	if !known {
@@ -89,7 +89,7 @@ func checkDeletedStaysDeleted(v *view) []finding {
 	fetches := slices.Clone(v.fetches)
 	slices.SortFunc(fetches, func(a, b *Fetch) int { return cmp.Compare(a.Call, b.Call) })
 	var all []finding
-	var furthest *DeleteRecords // of those that were over when the fetch began
+	var furthest *DeleteRecords // among the deletions that completed before the fetch began
 	next := 0
 	for _, f := range fetches {
 		for ; next < len(deletes) && deletes[next].Return < f.Call; next++ {

@@ -10,9 +10,8 @@ import (
 	"odradek/core/order"
 )
 
-// A compacted log keeps the newest record of each key, and may drop what is older. So a
-// record that is not there is no loss if a newer one of its key is. What the other
-// checks say of missing records is said here for such logs:
+// compactionChecks replace the checks for missing records in a compacted log. Compaction keeps the
+// newest record of each key, so a missing record is not lost if its key has a newer one:
 //
 //	offsets    0   1   2   3   4   5   6   7   8   9      high watermark 8
 //	written    a   b   a   c   b   a   c   a | a   d
@@ -21,12 +20,12 @@ import (
 //	                                                      7 is gone, and only 8 is
 //	                                                      newer: C-NotAboveHW
 //
-// A record whose outcome nobody knows and that nobody read may have been there in
-// between. The benefit of that doubt is given.
+// A record with an unknown outcome that was never read may have been in the log for a while, so it
+// also counts as a newer record.
 //
-// What can't be seen from the outside is asserted inside of package core/log: that the
-// active segment is not touched (C-ActiveUntouched), and that a pass ends below the
-// highWatermark that it was told (C-NotAboveHW again).
+// Package core/log asserts the properties that clients cannot observe: the cleaner leaves the
+// active segment alone (C-ActiveUntouched), and a pass ends below the high watermark that it was
+// given (C-NotAboveHW again).
 func compactionChecks() []Check {
 	return []Check{
 		{"C-SubsetOrder", "A compacted log contains a subset of the produced records, in order and at " +
@@ -46,34 +45,34 @@ func compactionChecks() []Check {
 	}
 }
 
-// Batch is what a scan tells of a batch, which may have no records.
+// Batch describes a possibly empty batch that a scan found.
 type Batch struct {
 	Base, Last kafka.Offset
 	ProducerID kafka.ProducerID
-	// Control: it holds a marker. Transactional: it belongs to a transaction.
+	// Control is set for a transaction marker, and Transactional for any batch of a transaction.
 	Control, Transactional bool
 }
 
-// version is a record of a key at a place.
+// version is one record of a key.
 type version struct {
 	offset    kafka.Offset
 	tombstone bool
 }
 
-// keys is what is known of the keys of a compacted partition.
+// keys indexes the records of a compacted partition by key.
 type keys struct {
-	// versions of each key, by offset.
+	// versions holds each key's records, sorted by offset.
 	versions map[Hash][]version
-	// doubtful is, by key, when the first batch was sent that may be or have been in the
-	// log without anybody having seen it.
+	// doubtful holds, for each key, the call event of the first batch that may have been in the log
+	// without being read.
 	doubtful map[Hash]Event
 	places   []place
 }
 
-// keyed works out what is known of the keys.
+// keyed returns the key index, which it builds on first use.
 func (v *view) keyed() *keys {
-	if v.known != nil {
-		return v.known
+	if v.keyIndex != nil {
+		return v.keyIndex
 	}
 	k := &keys{versions: map[Hash][]version{}, doubtful: map[Hash]Event{}, places: v.sortedPlaces()}
 	for i := range k.places {
@@ -97,23 +96,24 @@ func (v *view) keyed() *keys {
 			}
 		}
 	}
-	v.known = k
+	v.keyIndex = k
 	return k
 }
 
-// verdict on a record that is not there.
+// missing classifies a record that a read did not find.
 type missing uint8
 
 const (
-	// superseded: a newer record is or may have been there.
+	// superseded means that a newer record exists or may have existed.
 	superseded missing = iota
-	// aboveOnly: the only newer records are not committed.
+	// aboveOnly means that all newer records are uncommitted.
 	aboveOnly
-	// newest: there is no newer record.
+	// newest means that there is no newer record.
 	newest
 )
 
-// newer looks for a record of a key above an offset and below a bound, as of an event.
+// newer classifies a missing record by whether, as of event by, its key has a newer record below
+// bound.
 func (k *keys) newer(key Hash, offset, bound kafka.Offset, by Event) missing {
 	all := k.versions[key]
 	i, _ := slices.BinarySearchFunc(all, offset+1,
@@ -128,37 +128,37 @@ func (k *keys) newer(key Hash, offset, bound kafka.Offset, by Event) missing {
 	return newest
 }
 
-// look is a read of a compacted log: [from, to) was covered, and records were there.
-type look struct {
+// rangeRead is a fetch or scan of a compacted log that covered [from, to) and returned records.
+type rangeRead struct {
 	by       Operation
-	what     string
+	kind     string
 	from, to kafka.Offset
 	records  []Record
-	// bound is the high watermark as it was told, where that says what is committed.
+	// bound is the reported high watermark, or the maximum offset if that may be stale.
 	bound kafka.Offset
 }
 
-// looks are all reads.
-func (v *view) looks() []look {
-	var all []look
+// rangeReads returns all scans and non-empty fetches.
+func (v *view) rangeReads() []rangeRead {
+	var all []rangeRead
 	for _, f := range v.fetches {
 		bound := f.HighWatermark
 		if v.rules.StaleFetch {
-			// A replica that is behind may have copied what another one has compacted.
+			// A lagging replica may have replicated a log that another replica had already compacted.
 			bound = math.MaxInt64
 		}
 		if n := len(f.Records); n > 0 {
-			all = append(all, look{f.Operation, "fetch", max(f.Offset, f.LogStart),
+			all = append(all, rangeRead{f.Operation, "fetch", max(f.Offset, f.LogStart),
 				f.Records[n-1].Offset + 1, f.Records, bound})
 		}
 	}
 	for _, s := range v.scans {
-		all = append(all, look{s.Operation, "scan", s.LogStart, s.End, s.Records, s.End})
+		all = append(all, rangeRead{s.Operation, "scan", s.LogStart, s.End, s.Records, s.End})
 	}
 	return all
 }
 
-// miss is a record that a look did not find.
+// miss is a record that a read did not find.
 type miss struct {
 	key       Hash
 	offset    kafka.Offset
@@ -167,12 +167,12 @@ type miss struct {
 	verdict   missing
 }
 
-// misses are the records that were written to where somebody looked, and were not there.
-func (v *view) misses(l *look) []miss {
+// misses returns the records that were written in the range of l, but that l did not return.
+func (v *view) misses(l *rangeRead) []miss {
 	k := v.keyed()
-	there := make(map[kafka.Offset]bool, len(l.records))
+	present := make(map[kafka.Offset]bool, len(l.records))
 	for _, r := range l.records {
-		there[r.Offset] = true
+		present[r.Offset] = true
 	}
 	var all []miss
 	first, _ := slices.BinarySearchFunc(k.places, l.from,
@@ -182,7 +182,7 @@ func (v *view) misses(l *look) []miss {
 		p := v.of(at)
 		for j, key := range p.Keys {
 			offset := at.base + kafka.Offset(j)
-			if offset < l.from || offset >= l.to || there[offset] {
+			if offset < l.from || offset >= l.to || present[offset] {
 				continue
 			}
 			all = append(all, miss{key, offset, p.Tombstones[j], v.proof(at),
@@ -192,19 +192,19 @@ func (v *view) misses(l *look) []miss {
 	return all
 }
 
-// eachMiss finds what is wrong with what was not there.
-func (v *view) eachMiss(wrong func(l *look, m *miss) string) []finding {
+// eachMiss reports, for each read, the first missing record for which wrong returns a message.
+func (v *view) eachMiss(wrong func(l *rangeRead, m *miss) string) []finding {
 	if !v.rules.Compacted {
 		return nil
 	}
 	var all []finding
-	looks := v.looks()
-	for i := range looks {
-		missed := v.misses(&looks[i])
+	reads := v.rangeReads()
+	for i := range reads {
+		missed := v.misses(&reads[i])
 		for j := range missed {
-			if sentence := wrong(&looks[i], &missed[j]); sentence != "" {
-				all = append(all, found([]int{looks[i].by.ID},
-					"%s %d did not find offset %d (%s), %s", looks[i].what, looks[i].by.ID,
+			if sentence := wrong(&reads[i], &missed[j]); sentence != "" {
+				all = append(all, found([]int{reads[i].by.ID},
+					"%s %d did not find offset %d (%s), %s", reads[i].kind, reads[i].by.ID,
 					missed[j].offset, missed[j].proof, sentence))
 				break
 			}
@@ -214,7 +214,7 @@ func (v *view) eachMiss(wrong func(l *look, m *miss) string) []finding {
 }
 
 func checkLastValue(v *view) []finding {
-	all := v.eachMiss(func(_ *look, m *miss) string {
+	all := v.eachMiss(func(_ *rangeRead, m *miss) string {
 		if m.verdict == newest && !m.tombstone {
 			return "and no newer record of its key is known"
 		}
@@ -230,12 +230,12 @@ func checkLastValue(v *view) []finding {
 	return all
 }
 
-// resurrected finds keys of a scan whose deletion is not there any more, while an older
-// record is.
+// resurrected finds records in a scan whose key was deleted by a tombstone that has since been
+// removed.
 func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
-	there := make(map[kafka.Offset]bool, len(s.Records))
+	present := make(map[kafka.Offset]bool, len(s.Records))
 	for _, r := range s.Records {
-		there[r.Offset] = true
+		present[r.Offset] = true
 	}
 	for _, r := range s.Records {
 		wrote, known := v.owners[r.Hash]
@@ -248,7 +248,7 @@ func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
 			last--
 		}
 		if last >= 0 && versions[last].tombstone && versions[last].offset > r.Offset &&
-			!there[versions[last].offset] {
+			!present[versions[last].offset] {
 			all = append(all, found([]int{s.ID}, "scan %d found offset %d, but the tombstone that deleted "+
 				"its key at offset %d has been removed", s.ID, r.Offset, versions[last].offset))
 		}
@@ -257,7 +257,7 @@ func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
 }
 
 func checkNotAboveHighWatermark(v *view) []finding {
-	return v.eachMiss(func(l *look, m *miss) string {
+	return v.eachMiss(func(l *rangeRead, m *miss) string {
 		if m.verdict == aboveOnly && (!m.tombstone || v.rules.TombstonesStay) {
 			return fmt.Sprintf("and the newer records of its key are at the high watermark %d or "+
 				"above", l.bound)
@@ -267,7 +267,7 @@ func checkNotAboveHighWatermark(v *view) []finding {
 }
 
 func checkTombstoneGrace(v *view) []finding {
-	return v.eachMiss(func(_ *look, m *miss) string {
+	return v.eachMiss(func(_ *rangeRead, m *miss) string {
 		if m.verdict == newest && m.tombstone && v.rules.TombstonesStay {
 			return "a tombstone that is its key's latest record and must be retained"
 		}
@@ -280,18 +280,18 @@ func checkSubsetOrder(v *view) []finding {
 		return nil
 	}
 	var all []finding
-	for _, l := range v.looks() {
+	for _, l := range v.rangeReads() {
 		for i := 1; i < len(l.records); i++ {
 			if before, at := l.records[i-1].Offset, l.records[i].Offset; at <= before {
 				all = append(all, found([]int{l.by.ID}, "%s %d returned offset %d directly after %d",
-					l.what, l.by.ID, at, before))
+					l.kind, l.by.ID, at, before))
 				break
 			}
 		}
 		for _, r := range l.records {
 			if r.Offset >= l.to {
 				all = append(all, found([]int{l.by.ID}, "%s %d returned offset %d, beyond the end offset %d",
-					l.what, l.by.ID, r.Offset, l.to))
+					l.kind, l.by.ID, r.Offset, l.to))
 				break
 			}
 		}
@@ -339,17 +339,17 @@ func checkControlKept(v *view) []finding {
 	}
 	var all []finding
 	v.eachPair(func(a, b *Scan) {
-		there := map[kafka.Offset]bool{}
+		present := map[kafka.Offset]bool{}
 		for _, one := range b.Batches {
-			there[one.Base] = true
+			present[one.Base] = true
 		}
-		open := map[kafka.ProducerID]bool{} // a batch of the transaction is there still
+		open := map[kafka.ProducerID]bool{} // set if a batch of the transaction remains
 		for _, one := range a.Batches {
 			switch {
 			case !one.Control && one.Transactional:
-				open[one.ProducerID] = open[one.ProducerID] || there[one.Base]
+				open[one.ProducerID] = open[one.ProducerID] || present[one.Base]
 			case one.Control:
-				if open[one.ProducerID] && !there[one.Base] && one.Base >= b.LogStart {
+				if open[one.ProducerID] && !present[one.Base] && one.Base >= b.LogStart {
 					all = append(all, found([]int{a.ID, b.ID}, "scan %d found a transaction marker of producer "+
 						"%d at offset %d; scan %d found the transaction without it", a.ID, one.ProducerID,
 						one.Base, b.ID))
@@ -387,7 +387,7 @@ func checkCrashAtomic(v *view) []finding {
 			if !ok || r.Offset < b.LogStart || has && at >= r.Offset || tombstone {
 				continue
 			}
-			// What deleted it may be gone itself by now.
+			// The tombstone that deleted it may have been removed too.
 			if v.keyed().newer(key, r.Offset, b.End, b.Return) == superseded && !has {
 				continue
 			}
@@ -399,7 +399,7 @@ func checkCrashAtomic(v *view) []finding {
 	return all
 }
 
-// eachPair visits every scan with the one after it.
+// eachPair visits each pair of consecutive scans that do not overlap.
 func (v *view) eachPair(visit func(a, b *Scan)) {
 	for i := 1; i < len(v.scans); i++ {
 		if v.scans[i].Call > v.scans[i-1].Return {

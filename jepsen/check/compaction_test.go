@@ -8,8 +8,7 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// giveKey gives the batch's last record one of a few keys, and takes its value now and
-// then.
+// giveKey assigns one of four keys to the batch's last record, and sometimes makes it a tombstone.
 func (m *model) giveKey(p *Produce) {
 	if m.settings.compacted {
 		p.Keys = append(p.Keys, Hash(m.choose(4)))
@@ -22,8 +21,8 @@ func (m *model) keyOf(e *entry) (key Hash, tombstone bool) {
 	return p.Keys[e.index], p.Tombstones[e.index]
 }
 
-// compact drops what has a newer record below some bound that is committed, and
-// tombstones whose time may be over.
+// compact removes superseded records below a random committed offset, and some tombstones that may
+// have expired.
 func (m *model) compact() {
 	if !m.settings.compacted || m.choose(2) == 0 {
 		return
@@ -37,13 +36,13 @@ func (m *model) compact() {
 	for at := range bound {
 		e := &m.log[at]
 		key, tombstone := m.keyOf(e)
-		over := tombstone && !m.settings.tombstonesStay && m.choose(3) == 0
-		e.dropped = e.dropped || newest[key] > at || over
+		expired := tombstone && !m.settings.tombstonesStay && m.choose(3) == 0
+		e.dropped = e.dropped || newest[key] > at || expired
 	}
 }
 
-// scanBatches tells the batches of a compacted log that a scan finds: those with
-// records, the last one of each producer, and the last one of all.
+// scanBatches lists the batches that a scan of a compacted log finds: those with records, each
+// producer's last batch, and the log's last batch.
 func (m *model) scanBatches(s *Scan) {
 	if !m.settings.compacted {
 		return
@@ -71,16 +70,17 @@ func (m *model) scanBatches(s *Scan) {
 	}
 }
 
-// plantedInCompacted are ways to make a legal history of a compacted log impossible.
+// plantedInCompacted maps check names to mutations that make a legal compacted history violate
+// them.
 func plantedInCompacted() map[string]func(c chooser, h *History) bool {
 	return map[string]func(c chooser, h *History) bool{
 		"C-SubsetOrder":    plantDisorder,
 		"C-LastValue":      plantLostValue,
 		"C-NotAboveHW":     plantGap,
 		"C-TombstoneGrace": plantLostTombstone,
-		"C-KeepLastSeq":    plantForgottenBatch,
+		"C-KeepLastSeq":    plantLostLastBatch,
 		"C-ControlKept":    plantLostMarker,
-		"C-CrashAtomic":    plantHalfASwap,
+		"C-CrashAtomic":    plantPartialSwap,
 		"nothing-made-up":  plantChangedRecord,
 		"place-as-told":    plantOtherOffset,
 		"committed-only":   plantUncommitted,
@@ -97,7 +97,7 @@ func plantDisorder(c chooser, h *History) bool {
 	return true
 }
 
-// recordOf finds what was written as a record.
+// recordOf returns the produce that wrote a record, and the record's index in it.
 func recordOf(h *History, r Record) (p *Produce, index int) {
 	for i := range h.Produces {
 		if index := slices.Index(h.Produces[i].Records, r.Hash); index >= 0 {
@@ -107,15 +107,15 @@ func recordOf(h *History, r Record) (p *Produce, index int) {
 	return nil, 0
 }
 
-// certain reports whether every batch of the history has an outcome: then there is no
-// doubt to give anybody the benefit of.
+// certain reports whether every batch has a known outcome and offset, so that no unseen batch can
+// explain a missing record.
 func certain(h *History) bool {
 	return !slices.ContainsFunc(h.Produces, func(p Produce) bool {
 		return p.Outcome == Unknown || p.Acks != AcksAll || p.Base < 0 || p.Sends > 1 && !p.Idempotent()
 	})
 }
 
-// loseNewest takes out of the scan a record that is its key's newest.
+// loseNewest removes a key's newest record from the first scan.
 func loseNewest(h *History, tombstone bool) bool {
 	s := &h.Scans[0]
 	seen := map[Hash]bool{}
@@ -139,8 +139,8 @@ func plantLostTombstone(_ chooser, h *History) bool {
 	return certain(h) && loseNewest(h, true)
 }
 
-// plantGap adds a partition with nothing else: a, b and a again, a fetch that finds b
-// alone, and the high watermark before the last.
+// plantGap adds a partition with the keys a, b, a. A fetch returns only b, although the second a is
+// not yet committed.
 func plantGap(_ chooser, h *History) bool {
 	at := kafka.TopicPartition{Partition: 5}
 	operation := func(id int, call Event) Operation {
@@ -160,7 +160,7 @@ func plantGap(_ chooser, h *History) bool {
 	return true
 }
 
-func plantForgottenBatch(_ chooser, h *History) bool {
+func plantLostLastBatch(_ chooser, h *History) bool {
 	s := &h.Scans[0]
 	for i := len(s.Batches) - 1; i >= 0; i-- {
 		if b := s.Batches[i]; b.ProducerID != kafka.NoProducerID &&
@@ -176,8 +176,8 @@ func plantForgottenBatch(_ chooser, h *History) bool {
 	return false
 }
 
-// again adds a second scan that finds the same as the first.
-func again(h *History) (first, second *Scan) {
+// repeatScan appends a copy of the first scan.
+func repeatScan(h *History) (first, second *Scan) {
 	s := h.Scans[0]
 	s.Records, s.Batches = slices.Clone(s.Records), slices.Clone(s.Batches)
 	s.Operation.ID++
@@ -187,7 +187,7 @@ func again(h *History) (first, second *Scan) {
 }
 
 func plantLostMarker(_ chooser, h *History) bool {
-	first, second := again(h)
+	first, second := repeatScan(h)
 	first.Batches = append(first.Batches,
 		Batch{Base: 900, Last: 900, ProducerID: 3, Transactional: true},
 		Batch{Base: 901, Last: 901, ProducerID: 3, Transactional: true, Control: true})
@@ -196,20 +196,20 @@ func plantLostMarker(_ chooser, h *History) bool {
 	return true
 }
 
-func plantHalfASwap(_ chooser, h *History) bool {
+func plantPartialSwap(_ chooser, h *History) bool {
 	if !certain(h) {
 		return false
 	}
-	again(h)
-	h.Scans[0], h.Scans[1] = h.Scans[1], h.Scans[0] // loseNewest takes of the first
+	repeatScan(h)
+	h.Scans[0], h.Scans[1] = h.Scans[1], h.Scans[0] // loseNewest changes the first scan
 	done := loseNewest(h, false)
 	h.Scans[0], h.Scans[1] = h.Scans[1], h.Scans[0]
 	return done
 }
 
-// Whatever is planted into whatever history of a compacted log, its check finds it.
+// Each check finds the violation planted for it in random histories of a compacted log.
 func TestPlantedViolationsOfCompactionAreFound(t *testing.T) {
-	s := everything()
+	s := defaultSettings()
 	s.compacted, s.operations = true, 12
 	for name, plant := range plantedInCompacted() {
 		t.Run(name, func(t *testing.T) {
@@ -226,7 +226,7 @@ func TestPlantedViolationsOfCompactionAreFound(t *testing.T) {
 				verdict := Run(h)
 				if !slices.ContainsFunc(verdict.Violations,
 					func(v Violation) bool { return v.Check == name }) {
-					t.Fatalf("seed %d: %v\n%s", seed, verdict, story(h))
+					t.Fatalf("seed %d: %v\n%s", seed, verdict, formatHistory(h))
 				}
 			}
 			if tried < suite.Size(10, 50) {

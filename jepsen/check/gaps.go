@@ -7,33 +7,30 @@ import (
 	"odradek/core/kafka"
 )
 
-// gap is a run of offsets that are part of the committed log, but of which
-// nobody knows who wrote them: [from, to).
+// gap is a range [from, to) of committed offsets whose writer is unknown.
 type gap struct {
 	from, to kafka.Offset
-	// before is when all of it had certainly been written.
+	// before is an event by which the whole gap had certainly been written.
 	before Event
-	// seen: the final scan covers it, so nothing can be in it. Of a compacted log it
-	// does not tell what was there.
+	// seen is set if the final scan covers the gap, so no batch can fill it. It is never set for a
+	// compacted log, where the records may have been removed.
 	seen bool
 }
 
-// candidate is a kind of batch that may fill gaps: how many records it has, and
-// when such batches were sent, in order.
+// candidate groups the batches of one size that may fill gaps. Their call events are in ascending
+// order.
 type candidate struct {
 	records int
 	calls   []Event
 }
 
-// gapStepsMax limits the search for a filling of the gaps. Sizes of batches are
-// few, so that thousands of gaps are filled without ever going back; what needs
-// more is Undecided.
+// gapStepsMax limits the search that fills gaps. There are few batch sizes, so thousands of gaps
+// are filled without backtracking. A history that needs more steps is Undecided.
 const gapStepsMax = 200_000
 
-// checkHoles looks at the offsets that no known batch has. If records were
-// deleted before anybody read them, a batch with unknown outcome may have been
-// there; otherwise nobody can have written them, and the log is not what it is
-// said to be.
+// checkHoles checks the offsets that no known batch covers. If they were deleted unread, batches
+// with an unknown outcome may account for them. Otherwise they were never produced, which is a
+// violation.
 func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding {
 	var all []finding
 	ends := boundaries(marks)
@@ -41,7 +38,7 @@ func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding 
 		at := &places[i]
 		next, _ := slices.BinarySearch(ends, at.base+1)
 		if next < len(ends) && ends[next] < v.end(at) {
-			all = append(all, found(v.concerned(at),
+			all = append(all, found(v.witnesses(at),
 				"%s with %s, but the reported end offset %d is inside that batch",
 				v.proof(at), plural(len(v.of(at).Records), "record"), ends[next]))
 		}
@@ -67,8 +64,7 @@ func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding 
 	return all
 }
 
-// boundaries are the offsets where the log is said to have ended, sorted: a
-// batch is below or above each, never across.
+// boundaries returns the observed end offsets, sorted and deduplicated. No batch may span one.
 func boundaries(marks []mark) []kafka.Offset {
 	ends := make([]kafka.Offset, 0, len(marks))
 	for _, m := range marks {
@@ -78,8 +74,8 @@ func boundaries(marks []mark) []kafka.Offset {
 	return slices.Compact(ends)
 }
 
-// gaps finds the offsets below the highest end that no place covers, cut at
-// every boundary.
+// gaps returns the ranges below the highest end offset that no place covers, split at every
+// boundary.
 func (v *view) gaps(places []place, ends []kafka.Offset, steps []step) []gap {
 	var gaps []gap
 	next := kafka.Offset(0)
@@ -101,7 +97,7 @@ func (v *view) gaps(places []place, ends []kafka.Offset, steps []step) []gap {
 	if len(ends) > 0 {
 		uncovered(ends[len(ends)-1])
 	}
-	// From the top down, the earliest end of anything that came later.
+	// A gap was written before the earliest completion of any step above it.
 	before, above := Never, len(steps)
 	for i := len(gaps) - 1; i >= 0; i-- {
 		for above > 0 && steps[above-1].position >= 2*int64(gaps[i].to) {
@@ -113,9 +109,9 @@ func (v *view) gaps(places []place, ends []kafka.Offset, steps []step) []gap {
 	return gaps
 }
 
-// fill tries to fill all gaps exactly with batches that nobody saw. Batches of
-// the same size are alike: whichever could fill a lower gap could fill a higher
-// one too, since that was complete no earlier.
+// fill tries to fill all gaps exactly with unseen batches. Batches of the same size are
+// interchangeable: one sent in time for a lower gap is also in time for a higher gap, which was
+// completed no earlier.
 func (v *view) fill(gaps []gap) Result {
 	candidates := v.candidates()
 	used := make([]int, len(candidates))
@@ -150,8 +146,7 @@ func (v *view) fill(gaps []gap) Result {
 	return try(0, gaps[0].to-gaps[0].from, 0)
 }
 
-// candidates are the batches that may be in the log without anybody having seen
-// them, those with most records first.
+// candidates returns the batches that may be in the log unseen, largest first.
 func (v *view) candidates() []candidate {
 	var all []candidate
 	for i, p := range v.produces {
@@ -171,8 +166,7 @@ func (v *view) candidates() []candidate {
 	return all
 }
 
-// unseen is how many copies of a batch may be in the log beside those that
-// somebody saw.
+// unseen returns how many copies of a batch may be in the log besides the observed ones.
 func (v *view) unseen(produce int) int {
 	p := v.produces[produce]
 	certain := p.Outcome == OK && p.Acks == AcksAll && p.Base >= 0 &&

@@ -7,8 +7,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// One bit makes another hash, wherever it is in a long value.
-func TestHashTellsLongValuesApart(t *testing.T) {
+// Flipping any bit of a long value changes its hash.
+func TestHashDistinguishesLongValues(t *testing.T) {
 	value := make([]byte, 3*longPart+13)
 	seen := map[Hash]int{HashOf(value): -1}
 	for bit := range 8 * len(value) {
@@ -22,9 +22,9 @@ func TestHashTellsLongValuesApart(t *testing.T) {
 	}
 }
 
-// Records of a batch differ in little: a counter here, a timestamp there. Their
-// hashes must differ all the same.
-func TestHashTellsAlikeRecordsApart(t *testing.T) {
+// The records of a batch often differ only in a counter or a timestamp. Their hashes must still
+// differ.
+func TestHashDistinguishesSimilarRecords(t *testing.T) {
 	seen := map[Hash]uint64{}
 	value := make([]byte, 40)
 	for i := range suite.Size[uint64](100_000, 2_000_000) {

@@ -12,8 +12,8 @@ import (
 
 const historiesFile = "testdata/histories.txt"
 
-// TestHistories runs the histories of testdata/histories.txt: each check must
-// fire for what was planted for it, with a sentence one can understand.
+// TestHistories runs the histories of testdata/histories.txt. Each check must fail for at least one
+// of them.
 func TestHistories(t *testing.T) {
 	fired := map[string]bool{}
 	golden.Cases(t, historiesFile, func(title, script string) string {
@@ -37,7 +37,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// parseHistory reads a history of the form described in the file.
+// parseHistory parses the format described in testdata/histories.txt.
 func parseHistory(script string) (*History, error) {
 	partition := kafka.TopicPartition{Topic: kafka.TopicID{1}}
 	h := &History{Names: map[kafka.TopicID]string{partition.Topic: "orders"}}
@@ -70,14 +70,14 @@ func parseHistory(script string) (*History, error) {
 
 func parseOperation(h *History, partition kafka.TopicPartition, words []string) error {
 	o := Operation{Outcome: OK, Return: Never}
-	var call, answer string
+	var call, ret string
 	head := strings.NewReplacer("[", "", "]", "", ",", " ").Replace(strings.Join(words[:3], " "))
-	if _, err := fmt.Sscanf(head, "%d p%d %s %s", &o.ID, &o.Process, &call, &answer); err != nil {
+	if _, err := fmt.Sscanf(head, "%d p%d %s %s", &o.ID, &o.Process, &call, &ret); err != nil {
 		return err
 	}
 	o.Call = Event(number(call))
-	if answer != "-" {
-		o.Return = Event(number(answer))
+	if ret != "-" {
+		o.Return = Event(number(ret))
 	}
 	values := map[string]int{"base": -1, "producer": -1, "sends": 1, "acks": -1}
 	rest := words[4:]
@@ -132,8 +132,8 @@ func parseOperation(h *History, partition kafka.TopicPartition, words []string) 
 	return nil
 }
 
-// readBatches takes out the words that tell of batches: @BASE-LAST, then pPRODUCER and, for
-// one of a transaction, txn or, for its marker, end.
+// readBatches extracts the words that describe batches: @BASE-LAST, then pPRODUCER, then "txn" for
+// a transactional batch or "end" for a marker.
 func readBatches(words []string) (others []string, batches []Batch) {
 	for _, word := range words {
 		var b Batch
@@ -162,7 +162,7 @@ func readRecords(words []string) []Record {
 	return records
 }
 
-// number reads a number that the test's author wrote.
+// number parses an integer and panics on failure.
 func number(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {

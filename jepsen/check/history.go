@@ -15,7 +15,7 @@ type Event int64
 // Never is the return event of a call that got no response.
 const Never Event = math.MaxInt64
 
-// Outcome is what a client knows of its operation.
+// Outcome is the result of an operation as far as the client knows.
 type Outcome uint8
 
 const (
@@ -39,7 +39,7 @@ type Operation struct {
 	Outcome      Outcome
 }
 
-// Acks of a Produce, as in the protocol.
+// Values of Produce.Acks, as in the protocol.
 const (
 	AcksNone   int16 = 0
 	AcksLeader int16 = 1
@@ -59,10 +59,9 @@ type Produce struct {
 	Acks       int16
 	// Base is the base offset in the response, or kafka.NoOffset.
 	Base kafka.Offset
-	// ProducerID is that of an idempotent producer, or kafka.NoProducerID.
+	// ProducerID identifies an idempotent producer, or is kafka.NoProducerID.
 	ProducerID kafka.ProducerID
-	// Sends is how often the batch was sent: once, plus retries. Without
-	// idempotence it may be in the log as often.
+	// Sends is the number of attempts, including retries. Without idempotence, each may append a copy.
 	Sends int
 }
 
@@ -132,17 +131,15 @@ type Rules struct {
 	// Elections allows leader changes. A response may come from a deposed leader, or from a new one
 	// whose high watermark lags, so reported start and end offsets may be stale.
 	Elections bool
-	// Retention: the log start offset may move without DeleteRecords.
+	// Retention allows the log start offset to advance without DeleteRecords.
 	Retention bool
 	// Compacted allows a record to be removed once its key has a newer one; see compaction.go.
 	Compacted bool
-	// TombstonesStay: the compacted topics never drop a tombstone that is its key's
-	// newest record.
+	// TombstonesStay means that compaction never removes a tombstone that is its key's newest record.
 	TombstonesStay bool
 }
 
-// History is what clients did and saw. The order within the slices does not
-// matter.
+// History holds the clients' operations and their results, in any order.
 type History struct {
 	Rules    Rules
 	Produces []Produce
@@ -150,7 +147,7 @@ type History struct {
 	Lists    []ListOffsets
 	Deletes  []DeleteRecords
 	Scans    []Scan
-	// Gone are partitions that were deleted and could not be scanned.
+	// Gone lists the partitions that were deleted and could not be scanned.
 	Gone []kafka.TopicPartition
 	// Names holds the topic names for messages. A topic without one is shown by its ID.
 	Names map[kafka.TopicID]string
@@ -159,9 +156,9 @@ type History struct {
 // Hash identifies a record by its contents.
 type Hash uint64
 
-// HashOf hashes the parts of a record (key, value, headers ...), each with its
-// length, so that null, empty and shifted parts differ. It takes eight bytes at a
-// time: histories are hashed whole, and half of a byte-wise hash is waiting.
+// HashOf hashes the parts of a record (key, value, headers ...), each with its length, so that
+// null, empty and shifted parts differ. For speed, it consumes eight bytes at a time: every record
+// of a history is hashed.
 func HashOf(parts ...[]byte) Hash {
 	hash := uint64(0x6A09E667F3BCC908)
 	for _, part := range parts {
@@ -185,11 +182,11 @@ func HashOf(parts ...[]byte) Hash {
 	return Hash(hash)
 }
 
-// longPart is from how many bytes on a part is hashed four words at a time.
+// longPart is the minimum length in bytes at which a part is hashed four words at a time.
 const longPart = 1 << 10
 
-// mixLong takes in most of a part, and returns the rest. One product waits for the one before
-// it, so four chains of them take no longer than one.
+// mixLong hashes the 32-byte blocks of part and returns the remainder. Each multiplication depends
+// on the previous one, so four independent chains take no longer than one.
 func mixLong(hash uint64, part []byte) (uint64, []byte) {
 	a, b, c, d := hash, hash+1, hash+2, hash+3
 	for ; len(part) >= 32; part = part[32:] {
@@ -201,7 +198,7 @@ func mixLong(hash uint64, part []byte) (uint64, []byte) {
 	return mix(mix(mix(a, b), c), d), part
 }
 
-// mix takes a word into a hash: a product of 128 bits, both halves of which stay.
+// mix folds a word into a hash, using both halves of a 128-bit product.
 func mix(hash, word uint64) uint64 {
 	high, low := bits.Mul64(hash^word, 0x9E3779B97F4A7C15)
 	return high ^ low ^ bits.RotateLeft64(hash, 23)

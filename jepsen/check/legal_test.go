@@ -10,12 +10,12 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// No check may object to a history of a partition that kept its promises.
+// Histories of a correct partition pass every check.
 func TestLegalHistoriesPass(t *testing.T) {
 	for name, change := range map[string]func(*settings){
 		"strict":    func(*settings) {},
 		"stale":     func(s *settings) { s.staleFetch = true },
-		"calm":      func(s *settings) { s.calm = true },
+		"calm":      func(s *settings) { s.noCrashes = true },
 		"busy":      func(s *settings) { s.processes, s.operations = 12, 60 },
 		"compacted": func(s *settings) { s.compacted = true },
 		"compacted, keeps tombstones": func(s *settings) {
@@ -23,12 +23,12 @@ func TestLegalHistoriesPass(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := everything()
+			s := defaultSettings()
 			change(&s)
 			rapid.Check(t, func(t *rapid.T) {
 				h := legalHistory(drawn{t}, s)
 				if verdict := Run(h); verdict.Result != Pass {
-					t.Fatalf("%v\n%s", verdict, story(h))
+					t.Fatalf("%v\n%s", verdict, formatHistory(h))
 				}
 			})
 			undecided := 0
@@ -36,7 +36,7 @@ func TestLegalHistoriesPass(t *testing.T) {
 				h := legalHistory(newSeeded(seed), s)
 				switch verdict := Run(h); verdict.Result {
 				case Fail:
-					t.Fatalf("seed %d: %v\n%s", seed, verdict, story(h))
+					t.Fatalf("seed %d: %v\n%s", seed, verdict, formatHistory(h))
 				case Undecided:
 					undecided++
 				}
@@ -48,8 +48,8 @@ func TestLegalHistoriesPass(t *testing.T) {
 	}
 }
 
-// story lists a history's operations, for failures.
-func story(h *History) string {
+// formatHistory lists a history's operations for failure messages.
+func formatHistory(h *History) string {
 	text := ""
 	line := func(o Operation, format string, args ...any) {
 		text += fmt.Sprintf("%4d p%d [%d, %d] %v ", o.ID, o.Process, o.Call, o.Return, o.Outcome) +

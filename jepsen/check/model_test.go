@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// chooser makes the random choices of a model run: rapid's can be shrunk, a
-// seeded generator's are cheap.
+// chooser makes the model's random choices. Choices from rapid can be shrunk; seeded ones are
+// cheaper.
 type chooser interface {
 	choose(n int) int // 0 <= x < n
 }
@@ -24,55 +24,54 @@ type drawn struct{ t *rapid.T }
 
 func (d drawn) choose(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
 
-// model is a partition that keeps every promise, with clients that see it
-// through a bad network. What it records is a legal history.
+// model is a correct partition whose clients use an unreliable network. It records a legal history.
 type model struct {
 	chooser
-	h        History
-	now      Event
-	log      []entry
-	highs    []int // high watermarks there were, the last is the present one
-	starts   []int // log start offsets there were, likewise
-	flying   []*flight
-	limbo    []*flight // without answer, may still take effect
-	told     map[int]int
-	newest   map[kafka.ProducerID]Event
-	settings settings
+	h         History
+	now       Event
+	log       []entry
+	highs     []int // all high watermarks so far, the current one last
+	starts    []int // all log start offsets so far, the current one last
+	inFlight  []*flight
+	abandoned []*flight // returned to the client, but may still take effect
+	lastHigh  map[int]int
+	newest    map[kafka.ProducerID]Event
+	settings  settings
 }
 
-// settings say which kinds of operation a model run has.
+// settings configure a model run.
 type settings struct {
 	operations int
 	processes  int
-	kinds      []string // of: produce, fetch, end, start, delete
+	kinds      []string // produce, fetch, end, start or delete
 	staleFetch bool
 	plain      bool // acks=all without idempotence, sent once
-	calm       bool // no crashes
-	// compacted: records have keys and may be dropped; tombstonesStay as in Rules.
+	noCrashes  bool // no crashes
+	// compacted gives records keys and enables compaction. For tombstonesStay, see Rules.
 	compacted, tombstonesStay bool
 }
 
 // entry is a record in the model's log.
 type entry struct {
 	hash    Hash
-	produce int // index in the history
-	index   int // in the batch
-	// dropped by compaction
+	produce int // index in h.Produces
+	index   int // index in the batch
+	// dropped is set if compaction removed the record.
 	dropped bool
 }
 
-// flight is an operation under way.
+// flight is an operation in flight.
 type flight struct {
-	kind    string
-	index   int // in the history's slice of the kind
-	process int
-	sends   int // that have not arrived yet
-	base    int // of the last copy, or -1
-	refused bool
-	done    bool // a read took place
+	kind     string
+	index    int // index in the history's slice for this kind
+	process  int
+	sends    int // attempts that have not arrived yet
+	base     int // base offset of the last copy, or -1
+	rejected bool
+	done     bool // the read or deletion has taken effect
 }
 
-func everything() settings {
+func defaultSettings() settings {
 	return settings{operations: 30, processes: 4,
 		kinds: []string{"produce", "produce", "produce", "fetch", "fetch", "end", "start", "delete"}}
 }
@@ -80,9 +79,9 @@ func everything() settings {
 func (m *model) high() int  { return m.highs[len(m.highs)-1] }
 func (m *model) start() int { return m.starts[len(m.starts)-1] }
 
-// legalHistory runs the model to its end.
+// legalHistory runs the model and returns its history.
 func legalHistory(c chooser, s settings) *History {
-	m := &model{chooser: c, settings: s, highs: []int{0}, starts: []int{0}, told: map[int]int{},
+	m := &model{chooser: c, settings: s, highs: []int{0}, starts: []int{0}, lastHigh: map[int]int{},
 		newest: map[kafka.ProducerID]Event{}}
 	m.h.Rules = Rules{StaleFetch: s.staleFetch, Compacted: s.compacted,
 		TombstonesStay: s.tombstonesStay}
@@ -97,11 +96,11 @@ func legalHistory(c chooser, s settings) *History {
 		case 6:
 			m.commit()
 		case 7:
-			m.accident()
+			m.injectFault()
 			m.compact()
 		}
 	}
-	for range 3 * len(m.flying) {
+	for range 3 * len(m.inFlight) {
 		m.advance()
 		m.commit()
 	}
@@ -115,10 +114,10 @@ func (m *model) tick() Event {
 	return m.now
 }
 
-// begin calls an operation on an idle process.
+// begin starts an operation on a random process. It returns false if the process is busy.
 func (m *model) begin() bool {
 	process := m.choose(m.settings.processes)
-	for _, f := range m.flying {
+	for _, f := range m.inFlight {
 		if f.process == process {
 			return false
 		}
@@ -139,7 +138,7 @@ func (m *model) begin() bool {
 		m.h.Deletes = append(m.h.Deletes, DeleteRecords{Operation: operation,
 			Before: kafka.Offset(m.choose(m.high()+2) - 1)})
 	}
-	m.flying = append(m.flying, f)
+	m.inFlight = append(m.inFlight, f)
 	return true
 }
 
@@ -164,11 +163,11 @@ func (m *model) beginProduce(f *flight, operation Operation) {
 
 // advance lets an operation take effect or return.
 func (m *model) advance() {
-	if len(m.flying) == 0 {
+	if len(m.inFlight) == 0 {
 		return
 	}
-	i := m.choose(len(m.flying))
-	f := m.flying[i]
+	i := m.choose(len(m.inFlight))
+	f := m.inFlight[i]
 	finished := false
 	switch f.kind {
 	case "produce":
@@ -181,37 +180,37 @@ func (m *model) advance() {
 		finished = m.advanceDelete(f)
 	}
 	if finished {
-		m.flying = slices.Delete(m.flying, i, i+1)
+		m.inFlight = slices.Delete(m.inFlight, i, i+1)
 	}
 }
 
 func (m *model) advanceProduce(f *flight) (finished bool) {
 	p := &m.h.Produces[f.index]
-	answer := func(outcome Outcome) bool {
+	respond := func(outcome Outcome) bool {
 		p.Return, p.Outcome = m.tick(), outcome
 		if outcome != Failed && f.sends > 0 {
-			m.limbo = append(m.limbo, f)
+			m.abandoned = append(m.abandoned, f)
 		}
 		return true
 	}
 	committed := f.base >= 0 && f.base+len(p.Records) <= m.high()
 	switch choice := m.choose(8); {
-	case choice < 4 && f.sends > 0 && !f.refused:
+	case choice < 4 && f.sends > 0 && !f.rejected:
 		m.arrive(f)
 	case f.base < 0 && f.sends == p.Sends && choice == 4:
-		return answer(Failed) // refused each time it was sent
+		return respond(Failed) // every attempt was rejected
 	case choice == 5:
-		return answer(Unknown)
+		return respond(Unknown)
 	case p.Acks == AcksNone:
-		return answer(OK)
+		return respond(OK)
 	case p.Acks == AcksLeader && f.base >= 0, committed:
 		p.Base = kafka.Offset(f.base)
-		return answer(OK)
+		return respond(OK)
 	}
 	return false
 }
 
-// arrive appends a batch, as often as it was sent, or once if idempotent.
+// arrive delivers one attempt of a produce. It appends the batch unless idempotence prevents that.
 func (m *model) arrive(f *flight) {
 	p := &m.h.Produces[f.index]
 	f.sends--
@@ -247,18 +246,18 @@ func (m *model) advanceFetch(f *flight) bool {
 	if m.settings.staleFetch {
 		high = m.highs[m.choose(len(m.highs))]
 		start = m.starts[m.choose(len(m.starts))]
-		if high < m.told[f.process] || start > high {
+		if high < m.lastHigh[f.process] || start > high {
 			f.done = false
 			return false
 		}
 	}
-	m.told[f.process] = max(high, m.told[f.process])
+	m.lastHigh[f.process] = max(high, m.lastHigh[f.process])
 	fetch.Outcome = OK
 	fetch.Offset = kafka.Offset(start + m.choose(high-start+1))
 	fetch.HighWatermark, fetch.LogStart = kafka.Offset(high), kafka.Offset(start)
 	at := int(fetch.Offset)
 	if at < high && m.choose(2) == 0 {
-		at -= m.log[at].index // the whole batch, as it is sent
+		at -= m.log[at].index // return the whole batch, as a broker does
 	}
 	wanted := m.choose(8)
 	for ; at < high && (wanted > 0 || m.log[at].index > 0); at++ {
@@ -282,7 +281,7 @@ func (m *model) advanceList(f *flight) bool {
 	if list.Earliest {
 		list.Offset = kafka.Offset(m.start())
 	} else {
-		m.told[f.process] = max(m.high(), m.told[f.process])
+		m.lastHigh[f.process] = max(m.high(), m.lastHigh[f.process])
 	}
 	return false
 }
@@ -292,7 +291,7 @@ func (m *model) advanceDelete(f *flight) bool {
 	switch {
 	case !f.done && m.choose(3) == 0:
 		d.Return = m.tick()
-		m.limbo = append(m.limbo, f)
+		m.abandoned = append(m.abandoned, f)
 		return true
 	case !f.done:
 		m.delete(f)
@@ -319,11 +318,11 @@ func (m *model) commit() {
 	}
 }
 
-// accident is a crash that loses what was not committed, or the late arrival of
-// what a client has given up.
-func (m *model) accident() {
-	if len(m.limbo) > 0 && m.choose(2) == 0 {
-		f := m.limbo[m.choose(len(m.limbo))]
+// injectFault delivers an abandoned request late, or simulates a crash that loses uncommitted
+// records.
+func (m *model) injectFault() {
+	if len(m.abandoned) > 0 && m.choose(2) == 0 {
+		f := m.abandoned[m.choose(len(m.abandoned))]
 		switch {
 		case f.kind == "produce" && f.sends > 0:
 			m.arrive(f)
@@ -332,7 +331,7 @@ func (m *model) accident() {
 		}
 		return
 	}
-	if m.settings.calm || m.choose(3) > 0 {
+	if m.settings.noCrashes || m.choose(3) > 0 {
 		return
 	}
 	keep := m.high() + m.choose(len(m.log)-m.high()+1)
@@ -340,10 +339,10 @@ func (m *model) accident() {
 		keep--
 	}
 	m.log = m.log[:keep]
-	for _, f := range m.flying {
+	for _, f := range m.inFlight {
 		if f.kind == "produce" && f.base >= keep {
 			f.base = -1
-			f.refused = f.sends == 0
+			f.rejected = f.sends == 0
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// planted are ways to make a legal history impossible. Each returns false when
-// the history has nothing to spoil in that way.
+// planted maps check names to mutations that make a legal history violate them. A mutation returns
+// false if it does not apply to the history.
 func planted() map[string]func(c chooser, h *History) bool {
 	return map[string]func(c chooser, h *History) bool{
 		"nothing-made-up":        plantChangedRecord,
@@ -38,7 +38,7 @@ func plantChangedRecord(c chooser, h *History) bool {
 	return true
 }
 
-// lastOf finds the produce whose record the final scan ends with.
+// lastOf returns the produce that wrote the final scan's last record.
 func lastOf(h *History) *Produce {
 	records := h.Scans[0].Records
 	if len(records) == 0 {
@@ -113,26 +113,26 @@ func plantHole(c chooser, h *History) bool {
 	return true
 }
 
-// before is a time just before the final scan.
-func before(h *History) (call, answer Event) {
+// beforeScan delays the final scan and returns two free events just before it.
+func beforeScan(h *History) (call, ret Event) {
 	s := &h.Scans[0]
-	call, answer = s.Call, s.Call+1
+	call, ret = s.Call, s.Call+1
 	s.Call, s.Return = s.Call+2, s.Return+2
-	return call, answer
+	return call, ret
 }
 
-// ask adds an operation that asks for an end of the log, just before the scan.
-func ask(h *History, earliest bool, offset kafka.Offset) bool {
-	call, answer := before(h)
+// addListOffsets adds a ListOffsets operation just before the final scan.
+func addListOffsets(h *History, earliest bool, offset kafka.Offset) bool {
+	call, ret := beforeScan(h)
 	h.Lists = append(h.Lists, ListOffsets{Operation{ID: 7777, Process: 77, Call: call,
-		Return: answer, Outcome: OK}, kafka.TopicPartition{}, earliest, offset})
+		Return: ret, Outcome: OK}, kafka.TopicPartition{}, earliest, offset})
 	return true
 }
 
 func plantOldEnd(_ chooser, h *History) bool {
 	for _, p := range h.Produces {
 		if p.Outcome == OK && p.Acks == AcksAll && p.Base >= 0 && p.Return < h.Scans[0].Call {
-			return ask(h, false, p.Base)
+			return addListOffsets(h, false, p.Base)
 		}
 	}
 	return false
@@ -165,7 +165,7 @@ func plantUndelete(_ chooser, h *History) bool {
 	}
 	for _, f := range h.Fetches {
 		if len(f.Records) > 0 && f.Offset < start {
-			f.Call, f.Return = before(h)
+			f.Call, f.Return = beforeScan(h)
 			h.Fetches = append(h.Fetches, f)
 			return true
 		}
@@ -178,13 +178,13 @@ func plantLowHighWatermark(c chooser, h *History) bool {
 	if f == nil || f.Outcome != OK || f.HighWatermark == 0 {
 		return false
 	}
-	return ask(h, false, kafka.Offset(c.choose(int(f.HighWatermark))))
+	return addListOffsets(h, false, kafka.Offset(c.choose(int(f.HighWatermark))))
 }
 
 func plantOldStart(_ chooser, h *History) bool {
 	for _, d := range h.Deletes {
 		if d.Outcome == OK && d.LogStart > 0 {
-			return ask(h, true, d.LogStart-1)
+			return addListOffsets(h, true, d.LogStart-1)
 		}
 	}
 	return false
@@ -193,20 +193,20 @@ func plantOldStart(_ chooser, h *History) bool {
 func plantStart(_ chooser, h *History) bool {
 	for _, d := range h.Deletes {
 		if d.Before == kafka.NoOffset && d.Outcome == Unknown {
-			return false // it excuses anything
+			return false // it justifies any log start offset
 		}
 	}
-	return ask(h, true, h.Scans[0].End+5)
+	return addListOffsets(h, true, h.Scans[0].End+5)
 }
 
-// Whatever is planted into whatever history, its check finds it.
+// Each check finds the violation planted for it in random histories.
 func TestPlantedViolationsAreFound(t *testing.T) {
 	for name, plant := range planted() {
 		t.Run(name, func(t *testing.T) {
 			tried := 0
 			for seed := range suite.Size[uint64](200, 2000) {
 				c := newSeeded(seed)
-				h := legalHistory(c, everything())
+				h := legalHistory(c, defaultSettings())
 				if !plant(c, h) {
 					continue
 				}
@@ -214,7 +214,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 				verdict := Run(h)
 				if !slices.ContainsFunc(verdict.Violations,
 					func(v Violation) bool { return v.Check == name }) {
-					t.Fatalf("seed %d: %v\n%s", seed, verdict, story(h))
+					t.Fatalf("seed %d: %v\n%s", seed, verdict, formatHistory(h))
 				}
 			}
 			if tried < suite.Size(1, 50) {

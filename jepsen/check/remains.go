@@ -2,12 +2,11 @@ package check
 
 import "fmt"
 
-// Remains says what is wrong with a partition that lost its unflushed end: before
-// and after are scans with nothing but the loss between them. It returns "" if what
-// is there after is what was there, from a log start that did not fall back up to
-// an end that did not rise. With retention the log start may have risen.
+// Remains compares scans taken immediately before and after a partition lost its unflushed tail. It
+// returns "" if after is a prefix of before, and otherwise describes the violation. With retention,
+// the log start offset may also have advanced.
 //
-// It is for logs that promise no more than Kafka's do when the power fails.
+// It is meant for logs that, like Kafka's, guarantee no more than that after a power failure.
 func Remains(before, after *Scan, retention bool) string {
 	switch {
 	case after.LogStart < before.LogStart:

@@ -9,15 +9,13 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// The checks judge by offsets, and never search. This file has a second opinion
-// on them: a search through all orders, by code that others wrote and that knows
-// nothing of the sweep (Porcupine). Whenever the two come to different results,
-// one of them is wrong, and that is a violation of its own kind.
+// The checks rely on offsets and never search. This file cross-checks them with Porcupine, an
+// independent linearizability checker that searches all orders. If the two disagree, one of them
+// has a bug, which is reported as a separate violation.
 //
-// A search takes time that grows with the square of the operations and far worse
-// with how many of them overlap, so a partition's history is cut into windows at
-// moments at which nothing was under way; see window.go. What a window begins
-// with follows from the windows before it.
+// Search time is quadratic in the number of operations and grows far faster with their concurrency.
+// A partition's history is therefore split into windows at points where no operation is in flight;
+// see window.go. Each window's initial state follows from the preceding windows.
 
 // SecondOpinion names the violation that indicates a bug in the checker: the sweep and the search
 // disagree about a partition.
@@ -27,17 +25,17 @@ const SecondOpinion = "second-opinion"
 const SecondOpinionPromise = "The checks and a search through all orders come to one verdict."
 
 const (
-	// windowOperationsMin is how many operations a window has before it is cut:
-	// a search in fewer costs more to set up than to do.
+	// windowOperationsMin is the minimum number of operations in a window. For fewer, the setup costs
+	// more than the search.
 	windowOperationsMin = 128
-	// windowOperationsMax is how many it may have. Porcupine keeps a set of bits,
-	// one an operation, for each step of its search.
+	// windowOperationsMax is the maximum. For each search step, Porcupine keeps a bit set with one bit
+	// per operation.
 	windowOperationsMax = 5000
-	// windowOpenMax is how many of them may be under way at a time. With 15 a
-	// search of 2,000 takes 0.2 seconds, with 30 it takes 13.
+	// windowOpenMax limits the concurrent operations in a window. Searching 2,000 operations takes 0.2
+	// s with 15, and 13 s with 30.
 	windowOpenMax = 15
-	// windowDoubtfulMax is how many batches that nobody saw may be among them: each
-	// doubles what a search in vain goes through.
+	// windowDoubtfulMax limits the unseen batches in a window. Each doubles the cost of a failing
+	// search.
 	windowDoubtfulMax = 4
 )
 
@@ -45,26 +43,26 @@ const (
 type Search struct {
 	// Seed chooses the windows when there are more than OperationsMax allows.
 	Seed uint64
-	// OperationsMax is how many operations are searched, 0 for all. Windows of
-	// partitions that the sweep accuses are always searched.
+	// OperationsMax limits the number of operations searched; 0 means no limit. It does not apply to
+	// partitions that fail a check.
 	OperationsMax int
 	// Patience is the timeout for each of two attempts to search a window, after which the window is
 	// undecided. Zero means no timeout.
 	Patience time.Duration
-	// windowMin replaces windowOperationsMin where it is not 0.
+	// windowMin, if non-zero, overrides windowOperationsMin.
 	windowMin int
 }
 
-// Searched is how much of a history a search has seen.
+// Searched reports how much of a history was searched.
 type Searched struct {
-	// Windows and Operations are those that were searched.
+	// Windows and Operations count the searched windows and their operations.
 	Windows, Operations int
 	// Wide counts the windows skipped for too many concurrent operations, and Left those skipped
 	// because of Search.OperationsMax.
 	Wide, Left int
 }
 
-// Add adds what was seen of another history.
+// Add adds the counts of another history.
 func (s *Searched) Add(other Searched) {
 	s.Windows += other.Windows
 	s.Operations += other.Operations
@@ -76,16 +74,16 @@ func (s *Searched) Add(other Searched) {
 // clock and starts goroutines, which outlive the call only if a search times out. A timeout yields
 // Undecided, and is the only source of nondeterminism.
 func RunSearched(h *History, s Search) (Verdict, Searched) {
-	return s.judge(views(h), Checks())
+	return s.run(views(h), Checks())
 }
 
-// judge holds views against checks, and the checks against a search.
-func (s Search) judge(all []*view, checks []Check) (Verdict, Searched) {
+// run applies the checks to the views, and cross-checks the result with a search.
+func (s Search) run(all []*view, checks []Check) (Verdict, Searched) {
 	var verdict Verdict
 	var windows []*window
 	for _, v := range all {
 		v.run(checks, &verdict)
-		if !v.blind {
+		if !v.ambiguous {
 			windows = append(windows, v.windows(cmp.Or(s.windowMin, windowOperationsMin))...)
 		}
 	}
@@ -97,7 +95,7 @@ func (s Search) judge(all []*view, checks []Check) (Verdict, Searched) {
 	}
 	compare(windows, &verdict)
 	for _, v := range all {
-		verdict.leaveOpen(v)
+		verdict.addOpen(v)
 	}
 	verdict.close()
 	return verdict, searched
@@ -121,7 +119,7 @@ func (s Search) choose(windows []*window) (searched Searched) {
 		switch {
 		case !w.fits():
 			searched.Wide++
-		case s.OperationsMax > 0 && !w.view.accused &&
+		case s.OperationsMax > 0 && !w.view.failed &&
 			searched.Operations+len(w.operations) > s.OperationsMax:
 			searched.Left++
 		default:
@@ -133,13 +131,13 @@ func (s Search) choose(windows []*window) (searched Searched) {
 	return searched
 }
 
-// compare finds the partitions about which the checks and the search disagree.
+// compare reports the partitions on which the checks and the search disagree.
 func compare(windows []*window, verdict *Verdict) {
 	disagree := func(v *view, format string, args ...any) {
-		came := fmt.Sprintf(format, args...)
+		observed := fmt.Sprintf(format, args...)
 		verdict.Violations = append(verdict.Violations, Violation{
-			Check: SecondOpinion, Sentence: v.name + ": " + came, About: v.name,
-			Expected: SecondOpinionPromise, Came: came})
+			Check: SecondOpinion, Sentence: v.name + ": " + observed, About: v.name,
+			Expected: SecondOpinionPromise, Came: observed})
 	}
 	for first := 0; first < len(windows); {
 		v, whole := windows[first].view, true
@@ -151,7 +149,7 @@ func compare(windows []*window, verdict *Verdict) {
 				whole = false
 			case w.result == porcupine.Illegal:
 				whole = false
-				if !v.accused {
+				if !v.failed {
 					disagree(v, "the search found no linearization of the %d operations between events %d and "+
 						"%d, but no check failed", len(w.operations), w.from, w.to)
 				}

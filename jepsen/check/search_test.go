@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// disagreements are the violations of a verdict that are the checker's own.
+// disagreements returns the messages of a verdict's SecondOpinion violations.
 func disagreements(verdict Verdict) (all []string) {
 	for _, v := range verdict.Violations {
 		if v.Check == SecondOpinion {
@@ -21,11 +21,11 @@ func disagreements(verdict Verdict) (all []string) {
 	return all
 }
 
-// searchable draws a history of any kind; a spoiled one may be impossible.
+// searchable generates a random history. If spoiled is set, it may be illegal.
 func searchable(c chooser, spoiled bool) *History {
-	s := everything()
+	s := defaultSettings()
 	s.operations, s.processes = 5+c.choose(25), 3
-	s.calm = c.choose(2) == 0
+	s.noCrashes = c.choose(2) == 0
 	h := legalHistory(c, s)
 	for range c.choose(4) {
 		if spoiled {
@@ -35,22 +35,22 @@ func searchable(c chooser, spoiled bool) *History {
 	return h
 }
 
-// checkOpinion fails if the search and the checks disagree, or if a legal history
-// is accused. It returns what was searched.
+// checkOpinion runs RunSearched, and fails the test if the search and the checks disagree or a
+// legal history does not pass.
 func checkOpinion(t rapid.TB, h *History, windowMin int, legal bool) (Verdict, Searched) {
 	t.Helper()
 	verdict, searched := RunSearched(h, Search{windowMin: windowMin})
 	if all := disagreements(verdict); len(all) > 0 {
-		t.Fatalf("windows of %d: %v\n%v\n%s", windowMin, all, verdict, story(h))
+		t.Fatalf("windows of %d: %v\n%v\n%s", windowMin, all, verdict, formatHistory(h))
 	}
 	if legal && verdict.Result != Pass {
-		t.Fatalf("%v\n%s", verdict, story(h))
+		t.Fatalf("%v\n%s", verdict, formatHistory(h))
 	}
 	return verdict, searched
 }
 
-// The search objects to nothing that the checks let pass, and has no order for
-// what the sweep objects to, however the history is cut.
+// For any window size, the search accepts the histories that pass the checks, and rejects those
+// with an inversion.
 func TestSearchAgrees(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawn{t}
@@ -79,9 +79,9 @@ func TestSearchAgrees(t *testing.T) {
 	}
 }
 
-// stolen is a history in which an append was over before one at a lower offset
-// began: only its order is wrong.
-func stolen() *History {
+// invertedHistory returns a history whose only flaw is that an append completed before one at a
+// lower offset began.
+func invertedHistory() *History {
 	produce := func(id int, call, ret Event, base kafka.Offset) Produce {
 		return Produce{Operation: Operation{ID: id, Process: id, Call: call, Return: ret, Outcome: OK},
 			Records: []Hash{Hash(id)}, Acks: AcksAll, Base: base, Sends: 1,
@@ -94,15 +94,15 @@ func stolen() *History {
 	}
 }
 
-// blindChecks are a checker that never objects.
+// blindChecks returns a check that never fails.
 func blindChecks() []Check {
 	return []Check{{"blind", "Nothing is ever wrong.", func(*view) []finding { return nil }}}
 }
 
-// A sweep that sees nothing, and one that sees too much, are found out.
+// The search detects both false negatives and false positives of the sweep.
 func TestSearchFindsABrokenChecker(t *testing.T) {
 	for _, windowMin := range []int{1, 10} {
-		verdict, _ := Search{windowMin: windowMin}.judge(views(stolen()), blindChecks())
+		verdict, _ := Search{windowMin: windowMin}.run(views(invertedHistory()), blindChecks())
 		all := disagreements(verdict)
 		if verdict.Result != Fail || len(all) == 0 || !strings.Contains(all[0], "no check failed") {
 			t.Errorf("windows of %d, a blind sweep: %v", windowMin, verdict)
@@ -112,20 +112,19 @@ func TestSearchFindsABrokenChecker(t *testing.T) {
 		v.inverted = true
 		return []finding{found(nil, "I do not like it")}
 	}}}
-	verdict, _ := Search{}.judge(views(manyAppends(40)), suspicious)
+	verdict, _ := Search{}.run(views(manyAppends(40)), suspicious)
 	all := disagreements(verdict)
 	if len(all) != 1 || !strings.Contains(all[0], "the search found a linearization") {
 		t.Errorf("a suspicious sweep: %v", verdict)
 	}
-	if verdict, _ := RunSearched(stolen(), Search{}); len(disagreements(verdict)) > 0 {
+	if verdict, _ := RunSearched(invertedHistory(), Search{}); len(disagreements(verdict)) > 0 {
 		t.Errorf("they agree that it is wrong: %v", verdict)
 	}
 }
 
-// A search that runs out of patience decides nothing, and so does the run. This
-// one would go on for minutes: fourteen reads at a time that may come in any order,
-// hundreds of times, and an end that no order leads to.
-func TestSearchWithoutPatience(t *testing.T) {
+// A search that times out makes the verdict Undecided. This one would take minutes: it has hundreds
+// of groups of 14 concurrent reads, followed by an end offset that no order explains.
+func TestSearchTimeout(t *testing.T) {
 	h := new(History)
 	list := func(call, ret Event, end kafka.Offset) {
 		h.Lists = append(h.Lists, ListOffsets{Offset: end, Operation: Operation{
@@ -138,7 +137,7 @@ func TestSearchWithoutPatience(t *testing.T) {
 		}
 	}
 	list(100*groups+1, 100*groups+2, 99)
-	verdict, searched := Search{windowMin: windowOperationsMax, Patience: time.Nanosecond}.judge(
+	verdict, searched := Search{windowMin: windowOperationsMax, Patience: time.Nanosecond}.run(
 		views(h), blindChecks())
 	if verdict.Result != Undecided || searched.Windows != 1 ||
 		!strings.Contains(verdict.Open[0], "timed out") {
@@ -146,7 +145,7 @@ func TestSearchWithoutPatience(t *testing.T) {
 	}
 }
 
-// What is too wide or too much is left out, and counted.
+// Windows that are too concurrent or exceed OperationsMax are skipped and counted.
 func TestSearchIsBounded(t *testing.T) {
 	wide := new(History)
 	for i := range windowOpenMax + 1 {

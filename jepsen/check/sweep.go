@@ -6,34 +6,31 @@ import (
 	"odradek/core/order"
 )
 
-// step is an operation that took effect at one moment between call and
-// before, at a known position of the order: operations at lower positions took
-// effect earlier.
+// step is an operation with a known position in the linearization order. It took effect at one
+// instant between call and before.
 type step struct {
 	position int64
 	call     Event
-	// before is when it had certainly taken effect; Never if that is not known.
+	// before is an event by which the step had certainly taken effect, or Never.
 	before Event
-	// index is the caller's own, to find the operation again.
+	// index lets the caller identify the operation.
 	index int
 }
 
-// inversion finds steps that the order of positions puts before one that was
-// over when they began: an order in which everything happened cannot exist.
-// Without any, one exists: that of the positions. Steps at equal positions must
-// be such that their order does not matter.
+// inversion finds two steps whose positions contradict real time: the step at the higher position
+// completed before the other began. If there is no such pair, the order of positions is a
+// linearization. Steps at equal positions must commute.
 //
 //	time  ---->
 //	position 7      |--later--|
-//	position 4                     |--earlier--|      later was over first
+//	position 4                     |--earlier--|      later completed first
 //
-// It sorts the steps, and returns the pair for the first step found, that with
-// the lowest position. Since all positions are known, this is linearizability
-// itself, not an approximation: sweep_test.go compares it with a search. Steps
-// at equal positions never form a pair, since they are sorted by their calls.
+// It sorts steps and returns the pair whose later step has the lowest position. Steps at equal
+// positions are sorted by call, so they never form a pair. Because all positions are known, this
+// decides linearizability exactly; sweep_test.go compares it with a search.
 func inversion(steps []step) (later, earlier step, found bool) {
 	sortSteps(steps)
-	latest := 0 // the index of the step with the last call so far
+	latest := 0 // the index of the step with the latest call so far
 	for i, s := range steps {
 		if s.before < steps[latest].call {
 			return s, steps[latest], true

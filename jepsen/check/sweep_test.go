@@ -13,27 +13,27 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// asked and answered are what the search is told of an operation.
-type asked struct {
+// modelInput and modelOutput describe an operation to Porcupine.
+type modelInput struct {
 	kind    string
-	records string // of an append, one rune each
-	offset  int    // of a fetch
+	records string // an append's records, one rune each
+	offset  int    // the fetch offset
 }
 
-type answered struct {
-	certain bool // an append with an offset
+type modelOutput struct {
+	certain bool // set for an append with a known offset
 	base    int
 	end     int    // high watermark, end, or the scan's end
 	read    string // the records of a fetch or scan
 }
 
-// logModel is a partition as a search sees it: the state is the whole log. An
-// append without known outcome took place or did not.
+// logModel returns a Porcupine model of a partition, whose state is the whole log. An append with
+// an unknown outcome may or may not take effect.
 func logModel() porcupine.Model {
 	nondeterministic := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{""} },
 		Step: func(state, input, output any) []any {
-			log, in, out := state.(string), input.(asked), output.(answered)
+			log, in, out := state.(string), input.(modelInput), output.(modelOutput)
 			length := len([]rune(log))
 			switch in.kind {
 			case "append":
@@ -62,25 +62,25 @@ func logModel() porcupine.Model {
 	return nondeterministic.ToModel()
 }
 
-// asOperations translates a history for the search. A batch without outcome
-// whose call never returns may take effect any time after it.
+// asOperations converts a history for Porcupine. A batch with an unknown outcome never returns, so
+// it may take effect at any time after its call.
 func asOperations(h *History) []porcupine.Operation {
 	var all []porcupine.Operation
-	add := func(o Operation, in asked, out answered) {
+	add := func(o Operation, in modelInput, out modelOutput) {
 		all = append(all, porcupine.Operation{ClientId: len(all), Input: in, Output: out,
 			Call: int64(o.Call), Return: int64(o.Return)})
 	}
 	for _, p := range h.Produces {
-		in := asked{kind: "append"}
+		in := modelInput{kind: "append"}
 		for _, hash := range p.Records {
 			in.records += string(rune(hash))
 		}
 		switch p.Outcome {
 		case OK:
-			add(p.Operation, in, answered{certain: true, base: int(p.Base)})
+			add(p.Operation, in, modelOutput{certain: true, base: int(p.Base)})
 		case Unknown:
 			p.Return = math.MaxInt64
-			add(p.Operation, in, answered{})
+			add(p.Operation, in, modelOutput{})
 		}
 	}
 	read := func(records []Record) (text string) {
@@ -91,24 +91,24 @@ func asOperations(h *History) []porcupine.Operation {
 	}
 	for _, f := range h.Fetches {
 		if f.Outcome == OK && len(f.Records) > 0 {
-			add(f.Operation, asked{kind: "read", offset: int(f.Records[0].Offset)},
-				answered{end: int(f.HighWatermark), read: read(f.Records)})
+			add(f.Operation, modelInput{kind: "read", offset: int(f.Records[0].Offset)},
+				modelOutput{end: int(f.HighWatermark), read: read(f.Records)})
 		} else if f.Outcome == OK {
-			add(f.Operation, asked{kind: "end"}, answered{end: int(f.HighWatermark)})
+			add(f.Operation, modelInput{kind: "end"}, modelOutput{end: int(f.HighWatermark)})
 		}
 	}
 	for _, l := range h.Lists {
 		if l.Outcome == OK {
-			add(l.Operation, asked{kind: "end"}, answered{end: int(l.Offset)})
+			add(l.Operation, modelInput{kind: "end"}, modelOutput{end: int(l.Offset)})
 		}
 	}
 	for _, s := range h.Scans {
-		add(s.Operation, asked{kind: "read"}, answered{end: int(s.End), read: read(s.Records)})
+		add(s.Operation, modelInput{kind: "read"}, modelOutput{end: int(s.End), read: read(s.Records)})
 	}
 	return all
 }
 
-// spoil changes something small, so that the history may be impossible.
+// spoil makes a small random change that may make the history illegal.
 func spoil(c chooser, h *History) {
 	nudge := func(offset *kafka.Offset) {
 		*offset = max(0, *offset+kafka.Offset(c.choose(3)-1))
@@ -122,7 +122,7 @@ func spoil(c chooser, h *History) {
 		if l := pick(c, h.Lists); l != nil {
 			nudge(&l.Offset)
 		}
-	case 2: // exchange the times of two operations of a kind
+	case 2: // swap the times of two operations of the same kind
 		if a, b := pick(c, h.Lists), pick(c, h.Lists); a != nil {
 			a.Call, b.Call, a.Return, b.Return = b.Call, a.Call, b.Return, a.Return
 		}
@@ -151,7 +151,7 @@ func pick[T any](c chooser, from []T) *T {
 	return &from[c.choose(len(from))]
 }
 
-// agree holds a small history against the sweep and against a search.
+// agree generates a small history and compares the verdicts of the sweep and the search.
 func agree(c chooser) (disagreement string, legal bool) {
 	h := legalHistory(c, settings{operations: 4 + c.choose(8), processes: 4, plain: true,
 		kinds: []string{"produce", "produce", "end", "fetch"}})
@@ -162,13 +162,12 @@ func agree(c chooser) (disagreement string, legal bool) {
 	legal = porcupine.CheckOperations(logModel(), asOperations(h))
 	if verdict.Result == Undecided || legal != (verdict.Result == Pass) {
 		return fmt.Sprintf("the search says %v, the checks say %v\n%s",
-			legal, verdict, story(h)), legal
+			legal, verdict, formatHistory(h)), legal
 	}
 	return "", legal
 }
 
-// The sweep is no approximation: on small histories, possible and impossible, it
-// agrees with a search through all orders.
+// The sweep is exact: it agrees with an exhaustive search on small histories, legal and illegal.
 func TestSweepAgreesWithSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		if disagreement, _ := agree(drawn{t}); disagreement != "" {
@@ -202,7 +201,8 @@ func TestInversion(t *testing.T) {
 	}
 }
 
-// manyAppends is a history of n operations, half of them reads of the end.
+// manyAppends returns a history of n operations that alternate between appends and reads of the end
+// offset.
 func manyAppends(n int) *History {
 	h := new(History)
 	random := newSeeded(1)
@@ -249,7 +249,7 @@ func BenchmarkRunMillion(b *testing.B) {
 }
 
 func BenchmarkRunSmall(b *testing.B) {
-	h := legalHistory(newSeeded(7), everything())
+	h := legalHistory(newSeeded(7), defaultSettings())
 	for b.Loop() {
 		Run(h)
 	}

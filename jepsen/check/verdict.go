@@ -47,7 +47,7 @@ type Violation struct {
 // String formats the violation as one line.
 func (v Violation) String() string { return v.Check + ": " + v.Sentence }
 
-// Verdict is what Run found.
+// Verdict is the result of Run.
 type Verdict struct {
 	Result     Result
 	Violations []Violation
@@ -73,7 +73,7 @@ type Check struct {
 	Name string
 	// Doc states the guarantee in one or two sentences.
 	Doc string
-	// check looks at one partition.
+	// check returns the violations in one partition.
 	check func(v *view) []finding
 }
 
@@ -87,7 +87,7 @@ func found(operations []int, format string, args ...any) finding {
 	return finding{fmt.Sprintf(format, args...), operations}
 }
 
-// plural writes a number with its noun.
+// plural formats a count with its noun.
 func plural(count int, noun string) string {
 	if count == 1 {
 		return "1 " + noun
@@ -95,7 +95,7 @@ func plural(count int, noun string) string {
 	return fmt.Sprintf("%d %ss", count, noun)
 }
 
-// span writes the offsets [from, to).
+// span formats the offsets [from, to), followed by "was" or "were".
 func span(from, to kafka.Offset) string {
 	if to == from+1 {
 		return fmt.Sprintf("offset %d was", from)
@@ -108,7 +108,7 @@ func Run(h *History) Verdict {
 	var verdict Verdict
 	for _, v := range views(h) {
 		v.run(Checks(), &verdict)
-		verdict.leaveOpen(v)
+		verdict.addOpen(v)
 	}
 	verdict.close()
 	return verdict
@@ -117,11 +117,11 @@ func Run(h *History) Verdict {
 // run applies checks to one partition.
 func (v *view) run(checks []Check, verdict *Verdict) {
 	for _, c := range checks {
-		if v.blind {
+		if v.ambiguous {
 			return
 		}
 		findings := c.check(v)
-		v.accused = v.accused || len(findings) > 0
+		v.failed = v.failed || len(findings) > 0
 		for _, f := range findings[:min(len(findings), violationsMax)] {
 			verdict.Violations = append(verdict.Violations, Violation{Check: c.Name,
 				Sentence: v.name + ": " + f.sentence, Operations: f.operations,
@@ -130,14 +130,14 @@ func (v *view) run(checks []Check, verdict *Verdict) {
 	}
 }
 
-// leaveOpen takes over what a partition's history leaves undecided.
-func (verdict *Verdict) leaveOpen(v *view) {
+// addOpen records the reasons why a partition's history is inconclusive.
+func (verdict *Verdict) addOpen(v *view) {
 	for _, sentence := range v.open {
 		verdict.Open = append(verdict.Open, v.name+": "+sentence)
 	}
 }
 
-// close settles the result.
+// close derives Result from the violations and the Open reasons.
 func (verdict *Verdict) close() {
 	switch {
 	case len(verdict.Violations) > 0:

@@ -9,7 +9,7 @@ import (
 	"odradek/core/order"
 )
 
-// view is one partition's part of a history, with what follows from it.
+// view holds one partition's operations and the facts derived from them.
 type view struct {
 	name     string
 	rules    Rules
@@ -22,51 +22,50 @@ type view struct {
 	// final is the last scan, or nil.
 	final *Scan
 
-	// owners finds the operation that wrote a record.
+	// owners maps a record's hash to the produce that wrote it.
 	owners map[Hash]owner
-	// places are where batches are or were in the log, in no order until
-	// sorted by base; see place.
+	// places holds the known positions of batches, unsorted.
 	places []place
-	// firstPlace[i] is the index of a place of produces[i], or -1; the others
-	// follow by place.next.
+	// firstPlace[i] is the index of the first place of produces[i], or -1. The others are linked by
+	// place.next.
 	firstPlace []int32
-	// strangers are records that nobody wrote.
-	strangers []sighting
-	// known is what is known of the keys, once somebody has asked.
-	known *keys
-	// open says what the history leaves undecided.
+	// unknownRecords were read but never produced.
+	unknownRecords []sighting
+	// keyIndex caches the result of keyed.
+	keyIndex *keys
+	// open lists the reasons why the history is inconclusive.
 	open []string
-	// blind: records do not tell who wrote them, so no check can be made.
-	blind bool
-	// accused: a check objects. inverted: the sweep does.
-	accused, inverted bool
+	// ambiguous is set if two records have the same hash, which makes every check impossible.
+	ambiguous bool
+	// failed is set if any check found a violation, and inverted if the sweep found an inversion.
+	failed, inverted bool
 }
 
-// owner says which record of which produce has a hash.
+// owner locates a record by its produce and its index in the batch.
 type owner struct{ produce, index int32 }
 
-// sighting is a record as an operation saw it.
+// sighting is a record and the operation that read it.
 type sighting struct {
 	record Record
 	by     Operation
 }
 
-// place is a position where a batch certainly is, or was, in the committed log:
-// the broker acknowledged it there to acks=all, or somebody read it there.
+// place is a position at which a batch certainly is, or was, in the committed log: the broker
+// acknowledged it there with acks=all, or a client read it there.
 type place struct {
 	produce int32
 	next    int32
 	base    kafka.Offset
 	// before is the earliest event at which the batch was certainly there.
 	before Event
-	// acknowledged: the place is the one the broker told.
+	// acknowledged is set if base is the offset in the produce response.
 	acknowledged bool
-	// readBy is the ID of the first operation that read a record of it there.
+	// readBy is the ID of the first operation that read the batch at this place.
 	readBy int
 	read   bool
 }
 
-// views splits a history by partition, in the order of topic id and partition.
+// views splits a history by partition, sorted by topic ID and partition.
 func views(h *History) []*view {
 	byPartition := map[kafka.TopicPartition]*view{}
 	var partitions []kafka.TopicPartition
@@ -125,7 +124,7 @@ func partitionName(h *History, partition kafka.TopicPartition) string {
 	return fmt.Sprintf("%s-%d", topic, partition.Partition)
 }
 
-// derive works out who wrote what, and where it is.
+// derive sorts the operations and determines each record's owner and each batch's places.
 func (v *view) derive() {
 	byCall := func(a, b *Produce) int { return cmp.Compare(a.Call, b.Call) }
 	slices.SortFunc(v.produces, byCall)
@@ -141,14 +140,14 @@ func (v *view) derive() {
 		}
 	}
 	for _, f := range v.fetches {
-		v.sight(f.Records, f.Operation)
+		v.addSightings(f.Records, f.Operation)
 	}
 	for _, s := range v.scans {
-		v.sight(s.Records, s.Operation)
+		v.addSightings(s.Records, s.Operation)
 	}
 }
 
-// findFinal takes the last scan as what is left, if nothing was sent after it.
+// findFinal selects the last scan as the final log, unless a batch was sent after it.
 func (v *view) findFinal() {
 	if len(v.produces) == 0 {
 		return
@@ -180,7 +179,7 @@ func (v *view) indexOwners() {
 					"produce %d and produce %d have a record in common, so reads are ambiguous: the workload "+
 						"must write distinct records",
 					v.produces[first.produce].ID, p.ID))
-				v.blind = true
+				v.ambiguous = true
 				return
 			}
 			v.owners[hash] = owner{int32(i), int32(j)}
@@ -188,12 +187,12 @@ func (v *view) indexOwners() {
 	}
 }
 
-// sight places the batches whose records an operation read.
-func (v *view) sight(records []Record, by Operation) {
+// addSightings records the places of the batches that an operation read.
+func (v *view) addSightings(records []Record, by Operation) {
 	for _, record := range records {
 		wrote, known := v.owners[record.Hash]
 		if !known {
-			v.strangers = append(v.strangers, sighting{record, by})
+			v.unknownRecords = append(v.unknownRecords, sighting{record, by})
 			continue
 		}
 		at := v.put(wrote.produce, record.Offset-kafka.Offset(wrote.index), by.Return)
@@ -203,8 +202,7 @@ func (v *view) sight(records []Record, by Operation) {
 	}
 }
 
-// put finds or makes the place of a produce at a base. The pointer is valid
-// until the next call.
+// put finds or creates the place of a produce at base. The pointer is valid until the next call.
 func (v *view) put(produce int32, base kafka.Offset, before Event) *place {
 	for i := v.firstPlace[produce]; i >= 0; i = v.places[i].next {
 		if at := &v.places[i]; at.base == base {
@@ -218,25 +216,26 @@ func (v *view) put(produce int32, base kafka.Offset, before Event) *place {
 	return &v.places[len(v.places)-1]
 }
 
-// placeCount is at how many places a produce is.
+// placeCount returns the number of copies of a batch, excluding those for which mayBeForgotten
+// holds.
 func (v *view) placeCount(produce int) int {
 	count := 0
 	for i := v.firstPlace[produce]; i >= 0; i = v.places[i].next {
-		if !v.forgotten(&v.places[i]) {
+		if !v.mayBeForgotten(&v.places[i]) {
 			count++
 		}
 	}
 	return count
 }
 
-// forgotten reports whether a copy was deleted in a cluster: a replica whose log begins behind it
-// knows nothing of its producer, and may take it once more when it leads. So it is with Apache
-// Kafka.
-func (v *view) forgotten(at *place) bool {
+// mayBeForgotten reports whether a copy was deleted in a cluster with elections. A replica whose
+// log starts after the copy has no state for its producer, and may append the batch again once it
+// is the leader. Apache Kafka behaves the same way.
+func (v *view) mayBeForgotten(at *place) bool {
 	return v.rules.Elections && v.final != nil && v.end(at) <= v.final.LogStart
 }
 
-// placesOf returns the places of a produce, from the lowest offset.
+// placesOf returns the places of a produce, sorted by offset.
 func (v *view) placesOf(produce int) []place {
 	var all []place
 	for i := v.firstPlace[produce]; i >= 0; i = v.places[i].next {
@@ -246,8 +245,8 @@ func (v *view) placesOf(produce int) []place {
 	return all
 }
 
-// sortedPlaces returns all places by base, leaving out those of batches that
-// failed: they have a check of their own.
+// sortedPlaces returns the places sorted by base offset. It omits rejected batches, which have
+// their own check.
 func (v *view) sortedPlaces() []place {
 	var all []place
 	for i := range v.places {
@@ -261,15 +260,15 @@ func (v *view) sortedPlaces() []place {
 	return all
 }
 
-// of is the produce that a place belongs to.
+// of returns the produce that a place belongs to.
 func (v *view) of(at *place) *Produce { return v.produces[at.produce] }
 
-// end is the offset behind a place.
+// end returns the offset after a place's last record.
 func (v *view) end(at *place) kafka.Offset {
 	return at.base + kafka.Offset(len(v.of(at).Records))
 }
 
-// proof says how we know that a batch is where it is.
+// proof describes the evidence for a place: an acknowledgement or a read.
 func (v *view) proof(at *place) string {
 	p := v.of(at)
 	if at.acknowledged {
@@ -278,14 +277,14 @@ func (v *view) proof(at *place) string {
 	return v.sightingOf(at)
 }
 
-// sightingOf says who read a batch where it is.
+// sightingOf describes the first read of a place.
 func (v *view) sightingOf(at *place) string {
 	return fmt.Sprintf("produce %d was read at offset %d by operation %d",
 		v.of(at).ID, at.base, at.readBy)
 }
 
-// concerned lists the operations behind a place.
-func (v *view) concerned(at *place) []int {
+// witnesses returns the IDs of the operations that establish a place.
+func (v *view) witnesses(at *place) []int {
 	if at.acknowledged || !at.read {
 		return []int{v.of(at).ID}
 	}

@@ -10,40 +10,39 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// window is a part of a partition's history that began and ended at moments at
-// which nothing was under way:
+// window is a part of a partition's history that starts and ends with no operation in flight:
 //
 //	          cut                      cut
 //	|--append--|  |--append--|          |  |--read--|
 //	 |--read--|       |-------read-----||
 //
-// Everything before the first moment is over, so the log's end was then the
-// highest that anybody knew of.
+// All earlier operations have completed, so the window starts at the highest end offset observed so
+// far.
 type window struct {
 	view       *view
 	operations []porcupine.Operation
 	// from and to are the first call and the last return.
 	from, to Event
-	// begin is where the log ended at the least when the window began, end where
-	// it ended at the most when the window was over.
+	// begin and end are the highest end offsets observed before the window and by its end.
 	begin, end kafka.Offset
-	// gaps are the offsets that nobody knows the writers of, and doubtful how
-	// many batches might have been written there.
+	// gaps are the offset ranges with unknown writers, and doubtful is the number of batches that may
+	// have been written there.
 	gaps     []gap
 	doubtful int
-	// places are those of the partition by base: what reads find below begin.
+	// places holds all places of the partition, sorted by base offset. Reads below begin are checked
+	// against it.
 	places []place
 	chosen bool
 	result porcupine.CheckResult
 }
 
-// claim is what an operation says of the log, as the search is told.
+// claim is an operation's observation of the log, and the input to the Porcupine model.
 type claim struct {
 	kind claimKind
-	// records are those of an append, base their first offset where it is known.
+	// records and base are an append's records and, if known, its base offset.
 	records []Hash
 	base    kafka.Offset
-	// end is where a read saw the log end, read what it gave.
+	// end and read are the end offset and the records that a read returned.
 	end  kafka.Offset
 	read []Record
 }
@@ -53,17 +52,17 @@ type claimKind uint8
 const (
 	claimsAppend claimKind = iota
 	claimsEnd
-	// mayAppend is an append that nobody saw: it took place in a gap, or not here.
+	// mayAppend is an unseen append, which either fills part of a gap or has no effect in this window.
 	mayAppend
 )
 
-// operation is a claim with its times.
+// operation is a claim with its call and return events.
 type operation struct {
 	claim
 	call, ret Event
 }
 
-// reach is the end of the log after the operation, as far as it says.
+// reach returns the log end offset that the operation implies.
 func (o *operation) reach() kafka.Offset {
 	if o.kind == claimsEnd {
 		return o.end
@@ -71,29 +70,28 @@ func (o *operation) reach() kafka.Offset {
 	return o.base + kafka.Offset(len(o.records))
 }
 
-// operations are the claims of a partition by their calls, and whether they can
-// be searched: one that was seen before it was called breaks time itself, and the
-// checks say so. The steps are sorted.
+// operations returns a partition's claims, sorted by call. The steps must be sorted. sound is false
+// if a batch was read before it was sent; such a history cannot be searched, and the checks report
+// it.
 //
-// A batch without an answer may have been read only much later, and would be under
-// way all the time until then, so that nothing could be cut. But whatever is at a
-// higher offset came after it: it was there when the first of that was over. Such a
-// narrower time can make the search object to more, and never to less.
+// An unacknowledged batch may be read only much later. It would count as in flight until then and
+// prevent any split. But it precedes everything at a higher offset, so its return is moved up to
+// the earliest completion there. A narrower interval can only make the search stricter.
 func (v *view) operations(places []place, steps []step) (all []operation, sound bool) {
-	above, over := len(steps), Never
+	above, completed := len(steps), Never
 	for i := len(places) - 1; i >= 0; i-- {
 		at := &places[i]
 		p := v.of(at)
 		for above > 0 && steps[above-1].position >= 2*int64(v.end(at)) {
 			above--
-			over = min(over, steps[above].before)
+			completed = min(completed, steps[above].before)
 		}
 		if len(p.Records) == 0 {
 			continue
 		}
 		ret := at.before
-		if !at.acknowledged && over > p.Call {
-			ret = min(ret, over)
+		if !at.acknowledged && completed > p.Call {
+			ret = min(ret, completed)
 		}
 		all = append(all, operation{claim{kind: claimsAppend, records: p.Records,
 			base: at.base}, p.Call, ret})
@@ -119,8 +117,8 @@ func (v *view) operations(places []place, steps []step) (all []operation, sound 
 	return all, !slices.ContainsFunc(all, func(o operation) bool { return o.ret < o.call })
 }
 
-// windows cuts a partition's history. None has fewer than operationsMin
-// operations, but for the last.
+// windows splits a partition's history. Every window but the last has at least operationsMin
+// operations.
 func (v *view) windows(operationsMin int) []*window {
 	places, marks := v.sortedPlaces(), v.marks()
 	steps := v.steps(places, marks)
@@ -144,16 +142,16 @@ func (v *view) windows(operationsMin int) []*window {
 			end = max(end, all[next].reach())
 		}
 		w.end = end
-		w.take(all[first:next])
-		w.doubt(gaps)
+		w.setOperations(all[first:next])
+		w.addUnseen(gaps)
 		list = append(list, w)
 		first = next
 	}
 	return list
 }
 
-// take puts operations into the form that the search wants.
-func (w *window) take(all []operation) {
+// setOperations converts operations to Porcupine's form.
+func (w *window) setOperations(all []operation) {
 	w.operations = make([]porcupine.Operation, len(all))
 	for i := range all {
 		w.operations[i] = porcupine.Operation{ClientId: i, Input: &all[i].claim,
@@ -161,12 +159,10 @@ func (w *window) take(all []operation) {
 	}
 }
 
-// doubt adds the batches that nobody saw, if the window has offsets that nobody
-// knows the writers of and that they fit in. Such a batch may take effect at any
-// time after it was sent, so of those of a size the first that were sent are as
-// good as any others. One that several windows might need is offered to each of
-// them: then the search is too kind, and gaps.go is not.
-func (w *window) doubt(gaps []gap) {
+// addUnseen adds the unseen batches that fit into the window's gaps. Such a batch may take effect
+// at any time after it was sent, so the earliest ones of each size suffice. A batch that several
+// windows might need is offered to each, which makes the search more lenient than gaps.go.
+func (w *window) addUnseen(gaps []gap) {
 	for _, g := range gaps {
 		if g.from < w.end && g.to > w.begin {
 			w.gaps = append(w.gaps, g)
@@ -175,15 +171,15 @@ func (w *window) doubt(gaps []gap) {
 	if len(w.gaps) == 0 {
 		return
 	}
-	offered := map[int]kafka.Offset{} // by the number of records
+	offered := map[int]kafka.Offset{} // by record count
 	for i, p := range w.view.produces {
-		room, inTime := kafka.Offset(0), false
+		capacity, inTime := kafka.Offset(0), false
 		for _, g := range w.gaps {
 			inTime = inTime || p.Call < g.before
-			room += (g.to - g.from) / kafka.Offset(max(1, len(p.Records)))
+			capacity += (g.to - g.from) / kafka.Offset(max(1, len(p.Records)))
 		}
 		for range w.view.unseen(i) {
-			if p.Call > w.to || !inTime || offered[len(p.Records)] >= room {
+			if p.Call > w.to || !inTime || offered[len(p.Records)] >= capacity {
 				break
 			}
 			offered[len(p.Records)]++
@@ -195,7 +191,7 @@ func (w *window) doubt(gaps []gap) {
 	}
 }
 
-// fits reports whether a search of the window ends in good time.
+// fits reports whether the window is small enough to search in reasonable time.
 func (w *window) fits() bool {
 	if len(w.operations) > windowOperationsMax || w.doubtful > windowDoubtfulMax {
 		return false
@@ -219,7 +215,7 @@ func (w *window) fits() bool {
 	return true
 }
 
-// search looks for an order of the operations that gives every answer.
+// search looks for an order of the operations that explains every response.
 func (w *window) search(s Search) porcupine.CheckResult {
 	begin := &state{end: w.begin, window: w}
 	equal := func(a, b any) bool { return a.(*state).same(b.(*state)) }
@@ -241,11 +237,10 @@ func (w *window) search(s Search) porcupine.CheckResult {
 	return s.Order(model, w.operations)
 }
 
-// state is a log as the search has it: the last batch that was appended in the
-// window, and the log before it. It never changes.
+// state is an immutable log in the Porcupine model: the last batch appended in the window, and the
+// state before it.
 type state struct {
-	// end is the offset behind the batch, hash that of all contents since the
-	// window began.
+	// end is the offset after batch, and hash covers all records appended in the window.
 	end    kafka.Offset
 	hash   uint64
 	batch  []Hash
@@ -255,10 +250,10 @@ type state struct {
 
 func (s *state) same(other *state) bool { return s.end == other.end && s.hash == other.hash }
 
-// after is the log after an operation, or nil if it can't come next.
+// after returns the state after an operation, or nil if the operation cannot come next.
 func (s *state) after(c *claim) *state {
 	switch {
-	case c.kind == claimsEnd && c.end == s.end && s.holds(c.read):
+	case c.kind == claimsEnd && c.end == s.end && s.contains(c.read):
 		return s
 	case c.kind == claimsAppend && c.base == s.end:
 		return s.append(c.records)
@@ -266,7 +261,7 @@ func (s *state) after(c *claim) *state {
 	return nil
 }
 
-// possible are the logs that may come after an operation.
+// possible returns the states that may follow an operation.
 func (s *state) possible(c *claim) []any {
 	if c.kind != mayAppend {
 		if after := s.after(c); after != nil {
@@ -292,8 +287,8 @@ func (s *state) append(batch []Hash) *state {
 	return &state{s.end + kafka.Offset(len(batch)), hash, batch, s, s.window}
 }
 
-// holds reports whether the log has records as somebody read them.
-func (s *state) holds(read []Record) bool {
+// contains reports whether the log contains the records that a read returned.
+func (s *state) contains(read []Record) bool {
 	for i := len(read) - 1; i >= 0; i-- {
 		offset := read[i].Offset
 		if offset >= s.end || i > 0 && !s.window.follows(read[i-1].Offset, offset) {
@@ -303,7 +298,7 @@ func (s *state) holds(read []Record) bool {
 			s = s.before
 		}
 		if s.before == nil {
-			return s.window.held(read[:i+1])
+			return s.window.containedBefore(read[:i+1])
 		}
 		if s.batch[offset-s.before.end] != read[i].Hash {
 			return false
@@ -312,14 +307,13 @@ func (s *state) holds(read []Record) bool {
 	return true
 }
 
-// follows reports whether one read gives an offset right after another.
+// follows reports whether a read may return offset at directly after offset before.
 func (w *window) follows(before, at kafka.Offset) bool {
 	return before == at-1 || w.view.rules.Compacted && before < at
 }
 
-// held reports whether records are those that the log had before the window, as
-// the places say.
-func (w *window) held(read []Record) bool {
+// containedBefore reports whether records match the log before the window, according to the places.
+func (w *window) containedBefore(read []Record) bool {
 	for i, record := range read {
 		if i > 0 && !w.follows(read[i-1].Offset, record.Offset) {
 			return false

@@ -36,20 +36,20 @@ func (c *cluster) awaitFullISR(ctx context.Context, admin *kgo.Client) error {
 }
 
 // until polls a condition until it holds, for at most stepTimeout.
-func until(ctx context.Context, what string, holds func(context.Context) bool) error {
+func until(ctx context.Context, description string, holds func(context.Context) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if !wait.Until(ctx, retryBackoff, func() bool { return holds(ctx) }) {
-		return waitError(ctx, what)
+		return waitError(ctx, description)
 	}
 	return nil
 }
 
 // waitError returns the error of a wait whose context is done. It does not wrap DeadlineExceeded,
 // which the CLI would report as a request timeout without the rest of the message.
-func waitError(ctx context.Context, what string) error {
+func waitError(ctx context.Context, description string) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("wait until %s: timed out", what)
+		return fmt.Errorf("wait until %s: timed out", description)
 	}
-	return fmt.Errorf("wait until %s: %w", what, ctx.Err())
+	return fmt.Errorf("wait until %s: %w", description, ctx.Err())
 }

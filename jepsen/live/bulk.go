@@ -41,9 +41,9 @@ type bulk struct {
 
 // newBulk creates the bulk topic and its client.
 func newBulk(
-	ctx context.Context, of Bulk, r *recorder, admin *kgo.Client, bootstrap target,
+	ctx context.Context, config Bulk, r *recorder, admin *kgo.Client, bootstrap target,
 ) (*bulk, error) {
-	created, err := kadm.NewClient(admin).CreateTopic(ctx, of.Partitions, -1, nil, "bulk")
+	created, err := kadm.NewClient(admin).CreateTopic(ctx, config.Partitions, -1, nil, "bulk")
 	if err != nil {
 		return nil, fmt.Errorf("create the bulk topic: %w", err)
 	}
@@ -54,8 +54,8 @@ func newBulk(
 	if err != nil {
 		return nil, err
 	}
-	return &bulk{Bulk: of, name: created.Topic, client: client, recorder: r,
-		ends: make([]int64, of.Partitions)}, nil
+	return &bulk{Bulk: config, name: created.Topic, client: client, recorder: r,
+		ends: make([]int64, config.Partitions)}, nil
 }
 
 // fill writes Bytes, spread evenly over the partitions.

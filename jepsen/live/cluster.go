@@ -20,7 +20,7 @@ type cluster struct {
 	processes []*Process
 	// relays is nil unless network partitions are enabled.
 	relays *relays
-	// pace is target.pace for the cluster's clients.
+	// pace is the clients' delay between two bursts or transactions.
 	pace time.Duration
 }
 

@@ -62,13 +62,13 @@ func allDiskFaults() (all []diskFault) {
 	}
 	return append(all,
 		diskFault{"more partitions than descriptors", (*diskCluster).readWideTopic},
-		diskFault{"bit rot in every kind of file", (*diskCluster).rot},
+		diskFault{"bit rot in every kind of file", (*diskCluster).corruptFiles},
 		diskFault{"unmounted data disks", (*diskCluster).bootWithoutDataDisks},
 		diskFault{"unmounted metadata disks", (*diskCluster).bootWithoutDisks})
 }
 
-// Three nodes with producers, consumer groups and transactions live through each disk fault: they
-// stay available if a majority has its disks, report the fault, recover, and lose nothing.
+// Three nodes with producers, consumer groups and transactions survive each disk fault. They stay
+// available if a majority has working disks, report the fault, recover, and lose no data.
 func TestDiskFaults(t *testing.T) {
 	if *diskFaults == "" {
 		t.Skip("it needs root: see make disk-faults")
@@ -194,7 +194,7 @@ func (c *diskCluster) degrade(ctx context.Context, p *Process, v *volume, report
 	reported := regexp.MustCompile(fmt.Sprintf(`(?m)^ .*broker %d\b.*%s`, p.Self.ID, report))
 	if err := until(ctx, "cluster health reports the fault", func(ctx context.Context) bool {
 		if wait.Sleep(ctx, time.Second) {
-			health, _ = c.odradek(ctx, "cluster", "health") // fails once it does
+			health, _ = c.odradek(ctx, "cluster", "health") // the command fails once it reports the fault
 		}
 		return reported.MatchString(health)
 	}); err != nil {
@@ -218,15 +218,15 @@ func (c *diskCluster) awaitProgress(ctx context.Context) error {
 	if _, err := controller.await(ctx, time.Now()); err != nil {
 		return err
 	}
-	commits, transactions := c.coordinated()
+	commits, transactions := c.commitCounts()
 	return until(ctx, "offsets and transactions are committed", func(context.Context) bool {
-		laterCommits, laterTransactions := c.coordinated()
+		laterCommits, laterTransactions := c.commitCounts()
 		return laterCommits > commits && laterTransactions > transactions
 	})
 }
 
-// coordinated counts the offset commits and the committed transactions so far.
-func (c *diskCluster) coordinated() (commits, transactions int) {
+// commitCounts returns the number of offset commits and of committed transactions so far.
+func (c *diskCluster) commitCounts() (commits, transactions int) {
 	transactions = c.recorder.ended().Committed
 	c.recorder.mutex.Lock()
 	defer c.recorder.mutex.Unlock()
@@ -263,9 +263,9 @@ func (c *diskCluster) readWideTopic(ctx context.Context, _ *Process) error {
 	return err
 }
 
-// rot corrupts one file of each kind while the node is stopped. The final reads of the run check
-// the partitions.
-func (c *diskCluster) rot(ctx context.Context, p *Process) error {
+// corruptFiles corrupts one file of each kind while the node is stopped. The run's final scan
+// checks the partitions.
+func (c *diskCluster) corruptFiles(ctx context.Context, p *Process) error {
 	if err := p.Stop(ctx); err != nil {
 		return err
 	}
@@ -297,9 +297,9 @@ func (c *diskCluster) bootWithoutDataDisks(ctx context.Context, _ *Process) erro
 	return nil
 }
 
-// bootWithoutDisks restarts all nodes without their disks, so that they found a second cluster with
-// the same ID, and then mounts the disks one node at a time. The second cluster has other client
-// ports: the history would otherwise include its responses.
+// bootWithoutDisks restarts all nodes without their disks, so that they bootstrap a second cluster
+// with the same ID, and then mounts the disks one node at a time. The second cluster uses different
+// client ports to keep its responses out of the history.
 func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err error) {
 	all := c.cluster.processes
 	kill(all)
@@ -312,12 +312,12 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 		if err := errors.Join(c.volumes[p][0].data.detach(), c.volumes[p][1].data.detach()); err != nil {
 			return err
 		}
-		// A node refuses to found a cluster over what an earlier fault left in the mount point.
+		// A node does not bootstrap a cluster if an earlier fault left files in the mount point.
 		if err := errors.Join(os.RemoveAll(c.logDirs(p)[1]), p.Launch()); err != nil {
 			return err
 		}
 	}
-	if _, err := all[0].Recovery(); err != nil { // logged when the second cluster serves
+	if _, err := all[0].Recovery(); err != nil { // logged once the second cluster is serving
 		return err
 	}
 	for _, p := range all {
@@ -330,7 +330,8 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 		wait.Sleep(ctx, faultDwell)
 	}
 	for _, p := range all {
-		if err := p.Ended(); err != nil { // it has met the second cluster, and is started again
+		// it exited on contact with the second cluster, and is restarted below
+		if err := p.Ended(); err != nil {
 			c.t.Logf("node %d: %s", p.Self.ID, p.Said()[strings.LastIndex(p.Said(), "\n")+1:])
 		}
 	}

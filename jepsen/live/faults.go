@@ -62,9 +62,9 @@ func (r *killRun) injectFault(ctx context.Context, round *Round) error {
 		wait.Sleep(ctx, time.Duration(r.random.Int64N(int64(recoveryMax))))
 		kill(victims)
 	}
-	starts := time.Now()
+	restartBegan := time.Now()
 	err := r.cluster.start(ctx)
-	if round.Restart = time.Since(starts); err == nil {
+	if round.Restart = time.Since(restartBegan); err == nil {
 		round.Recovery, err = victims[0].Recovery()
 	}
 	return err
@@ -90,8 +90,8 @@ func (r *killRun) freeze(ctx context.Context, p *Process, round *Round) (err err
 		return err
 	}
 	round.Takeover, err = r.probe.await(ctx, began)
-	if thawed := p.Thaw(); err == nil {
-		err = thawed
+	if thawErr := p.Thaw(); err == nil {
+		err = thawErr
 	}
 	return err
 }
@@ -112,14 +112,14 @@ func (r *killRun) restartCleanly(ctx context.Context, p *Process, round *Round) 
 	if err := p.Stop(ctx); err != nil {
 		return err
 	}
-	starts := time.Now()
+	restartBegan := time.Now()
 	if err := p.Launch(); err != nil {
 		return err
 	}
 	if err := p.Await(ctx); err != nil {
 		return err
 	}
-	round.Restart = time.Since(starts)
+	round.Restart = time.Since(restartBegan)
 	var err error
 	if round.Takeover, err = r.probe.await(ctx, time.Now()); err != nil {
 		return err

@@ -36,7 +36,7 @@ const (
 	diskStepTimeout = 60 * time.Second
 )
 
-// fullDisk is a broker on a small disk, and what it has acknowledged.
+// fullDisk holds a broker on a small disk and the writes that it has acknowledged.
 type fullDisk struct {
 	*testing.T
 	process *Process
@@ -277,7 +277,7 @@ func (d *fullDisk) awaitWritable() {
 	d.must(d.produce("kept", largeBytes, 20))
 }
 
-// check reads everything that was acknowledged, and the group's offset.
+// check verifies all acknowledged records and the group's committed offset.
 func (d *fullDisk) check() {
 	d.Helper()
 	for name, want := range d.acknowledged {

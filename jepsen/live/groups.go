@@ -74,17 +74,18 @@ func groupName(index int) groups.Group { return groups.Group(fmt.Sprintf("group-
 
 // startGroups starts the groups. Their clients get consecutive process numbers, starting at
 // process.
-func startGroups(ctx context.Context, of Groups, t *topic, r *recorder, admin *kgo.Client,
+func startGroups(ctx context.Context, config Groups, t *topic, r *recorder, admin *kgo.Client,
 	bootstrap target, process int, seed uint64) *groupWorkload {
 	ctx, stop := context.WithCancel(ctx)
-	c := &groupWorkload{Groups: of, topic: t, recorder: r, bootstrap: bootstrap, process: process,
+	c := &groupWorkload{Groups: config, topic: t, recorder: r, bootstrap: bootstrap, process: process,
 		admin: kadm.NewClient(admin), steady: make(chan struct{}), stop: stop}
 	r.consumed.Names = r.history.Names
-	for i := range of.Count {
+	for i := range config.Count {
 		c.wait.Go(func() { c.pollOffsets(ctx, i) })
-		for j := range of.Members {
-			m := &groupMember{groupWorkload: c, group: i, process: process + of.Count + i*of.Members + j,
-				random: rand.New(rand.NewPCG(seed, uint64(1000+i*of.Members+j)))}
+		for j := range config.Members {
+			m := &groupMember{groupWorkload: c, group: i,
+				process: process + config.Count + i*config.Members + j,
+				random:  rand.New(rand.NewPCG(seed, uint64(1000+i*config.Members+j)))}
 			if j == 0 {
 				m.instance = fmt.Sprintf("%s-static", groupName(i))
 			}
@@ -95,61 +96,61 @@ func startGroups(ctx context.Context, of Groups, t *topic, r *recorder, admin *k
 }
 
 // pollOffsets fetches a group's committed offsets repeatedly.
-func (c *groupWorkload) pollOffsets(ctx context.Context, group int) {
-	for wait.Sleep(ctx, max(committedPoll, c.bootstrap.pace)) {
-		if _, err := c.committed(ctx, group); err != nil && isBrokerError(err) && !retriable(err) {
-			c.recorder.addViolation(fmt.Sprintf("%s: OffsetFetch failed: %v", groupName(group), err))
+func (w *groupWorkload) pollOffsets(ctx context.Context, group int) {
+	for wait.Sleep(ctx, max(committedPoll, w.bootstrap.pace)) {
+		if _, err := w.committed(ctx, group); err != nil && isBrokerError(err) && !retriable(err) {
+			w.recorder.addViolation(fmt.Sprintf("%s: OffsetFetch failed: %v", groupName(group), err))
 		}
 	}
 }
 
 // committed fetches a group's committed offsets and records the response.
-func (c *groupWorkload) committed(ctx context.Context, group int) ([]groups.Value, error) {
+func (w *groupWorkload) committed(ctx context.Context, group int) ([]groups.Value, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	if c.bootstrap.kafka {
+	if w.bootstrap.kafka {
 		// Otherwise a new Kafka coordinator returns stale offsets until its high watermark catches up.
 		ctx = kadm.RequireStable(ctx)
 	}
-	call := c.recorder.now()
-	all, err := c.admin.FetchOffsets(ctx, string(groupName(group)))
+	call := w.recorder.now()
+	all, err := w.admin.FetchOffsets(ctx, string(groupName(group)))
 	if err == nil {
 		err = all.Error()
 	}
 	if err != nil {
 		return nil, err
 	}
-	values := make([]groups.Value, c.topic.partitions)
-	for p := range c.topic.partitions {
+	values := make([]groups.Value, w.topic.partitions)
+	for p := range w.topic.partitions {
 		values[p] = groups.None()
-		if one, found := all.Lookup(c.topic.name, p); found && one.At >= 0 {
+		if one, found := all.Lookup(w.topic.name, p); found && one.At >= 0 {
 			values[p] = groups.Value{Offset: kafka.Offset(one.At), Metadata: one.Metadata}
 		}
 	}
-	c.recorder.offsetsFetched(c.process+group, call, groupName(group), c.topic, values)
+	w.recorder.offsetsFetched(w.process+group, call, groupName(group), w.topic, values)
 	return values, nil
 }
 
 // settle waits until every group has committed the end offset of every partition.
-func (c *groupWorkload) settle(ctx context.Context) error {
-	close(c.steady)
+func (w *groupWorkload) settle(ctx context.Context) error {
+	close(w.steady)
 	var ends kadm.ListedOffsets
 	err := retryRequest(ctx, func() (err error) {
-		ends, err = c.admin.ListEndOffsets(ctx, c.topic.name)
+		ends, err = w.admin.ListEndOffsets(ctx, w.topic.name)
 		return errors.Join(err, ends.Error())
 	})
 	if err != nil {
-		return fmt.Errorf("list the end offsets of %s: %w", c.topic.name, err)
+		return fmt.Errorf("list the end offsets of %s: %w", w.topic.name, err)
 	}
 	began := time.Now()
-	for group := range c.Count {
+	for group := range w.Count {
 		s := groups.Settlement{Group: groupName(group), Settled: -1, Finished: -1, Bound: settleTimeout}
 		for time.Since(began) < settleTimeout && s.Finished < 0 {
-			values, err := c.committed(ctx, group)
+			values, err := w.committed(ctx, group)
 			s.Story = fmt.Sprintf("%v, %v", values, err)
 			left := err != nil
 			for p, value := range values {
-				end, _ := ends.Lookup(c.topic.name, int32(p))
+				end, _ := ends.Lookup(w.topic.name, int32(p))
 				left = left || max(0, value.Offset) != kafka.Offset(end.Offset)
 			}
 			if !left {
@@ -159,28 +160,28 @@ func (c *groupWorkload) settle(ctx context.Context) error {
 			}
 		}
 		ends.Each(func(end kadm.ListedOffset) {
-			s.Ends = append(s.Ends, groups.End{Partition: c.topic.partition(end.Partition),
+			s.Ends = append(s.Ends, groups.End{Partition: w.topic.partition(end.Partition),
 				End: kafka.Offset(end.Offset)})
 		})
-		c.recorder.settled(s)
+		w.recorder.settled(s)
 	}
 	return nil
 }
 
 // close stops the members.
-func (c *groupWorkload) close() {
-	c.stop()
-	c.wait.Wait()
+func (w *groupWorkload) close() {
+	w.stop()
+	w.wait.Wait()
 }
 
 // groupMember is a client process that joins a group as a succession of members.
 type groupMember struct {
 	*groupWorkload
-	group    int
-	process  int
-	instance string
-	random   *rand.Rand
-	marks    int
+	group       int
+	process     int
+	instance    string
+	random      *rand.Rand
+	commitCount int
 
 	client *kgo.Client
 	mutex  sync.Mutex

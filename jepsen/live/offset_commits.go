@@ -25,9 +25,9 @@ func (m *groupMember) commit(ctx context.Context, offsets map[string]map[int32]k
 	ctx = kgo.PreCommitFnContext(ctx, func(request *kmsg.OffsetCommitRequest) error {
 		for i := range request.Topics {
 			for j := range request.Topics[i].Partitions {
-				m.marks++
-				mark := fmt.Sprint(m.process, "-", m.marks)
-				request.Topics[i].Partitions[j].Metadata = &mark
+				m.commitCount++
+				metadata := fmt.Sprint(m.process, "-", m.commitCount)
+				request.Topics[i].Partitions[j].Metadata = &metadata
 			}
 		}
 		call, index = m.recorder.commitSent(m.process, groupName(m.group), m.topic, request)

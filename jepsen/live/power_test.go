@@ -20,7 +20,7 @@ var (
 	powerLosses = flag.Int("power-losses", 50, "how often TestPowerLoss loses power")
 )
 
-// imageBytes holds the journals and some topics.
+// imageBytes is large enough for the journals and a few topics.
 const imageBytes = "1500M"
 
 // imageDisk simulates power loss with a file system image stored on btrfs.
@@ -62,14 +62,14 @@ func (d *imageDisk) attach() error { return run("mount", "-o", "loop", d.image, 
 // lose replaces the image with an atomic btrfs clone of it, which lacks the dirty pages of the
 // mounted file system.
 func (d *imageDisk) lose() error {
-	then := d.image + ".then"
-	if err := run("cp", "--reflink=always", d.image, then); err != nil {
+	clone := d.image + ".then"
+	if err := run("cp", "--reflink=always", d.image, clone); err != nil {
 		return err
 	}
 	if err := d.detach(); err != nil {
 		return err
 	}
-	if err := os.Rename(then, d.image); err != nil {
+	if err := os.Rename(clone, d.image); err != nil {
 		return err
 	}
 	return d.attach()

@@ -64,7 +64,8 @@ func createProbeTopic(ctx context.Context, admin *kgo.Client) error {
 
 // probeOptions configures a client that adds as little delay of its own as possible.
 func probeOptions(bootstrap target) []kgo.Opt {
-	// A node may die before its first response, which franz-go otherwise takes for a TLS mismatch.
+	// A node may die before its first response. Without AlwaysRetryEOF, franz-go treats that as a TLS
+	// mismatch.
 	return clientOptions(bootstrap, kgo.AlwaysRetryEOF(), kgo.ProducerLinger(0),
 		kgo.ProduceRequestTimeout(probeTimeout), kgo.RequestTimeoutOverhead(probeTimeout),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))

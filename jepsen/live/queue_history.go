@@ -33,7 +33,7 @@ type workerEvent struct {
 	Time, Requested time.Time
 }
 
-// queueHistory is what the clients of a Queue run observed.
+// queueHistory holds the observations of the clients of a Queue run.
 type queueHistory struct {
 	// jobs holds the value of every produced record.
 	jobs   map[jobID]string

@@ -42,31 +42,31 @@ func newCommittedClient(t *topic, starts map[int32]kgo.Offset, bootstrap target)
 }
 
 // run reads until ctx ends.
-func (f *committedReader) run(ctx context.Context) {
-	defer f.client.Close()
+func (r *committedReader) run(ctx context.Context) {
+	defer r.client.Close()
 	for ctx.Err() == nil {
-		fetches := f.client.PollFetches(ctx)
+		fetches := r.client.PollFetches(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		fetches.EachPartition(func(p kgo.FetchTopicPartition) { f.record(p.FetchPartition) })
+		fetches.EachPartition(func(p kgo.FetchTopicPartition) { r.record(p.FetchPartition) })
 	}
 }
 
-func (f *committedReader) record(p kgo.FetchPartition) {
-	from := f.next[p.Partition]
+func (r *committedReader) record(p kgo.FetchPartition) {
+	from := r.next[p.Partition]
 	if isBrokerError(p.Err) && !truncation.Harmless(p.Err, int64(from)) {
-		f.recorder.addViolation(fmt.Sprintf(
+		r.recorder.addViolation(fmt.Sprintf(
 			"a read_committed consumer of %s-%d received an unexpected error "+
 				"at offset %d: %v",
-			f.topic.name, p.Partition, from, p.Err))
+			r.topic.name, p.Partition, from, p.Err))
 	}
 	if p.Err != nil || len(p.Records) == 0 {
 		return
 	}
-	f.next[p.Partition] = kafka.Offset(p.Records[len(p.Records)-1].Offset) + 1
-	f.recorder.readCommitted(f.process, transactions.Read{Partition: f.topic.partition(p.Partition),
-		From: from, To: f.next[p.Partition], Records: committedRecords(p.Records)})
+	r.next[p.Partition] = kafka.Offset(p.Records[len(p.Records)-1].Offset) + 1
+	r.recorder.readCommitted(r.process, transactions.Read{Partition: r.topic.partition(p.Partition),
+		From: from, To: r.next[p.Partition], Records: committedRecords(p.Records)})
 }
 
 // committedRecords converts records for the checker, omitting transaction markers.
@@ -98,9 +98,9 @@ func readCommitted(ctx context.Context, t *topic, bootstrap target, s *transacti
 	for next := kafka.Offset(0); next < s.Stable; {
 		polling, cancel := context.WithTimeout(ctx, wait)
 		fetches := client.PollFetches(polling)
-		over := polling.Err() != nil
+		timedOut := polling.Err() != nil
 		cancel()
-		if over && s.Stable < s.End {
+		if timedOut && s.Stable < s.End {
 			return nil
 		}
 		if err := fetches.Err(); err != nil {

@@ -19,7 +19,7 @@ type reader struct {
 	recorder *recorder
 	client   *kgo.Client
 	next     []int64
-	// kafka is target.kafka.
+	// kafka is set if some brokers may be Apache Kafka.
 	kafka bool
 	// last and before are the call events of the last two polls. The client prefetches, so a poll may
 	// return records that were requested during the previous one.

@@ -23,7 +23,7 @@ type recorder struct {
 	clients    int
 	// acknowledged and unknown count the produced records by outcome.
 	acknowledged, unknown int
-	// violations are those that a client detected directly, such as data loss reported to an
+	// violations holds the anomalies that clients detected directly, such as data loss reported to an
 	// idempotent producer.
 	violations []string
 }

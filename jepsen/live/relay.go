@@ -87,7 +87,7 @@ func (r *relays) proxy(from net.Conn, node int, address string) {
 		for {
 			n, err := out.Read(buffer)
 			r.await(l) // a close does not cross the partition either
-			if _, failed := into.Write(buffer[:n]); err != nil || failed != nil {
+			if _, writeErr := into.Write(buffer[:n]); err != nil || writeErr != nil {
 				return
 			}
 		}

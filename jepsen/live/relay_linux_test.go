@@ -46,7 +46,7 @@ func TestRelayBlocksOnlyLinksBetweenNodes(t *testing.T) {
 		{"the source is a client", 1, map[int]int{1: -1, 3: -3}, false},
 	} {
 		r.isolate(step.cut, step.all)
-		_, _ = c.Write([]byte{7}) // a failure shows below
+		_, _ = c.Write([]byte{7}) // the read below detects a failure
 		if step.held {
 			_ = c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 			if _, err := c.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {

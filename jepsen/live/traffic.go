@@ -29,7 +29,7 @@ const (
 	trafficPartitions = 3
 )
 
-// Process numbers in the history. The groups use all from trafficGroups on.
+// Process numbers in the history. The groups use trafficGroups and higher numbers.
 const (
 	trafficProducer = iota + 1
 	trafficReader
@@ -121,11 +121,12 @@ func (t *Traffic) startClients(ctx context.Context) error {
 	if err := t.transactions.start(ctx, trafficPartitions); err != nil {
 		return err
 	}
-	of := Groups{Count: 2, Members: 2}
+	groupConfig := Groups{Count: 2, Members: 2}
 	if t.ConsumerProtocol {
-		of.Count++
+		groupConfig.Count++
 	}
-	t.groups = startGroups(ctx, of, t.topic, &t.recorder, t.admin, t.target, trafficGroups, seed)
+	t.groups = startGroups(ctx, groupConfig, t.topic, &t.recorder, t.admin, t.target,
+		trafficGroups, seed)
 	if t.ShareGroup {
 		if t.share, err = newShareWorkload(ctx, t.admin, t.target); err != nil {
 			return err

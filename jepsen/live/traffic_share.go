@@ -18,8 +18,8 @@ import (
 // shareName names both the share group and its topic.
 const shareName = "shared"
 
-// shareWorkload produces jobs and accepts them in a share group. Unlike Queue, it uses only what
-// Apache Kafka also supports.
+// shareWorkload produces jobs and accepts them in a share group. Unlike Queue, it uses only
+// features that Apache Kafka also supports.
 type shareWorkload struct {
 	client *kgo.Client
 
@@ -45,7 +45,7 @@ func newShareWorkload(ctx context.Context, admin *kgo.Client, to target) (*share
 	if err != nil {
 		return nil, fmt.Errorf("configure the share group: %w", err)
 	}
-	// A broker that knows the topic also knows the earlier configuration.
+	// Create the topic last: a broker whose metadata has the topic also has the group configuration.
 	if _, err := createTopic(ctx, kadm.NewClient(admin), trafficPartitions, shareName); err != nil {
 		return nil, err
 	}

@@ -34,7 +34,7 @@ func (r *recorder) transactionBegun(process int, id string, producer kafka.Produ
 	return len(r.transacted.Transactions) - 1
 }
 
-// recordsSent records what a transaction is about to produce.
+// recordsSent adds the records that a transaction is about to produce to the history.
 func (r *recorder) recordsSent(transaction int, to *topic, records []*kgo.Record) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -46,15 +46,16 @@ func (r *recorder) recordsSent(transaction int, to *topic, records []*kgo.Record
 }
 
 // offsetsSent records the group offsets that a transaction is about to commit.
-func (r *recorder) offsetsSent(transaction int, of *topic, q *kmsg.TxnOffsetCommitRequest) {
+func (r *recorder) offsetsSent(transaction int, input *topic,
+	request *kmsg.TxnOffsetCommitRequest) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	t := &r.transacted.Transactions[transaction]
 	t.Offsets = nil
-	for i := range q.Topics {
-		for _, p := range q.Topics[i].Partitions {
+	for i := range request.Topics {
+		for _, p := range request.Topics[i].Partitions {
 			t.Offsets = append(t.Offsets, transactions.Offset{Group: transformers,
-				Partition: of.partition(p.Partition), Offset: kafka.Offset(p.Offset)})
+				Partition: input.partition(p.Partition), Offset: kafka.Offset(p.Offset)})
 		}
 	}
 }

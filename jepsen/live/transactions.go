@@ -58,48 +58,48 @@ type transactionWorkload struct {
 }
 
 // start creates the topics and starts the clients, which run until stop is closed.
-func (x *transactionWorkload) start(ctx context.Context, partitions int32) error {
+func (w *transactionWorkload) start(ctx context.Context, partitions int32) error {
 	var err error
-	if x.written, err = createTopic(ctx, x.admin, partitions, "transacted"); err != nil {
+	if w.written, err = createTopic(ctx, w.admin, partitions, "transacted"); err != nil {
 		return err
 	}
-	if x.derived, err = createTopic(ctx, x.admin, partitions, "transformed"); err != nil {
+	if w.derived, err = createTopic(ctx, w.admin, partitions, "transformed"); err != nil {
 		return err
 	}
-	x.recorder.transacted.Names = map[kafka.TopicID]string{
-		x.written.id: x.written.name, x.derived.id: x.derived.name}
+	w.recorder.transacted.Names = map[kafka.TopicID]string{
+		w.written.id: w.written.name, w.derived.id: w.derived.name}
 	following, end := context.WithCancel(ctx)
-	x.stopReaders = end
-	for _, t := range []*topic{x.written, x.derived} {
-		f, err := newCommittedReader(x.recorder.newClient(), t, x.recorder, x.bootstrap)
+	w.stopReaders = end
+	for _, t := range []*topic{w.written, w.derived} {
+		f, err := newCommittedReader(w.recorder.newClient(), t, w.recorder, w.bootstrap)
 		if err != nil {
 			end()
 			return err
 		}
-		x.readers.Go(func() { f.run(following) })
+		w.readers.Go(func() { f.run(following) })
 	}
-	for i := range x.Producers {
-		write := x.produceExclusively
+	for i := range w.Producers {
+		write := w.produceExclusively
 		if i == 0 {
-			write = x.produceWithFencing
+			write = w.produceWithFencing
 		}
-		x.clients.Go(func() { write(ctx, fmt.Sprint("transactor-", i+1)) })
+		w.clients.Go(func() { write(ctx, fmt.Sprint("transactor-", i+1)) })
 	}
-	for i := range x.Transformers {
-		x.clients.Go(func() { x.transform(ctx, fmt.Sprint("transformer-", i+1)) })
+	for i := range w.Transformers {
+		w.clients.Go(func() { w.transform(ctx, fmt.Sprint("transformer-", i+1)) })
 	}
 	return nil
 }
 
 // random returns a client's random number generator.
-func (x *transactionWorkload) random(client int) *rand.Rand {
-	return rand.New(rand.NewPCG(x.seed, uint64(2000+client)))
+func (w *transactionWorkload) random(client int) *rand.Rand {
+	return rand.New(rand.NewPCG(w.seed, uint64(2000+client)))
 }
 
 // stopped reports whether the clients should exit.
-func (x *transactionWorkload) stopped() bool {
+func (w *transactionWorkload) stopped() bool {
 	select {
-	case <-x.stop:
+	case <-w.stop:
 		return true
 	default:
 		return false
@@ -107,23 +107,23 @@ func (x *transactionWorkload) stopped() bool {
 }
 
 // wait returns when all clients have exited.
-func (x *transactionWorkload) wait() {
-	x.clients.Wait()
-	x.stopReaders()
-	x.readers.Wait()
+func (w *transactionWorkload) wait() {
+	w.clients.Wait()
+	w.stopReaders()
+	w.readers.Wait()
 }
 
 // settle records the final state once all clients have exited and no transaction is open.
-func (x *transactionWorkload) settle(ctx context.Context) error {
-	scans, err := x.scan(ctx, x.written, func(*kgo.Record) {})
+func (w *transactionWorkload) settle(ctx context.Context) error {
+	scans, err := w.scan(ctx, w.written, func(*kgo.Record) {})
 	if err != nil {
 		return err
 	}
-	derived := make([][]check.Record, x.derived.partitions)
-	more, err := x.scan(ctx, x.derived, func(r *kgo.Record) {
+	derived := make([][]check.Record, w.derived.partitions)
+	more, err := w.scan(ctx, w.derived, func(r *kgo.Record) {
 		from, err := derivedFrom(r.Value)
 		if err != nil {
-			x.recorder.addViolation(err.Error())
+			w.recorder.addViolation(err.Error())
 		}
 		derived[r.Partition] = append(derived[r.Partition], from)
 	})
@@ -131,26 +131,26 @@ func (x *transactionWorkload) settle(ctx context.Context) error {
 		return err
 	}
 	var progress []transactions.Progress
-	if x.Transformers > 0 {
-		if progress, err = x.progress(ctx, derived); err != nil {
+	if w.Transformers > 0 {
+		if progress, err = w.progress(ctx, derived); err != nil {
 			return err
 		}
 	}
-	x.recorder.settledTransactions(append(scans, more...), progress)
+	w.recorder.settledTransactions(append(scans, more...), progress)
 	return nil
 }
 
 // scan reads the committed records of a topic and calls visit for each.
-func (x *transactionWorkload) scan(ctx context.Context, t *topic, visit func(*kgo.Record)) (
+func (w *transactionWorkload) scan(ctx context.Context, t *topic, visit func(*kgo.Record)) (
 	[]transactions.Scan, error) {
-	stable, ends, err := x.awaitStableOffsets(ctx, t)
+	stable, ends, err := w.awaitStableOffsets(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	var all []transactions.Scan
 	for p := range t.partitions {
 		s := transactions.Scan{Partition: t.partition(p), Stable: stable[p], End: ends[p]}
-		if err := readCommitted(ctx, t, x.bootstrap, &s, visit); err != nil {
+		if err := readCommitted(ctx, t, w.bootstrap, &s, visit); err != nil {
 			return nil, err
 		}
 		all = append(all, s)
@@ -159,11 +159,11 @@ func (x *transactionWorkload) scan(ctx context.Context, t *topic, visit func(*kg
 }
 
 // progress returns the transformers' committed offset and output for each partition.
-func (x *transactionWorkload) progress(ctx context.Context, derived [][]check.Record) (
+func (w *transactionWorkload) progress(ctx context.Context, derived [][]check.Record) (
 	[]transactions.Progress, error) {
 	var committed kadm.OffsetResponses
 	err := retryRequest(ctx, func() (err error) {
-		if committed, err = x.admin.FetchOffsets(kadm.RequireStable(ctx), transformers); err == nil {
+		if committed, err = w.admin.FetchOffsets(kadm.RequireStable(ctx), transformers); err == nil {
 			err = committed.Error()
 		}
 		return err
@@ -174,27 +174,27 @@ func (x *transactionWorkload) progress(ctx context.Context, derived [][]check.Re
 	var all []transactions.Progress
 	for p, records := range derived {
 		at := kafka.NoOffset
-		if one, found := committed.Lookup(x.written.name, int32(p)); found {
+		if one, found := committed.Lookup(w.written.name, int32(p)); found {
 			at = kafka.Offset(one.At)
 		}
 		all = append(all, transactions.Progress{Group: transformers, Committed: at,
-			Partition: x.written.partition(int32(p)), Transforms: true, Derived: records})
+			Partition: w.written.partition(int32(p)), Transforms: true, Derived: records})
 	}
 	return all, nil
 }
 
 // awaitStableOffsets waits until each partition's last stable offset reaches its high watermark,
 // for at most openTransactionsTimeout, and returns both offsets.
-func (x *transactionWorkload) awaitStableOffsets(ctx context.Context,
+func (w *transactionWorkload) awaitStableOffsets(ctx context.Context,
 	t *topic) (stable, ends []kafka.Offset,
 	err error) {
 	for began := time.Now(); ; {
 		var committed, all kadm.ListedOffsets
 		err := retryRequest(ctx, func() (err error) {
-			if committed, err = x.admin.ListCommittedOffsets(ctx, t.name); err != nil {
+			if committed, err = w.admin.ListCommittedOffsets(ctx, t.name); err != nil {
 				return err
 			}
-			all, err = x.admin.ListEndOffsets(ctx, t.name)
+			all, err = w.admin.ListEndOffsets(ctx, t.name)
 			return errors.Join(err, committed.Error(), all.Error())
 		})
 		if err != nil {

@@ -29,50 +29,50 @@ const (
 
 // produceWithFencing runs a succession of clients with the same transactional ID. Each runs until
 // the next one fences it or the workload stops.
-func (x *transactionWorkload) produceWithFencing(ctx context.Context, id string) {
-	defer x.release(ctx, id)
+func (w *transactionWorkload) produceWithFencing(ctx context.Context, id string) {
+	defer w.release(ctx, id)
 	var clients sync.WaitGroup
 	defer clients.Wait()
-	for !x.stopped() && wait.Sleep(ctx, retryBackoff) {
-		c, err := x.newTransactor(id)
+	for !w.stopped() && wait.Sleep(ctx, retryBackoff) {
+		c, err := w.newTransactor(id)
 		if err != nil {
-			x.recorder.addViolation(err.Error())
+			w.recorder.addViolation(err.Error())
 			return
 		}
-		over := make(chan struct{})
-		lifetime := x.bootstrap.lifetime(c.random, transactorLifetimeMax)
+		done := make(chan struct{})
+		lifetime := w.bootstrap.lifetime(c.random, transactorLifetimeMax)
 		clients.Go(func() {
-			defer close(over)
-			c.run(ctx, x.stopped)
+			defer close(done)
+			c.run(ctx, w.stopped)
 		})
 		select {
-		case <-over:
-		case <-x.stop:
+		case <-done:
+		case <-w.stop:
 		case <-time.After(lifetime):
 		}
 	}
 }
 
 // produceExclusively runs one client at a time, each with a new transactional ID.
-func (x *transactionWorkload) produceExclusively(ctx context.Context, name string) {
-	for number := 1; !x.stopped() && wait.Sleep(ctx, retryBackoff); number++ {
-		c, err := x.newTransactor(fmt.Sprintf("%s-%d", name, number))
+func (w *transactionWorkload) produceExclusively(ctx context.Context, name string) {
+	for number := 1; !w.stopped() && wait.Sleep(ctx, retryBackoff); number++ {
+		c, err := w.newTransactor(fmt.Sprintf("%s-%d", name, number))
 		if err != nil {
-			x.recorder.addViolation(err.Error())
+			w.recorder.addViolation(err.Error())
 			return
 		}
 		c.exclusive = true
-		c.run(ctx, x.stopped)
-		x.release(ctx, c.id)
+		c.run(ctx, w.stopped)
+		w.release(ctx, c.id)
 	}
 }
 
 // release aborts any open transaction of a transactional ID, so that consumers need not wait for
 // its timeout.
-func (x *transactionWorkload) release(ctx context.Context, id string) {
-	client, err := kgo.NewClient(transactionalOptions(x.bootstrap, id)...)
+func (w *transactionWorkload) release(ctx context.Context, id string) {
+	client, err := kgo.NewClient(transactionalOptions(w.bootstrap, id)...)
 	if err != nil {
-		x.recorder.addViolation(err.Error())
+		w.recorder.addViolation(err.Error())
 		return
 	}
 	defer client.Close()
@@ -93,14 +93,14 @@ type transactor struct {
 	began time.Time
 }
 
-func (x *transactionWorkload) newTransactor(id string) (*transactor, error) {
-	client, err := kgo.NewClient(transactionalOptions(x.bootstrap, id)...)
+func (w *transactionWorkload) newTransactor(id string) (*transactor, error) {
+	client, err := kgo.NewClient(transactionalOptions(w.bootstrap, id)...)
 	if err != nil {
 		return nil, err
 	}
-	process := x.recorder.newClient()
-	return &transactor{id: id, producer: producer{process: process, topic: x.written,
-		recorder: x.recorder, random: x.random(process), client: client, pace: x.bootstrap.pace}}, nil
+	process := w.recorder.newClient()
+	return &transactor{id: id, producer: producer{process: process, topic: w.written,
+		recorder: w.recorder, random: w.random(process), client: client, pace: w.bootstrap.pace}}, nil
 }
 
 // transactionalOptions returns the options shared by all transactional clients.

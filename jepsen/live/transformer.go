@@ -18,16 +18,16 @@ import (
 const transformsMax = 50
 
 // transform runs a succession of transformers with the same transactional ID.
-func (x *transactionWorkload) transform(ctx context.Context, id string) {
-	defer x.release(ctx, id)
-	for !x.stopped() && wait.Sleep(ctx, retryBackoff) {
-		f, err := x.newTransformer(id)
+func (w *transactionWorkload) transform(ctx context.Context, id string) {
+	defer w.release(ctx, id)
+	for !w.stopped() && wait.Sleep(ctx, retryBackoff) {
+		f, err := w.newTransformer(id)
 		if err != nil {
-			x.recorder.addViolation(err.Error())
+			w.recorder.addViolation(err.Error())
 			return
 		}
-		lifetime := x.bootstrap.lifetime(f.random, memberLifetimeMax)
-		f.run(ctx, time.Now().Add(lifetime), x.stopped)
+		lifetime := w.bootstrap.lifetime(f.random, memberLifetimeMax)
+		f.run(ctx, time.Now().Add(lifetime), w.stopped)
 	}
 }
 
@@ -42,19 +42,19 @@ type transformer struct {
 	next map[int32]int64
 }
 
-func (x *transactionWorkload) newTransformer(id string) (*transformer, error) {
-	session, err := kgo.NewGroupTransactSession(transactionalOptions(x.bootstrap, id,
-		kgo.ConsumerGroup(transformers), kgo.ConsumeTopics(x.written.name),
+func (w *transactionWorkload) newTransformer(id string) (*transformer, error) {
+	session, err := kgo.NewGroupTransactSession(transactionalOptions(w.bootstrap, id,
+		kgo.ConsumerGroup(transformers), kgo.ConsumeTopics(w.written.name),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.SessionTimeout(sessionTimeout),
 		kgo.HeartbeatInterval(heartbeatInterval), kgo.RebalanceTimeout(rebalanceTimeout))...)
 	if err != nil {
 		return nil, err
 	}
-	process := x.recorder.newClient()
-	return &transformer{id: id, from: x.written, session: session, next: map[int32]int64{},
-		producer: producer{process: process, topic: x.derived, recorder: x.recorder,
-			random: x.random(process), client: session.Client(), pace: x.bootstrap.pace}}, nil
+	process := w.recorder.newClient()
+	return &transformer{id: id, from: w.written, session: session, next: map[int32]int64{},
+		producer: producer{process: process, topic: w.derived, recorder: w.recorder,
+			random: w.random(process), client: session.Client(), pace: w.bootstrap.pace}}, nil
 }
 
 // run runs transactions until the deadline, or until the client fails or is stopped.

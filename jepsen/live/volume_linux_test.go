@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// volumeBytes holds two shards' journals and the test's records. The images are sparse.
+	// volumeBytes is large enough for two shards' journals and the test's records. The images are
+	// sparse.
 	volumeBytes, backingBytes = "1500M", "1800M"
 	volumeInodes              = "8000"
-	// hogInterval is how often another program takes the space that has become free.
+	// hogInterval is how often hog consumes newly freed space.
 	hogInterval = 100 * time.Millisecond
 )
 
@@ -48,8 +49,8 @@ func (d *imageDisk) freeze() (thaw func() error, err error) {
 	return func() error { return run("fsfreeze", "-u", d.mount) }, run("fsfreeze", "-f", d.mount)
 }
 
-// hog calls take repeatedly with a directory on the volume, as another program that uses up
-// whatever becomes free. release stops it and deletes the directory.
+// hog simulates another program that consumes all free space or inodes, by calling take repeatedly
+// with a directory on the volume. release stops it and deletes the directory.
 func (v *volume) hog(take func(dir string)) (release func() error, err error) {
 	dir := filepath.Join(v.data.mount, "hog")
 	if err := os.Mkdir(dir, 0o700); err != nil {

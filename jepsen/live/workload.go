@@ -101,8 +101,9 @@ type producer struct {
 	pace       time.Duration
 }
 
-// newProducer creates a producer. An idempotent one retries until it gets a response. Any other
-// never retries, which leaves records with an unknown outcome in the history.
+// newProducer creates a producer. An idempotent producer retries until it gets a response. A
+// non-idempotent producer never retries, which leaves records with an unknown outcome in the
+// history.
 func newProducer(ctx context.Context, process int, t *topic, r *recorder, seed uint64,
 	bootstrap target, idempotent bool) (*producer, error) {
 	codecs := []kgo.CompressionCodec{kgo.NoCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}

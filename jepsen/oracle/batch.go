@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 )
 
-// Record batches are built here by hand, byte by byte, not by the broker's own
-// code: an oracle that shared core/batch could not see its mistakes.
+// This file encodes record batches itself. An oracle that shared core/batch with the broker could
+// not detect its bugs.
 //
 //	 0 baseOffset int64           21 attributes int16      43 producerId int64
 //	 8 batchLength int32          23 lastOffsetDelta int32 51 producerEpoch int16
@@ -21,12 +21,11 @@ const (
 	batchCRCFrom     = 21
 )
 
-// firstTimestamp dates a script's records unless it says otherwise: 13 September
-// 2020, well before any "now" of a broker under test (see nowFrom).
+// firstTimestamp is the default record timestamp: 13 September 2020, well before the current time
+// of any broker under test (see nowFrom).
 const firstTimestamp int64 = 1_600_000_000_000
 
-// batchSpec is what a script's batch(...) may say; each field is an option of the
-// same name. Those marked (lie) replace what would be right.
+// batchSpec holds the options and records of a script's batch(...).
 type batchSpec struct {
 	codec       int64
 	raw         bool // snappy without the xerial framing
@@ -36,12 +35,12 @@ type batchSpec struct {
 	sequence    int64
 	baseOffset  int64
 	leaderEpoch int64
-	flags       int64 // further bits of attributes
+	flags       int64 // additional attribute bits
 	magic       int64
-	payload     []byte // (lie) the bytes after the header, as they are
+	payload     []byte // if set, replaces the bytes after the header
 	records     []recordSpec
 
-	lies map[string]int64 // (lie) crc, length, attributes, lastDelta, baseTs, maxTs, count
+	overrides map[string]int64 // header values that replace the correct ones, by option name
 }
 
 type recordSpec struct {
@@ -54,16 +53,16 @@ type recordSpec struct {
 
 func evalBatch(args []argument, s *scope) (any, error) {
 	spec := batchSpec{timestamp: firstTimestamp, producerID: -1, epoch: -1, sequence: -1,
-		leaderEpoch: -1, magic: 2, lies: map[string]int64{}}
+		leaderEpoch: -1, magic: 2, overrides: map[string]int64{}}
 	for _, arg := range args {
-		if err := spec.take(arg, s); err != nil {
+		if err := spec.addArgument(arg, s); err != nil {
 			return nil, fmt.Errorf("batch: %w", err)
 		}
 	}
 	return spec.encode()
 }
 
-func (b *batchSpec) take(arg argument, s *scope) error {
+func (b *batchSpec) addArgument(arg argument, s *scope) error {
 	value, err := arg.value.eval(s)
 	if err != nil {
 		return err
@@ -129,7 +128,7 @@ func (b *batchSpec) option(name string, value any) error {
 				timestampDelta: i, offsetDelta: i})
 		}
 	case "crc", "length", "attributes", "lastDelta", "baseTs", "maxTs", "count":
-		b.lies[name] = number
+		b.overrides[name] = number
 	default:
 		return fmt.Errorf("unknown option %s", name)
 	}
@@ -203,32 +202,32 @@ func (b *batchSpec) encode() ([]byte, error) {
 	big := binary.BigEndian
 	big.PutUint64(out[0:], uint64(b.baseOffset))
 	length := int64(batchHeaderBytes - batchLengthEnd + len(payload))
-	big.PutUint32(out[8:], uint32(b.lie("length", length)))
+	big.PutUint32(out[8:], uint32(b.headerValue("length", length)))
 	big.PutUint32(out[12:], uint32(b.leaderEpoch))
 	out[16] = byte(b.magic)
-	big.PutUint16(out[21:], uint16(b.lie("attributes", b.codec|b.flags)))
-	big.PutUint32(out[23:], uint32(b.lie("lastDelta", lastDelta)))
-	big.PutUint64(out[27:], uint64(b.lie("baseTs", b.timestamp)))
-	big.PutUint64(out[35:], uint64(b.lie("maxTs", maxTimestamp)))
+	big.PutUint16(out[21:], uint16(b.headerValue("attributes", b.codec|b.flags)))
+	big.PutUint32(out[23:], uint32(b.headerValue("lastDelta", lastDelta)))
+	big.PutUint64(out[27:], uint64(b.headerValue("baseTs", b.timestamp)))
+	big.PutUint64(out[35:], uint64(b.headerValue("maxTs", maxTimestamp)))
 	big.PutUint64(out[43:], uint64(b.producerID))
 	big.PutUint16(out[51:], uint16(b.epoch))
 	big.PutUint32(out[53:], uint32(b.sequence))
-	big.PutUint32(out[57:], uint32(b.lie("count", count)))
+	big.PutUint32(out[57:], uint32(b.headerValue("count", count)))
 	out = append(out, payload...)
 	sum := crc32.Checksum(out[batchCRCFrom:], crc32.MakeTable(crc32.Castagnoli))
-	big.PutUint32(out[batchCRCAt:], uint32(b.lie("crc", int64(sum))))
+	big.PutUint32(out[batchCRCAt:], uint32(b.headerValue("crc", int64(sum))))
 	return out, nil
 }
 
-func (b *batchSpec) lie(name string, truth int64) int64 {
-	if lie, ok := b.lies[name]; ok {
-		return lie
+func (b *batchSpec) headerValue(name string, correct int64) int64 {
+	if override, ok := b.overrides[name]; ok {
+		return override
 	}
-	return truth
+	return correct
 }
 
-// append writes one record: its length, then attributes, the two deltas, key,
-// value and headers, all as zigzag varints with -1 for null.
+// append encodes one record: length, attributes, the two deltas, key, value and headers. Deltas and
+// lengths are zigzag varints, with -1 for null.
 func (r *recordSpec) append(dst []byte) []byte {
 	body := []byte{byte(r.attributes)}
 	body = binary.AppendVarint(body, r.timestampDelta)
@@ -252,8 +251,8 @@ func appendVarBytes(dst, content []byte) []byte {
 	return append(dst, content...)
 }
 
-// evalMessageSet builds messages(magic, "k"="v", ...) of the formats before
-// batches, which every broker since Kafka 4 refuses.
+// evalMessageSet evaluates messages(magic, "value", ...) to a legacy message set, which Kafka
+// rejects since 4.0.
 func evalMessageSet(args []argument, s *scope) (any, error) {
 	if len(args) == 0 {
 		return nil, fmt.Errorf("messages requires a magic value")

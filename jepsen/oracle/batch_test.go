@@ -26,8 +26,8 @@ func build(t *testing.T, source string) []byte {
 	return value.([]byte)
 }
 
-// TestBatchIsKafkas has kmsg, which shares no code with this package, read a batch.
-func TestBatchIsKafkas(t *testing.T) {
+// kmsg, which shares no code with the batch encoder, decodes its batches correctly.
+func TestKmsgDecodesBatch(t *testing.T) {
 	content := build(t, `batch(base=7, pid=9, epoch=2, seq=5, ts=1000, "a", "k"="v"@-3,
 		{Key: null, Value: "", Headers: [["h", null]]})`)
 	var batch kmsg.RecordBatch
@@ -71,7 +71,7 @@ func TestBatchIsDescribed(t *testing.T) {
 	}
 }
 
-func TestLiesAreTold(t *testing.T) {
+func TestMalformedBatchesAreDescribed(t *testing.T) {
 	n := newNormaliser("test-", nil)
 	for _, c := range []struct{ source, want string }{
 		{`batch("a", crc=1)`, "WRONG CRC"},
@@ -91,7 +91,8 @@ func TestLiesAreTold(t *testing.T) {
 }
 
 func TestDescribingNeverPanics(t *testing.T) {
-	good := build(t, `batch(codec=snappy, "some", "records")`) // the codec that is unframed inside
+	// snappy, whose inner blocks are unframed
+	good := build(t, `batch(codec=snappy, "some", "records")`)
 	rapid.Check(t, func(t *rapid.T) {
 		content := append([]byte{}, good...)
 		for range rapid.IntRange(0, 6).Draw(t, "edits") {
@@ -102,8 +103,9 @@ func TestDescribingNeverPanics(t *testing.T) {
 	})
 }
 
-// The simulator's clients send these bytes, so a seed replays only while they stay the same: with
-// each version of Go, whose own gzip has changed. They may change with a version in go.mod.
+// The simulator's clients send these bytes, so a seed replays only if they do not change. They must
+// be the same under every Go version, although the standard library's gzip output has changed.
+// Upgrading a module in go.mod may change them.
 func TestCompressWritesTheSameBytes(t *testing.T) {
 	plain := []byte(strings.Repeat("a seed replays exactly; ", 40) + strings.Join(codecNames[:], ""))
 	var sums []uint32

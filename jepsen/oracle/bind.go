@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// bind writes an evaluated value into a field of a kmsg request. What a number
-// type cannot hold is refused: a script that wants broken bytes edits the frame.
+// bind stores an evaluated value in a field of a kmsg request. It rejects numbers that overflow the
+// field; a script that needs malformed bytes must edit the frame.
 func bind(target reflect.Value, value any) error {
 	if _, ok := value.(missing); ok {
 		target.SetZero()
@@ -58,7 +58,7 @@ func bindScalar(target reflect.Value, value any) error {
 			return nil
 		}
 		if f, err := strconv.ParseFloat(v, 64); err == nil && target.CanFloat() {
-			target.SetFloat(f) // scripts write fractions as text
+			target.SetFloat(f) // scripts write floats as strings
 			return nil
 		}
 	case int64:
@@ -121,7 +121,7 @@ func bindStruct(target reflect.Value, value *object) error {
 	return nil
 }
 
-// newDefault makes a pointer to a fresh value, with kmsg's defaults where it has any.
+// newDefault returns a pointer to a new value, with kmsg's defaults if the type has any.
 func newDefault(of reflect.Type) reflect.Value {
 	fresh := reflect.New(of)
 	if defaulter, ok := fresh.Interface().(interface{ Default() }); ok {

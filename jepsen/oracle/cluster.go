@@ -11,25 +11,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Scripts for clusters ask controllers by the name of the connection: "active" reaches the one that
-// decides, and "standby" another one.
+// In cluster scripts, the connection name selects a controller: "active" is the active controller,
+// and "standby" another one.
 const (
 	activeConn  = "active"
 	standbyConn = "standby"
-	// controllerConn and a number reach that controller.
+	// controllerConn, followed by an index, selects that controller.
 	controllerConn = "controller"
 )
 
-// dialerOf is how a script's connection is opened, by its name.
+// dialerOf returns the function that opens the named connection.
 func (r *runner) dialerOf(name string) func() (Conn, error) {
-	cluster, several := r.transport.(Cluster)
-	place := strings.TrimRight(name, "0123456789")
-	if !several || place != activeConn && place != standbyConn && place != controllerConn {
+	cluster, isCluster := r.transport.(Cluster)
+	role := strings.TrimRight(name, "0123456789")
+	if !isCluster || role != activeConn && role != standbyConn && role != controllerConn {
 		return r.transport.Connect
 	}
 	return func() (Conn, error) {
-		if place == controllerConn {
-			i, err := strconv.Atoi(name[len(place):])
+		if role == controllerConn {
+			i, err := strconv.Atoi(name[len(role):])
 			if err != nil {
 				return nil, err
 			}
@@ -39,23 +39,24 @@ func (r *runner) dialerOf(name string) func() (Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if place == standbyConn {
+		if role == standbyConn {
 			return cluster.Controller((active + 1) % cluster.Controllers())
 		}
 		return cluster.Controller(active)
 	}
 }
 
-// activeController finds who leads the quorum, which alone describes it.
+// activeController returns the index of the quorum leader, the only controller on which
+// DescribeQuorum succeeds.
 func (r *runner) activeController(cluster Cluster) (int, error) {
 	for range untilLimit {
 		for i := range cluster.Controllers() {
-			ask := kmsg.NewPtrDescribeQuorumRequest()
+			request := kmsg.NewPtrDescribeQuorumRequest()
 			topic := kmsg.NewDescribeQuorumRequestTopic()
 			topic.Topic = kafka.MetadataTopic
 			topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
-			ask.Topics = append(ask.Topics, topic)
-			response, err := r.setupOn(fmt.Sprint(controllerConn, i), ask)
+			request.Topics = append(request.Topics, topic)
+			response, err := r.setupOn(fmt.Sprint(controllerConn, i), request)
 			if err != nil {
 				return 0, err
 			}

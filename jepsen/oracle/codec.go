@@ -13,7 +13,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// codecNames holds the codec of attribute value n at index n.
+// codecNames is indexed by the compression bits of a batch's attributes.
 var codecNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}
 
 const (
@@ -24,15 +24,15 @@ const (
 	codecZstd
 )
 
-// xerialHeader starts the block framing that Java's snappy streams have: magic,
-// then a version and the oldest compatible version, both int32.
+// xerialHeader starts the block framing of Java's snappy streams: a magic string, then the version
+// and the oldest compatible version, both int32.
 const xerialHeader = "\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01"
 
-// largestPlain bounds what is decompressed for a transcript.
-const largestPlain = 64 << 20
+// maxDecompressedBytes limits the decompressed size of a batch.
+const maxDecompressedBytes = 64 << 20
 
-// Compress packs the records of a batch with the codec that its attributes name. Raw is for
-// snappy without the framing of Java's streams, as librdkafka and Go's clients send it.
+// Compress compresses a batch's records with the given codec. For snappy, raw omits the xerial
+// framing, as librdkafka and the Go clients do.
 func Compress(codec int64, raw bool, plain []byte) ([]byte, error) {
 	var out bytes.Buffer
 	switch codec {
@@ -70,7 +70,7 @@ func closeInto(out *bytes.Buffer, writer io.Closer, err error) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// Decompress unpacks the records of a batch.
+// Decompress decompresses a batch's records.
 func Decompress(codec int, packed []byte) ([]byte, error) {
 	switch codec {
 	case codecNone:
@@ -80,14 +80,14 @@ func Decompress(codec int, packed []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return io.ReadAll(io.LimitReader(reader, largestPlain))
+		return io.ReadAll(io.LimitReader(reader, maxDecompressedBytes))
 	case codecSnappy:
 		return unpackSnappy(packed)
 	case codecLZ4:
-		return io.ReadAll(io.LimitReader(lz4.NewReader(bytes.NewReader(packed)), largestPlain))
+		return io.ReadAll(io.LimitReader(lz4.NewReader(bytes.NewReader(packed)), maxDecompressedBytes))
 	case codecZstd:
 		reader, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1),
-			zstd.WithDecoderMaxMemory(largestPlain))
+			zstd.WithDecoderMaxMemory(maxDecompressedBytes))
 		if err != nil {
 			return nil, err
 		}

@@ -12,7 +12,7 @@ import (
 //go:embed testdata/kafka/*.txt
 var kafkaFiles embed.FS
 
-// differencesFile lists where we answer otherwise than Kafka, and why.
+// differencesFile lists the accepted differences from Kafka, with their reasons.
 //
 //go:embed differences.txt
 var differencesFile string
@@ -28,14 +28,14 @@ var Settings string
 //go:embed secure.properties
 var SecureSettings string
 
-// Difference is one exchange that was answered otherwise than by Kafka.
+// Difference is an exchange whose response differs from Kafka's.
 type Difference struct {
 	Script   string
-	Exchange string   // the request, as the script has it
-	Lines    []string // "- " and Kafka's line, "+ " and ours; context has two blanks
+	Exchange string   // the request, as written in the script
+	Lines    []string // a diff: "- " marks Kafka's lines, "+ " ours, and two spaces context
 }
 
-// String shows the difference as a piece of a diff.
+// String formats the difference as a diff hunk.
 func (d Difference) String() string {
 	return fmt.Sprintf("%s: %s\n%s\n", d.Script, d.Exchange, strings.Join(d.Lines, "\n"))
 }
@@ -43,15 +43,15 @@ func (d Difference) String() string {
 // allowance is one line of differences.txt: `script sign pattern @ exchange :: reason`.
 type allowance struct {
 	script   string // or * for any
-	sign     string // "-" a line of Kafka's that we lack, "+" one of ours
+	sign     string // "-" for a line that only Kafka has, "+" for one that only we have
 	pattern  *regexp.Regexp
-	exchange *regexp.Regexp // what the request has to match
+	exchange *regexp.Regexp // must match the request
 	text     string
 	seen     bool
 }
 
-// Comparison gathers the differences of several scripts, so that in the end the
-// listed differences that no longer exist can be told, too.
+// Comparison compares several scripts, and tracks which entries of differences.txt they use so that
+// Stale can report the others.
 type Comparison struct {
 	allowed []*allowance
 	played  map[string]bool
@@ -123,8 +123,8 @@ func (c *Comparison) Add(name, transcript string) ([]Difference, error) {
 	return out, nil
 }
 
-// unlisted marks the allowances that the lines use, and tells whether any line
-// that differs has none.
+// unlisted reports whether any differing line has no allowance. It also marks the matching
+// allowances as seen.
 func (c *Comparison) unlisted(d Difference) bool {
 	found := false
 	for _, line := range d.Lines {
@@ -147,8 +147,7 @@ func (a *allowance) covers(d Difference, sign, content string) bool {
 		a.pattern.MatchString(content) && a.exchange.MatchString(d.Exchange)
 }
 
-// Stale returns the listed differences of the scripts that were played which did
-// not show.
+// Stale returns the unused entries of differences.txt for the scripts compared so far.
 func (c *Comparison) Stale() []string {
 	var out []string
 	for _, entry := range c.allowed {
@@ -159,8 +158,7 @@ func (c *Comparison) Stale() []string {
 	return out
 }
 
-// Compare is a Comparison of one script: the unlisted differences between a
-// transcript and Kafka's.
+// Compare returns the unlisted differences between one script's transcript and Kafka's.
 func Compare(name, transcript string) ([]Difference, error) {
 	c, err := NewComparison()
 	if err != nil {
@@ -179,13 +177,13 @@ func Recorded(name string) (string, error) {
 	return string(content), nil
 }
 
-// exchangeText is a request of a transcript with the lines of its reply.
+// exchangeText is a request in a transcript, with the lines of its response.
 type exchangeText struct {
 	head  string
 	lines []string
 }
 
-// exchanges splits a transcript; remarks are left out.
+// exchanges splits a transcript into exchanges, ignoring comments.
 func exchanges(transcript string) []exchangeText {
 	var out []exchangeText
 	for _, line := range strings.Split(transcript, "\n") {
@@ -201,8 +199,8 @@ func exchanges(transcript string) []exchangeText {
 	return out
 }
 
-// diffLines aligns two lists by their longest common subsequence. Replies are short
-// enough for the plain quadratic table.
+// diffLines aligns two lists by their longest common subsequence. Responses are short enough for
+// the plain quadratic table.
 func diffLines(want, got []string) []string {
 	common := make([][]int, len(want)+1)
 	for i := range common {

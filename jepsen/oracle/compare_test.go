@@ -10,7 +10,7 @@ import (
 	"odradek/internal/base/suite"
 )
 
-func TestKafkaAnswersAsKafka(t *testing.T) {
+func TestTranscriptsMatchThemselves(t *testing.T) {
 	for _, name := range suite.Sample(append(Names(), SecureNames()...), 4) {
 		recorded, err := Recorded(name)
 		if err != nil {
@@ -50,7 +50,7 @@ func TestDifferenceIsShownInItsExchange(t *testing.T) {
 	}
 }
 
-// someDifferences is a list as differences.txt is one.
+// someDifferences has the format of differences.txt.
 const someDifferences = `
 # a remark
 findcoordinator - ErrorCode NONE :: there are none
@@ -60,8 +60,7 @@ records + . @ Records: null :: answered here
 apiversions - - ApiKey (8|9) [A-Z] :: not served
 `
 
-// A broker that differs just as the list says has no difference, and the list is
-// needed.
+// Listed differences are accepted, and the entries that they use are not stale.
 func TestListedDifferencesAreAllowedAndCounted(t *testing.T) {
 	c, err := newComparison(someDifferences)
 	if err != nil {
@@ -87,7 +86,7 @@ func TestListedDifferencesAreAllowedAndCounted(t *testing.T) {
 	}
 }
 
-func TestStaleDifferencesAreTold(t *testing.T) {
+func TestStaleDifferencesAreReported(t *testing.T) {
 	c, err := newComparison(someDifferences)
 	if err != nil {
 		t.Fatal(err)
@@ -119,9 +118,8 @@ func TestAllowanceCoversOnlyItsExchange(t *testing.T) {
 	}
 }
 
-// TestTranscriptsCarryNothingOfTheMachine looks for what should have become a
-// placeholder.
-func TestTranscriptsCarryNothingOfTheMachine(t *testing.T) {
+// Transcripts contain no addresses, paths or times that should have become placeholders.
+func TestTranscriptsAreMachineIndependent(t *testing.T) {
 	suspicious := regexp.MustCompile(
 		`127\.0\.0\.1|\blocalhost:|/tmp/|/var/|\b1[78]\d{11}\b|:[1-6]\d{4}\b`)
 	for _, name := range append(Names(), SecureNames()...) {

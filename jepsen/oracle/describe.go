@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// describeBatches writes the record batches of a Fetch reply as lines, one a batch
-// and one a record. A trailing piece of a batch is legal and carries nothing, so
-// it leaves no line: Kafka cuts where a limit falls, others at a whole batch.
+// describeBatches formats the batches of a Fetch response, with one line per batch and per record.
+// It ignores a trailing partial batch, which is legal: Kafka truncates at the byte limit, and other
+// brokers at a batch boundary.
 func (n *normaliser) describeBatches(records []byte) []string {
 	var lines []string
 	for len(records) >= batchLengthEnd {
@@ -81,20 +81,20 @@ func describeAttributes(attributes int) string {
 	return out.String()
 }
 
-// mostRecordsShown keeps a transcript readable; the rest is counted.
-const mostRecordsShown = 12
+// maxRecordsShown limits the records listed per batch. The rest are only counted.
+const maxRecordsShown = 12
 
 func (n *normaliser) describeRecords(plain []byte, count int32) []string {
 	var lines []string
 	reader := varReader{rest: plain}
 	for i := int32(0); i < count && reader.ok(); i++ {
 		line := n.describeRecord(reader.bytes())
-		if i < mostRecordsShown {
+		if i < maxRecordsShown {
 			lines = append(lines, line)
 		}
 	}
-	if count > mostRecordsShown {
-		lines = append(lines, fmt.Sprintf("  - and %d more", count-mostRecordsShown))
+	if count > maxRecordsShown {
+		lines = append(lines, fmt.Sprintf("  - and %d more", count-maxRecordsShown))
 	}
 	if !reader.ok() || len(reader.rest) > 0 {
 		lines = append(lines, "  - records do not fill the batch")
@@ -128,21 +128,22 @@ func (n *normaliser) describeRecord(body []byte) string {
 	return out.String()
 }
 
-// mostContentShown keeps long keys and values to a length and a checksum.
-const mostContentShown = 60
+// maxContentShown is the size in bytes above which a key or value is shown as a prefix, a length
+// and a checksum.
+const maxContentShown = 60
 
 func (n *normaliser) content(content []byte) string {
 	switch {
 	case content == nil:
 		return "null"
-	case len(content) > mostContentShown:
+	case len(content) > maxContentShown:
 		return fmt.Sprintf("%q... (%d bytes, crc %08x)", content[:8], len(content),
 			crc32.ChecksumIEEE(content))
 	}
 	return n.quote(string(content))
 }
 
-// varReader reads zigzag varints and what they count, remembering the first failure.
+// varReader reads zigzag varints and length-prefixed bytes. Failure is sticky.
 type varReader struct {
 	rest   []byte
 	failed bool
@@ -160,7 +161,7 @@ func (r *varReader) varint() int64 {
 	return value
 }
 
-// bytes returns nil for null, and never more than there is.
+// bytes reads a length-prefixed field. It returns nil for null or truncated input.
 func (r *varReader) bytes() []byte {
 	length := r.varint()
 	if r.failed || length < 0 {

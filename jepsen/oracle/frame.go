@@ -9,10 +9,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// clientID names us to the broker.
+// clientID is the default client ID in request headers.
 const clientID = "oracle"
 
-// frame is a request on its way to becoming bytes, still open to edits.
+// frame is a request that can still be edited before it is encoded.
 //
 //	length int32 | key int16, version int16, correlationId int32, clientId string [, tags] | body
 type frame struct {
@@ -23,16 +23,16 @@ type frame struct {
 	tags         []byte
 	body         []byte
 
-	length      *int64 // a lie about the length
-	replyAs     int16  // the version in which the reply is to be read
+	length      *int64 // if set, overrides the length prefix
+	replyAs     int16  // the version in which to decode the response
 	expectReply bool
 	cut         int64
-	request     string // the exchange as the script has it, when it was posted
+	request     string // the statement's text, for a posted request
 }
 
-// newFrame binds body to the API's request and encodes it. With several versions
-// in one statement, fields that this version lacks are left out; a statement about
-// one version may only say what is sent.
+// newFrame binds the statement's body to the API's request type and encodes it. A statement with
+// several versions omits the fields that this version lacks. With a single version and no edits,
+// such a field is an error.
 func newFrame(s *statement, version int16, scope *scope, correlation int32) (*frame, error) {
 	request := kmsg.RequestForKey(s.key)
 	defaults, ok := request.(interface{ Default() })
@@ -52,7 +52,7 @@ func newFrame(s *statement, version int16, scope *scope, correlation int32) (*fr
 	if err := bindStruct(reflect.ValueOf(request).Elem(), fields); err != nil {
 		return nil, err
 	}
-	if !s.several && len(s.edits) == 0 {
+	if !s.multiVersion && len(s.edits) == 0 {
 		if err := checkOnWire(presenceOf(request), fields, ""); err != nil {
 			return nil, fmt.Errorf("version %d: %w", version, err)
 		}
@@ -72,7 +72,7 @@ func newFrame(s *statement, version int16, scope *scope, correlation int32) (*fr
 	return out, nil
 }
 
-// checkOnWire refuses a field that the version does not send.
+// checkOnWire rejects fields that the version does not encode.
 func checkOnWire(wire presence, value any, path string) error {
 	switch v := value.(type) {
 	case []any:
@@ -98,18 +98,18 @@ func checkOnWire(wire presence, value any, path string) error {
 	return nil
 }
 
-// apply makes one edit:
+// apply applies one edit:
 //
-//	key N, version N    another key or version in the header
-//	client TEXT|null    another client id
-//	tags BYTES          the header's tagged fields, from their count on
-//	body BYTES          another body
-//	append BYTES        more bytes after the body
-//	set N BYTES         overwrite from byte N of the body, or from its end if N < 0
-//	cut N               the last N bytes are missing, from the length, too
-//	length N            the length in front says N
-//	reply vN            the reply is in version N
-//	noreply             none is expected: do not wait for one
+//	key N, version N    replace the API key or version in the header
+//	client TEXT|null    replace the client ID
+//	tags BYTES          replace the header's tagged fields, including their count
+//	body BYTES          replace the body
+//	append BYTES        append bytes to the body
+//	set N BYTES         overwrite the body at byte N, counted from the end if N < 0
+//	cut N               drop the last N bytes, and shorten the length prefix to match
+//	length N            set the length prefix to N
+//	reply vN            decode the response as version N
+//	noreply             do not wait for a response
 func (f *frame) apply(e edit, s *scope) error {
 	args := make([]any, len(e.args))
 	for i, arg := range e.args {
@@ -201,7 +201,7 @@ func (f *frame) overwrite(args []any) error {
 	return nil
 }
 
-// encode returns the bytes for the stream.
+// encode returns the frame's wire bytes.
 func (f *frame) encode() ([]byte, error) {
 	out := make([]byte, 4)
 	out = binary.BigEndian.AppendUint16(out, uint16(f.key))
@@ -229,34 +229,34 @@ func (f *frame) encode() ([]byte, error) {
 	return out, nil
 }
 
-// apiVersionsKey is the API whose replies never have tags in the header: a client
-// reads them before it knows what the broker speaks (KIP-511).
+// apiVersionsKey is the key of ApiVersions. Its response header never has tagged fields, because a
+// client reads it before it knows the broker's versions (KIP-511).
 const apiVersionsKey = 18
 
-// decode reads a reply: correlation id, a tag section if the version is flexible,
-// and the body.
+// decode parses a response: the correlation ID, tagged fields if the version is flexible, and the
+// body.
 func (f *frame) decode(reply []byte) outcome {
 	if len(reply) < 4 {
-		return outcome{instead: fmt.Sprintf("! reply of %d bytes: %x", len(reply), reply)}
+		return outcome{reason: fmt.Sprintf("! reply of %d bytes: %x", len(reply), reply)}
 	}
 	got, body := int32(binary.BigEndian.Uint32(reply)), reply[4:]
 	if got != f.correlation {
-		return outcome{instead: fmt.Sprintf("! reply to the request %+d from this", got-f.correlation)}
+		return outcome{reason: fmt.Sprintf("! reply to the request %+d from this", got-f.correlation)}
 	}
 	like := kmsg.RequestForKey(f.key)
 	if like == nil {
-		return outcome{instead: fmt.Sprintf("! reply of %d bytes to an unknown key", len(reply))}
+		return outcome{reason: fmt.Sprintf("! reply of %d bytes to an unknown key", len(reply))}
 	}
 	like.SetVersion(f.replyAs)
 	response := like.ResponseKind()
 	if response.IsFlexible() && f.key != apiVersionsKey {
 		if len(body) == 0 || body[0] != 0 {
-			return outcome{instead: "! reply without an empty tag section in its header"}
+			return outcome{reason: "! reply without an empty tag section in its header"}
 		}
 		body = body[1:]
 	}
 	if err := response.ReadFrom(body); err != nil {
-		return outcome{instead: fmt.Sprintf("! reply not understood: %x", body)}
+		return outcome{reason: fmt.Sprintf("! reply not understood: %x", body)}
 	}
 	return outcome{response: response, body: body}
 }

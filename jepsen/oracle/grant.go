@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// grant creates the ACL of `allow alice READ TOPIC $orders`, or of `deny ...`. A name that ends in
-// a star, and is more than that, is a prefix.
+// grant creates the ACL for `allow alice READ TOPIC $orders` or `deny ...`. A name ending in "*",
+// other than "*" itself, is a prefix.
 func (r *runner) grant(s statement) error {
 	r.head(s, 0)
 	words := strings.Fields(r.scope(0).topic(s.text))

@@ -21,13 +21,13 @@ import (
 
 // credentials are the body of `login`.
 type credentials struct {
-	// Mechanism is PLAIN unless it is given, and Password the user's name followed by "-secret".
+	// Mechanism defaults to PLAIN, and Password to User followed by "-secret".
 	Mechanism, User, Password string
-	// HMAC is that of a delegation token, whose id is in User.
+	// HMAC is set for a delegation token, whose ID is in User.
 	HMAC []byte
 }
 
-// login opens a connection anew and authenticates it. The transcript shows only a failure.
+// login reconnects and authenticates. The transcript shows the result only on failure.
 func (r *runner) login(s statement) error {
 	r.head(s, 0)
 	var c credentials
@@ -39,7 +39,7 @@ func (r *runner) login(s statement) error {
 		return err
 	}
 	c.Mechanism, c.Password = cmp.Or(c.Mechanism, "PLAIN"), cmp.Or(c.Password, c.User+"-secret")
-	r.connection(s.conn).hangUp()
+	r.connection(s.conn).disconnect()
 	_, err = r.setupOn(s.conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: c.Mechanism})
 	if err != nil {
 		return err
@@ -55,21 +55,21 @@ func (r *runner) login(s statement) error {
 	return nil
 }
 
-// authenticate sends one SASL message and returns the broker's.
+// authenticate sends one SASL message and returns the broker's response.
 func (r *runner) authenticate(conn, message string) (string, error) {
 	response, err := r.setupOn(conn,
 		&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: []byte(message)})
 	if err != nil {
 		return "", err
 	}
-	answer := response.(*kmsg.SASLAuthenticateResponse)
-	if code := kafka.ErrorCode(answer.ErrorCode); code != kafka.None {
-		return "", fmt.Errorf("%s %q", code.String(), *cmp.Or(answer.ErrorMessage, new(string)))
+	result := response.(*kmsg.SASLAuthenticateResponse)
+	if code := kafka.ErrorCode(result.ErrorCode); code != kafka.None {
+		return "", fmt.Errorf("%s %q", code.String(), *cmp.Or(result.ErrorMessage, new(string)))
 	}
-	return string(answer.SASLAuthBytes), nil
+	return string(result.SASLAuthBytes), nil
 }
 
-// scram is the client's side of RFC 5802. It shares no code with the broker's, on purpose.
+// scram runs the client side of RFC 5802. It deliberately shares no code with the broker.
 func (r *runner) scram(conn string, c credentials) error {
 	encode, newHash := base64.StdEncoding.EncodeToString, sha256.New
 	if c.Mechanism == "SCRAM-SHA-512" {

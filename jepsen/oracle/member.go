@@ -14,20 +14,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What consumers tell each other through the coordinator, which is bytes to the classic
-// protocol: a member's subscription, and its assignment. Each begins with its version.
-//
+// This file handles the subscriptions and assignments that consumers exchange through the
+// coordinator. The classic protocol treats them as opaque bytes. Each starts with its version.
 //	Metadata: subscription({Version: 1, Topics: ["$a"], OwnedPartitions: [...]})
 //	MemberAssignment: assignment({Topics: [{Topic: "$a", Partitions: [0, 1]}]})
 
-// codec is what kmsg's two structs of the consumer protocol have in common.
+// codec is implemented by kmsg's subscription and assignment types.
 type codec interface {
 	AppendTo([]byte) []byte
 	ReadFrom([]byte) error
 }
 
-// newestOfMembers is the last version of the consumer protocol (KIP-881).
-const newestOfMembers = 3
+// maxMemberVersion is the latest version of subscriptions and assignments (KIP-881).
+const maxMemberVersion = 3
 
 // encodeMember evaluates subscription({...}) and assignment({...}).
 func encodeMember(into codec, args []any) ([]byte, error) {
@@ -46,26 +45,27 @@ func encodeMember(into codec, args []any) ([]byte, error) {
 	return filled.AppendTo(nil), nil
 }
 
-// bytes shows a field of bytes, those of the consumer protocol by their meaning.
+// bytes formats a byte field, decoding it if it is a subscription or an assignment.
 func (r *renderer) bytes(content []byte, name string) string {
 	switch name {
 	case "ProtocolMetadata":
 		var read kmsg.ConsumerMemberMetadata
-		if exactly(&read, content) {
+		if decodesExactly(&read, content) {
 			return r.normal.subscription(read)
 		}
 	case "MemberAssignment":
 		var read kmsg.ConsumerMemberAssignment
-		if exactly(&read, content) {
+		if decodesExactly(&read, content) {
 			return r.normal.assignment(read)
 		}
 	}
 	return r.normal.content(content)
 }
 
-// exactly reads content and tells whether it holds just that, in a version that is one.
-func exactly(into codec, content []byte) bool {
-	return len(content) > 2 && content[0] == 0 && content[1] <= newestOfMembers &&
+// decodesExactly decodes content, and reports whether it has a known version and re-encodes to the
+// same bytes.
+func decodesExactly(into codec, content []byte) bool {
+	return len(content) > 2 && content[0] == 0 && content[1] <= maxMemberVersion &&
 		into.ReadFrom(content) == nil && bytes.Equal(into.AppendTo(nil), content)
 }
 
@@ -108,7 +108,7 @@ type topicPartitions struct {
 	partitions []int32
 }
 
-// partitions lists them sorted: neither order means anything.
+// partitions formats topics and partitions in sorted order, because their order has no meaning.
 func (n *normaliser) partitions(of []topicPartitions) string {
 	order.Sort(of, func(a, b topicPartitions) int { return cmp.Compare(a.topic, b.topic) })
 	shown := make([]string, len(of))

@@ -12,8 +12,7 @@ const (
 	uuidB = "ffffffff-0000-4000-8000-0123456789ab"
 )
 
-// TestMembersHaveStableNames renders the same reply with other random ids, in the other
-// order: the transcript is the same.
+// A response renders identically with different random member IDs and in a different member order.
 func TestMembersHaveStableNames(t *testing.T) {
 	render := func(leader, other string, swap bool) []string {
 		n := newNormaliser("test-", nil)
@@ -47,7 +46,7 @@ func TestMembersHaveStableNames(t *testing.T) {
 	}
 }
 
-func TestRandomMemberIsNamedAndTheScriptsOwnIsNot(t *testing.T) {
+func TestOnlyRandomMemberIDsAreReplaced(t *testing.T) {
 	n := newNormaliser("test-", nil)
 	for _, c := range []struct{ id, want string }{
 		{"m", `"m"`}, {"", `""`}, {"BwcHBwcHBwcHBwcHBwcH-_", "<member-1>"},
@@ -68,9 +67,8 @@ func TestRandomMemberIsNamedAndTheScriptsOwnIsNot(t *testing.T) {
 	}
 }
 
-// TestWhatConsumersSayIsReadable writes a subscription and an assignment as scripts do
-// and shows them; bytes that are none, or not all of one, are shown as bytes.
-func TestWhatConsumersSayIsReadable(t *testing.T) {
+// Subscriptions and assignments are shown decoded. Bytes that do not decode exactly are shown raw.
+func TestSubscriptionsAndAssignmentsAreDecoded(t *testing.T) {
 	r := renderer{normal: newNormaliser("test-", nil)}
 	eval := func(source string) []byte {
 		value, err := parseValue(source)

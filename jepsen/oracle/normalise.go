@@ -11,29 +11,29 @@ import (
 	"odradek/core/kafka"
 )
 
-// Times between nowFrom and nowTo can only be the broker's own clock: no script
-// uses them. A broker under test must have its clock there (2021 to 2096).
+// Scripts never use timestamps in [nowFrom, nowTo), so those come from the broker's clock. The
+// clock of a broker under test must be in this range (2021 to 2096).
 const (
 	nowFrom int64 = 1_610_000_000_000
 	nowTo   int64 = 4_000_000_000_000
 )
 
-// normaliser replaces what may differ between two runs by stable names, numbered
-// in the order of their first appearance.
+// normaliser replaces values that vary between runs with stable names, numbered in order of first
+// appearance.
 type normaliser struct {
-	prefix    string   // what "$" stands for in this script's topic names
+	prefix    string   // the expansion of "$" in this script's topic names
 	foreign   []string // the prefixes of all scripts
 	topicIDs  map[string]string
 	producers map[int64]string
 	sessions  map[int64]string
-	uuids     map[string]string // in the ids of members, "oracle-<uuid>"
-	members   map[string]string // ids of members that are nothing but random
-	exchange  int               // the number of the exchange being shown, from 1
-	blocks    map[string]int    // long lists, by the exchange that showed them first
-	idsOf     map[string]int    // how many ids a topic has had
-	literals  map[string]bool   // ids that the script itself made up
-	several   bool              // the broker is one of several
-	active    int32             // the node whose controller is active, 0 if nobody has asked
+	uuids     map[string]string // UUIDs in member IDs, as in "oracle-<uuid>"
+	members   map[string]string // member IDs that are entirely random
+	exchange  int               // number of the current exchange, from 1
+	blocks    map[string]int    // maps a long list to the first exchange that showed it
+	idsOf     map[string]int    // number of IDs that each topic has had
+	literals  map[string]bool   // IDs that the script wrote as literals
+	inCluster bool              // the broker is part of a cluster
+	active    int32             // node ID of the active controller, or 0 if not looked up
 }
 
 func newNormaliser(prefix string, foreign []string) *normaliser {
@@ -69,9 +69,9 @@ func (n *normaliser) topicID(id [16]byte) string {
 	return appearance(n.topicIDs, plain, "topic-id")
 }
 
-// learn names an id after its topic, so that one answer that differs does not change
-// the numbers in all that follow. A topic made again has a second id.
-func (n *normaliser) learn(id [16]byte, topic string) {
+// nameTopicID names an ID after its topic, so that one differing response does not renumber all
+// later IDs. A recreated topic's ID gets a counter.
+func (n *normaliser) nameTopicID(id [16]byte, topic string) {
 	plain := kafka.TopicID(id).String()
 	if _, known := n.topicIDs[plain]; known || topic == "" || id == ([16]byte{}) {
 		return
@@ -98,8 +98,8 @@ func (n *normaliser) session(id int64) string {
 	return appearance(n.sessions, id, "session")
 }
 
-// block tells in which exchange a long list was shown first, and whether that was
-// an earlier one. It stands for the list from then on.
+// block returns the first exchange that showed a long list, and whether the list was shown before.
+// Later occurrences refer to that exchange.
 func (n *normaliser) block(lines []string) (exchange int, again bool) {
 	content := strings.Join(lines, "\n")
 	exchange, again = n.blocks[content]
@@ -119,9 +119,9 @@ func appearance[K comparable](seen map[K]string, key K, kind string) string {
 	return name
 }
 
-// member names the id that a coordinator made for a member: client or instance id and
-// a random part (classic), or a random part alone (KIP-848). The script's own
-// are shown as they are.
+// member formats a member ID. It replaces the random part of a generated ID, which follows the
+// client or instance ID (classic) or is the whole ID (KIP-848). IDs chosen by the script are
+// unchanged.
 func (n *normaliser) member(id string) string {
 	if !isRandomID(id) {
 		return n.quote(id)
@@ -133,7 +133,7 @@ func isRandomID(id string) bool {
 	return len(id) == randomIDLength && idInText.FindString(id) == id
 }
 
-// knownMember is the name of a member's id if it has one already.
+// knownMember is like known, for a member ID. An unnamed random ID yields "".
 func (n *normaliser) knownMember(id string) string {
 	if name, ok := n.members[id]; ok || isRandomID(id) {
 		return name
@@ -141,8 +141,8 @@ func (n *normaliser) knownMember(id string) string {
 	return n.known(id)
 }
 
-// known shows text with the names that have appeared, and gives no new ones: what sorts
-// lists must not depend on what is random.
+// known substitutes the names assigned so far, without assigning new ones. It is used for sort
+// keys, which must not depend on random values.
 func (n *normaliser) known(content string) string {
 	return uuidInText.ReplaceAllStringFunc(n.ids(content), func(found string) string {
 		if name, ok := n.uuids[found]; ok {
@@ -152,14 +152,14 @@ func (n *normaliser) known(content string) string {
 	})
 }
 
-// quote shows text as the script would write it.
+// quote normalises a string and quotes it as a script would.
 func (n *normaliser) quote(content string) string {
 	content = n.ids(strings.ReplaceAll(content, n.prefix, "$"))
 	content = uuidInText.ReplaceAllStringFunc(content, func(found string) string {
 		return appearance(n.uuids, found, "uuid")
 	})
 	rules := messageRules
-	if n.several {
+	if n.inCluster {
 		rules = slices.Concat(messageRules, clusterRules)
 	}
 	for _, rule := range rules {
@@ -168,7 +168,7 @@ func (n *normaliser) quote(content string) string {
 	return strconv.Quote(content)
 }
 
-// messageRule takes out of error messages what belongs to one run or one machine.
+// messageRule removes run- or machine-specific text from error messages.
 type messageRule struct {
 	pattern *regexp.Regexp
 	with    func(found string) string
@@ -178,10 +178,10 @@ var messageRules = []messageRule{
 	{regexp.MustCompile(`^Request .* needs `), always("Request <request> needs ")},
 	{regexp.MustCompile(`\b(127\.0\.0\.1|localhost):\d+`), always("<host>:<port>")},
 	{regexp.MustCompile(`\b\d{13}\b`), timeInText},
-	{regexp.MustCompile(`-9223370\d{12}\b`), always("<time>")}, // now less the greatest int64
+	{regexp.MustCompile(`-9223370\d{12}\b`), always("<time>")}, // the current time minus MaxInt64
 }
 
-// clusterRules are for one of several brokers.
+// clusterRules also apply if the broker is part of a cluster.
 var clusterRules = []messageRule{
 	{regexp.MustCompile(`\bappears to be node \d+`), always("appears to be node <active>")},
 	{regexp.MustCompile(`\bLocal controller \d+`), always("Local controller <active>")},
@@ -190,7 +190,7 @@ var clusterRules = []messageRule{
 
 func always(with string) func(string) string { return func(string) string { return with } }
 
-// timeInText replaces a time near now, and leaves the script's own.
+// timeInText replaces a timestamp from the broker's clock, and keeps the script's own timestamps.
 func timeInText(found string) string {
 	if at, err := strconv.ParseInt(found, 10, 64); err == nil && at >= nowFrom && at < nowTo {
 		return "<time>"
@@ -198,7 +198,7 @@ func timeInText(found string) string {
 	return found
 }
 
-// randomIDLength is that of 16 bytes in base64.
+// randomIDLength is the length of 16 bytes in unpadded base64.
 const randomIDLength = 22
 
 var (
@@ -206,7 +206,7 @@ var (
 	uuidInText = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 )
 
-// ids replaces the ids of topics and members inside a message.
+// ids replaces known topic and member IDs in a message.
 func (n *normaliser) ids(content string) string {
 	return idInText.ReplaceAllStringFunc(content, func(found string) string {
 		if name, known := n.topicIDs[found]; known {
@@ -219,9 +219,9 @@ func (n *normaliser) ids(content string) string {
 	})
 }
 
-// fixed holds the fields whose value is the machine's or the run's, by name, with
-// the struct's name in front where a bare name would hide too much.
-var fixed = map[string]string{
+// placeholders maps machine- or run-specific fields to their replacements. A key includes the
+// struct name if the field name alone would match too much.
+var placeholders = map[string]string{
 	"ClusterID":              "<cluster>",
 	"Host":                   "<host>",
 	"ClientHost":             "<host>",
@@ -243,7 +243,7 @@ var fixed = map[string]string{
 	"DescribeQuorumResponseTopicPartitionReplicaState.LogEndOffset": "<offset>",
 }
 
-// unordered lists the arrays whose order Kafka does not promise; they are sorted.
+// unordered lists the arrays whose order Kafka does not guarantee. Transcripts sort them.
 var unordered = map[string]bool{
 	"SASLHandshakeResponse.SupportedMechanisms":                    true,
 	"DescribeACLsResponse.Resources":                               true,
@@ -352,8 +352,8 @@ var unordered = map[string]bool{
 	"TaskIDs.Partitions":                                                              true,
 }
 
-// hidden says whether a list's entry about a topic or group is none of this script's
-// business: of another script, of a barrier, or one of the broker's own topics.
+// hidden reports whether to omit a list entry for a topic or group: it is internal, a barrier topic
+// or another script's, and the request does not name it.
 func (n *normaliser) hidden(name, request string) bool {
 	if name == "" || strings.Contains(request, name) {
 		return false
@@ -372,7 +372,7 @@ func (n *normaliser) hidden(name, request string) bool {
 	return false
 }
 
-// made notes an id that a script made up, which is shown as it is.
-func (n *normaliser) made(id [16]byte) {
+// addLiteral records an ID that the script wrote as a literal, which is then shown unchanged.
+func (n *normaliser) addLiteral(id [16]byte) {
 	n.literals[base64.RawURLEncoding.EncodeToString(id[:])] = true
 }

@@ -8,8 +8,8 @@ import (
 	"text/scanner"
 )
 
-// parser reads the values of a script: JSON with bare field names, $variables,
-// functions, and a plus sign between what can be joined.
+// parser parses script values: JSON with unquoted field names, $variables, function calls, and +
+// for addition and concatenation.
 //
 //	{Topics: [{Topic: "$orders", Partitions: [{Partition: 0, Records: batch("a", "k"="v")}]}]}
 type parser struct {
@@ -46,7 +46,7 @@ func (p *parser) fail(format string, args ...any) {
 	p.token = scanner.EOF
 }
 
-// take consumes the token if it is the one wanted.
+// take consumes the current token if it matches, and reports whether it did.
 func (p *parser) take(token rune) bool {
 	if p.token != token {
 		return false
@@ -189,7 +189,7 @@ func (p *parser) argument() argument {
 	return arg
 }
 
-// parseHex reads hexadecimal digits; blanks are for the reader's eye.
+// parseHex decodes hexadecimal digits, ignoring whitespace.
 func parseHex(digits string) ([]byte, error) {
 	return hex.DecodeString(strings.Join(strings.Fields(digits), ""))
 }

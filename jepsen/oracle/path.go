@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// missing is the value of a variable whose `let` found nothing in the reply: the
-// transcript has said so already, and the rest of the script goes on with zeros.
+// missing is the value of a variable whose `let` path was not in the response. The transcript
+// already shows the error, and the script continues with zero values.
 type missing struct{}
 
-// follow finds Topics[0].Partitions[1].Offset in a reply.
+// follow resolves a path such as Topics[0].Partitions[1].Offset in a response.
 func follow(reply any, path string) (reflect.Value, error) {
 	v := reflect.ValueOf(reply)
 	if !v.IsValid() {
@@ -38,8 +38,8 @@ func follow(reply any, path string) (reflect.Value, error) {
 	return reflect.Indirect(v), nil
 }
 
-// remember turns a field of a reply into a variable's value.
-func remember(v reflect.Value) any {
+// variableValue converts a response field to the value of a variable.
+func variableValue(v reflect.Value) any {
 	if !v.IsValid() {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// message is what kmsg's requests and responses have in common here.
+// message is implemented by kmsg's requests and responses.
 type message interface {
 	AppendTo([]byte) []byte
 	ReadFrom([]byte) error
@@ -16,12 +16,12 @@ type message interface {
 	IsFlexible() bool
 }
 
-// presence tells which fields of a message are on the wire in its version, so that
-// a transcript shows no default of a field that was never sent. kmsg says so only
-// in comments; here each field is changed in turn and the encoding watched.
+// presence records which fields of a message its version encodes, so that a transcript omits the
+// defaults of unsent fields. kmsg documents this only in comments, so presenceOf changes each field
+// in turn and checks whether the encoding changes.
 type presence struct {
 	onWire   map[string]bool // by path, "Topics.Partitions.ErrorCode"
-	nullable map[string]bool // arrays whose nil and empty differ on the wire
+	nullable map[string]bool // arrays that encode nil and empty differently
 }
 
 func presenceOf(of message) presence {
@@ -34,8 +34,8 @@ func presenceOf(of message) presence {
 	return p
 }
 
-// fill gives each array of structs one element, and each nullable struct a value,
-// so that fields inside them can be watched.
+// fill gives each array of structs one element, and each nullable struct a value, so that their
+// fields can be probed.
 func fill(v reflect.Value) {
 	for i := range v.NumField() {
 		field := v.Field(i)
@@ -107,7 +107,7 @@ func (p presence) nilDiffers(sample message, field reflect.Value) bool {
 	return !bytes.Equal(withNil, sample.AppendTo(nil))
 }
 
-// change gives a field another value than it has.
+// change sets a field to a different value.
 func change(field reflect.Value) {
 	switch field.Kind() {
 	case reflect.Bool:
@@ -118,7 +118,7 @@ func change(field reflect.Value) {
 		if field.IsNil() {
 			field.Set(reflect.New(field.Type().Elem()))
 			if field.Elem().Kind() == reflect.String {
-				field.Elem().SetString("x") // nil is an empty text where null cannot be said
+				field.Elem().SetString("x") // a non-nullable field encodes nil as ""
 			}
 		} else {
 			field.SetZero()

@@ -12,15 +12,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// renderer writes a response as indented lines: the plain fields of a struct on
-// one line, each array of structs below it.
+// renderer formats a response as indented lines: a struct's scalar fields on one line, and each
+// array of structs below it.
 type renderer struct {
 	normal  *normaliser
 	wire    presence
-	request string // the exchange as the script has it
+	request string // the request, as written in the script
 }
 
-// renderResponse shows a decoded response; body is what it was decoded from.
+// renderResponse formats a response that was decoded from body.
 func renderResponse(n *normaliser, response message, body []byte, request string) []string {
 	r := renderer{normal: n, wire: presenceOf(response), request: request}
 	lines := r.structure(reflect.ValueOf(response).Elem(), "")
@@ -31,14 +31,14 @@ func renderResponse(n *normaliser, response message, body []byte, request string
 	return lines
 }
 
-// Of the lists that are much the same in every reply, one of longBlock lines or
-// more is shown once in a transcript and called by its name after that.
+// longBlock is the minimum number of lines at which a list named in repeated is shown only once per
+// transcript. Later identical lists refer to the first.
 const longBlock = 20
 
 var repeated = map[string]bool{"ApiKeys": true, "Configs": true}
 
 func (r *renderer) structure(v reflect.Value, path string) []string {
-	r.learn(v)
+	r.learnTopicID(v)
 	var plain, nested []string
 	for i := range v.NumField() {
 		field, name := v.Field(i), v.Type().Field(i).Name
@@ -54,7 +54,7 @@ func (r *renderer) structure(v reflect.Value, path string) []string {
 		}
 		below := r.nested(v, field, name, at)
 		if below == nil {
-			text, isFixed := fixed[v.Type().Name()+"."+name]
+			text, isFixed := placeholders[v.Type().Name()+"."+name]
 			if !isFixed || isAbsent(field) {
 				text = r.scalar(r.sorted(v, field, name), name, at)
 			}
@@ -62,7 +62,7 @@ func (r *renderer) structure(v reflect.Value, path string) []string {
 			continue
 		}
 		if len(below) == 0 && field.Kind() == reflect.Slice {
-			plain = append(plain, name+" []") // whatever is in it belongs to others
+			plain = append(plain, name+" []") // all of its entries are hidden
 			continue
 		}
 		if repeated[name] && len(below) >= longBlock {
@@ -83,19 +83,20 @@ func (r *renderer) structure(v reflect.Value, path string) []string {
 	return nested
 }
 
-// learn takes in what a reply says about a topic's id.
-func (r *renderer) learn(v reflect.Value) {
+// learnTopicID records the topic name and ID if v has both.
+func (r *renderer) learnTopicID(v reflect.Value) {
 	id, topic := v.FieldByName("TopicID"), v.FieldByName("Topic")
 	if !id.IsValid() || !topic.IsValid() {
 		return
 	}
 	topic = reflect.Indirect(topic)
 	if topic.IsValid() && topic.Kind() == reflect.String {
-		r.normal.learn(id.Interface().([16]byte), topic.String())
+		r.normal.nameTopicID(id.Interface().([16]byte), topic.String())
 	}
 }
 
-// isDefault spots a tagged struct that is not sent, since nothing in it is set.
+// isDefault reports whether field is a tagged struct that is not sent because it has only default
+// values.
 func isDefault(field reflect.Value) bool {
 	// Without a leader hint, a ShareFetch error has zeros in Kafka and -1 in Odradek.
 	hint, ok := reflect.TypeAssert[kmsg.ShareFetchResponseTopicPartitionCurrentLeader](field)
@@ -140,8 +141,8 @@ func (r *renderer) list(of, field reflect.Value, name, at string) []string {
 	return lines
 }
 
-// listOrder sorts what has no promised order by what identifies an element, before
-// placeholders are numbered.
+// listOrder returns the order in which to show a list's elements. It sorts unordered lists by
+// sortKey, before placeholders are numbered.
 func (r *renderer) listOrder(of, field reflect.Value, name string) []int {
 	order := make([]int, field.Len())
 	keys := make([]string, field.Len())
@@ -154,7 +155,7 @@ func (r *renderer) listOrder(of, field reflect.Value, name string) []int {
 	return order
 }
 
-// sorted puts a list of texts or numbers whose order Kafka does not promise in order.
+// sorted sorts a list of strings or numbers if Kafka does not guarantee its order.
 func (r *renderer) sorted(of, field reflect.Value, name string) reflect.Value {
 	if field.Kind() != reflect.Slice || !unordered[of.Type().Name()+"."+name] {
 		return field
@@ -168,7 +169,7 @@ func (r *renderer) sorted(of, field reflect.Value, name string) reflect.Value {
 	return field
 }
 
-// sortKey joins the fields that name an element; numbers are padded to sort as such.
+// sortKey joins the fields that identify an element. Numbers are zero-padded to sort numerically.
 func (r *renderer) sortKey(element reflect.Value) string {
 	var key strings.Builder
 	for i := range element.NumField() {
@@ -179,7 +180,7 @@ func (r *renderer) sortKey(element reflect.Value) string {
 		case name == "MemberID" && field.Kind() == reflect.String:
 			key.WriteString(r.normal.knownMember(field.String()) + "\x00")
 			continue
-		case name == "Entity": // of a quota
+		case name == "Entity": // a client quota entity
 			fmt.Fprintf(&key, "%020d\x00", field.Len())
 			for _, part := range r.listOrder(element, field, name) {
 				key.WriteString(r.sortKey(field.Index(part)))
@@ -203,8 +204,7 @@ func (r *renderer) sortKey(element reflect.Value) string {
 	return key.String()
 }
 
-// skip leaves out list entries about topics and groups that the script has nothing to
-// do with.
+// skip reports whether a list entry is about a topic or group unrelated to the script.
 func (r *renderer) skip(element reflect.Value) bool {
 	for _, name := range []string{"Topic", "Name", "Group"} {
 		field := element.FieldByName(name)
@@ -228,7 +228,7 @@ func (r *renderer) scalar(field reflect.Value, name, at string) string {
 		}
 		field = field.Elem()
 	}
-	if placeholder, ok := fixed[name]; ok && !isAbsent(field) {
+	if placeholder, ok := placeholders[name]; ok && !isAbsent(field) {
 		return placeholder
 	}
 	switch v := field.Interface().(type) {
@@ -246,8 +246,8 @@ func (r *renderer) scalar(field reflect.Value, name, at string) string {
 		return kafka.ErrorCode(field.Int()).String()
 	case name == "ProducerID":
 		return r.normal.producer(field.Int())
-	case name == "ControllerID" && r.normal.several && field.Int() > 0:
-		return "<controller>" // a broker names any node
+	case name == "ControllerID" && r.normal.inCluster && field.Int() > 0:
+		return "<controller>" // a broker may report any node
 	case (name == "LeaderID" || strings.HasSuffix(at, "NodeEndpoints.NodeID")) &&
 		r.normal.active > 0 && field.Int() == int64(r.normal.active):
 		return "<active>"
@@ -265,8 +265,8 @@ func (r *renderer) scalar(field reflect.Value, name, at string) string {
 	return fmt.Sprint(field.Interface())
 }
 
-// isAbsent spots the values that say "none", which are worth seeing: an empty
-// text, or a number below zero.
+// isAbsent reports whether field is empty or negative. Such values mean "none", and are shown
+// instead of a placeholder.
 func isAbsent(field reflect.Value) bool {
 	hasLength := field.Kind() == reflect.String || field.Kind() == reflect.Slice
 	return hasLength && field.Len() == 0 || field.CanInt() && field.Int() < 0

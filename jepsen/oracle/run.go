@@ -12,15 +12,14 @@ import (
 	"odradek/core/kafka"
 )
 
-// Run plays a script against the broker behind transport and returns the
-// transcript. What a broker does, however odd, is part of the transcript; an error
-// means that the script is wrong or the broker cannot be reached.
+// Run runs a script against a broker and returns the transcript. Any broker behaviour, however odd,
+// goes into the transcript. An error means that the script is invalid or the broker is unreachable.
 func Run(script Script, transport Transport) (string, error) {
 	return RunAgain(script, "", transport)
 }
 
-// RunAgain is Run with a tag in all topic names, for a broker on which the script
-// has been run before. The transcript does not show it.
+// RunAgain is like Run, but adds tag to all topic names, so that the script can run on the same
+// broker again. The transcript omits the tag.
 func RunAgain(script Script, tag string, transport Transport) (string, error) {
 	prefix := script.Name + "-"
 	if tag != "" {
@@ -32,7 +31,7 @@ func RunAgain(script Script, tag string, transport Transport) (string, error) {
 	}
 	r := &runner{transport: transport, prefix: prefix, conns: map[string]*connection{},
 		variables: map[string]any{}, normal: newNormaliser(prefix, foreign)}
-	_, r.normal.several = transport.(Cluster)
+	_, r.normal.inCluster = transport.(Cluster)
 	defer r.closeAll()
 	for _, s := range script.statements {
 		if err := r.statement(s); err != nil {
@@ -42,7 +41,7 @@ func RunAgain(script Script, tag string, transport Transport) (string, error) {
 	return r.out.String(), nil
 }
 
-// runner is one run of one script.
+// runner holds the state of one script run.
 type runner struct {
 	transport   Transport
 	prefix      string
@@ -52,12 +51,12 @@ type runner struct {
 	normal      *normaliser
 	correlation int32
 	barriers    int
-	last        any // the last decoded reply
+	last        any // the last decoded response
 	out         strings.Builder
 }
 
-// connection is one of the script's named connections; it is opened when first
-// used and again after either side has closed it.
+// connection is a script's named connection. It opens on first use, and reopens after either side
+// closes it.
 type connection struct {
 	dial   func() (Conn, error)
 	conn   Conn
@@ -66,7 +65,7 @@ type connection struct {
 
 func (r *runner) statement(s statement) error {
 	switch s.verb {
-	case say:
+	case comment:
 		r.line("", s.text)
 	case send:
 		return r.eachVersion(s, r.exchange)
@@ -77,15 +76,15 @@ func (r *runner) statement(s statement) error {
 	case raw:
 		return r.raw(s)
 	case let:
-		r.remember(s)
+		r.setVariable(s)
 	case define:
 		return r.define(s)
 	case topic:
 		return r.topic(s)
 	case barrier:
 		return r.barrier()
-	case hangUp:
-		r.connection(s.conn).hangUp()
+	case closeConn:
+		r.connection(s.conn).disconnect()
 	case awaitGroups:
 		return r.awaitGroups()
 	case login:
@@ -104,7 +103,7 @@ func (r *runner) line(indent, content string) {
 	r.out.WriteString(indent + content + "\n")
 }
 
-// head writes the exchange as the script has it, in the version it was sent.
+// head writes a statement to the transcript, with the version that was sent.
 func (r *runner) head(s statement, version int16) { r.line("", s.head(version)) }
 
 func (r *runner) eachVersion(s statement, do func(statement, int16) error) error {
@@ -116,7 +115,7 @@ func (r *runner) eachVersion(s statement, do func(statement, int16) error) error
 	return nil
 }
 
-// untilLimit bounds the repeats of `until` and of the barrier, each after a pause.
+// untilLimit limits the attempts of `until` and of setup polling, which are pauseMillis apart.
 const (
 	untilLimit  = 1_000
 	pauseMillis = 5
@@ -141,18 +140,18 @@ func (r *runner) exchange(s statement, version int16) error {
 	}
 }
 
-// outcome is what came of a request: a reply, or a sentence about why there is none.
+// outcome is a response, or the reason why there is none.
 type outcome struct {
 	response message
-	body     []byte // what response was read from
-	instead  string
+	body     []byte // the bytes that response was decoded from
+	reason   string
 }
 
-// show writes an outcome into the transcript. Placeholders are numbered only here,
-// so that what is not shown has no part in it.
+// show writes an outcome to the transcript. Placeholders are numbered only here, so hidden
+// responses do not affect the numbering.
 func (r *runner) show(got outcome, request string) {
 	r.normal.exchange++
-	lines := []string{got.instead}
+	lines := []string{got.reason}
 	if got.response != nil {
 		lines = renderResponse(r.normal, got.response, got.body, request)
 	}
@@ -183,7 +182,7 @@ func (r *runner) frame(s *statement, version int16) (*frame, error) {
 var nameInText = regexp.MustCompile(`\$[a-zA-Z0-9._-]+`)
 
 func (r *runner) scope(version int16) *scope {
-	return &scope{version: version, variables: r.variables, made: r.normal.made,
+	return &scope{version: version, variables: r.variables, onLiteral: r.normal.addLiteral,
 		topic: func(content string) string {
 			content = strings.ReplaceAll(content, "{v}", fmt.Sprint(version))
 			return nameInText.ReplaceAllStringFunc(content, func(name string) string {
@@ -192,7 +191,7 @@ func (r *runner) scope(version int16) *scope {
 		}}
 }
 
-// roundTrip sends a frame and returns what comes back.
+// roundTrip sends a frame and waits for the response, if one is expected.
 func (r *runner) roundTrip(conn string, f *frame) (outcome, error) {
 	c := r.connection(conn)
 	if err := c.send(f); err != nil {
@@ -200,7 +199,7 @@ func (r *runner) roundTrip(conn string, f *frame) (outcome, error) {
 	}
 	if !f.expectReply {
 		r.last = nil
-		return outcome{instead: "no reply expected"}, nil
+		return outcome{reason: "no reply expected"}, nil
 	}
 	return r.await(c, f)
 }
@@ -235,22 +234,22 @@ func (r *runner) receive(s statement) error {
 	return err
 }
 
-// await takes the next frame and reads it as the reply to f.
+// await receives the next frame and decodes it as the response to f.
 func (r *runner) await(c *connection, f *frame) (outcome, error) {
 	r.last = nil
 	if c.conn == nil {
-		return outcome{instead: "closed"}, nil
+		return outcome{reason: "closed"}, nil
 	}
 	reply, closed, err := c.conn.Receive()
 	switch {
 	case errors.Is(err, ErrNoReply):
-		c.hangUp()
-		return outcome{instead: "no reply"}, nil
+		c.disconnect()
+		return outcome{reason: "no reply"}, nil
 	case err != nil:
 		return outcome{}, err
 	case closed:
-		c.hangUp()
-		return outcome{instead: "closed"}, nil
+		c.disconnect()
+		return outcome{reason: "closed"}, nil
 	}
 	got := f.decode(reply)
 	if got.response != nil {
@@ -259,7 +258,7 @@ func (r *runner) await(c *connection, f *frame) (outcome, error) {
 	return got, nil
 }
 
-// raw sends bytes that need not be a frame, and shows what comes back.
+// raw sends arbitrary bytes, records the broker's reaction and closes the connection.
 func (r *runner) raw(s statement) error {
 	r.head(s, 0)
 	value, err := s.body.eval(r.scope(0))
@@ -285,22 +284,22 @@ func (r *runner) raw(s statement) error {
 	default:
 		r.line("  ", describeRaw(reply))
 	}
-	c.hangUp()
+	c.disconnect()
 	return nil
 }
 
-func (r *runner) remember(s statement) {
+func (r *runner) setVariable(s statement) {
 	found, err := follow(r.last, s.path)
 	if err != nil {
 		r.line("  ", fmt.Sprintf("! %s: %v", s.text, err))
 		r.variables[s.name] = missing{}
 		return
 	}
-	r.variables[s.name] = remember(reflect.Indirect(found))
+	r.variables[s.name] = variableValue(reflect.Indirect(found))
 }
 
-// define keeps the value as it is written: it may have {v} in it. What it refers to has
-// to be there already, so that no value refers to itself.
+// define stores the unevaluated expression, because it may contain {v}. It may refer only to
+// existing variables, which rules out cycles.
 func (r *runner) define(s statement) error {
 	r.head(s, 0)
 	if _, known := r.variables[s.name]; known {
@@ -323,7 +322,7 @@ func (r *runner) connection(name string) *connection {
 
 func (r *runner) closeAll() {
 	for _, c := range r.order {
-		c.hangUp()
+		c.disconnect()
 	}
 }
 
@@ -335,8 +334,7 @@ func (c *connection) send(f *frame) error {
 	return c.sendBytes(content)
 }
 
-// sendBytes opens the connection if need be. A failed Send is left to Receive to
-// explain: the broker may have closed in the middle of it.
+// sendBytes sends content, connecting first if necessary.
 func (c *connection) sendBytes(content []byte) error {
 	if c.conn == nil {
 		conn, err := c.dial()
@@ -345,19 +343,19 @@ func (c *connection) sendBytes(content []byte) error {
 		}
 		c.conn = conn
 	}
-	_ = c.conn.Send(content) // see above
+	_ = c.conn.Send(content) // the broker may close mid-send; Receive reports that
 	return nil
 }
 
-func (c *connection) hangUp() {
+func (c *connection) disconnect() {
 	if c.conn != nil {
 		c.conn.Close()
 	}
 	c.conn, c.posted = nil, nil
 }
 
-// describeRaw tells only which request a reply to raw bytes belongs to: nobody knows
-// in which version the rest would be.
+// describeRaw shows only the correlation ID of a response to raw bytes, because the version of its
+// body is unknown.
 func describeRaw(reply []byte) string {
 	if len(reply) < 4 {
 		return fmt.Sprintf("reply of %d bytes", len(reply))

@@ -10,13 +10,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// fakeBroker answers what a script of these tests asks: enough to see the runner's
-// own part in a transcript.
+// fakeBroker implements just enough of the protocol to test the runner.
 type fakeBroker struct {
-	paused int64 // milliseconds
-	loaded int   // how often groups were asked for
-	topics []string
-	asked  int
+	paused   int64 // milliseconds
+	loaded   int   // number of DescribeGroups requests
+	topics   []string
+	requests int
 }
 
 func (b *fakeBroker) Connect() (Conn, error) { return &fakeConn{broker: b}, nil }
@@ -51,7 +50,7 @@ func (c *fakeConn) Send(frame []byte) error {
 		c.closed = true
 		return nil
 	}
-	response := c.broker.answer(request)
+	response := c.broker.respond(request)
 	if response == nil {
 		return nil
 	}
@@ -77,10 +76,10 @@ func (c *fakeConn) Receive() ([]byte, bool, error) {
 
 func (c *fakeConn) Close() {}
 
-func (b *fakeBroker) answer(request kmsg.Request) kmsg.Response {
-	b.asked++
+func (b *fakeBroker) respond(request kmsg.Request) kmsg.Response {
+	b.requests++
 	response := request.ResponseKind()
-	switch asked := request.(type) {
+	switch typed := request.(type) {
 	case *kmsg.MetadataRequest:
 		metadata := response.(*kmsg.MetadataResponse)
 		metadata.Default()
@@ -91,7 +90,7 @@ func (b *fakeBroker) answer(request kmsg.Request) kmsg.Response {
 		}
 	case *kmsg.CreateTopicsRequest:
 		topic := kmsg.NewCreateTopicsResponseTopic()
-		topic.Topic = asked.Topics[0].Topic
+		topic.Topic = typed.Topics[0].Topic
 		topic.TopicID = [16]byte{byte(len(topic.Topic))}
 		b.topics = append(b.topics, topic.Topic)
 		created := response.(*kmsg.CreateTopicsResponse)
@@ -99,9 +98,9 @@ func (b *fakeBroker) answer(request kmsg.Request) kmsg.Response {
 	case *kmsg.ListOffsetsRequest:
 		listed := response.(*kmsg.ListOffsetsResponse)
 		topic := kmsg.NewListOffsetsResponseTopic()
-		topic.Topic = asked.Topics[0].Topic
+		topic.Topic = typed.Topics[0].Topic
 		partition := kmsg.NewListOffsetsResponseTopicPartition()
-		if b.asked%3 != 0 {
+		if b.requests%3 != 0 {
 			partition.ErrorCode = 3
 		}
 		topic.Partitions = append(topic.Partitions, partition)
@@ -109,7 +108,7 @@ func (b *fakeBroker) answer(request kmsg.Request) kmsg.Response {
 	case *kmsg.DescribeGroupsRequest:
 		described := response.(*kmsg.DescribeGroupsResponse)
 		b.loaded++
-		for i, name := range asked.Groups {
+		for i, name := range typed.Groups {
 			group := kmsg.NewDescribeGroupsResponseGroup()
 			group.Group = name
 			if i == b.loaded {
@@ -119,12 +118,12 @@ func (b *fakeBroker) answer(request kmsg.Request) kmsg.Response {
 		}
 	case *kmsg.InitProducerIDRequest:
 		made := response.(*kmsg.InitProducerIDResponse)
-		made.ProducerID = 4000 + int64(b.asked)
-		if b.asked%4 != 0 {
+		made.ProducerID = 4000 + int64(b.requests)
+		if b.requests%4 != 0 {
 			made.ErrorCode = 14
 		}
 	case *kmsg.ProduceRequest:
-		if asked.Acks == 0 {
+		if typed.Acks == 0 {
 			return nil
 		}
 	case *kmsg.FetchRequest:
@@ -146,7 +145,7 @@ func play(t *testing.T, source string) string {
 	return transcript
 }
 
-func TestTranscriptReadsAsAStory(t *testing.T) {
+func TestTranscriptFormat(t *testing.T) {
 	got := play(t, `
 # A remark.
 topic orders partitions=2
@@ -203,8 +202,8 @@ raw hex("ffff")
 	}
 }
 
-// TestWaitingLeavesNoTrace plays what only takes time: the coordinators answer one after
-// the other, and a pause pauses.
+// Statements that only wait write nothing to the transcript. The fake coordinators become available
+// one at a time.
 func TestWaitingLeavesNoTrace(t *testing.T) {
 	script, err := Parse("test", "groups\npause 100\nsync")
 	if err != nil {
@@ -215,15 +214,15 @@ func TestWaitingLeavesNoTrace(t *testing.T) {
 	if err != nil || transcript != "" {
 		t.Errorf("%q, %v", transcript, err)
 	}
-	if broker.loaded != groupsAsked {
-		t.Errorf("%d questions, want %d", broker.loaded, groupsAsked)
+	if broker.loaded != probeGroups {
+		t.Errorf("%d questions, want %d", broker.loaded, probeGroups)
 	}
-	if want := int64(100 + (groupsAsked-1)*pauseMillis); broker.paused < want {
+	if want := int64(100 + (probeGroups-1)*pauseMillis); broker.paused < want {
 		t.Errorf("paused for %d milliseconds, want %d", broker.paused, want)
 	}
 }
 
-func TestReplyThatIsNotCanonicalSaysSo(t *testing.T) {
+func TestNonCanonicalResponseIsMarked(t *testing.T) {
 	f := &frame{key: 3, version: 1, replyAs: 1, correlation: 7}
 	reply := kmsg.NewPtrMetadataResponse()
 	reply.SetVersion(1)
@@ -234,13 +233,13 @@ func TestReplyThatIsNotCanonicalSaysSo(t *testing.T) {
 		t.Errorf("a byte too many is not told: %q", last)
 	}
 	f.correlation = 8
-	if got := f.decode(body); got.instead != "! reply to the request -1 from this" {
+	if got := f.decode(body); got.reason != "! reply to the request -1 from this" {
 		t.Errorf("a wrong correlation id is not told: %+v", got)
 	}
 }
 
-// TestPresenceKnowsTheVersions checks a few fields against the protocol's own
-// description; kmsg itself says so only in comments.
+// TestPresenceKnowsTheVersions checks a few fields against the protocol specification, because kmsg
+// documents their versions only in comments.
 func TestPresenceKnowsTheVersions(t *testing.T) {
 	for _, c := range []struct {
 		message message

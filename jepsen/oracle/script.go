@@ -12,26 +12,27 @@ import (
 //go:embed scripts/*.txt
 var scriptFiles embed.FS
 
-// Script is one parsed script: requests in an order that makes sense of them.
+// Script is a parsed sequence of statements.
 type Script struct {
 	Name       string
 	statements []statement
 }
 
-// Names lists the scripts for one broker in the order in which they are run.
+// Names returns the single-broker scripts, in the order in which they run.
 func Names() []string { return names("") }
 
-// ClusterNames lists those for clusters of three.
+// ClusterNames returns the scripts for a three-node cluster.
 func ClusterNames() []string { return names("cluster-") }
 
-// SecureNames lists those for one broker that has the SecureSettings, too.
+// SecureNames returns the scripts for a single broker that also has SecureSettings.
 func SecureNames() []string { return names("secure-") }
 
-// names lists the scripts of a class: what their names have up to the first dash.
+// names returns the scripts whose name, up to and including the first dash, equals class. The empty
+// class selects names without a dash.
 func names(class string) []string {
 	entries, err := fs.ReadDir(scriptFiles, "scripts")
 	if err != nil {
-		return nil // cannot be: the directory is embedded
+		return nil // unreachable: the directory is embedded
 	}
 	var names []string
 	for _, entry := range entries {
@@ -43,7 +44,7 @@ func names(class string) []string {
 	return names
 }
 
-// Load parses the script of that name.
+// Load parses the named script.
 func Load(name string) (Script, error) {
 	source, err := scriptFiles.ReadFile("scripts/" + name + ".txt")
 	if err != nil {
@@ -53,7 +54,7 @@ func Load(name string) (Script, error) {
 	return Parse(name, string(source))
 }
 
-// Parse reads a script. name prefixes the topics that it writes with a dollar.
+// Parse parses a script. In its strings, "$" expands to a prefix derived from name.
 func Parse(name, source string) (Script, error) {
 	script := Script{Name: name}
 	lines := strings.Split(source, "\n")
@@ -77,7 +78,7 @@ func Parse(name, source string) (Script, error) {
 	return script, nil
 }
 
-// depth counts the brackets that a piece of script leaves open.
+// depth returns the number of unclosed brackets in source.
 func depth(source string) int {
 	open := 0
 	if strings.HasPrefix(source, "#") {
@@ -116,7 +117,7 @@ func eachOutsideText(source string, visit func(at int, c rune)) {
 	}
 }
 
-// splitOutside cuts source at separator where that is outside text and brackets.
+// splitOutside splits source at each separator outside quotes and brackets.
 func splitOutside(source string, separator rune) []string {
 	var parts []string
 	open, from := 0, 0

@@ -23,13 +23,12 @@ func loadAll(t *testing.T) []Script {
 	return scripts
 }
 
-// intact reports whether the frame goes out as it should: only how the reply is read
-// may be said.
+// intact reports whether the request is sent unmodified. The "reply" edit affects only decoding.
 func (s *statement) intact() bool {
 	return !slices.ContainsFunc(s.edits, func(e edit) bool { return e.name != "reply" })
 }
 
-// Every version that the broker advertises has an exchange with a sound request.
+// The scripts send a well-formed request for every API version that the broker advertises.
 func TestScriptsCoverEveryAPIInEveryVersion(t *testing.T) {
 	type request struct{ key, version int16 }
 	sent := map[request]bool{}
@@ -51,8 +50,8 @@ func TestScriptsCoverEveryAPIInEveryVersion(t *testing.T) {
 	}
 }
 
-// TestTranscriptsBelongToTheScripts finds scripts that were changed after Kafka's
-// answers were recorded.
+// TestTranscriptsBelongToTheScripts finds scripts that changed after Kafka's transcript was
+// recorded.
 func TestTranscriptsBelongToTheScripts(t *testing.T) {
 	total := 0
 	for _, script := range loadAll(t) {
@@ -83,7 +82,7 @@ func TestTranscriptsBelongToTheScripts(t *testing.T) {
 	}
 }
 
-func TestScriptsMistakesAreExplained(t *testing.T) {
+func TestParseErrorsAreExplained(t *testing.T) {
 	for _, c := range []struct{ source, want string }{
 		{"sned Metadata v1 {}", "unknown statement \"sned\""},
 		{"send Metadate v1 {}", "unknown API \"Metadate\""},
@@ -105,8 +104,8 @@ func TestScriptsMistakesAreExplained(t *testing.T) {
 	}
 }
 
-// TestRequestsMistakesAreExplained plays scripts that parse, but cannot be sent.
-func TestRequestsMistakesAreExplained(t *testing.T) {
+// TestRequestErrorsAreExplained runs scripts that parse, but whose requests cannot be sent.
+func TestRequestErrorsAreExplained(t *testing.T) {
 	for _, c := range []struct{ source, want string }{
 		{"send Metadata v1 {Topic: []}", "has no field Topic"},
 		{"send Metadata v1 {Topics: 5}", "cannot use"},
@@ -143,7 +142,7 @@ func TestParserNeverPanics(t *testing.T) {
 		source := strings.Join(rapid.SliceOfN(rapid.SampledFrom(pieces), 0, 30).Draw(t, "pieces"), "")
 		script, err := Parse("random", "send Produce v9 "+source)
 		if err == nil {
-			_, _ = Run(script, &fakeBroker{}) // whatever it says, it must not panic
+			_, _ = Run(script, &fakeBroker{}) // errors are fine, panics are not
 		}
 	})
 }

@@ -12,18 +12,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// barrierName starts the names of the topics that serve as barriers.
+// barrierName is the name prefix of barrier topics.
 const barrierName = "barrier."
 
-// askedBroker is the id of the broker that a script asks in a cluster.
-const askedBroker = 1
+// targetBroker is the ID of the broker that a cluster script connects to.
+const targetBroker = 1
 
-// setupConn carries the setup's requests, apart from those under test.
+// setupConn names the connection for setup requests, which is separate from those under test.
 const setupConn = "setup"
 
-// topic creates `topic name partitions=2 key=value ...`, waits until it can be used,
-// and remembers its id as $name. In a cluster its partitions are on the broker that is asked, or on
-// replicas=1,2,3.
+// topic runs `topic name partitions=2 key=value ...`: it creates the topic, waits until it is
+// usable, and stores its ID in $name. In a cluster, the partitions are on targetBroker unless an
+// option such as replicas=1,2,3 is given.
 func (r *runner) topic(s statement) error {
 	partitions, replicas := int32(1), []int32(nil)
 	var configs []kmsg.CreateTopicsRequestTopicConfig
@@ -65,9 +65,9 @@ func (r *runner) topic(s statement) error {
 	return nil
 }
 
-// barrier waits until the broker has applied all metadata written so far. Metadata
-// is a log: when a topic created now is served, all before it has at least begun to
-// be applied; when a second one is, the first batch has been applied entirely.
+// barrier waits until the broker has applied all metadata written so far, by creating two topics.
+// Metadata is applied in log order. Once the first topic is served, the broker has at least begun
+// to apply all earlier changes. Once the second is served, it has finished.
 func (r *runner) barrier() error {
 	for range 2 {
 		r.barriers++
@@ -84,21 +84,21 @@ func (r *runner) createTopic(name string, partitions int32, replicas []int32,
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.SetVersion(7)
 	create.TimeoutMillis = LongestWaitMillis
-	asked := kmsg.NewCreateTopicsRequestTopic()
-	asked.Topic, asked.NumPartitions, asked.ReplicationFactor = r.prefix+name, partitions, 1
-	asked.Configs = configs
-	if _, several := r.transport.(Cluster); several {
-		asked.NumPartitions, asked.ReplicationFactor = -1, -1
+	spec := kmsg.NewCreateTopicsRequestTopic()
+	spec.Topic, spec.NumPartitions, spec.ReplicationFactor = r.prefix+name, partitions, 1
+	spec.Configs = configs
+	if _, isCluster := r.transport.(Cluster); isCluster {
+		spec.NumPartitions, spec.ReplicationFactor = -1, -1
 		for p := range partitions {
 			one := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
 			one.Partition, one.Replicas = p, replicas
 			if replicas == nil {
-				one.Replicas = []int32{askedBroker}
+				one.Replicas = []int32{targetBroker}
 			}
-			asked.ReplicaAssignment = append(asked.ReplicaAssignment, one)
+			spec.ReplicaAssignment = append(spec.ReplicaAssignment, one)
 		}
 	}
-	create.Topics = append(create.Topics, asked)
+	create.Topics = append(create.Topics, spec)
 	response, err := r.setup(create)
 	if err != nil {
 		return 0, err
@@ -111,7 +111,7 @@ func (r *runner) createTopic(name string, partitions int32, replicas []int32,
 		return code, nil
 	}
 	r.variables[name] = created.Topics[0].TopicID
-	r.normal.learn(created.Topics[0].TopicID, r.prefix+name)
+	r.normal.nameTopicID(created.Topics[0].TopicID, r.prefix+name)
 	for partition := range partitions {
 		if err := r.awaitPartition(name, partition); err != nil {
 			return 0, err
@@ -120,19 +120,19 @@ func (r *runner) createTopic(name string, partitions int32, replicas []int32,
 	return kafka.None, nil
 }
 
-// awaitPartition asks for the partition's end until its leader answers.
+// awaitPartition polls with ListOffsets until the partition's leader responds without an error.
 func (r *runner) awaitPartition(name string, partition int32) error {
 	for range untilLimit {
-		ask := kmsg.NewPtrListOffsetsRequest()
-		ask.SetVersion(1)
-		ask.ReplicaID = -1
+		request := kmsg.NewPtrListOffsetsRequest()
+		request.SetVersion(1)
+		request.ReplicaID = -1
 		topic := kmsg.NewListOffsetsRequestTopic()
 		topic.Topic = r.prefix + name
 		one := kmsg.NewListOffsetsRequestTopicPartition()
 		one.Partition, one.Timestamp = partition, -1
 		topic.Partitions = append(topic.Partitions, one)
-		ask.Topics = append(ask.Topics, topic)
-		response, err := r.setup(ask)
+		request.Topics = append(request.Topics, topic)
+		response, err := r.setup(request)
 		if err != nil {
 			return err
 		}
@@ -145,17 +145,17 @@ func (r *runner) awaitPartition(name string, partition int32) error {
 	return fmt.Errorf("topic %s is still unavailable after %d attempts", name, untilLimit)
 }
 
-// groupsAsked is how many names awaitGroups asks for: so many that each partition of the
-// offsets topic, which the Settings give four, has some of them.
-const groupsAsked = 32
+// probeGroups is the number of group IDs that awaitGroups probes: enough to cover all four
+// partitions that Settings gives the offsets topic.
+const probeGroups = 32
 
-// awaitGroups has the offsets topic created and asks for groups that are none until
-// every coordinator says so.
+// awaitGroups triggers the creation of the offsets topic, and describes nonexistent groups until
+// every coordinator responds without an error.
 func (r *runner) awaitGroups() error {
 	find, describe := kmsg.NewPtrFindCoordinatorRequest(), kmsg.NewPtrDescribeGroupsRequest()
 	find.SetVersion(4)
 	describe.SetVersion(5)
-	for i := range groupsAsked {
+	for i := range probeGroups {
 		describe.Groups = append(describe.Groups, fmt.Sprintf("%sasked.%d", r.prefix, i))
 	}
 	find.CoordinatorKeys = describe.Groups
@@ -194,7 +194,7 @@ func (r *runner) setupOn(conn string, request kmsg.Request) (any, error) {
 		body: request.AppendTo(nil), replyAs: request.GetVersion(), expectReply: true}
 	got, err := r.roundTrip(conn, f)
 	if err == nil && got.response == nil {
-		err = fmt.Errorf("setup: %s", got.instead)
+		err = fmt.Errorf("setup: %s", got.reason)
 	}
 	return got.response, err
 }

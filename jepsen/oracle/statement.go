@@ -10,23 +10,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// verb is what a statement does.
+// verb is the type of a statement.
 type verb int
 
 const (
-	say         verb = iota // # a remark, repeated in the transcript
-	send                    // send API vN {body} | edits: one request and its reply, for each version
+	comment     verb = iota // # text: a comment, copied to the transcript
+	send                    // send API vN {body} | edits: one request and response per version
 	post                    // post ...: the request only
-	receive                 // receive: the reply to the oldest posted request
-	raw                     // raw BYTES: bytes as they are, and whatever comes back
-	let                     // let name = Path.To[0].Field: remember a field of the last reply
-	define                  // define name = VALUE: what $name stands for
-	topic                   // topic name key=value...: a fresh topic, ready to be used
+	receive                 // receive: the response to the oldest posted request
+	raw                     // raw BYTES: send arbitrary bytes
+	let                     // let name = Path.To[0].Field: store a field of the last response
+	define                  // define name = VALUE: set $name
+	topic                   // topic name key=value...: create a topic and wait for it
 	barrier                 // sync: wait until the broker has applied all metadata so far
-	hangUp                  // close: end the connection from this side
-	pause                   // pause 100: let so many milliseconds pass
-	awaitGroups             // groups: wait until the coordinators of all groups answer
-	login                   // login {User: "alice"}: open the connection anew and authenticate it
+	closeConn               // close: close the connection
+	pause                   // pause 100: wait 100 milliseconds
+	awaitGroups             // groups: wait until all group coordinators are loaded
+	login                   // login {User: "alice"}: reconnect and authenticate
 	grant                   // allow alice READ TOPIC $orders, or deny ...: create an ACL
 	revoke                  // revoke: delete all ACLs
 )
@@ -34,24 +34,24 @@ const (
 type statement struct {
 	verb verb
 	line int
-	text string // as written, blanks collapsed, without the connection's name
+	text string // as written, with whitespace collapsed and no connection name
 	conn string
 
-	key      int16
-	versions []int16
-	several  bool // a range: fields that a version lacks are left out
-	body     expr
-	edits    []edit
-	until    *condition
+	key          int16
+	versions     []int16
+	multiVersion bool // several versions; each omits the fields that it lacks
+	body         expr
+	edits        []edit
+	until        *condition
 
-	name, path string // of let and topic
-	millis     int64  // of pause
+	name, path string // for let and topic
+	millis     int64  // for pause
 }
 
-// condition is `until Path == VALUE`: the request is repeated until its reply says so.
+// condition is `until Path == VALUE`. The request is retried until its response satisfies it.
 type condition struct{ path, value string }
 
-// edit breaks a well-formed frame on its way out.
+// edit modifies a well-formed frame before it is sent.
 type edit struct {
 	name string
 	args []expr
@@ -61,7 +61,7 @@ var connPrefix = regexp.MustCompile(`^([a-z]+[0-9]*): `)
 
 func parseStatement(line string) (statement, error) {
 	if remark, ok := strings.CutPrefix(line, "#"); ok {
-		return statement{verb: say, text: "#" + remark}, nil
+		return statement{verb: comment, text: "#" + remark}, nil
 	}
 	parsed := statement{conn: "main"}
 	if found := connPrefix.FindStringSubmatch(line); found != nil {
@@ -112,7 +112,7 @@ func parseStatement(line string) (statement, error) {
 		parsed.verb = barrier
 		return parsed, nil
 	case "close":
-		parsed.verb = hangUp
+		parsed.verb = closeConn
 		return parsed, nil
 	case "groups":
 		parsed.verb = awaitGroups
@@ -180,7 +180,7 @@ func (s *statement) parseRequest(source string) error {
 		body = words[2]
 	}
 	var err error
-	if s.versions, s.several, err = parseVersions(words[1]); err != nil {
+	if s.versions, s.multiVersion, err = parseVersions(words[1]); err != nil {
 		return err
 	}
 	if s.body, err = parseValue(body); err != nil {
@@ -244,10 +244,10 @@ func collapse(line string) string { return strings.Join(strings.Fields(line), " 
 
 var versionsInText = regexp.MustCompile(`^((?:send|post|until .* send) \w+) v[0-9,-]+`)
 
-// head is the statement as a transcript shows it, in one version.
+// head formats the statement for a transcript, with one version.
 func (s *statement) head(version int16) string {
 	shown := s.text
-	if s.several {
+	if s.multiVersion {
 		shown = versionsInText.ReplaceAllString(shown, fmt.Sprintf("$1 v%d", version))
 	}
 	if s.conn != "main" {
@@ -256,7 +256,7 @@ func (s *statement) head(version int16) string {
 	return shown
 }
 
-// heads are the lines that the statement begins in a transcript, remarks excepted.
+// heads returns the request lines that the statement writes to a transcript. A comment has none.
 func (s *statement) heads() []string {
 	switch s.verb {
 	case send, post:

@@ -2,50 +2,47 @@ package oracle
 
 import "errors"
 
-// Transport reaches one broker. A script opens as many connections as it names.
-// Whoever implements it owns waiting: goroutines, deadlines and virtual time are
-// its business, never this package's.
+// Transport connects to one broker. A script opens one connection per name. The implementation
+// handles all waiting, including goroutines, deadlines and virtual time.
 type Transport interface {
 	// Connect opens a fresh connection to the broker.
 	Connect() (Conn, error)
 
-	// Pause waits for so many milliseconds, or a little longer.
+	// Pause waits for at least millis milliseconds.
 	Pause(millis int64)
 }
 
-// Cluster is a Transport whose broker is one of several. It reaches their listeners for
-// controllers, too.
+// Cluster is a Transport whose broker is part of a cluster. It can also connect to the controller
+// listeners.
 type Cluster interface {
 	Transport
 
-	// Controllers is how many there are.
+	// Controllers returns the number of controllers.
 	Controllers() int
 
-	// Controller opens a fresh connection to one of them, counted from 0.
+	// Controller opens a new connection to controller i, counted from 0.
 	Controller(i int) (Conn, error)
 }
 
 // Conn is one connection, used by one script, one call at a time.
 type Conn interface {
-	// Send hands the bytes to the stream as they are: a whole frame with its length
-	// in front, or something deliberately broken. A connection that the broker has
-	// closed already may take the bytes or fail; Receive tells the truth about it.
+	// Send writes the bytes unchanged: a length-prefixed frame, or deliberately malformed data. If the
+	// broker has closed the connection, Send may succeed or fail, and Receive reports the closure.
 	Send(frame []byte) error
 
-	// Receive waits for the next frame and returns it without its length. closed says
-	// that the broker ended the stream instead. ErrNoReply says that nothing came in
-	// the transport's own time limit, which has to be well above LongestWaitMillis.
+	// Receive waits for the next frame and returns it without its length prefix. closed is true if the
+	// broker closed the connection instead. It returns ErrNoReply after the transport's timeout, which
+	// must be well above LongestWaitMillis.
 	Receive() (reply []byte, closed bool, err error)
 
-	// Close ends the connection from this side.
+	// Close closes the connection.
 	Close()
 }
 
-// LongestWaitMillis is the longest time a broker may rightly take for a reply that a
-// script waits for. Scripts do ask for longer polls, but only such as must end early: a
-// broker that sits them out has not understood them.
+// LongestWaitMillis is the longest that a correct broker may take for a response that a script
+// waits for. Scripts request longer polls only where the broker must respond early.
 const LongestWaitMillis = 5_000
 
-// ErrNoReply is returned by Conn.Receive when the broker neither answered nor
-// closed. It becomes a line of the transcript: silence is behaviour, too.
+// ErrNoReply is returned by Conn.Receive if the broker neither responded nor closed the connection.
+// The transcript records it like any other behaviour.
 var ErrNoReply = errors.New("no reply")

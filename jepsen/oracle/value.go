@@ -7,22 +7,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// expr is one parsed value of a script. It is evaluated once for each exchange,
-// since variables and the version may differ from one to the next.
+// expr is a parsed script value. It is evaluated for each exchange, because variables and the
+// version may change.
 type expr interface {
 	eval(s *scope) (any, error)
 }
 
-// scope is what an expression may refer to.
+// scope is the environment in which an expression is evaluated.
 type scope struct {
 	version   int16
 	variables map[string]any
 	topic     func(text string) string // expands "$orders" and "{v}" in text
-	made      func(id [16]byte)        // told of the ids that the script makes up
+	onLiteral func(id [16]byte)        // called for each ID literal
 }
 
-// What eval returns is one of nil, bool, int64, string (quoted text), word (a bare
-// identifier, the name of an enum's value), []byte, [16]byte, []any and *object.
+// eval returns nil, bool, int64, string, word (a bare identifier, such as an enum value), []byte,
+// [16]byte, []any or *object.
 type (
 	word   string
 	object struct {
@@ -45,8 +45,8 @@ type (
 		name string
 		args []argument
 	}
-	// argument is `value`, `name=value`, or `"key"="value"`, the last two with an
-	// optional `@delta`, which dates a record.
+	// argument is `value`, `name=value` or `"key"="value"`. An optional `@delta` sets a record's
+	// timestamp delta.
 	argument struct {
 		name  string
 		key   expr
@@ -65,7 +65,7 @@ func (v variable) eval(s *scope) (any, error) {
 		return nil, fmt.Errorf("undefined variable $%s", v.name)
 	}
 	if defined, ok := value.(expr); ok {
-		return defined.eval(s) // anew, since it may have {v} in it
+		return defined.eval(s) // re-evaluate, because it may contain {v}
 	}
 	return value, nil
 }
@@ -94,7 +94,7 @@ func (o structure) eval(s *scope) (any, error) {
 	return out, nil
 }
 
-// eval adds numbers and joins texts, bytes and arrays.
+// eval adds numbers, and concatenates strings, bytes and arrays.
 func (p sum) eval(s *scope) (any, error) {
 	left, err := p.left.eval(s)
 	if err != nil {
@@ -142,7 +142,7 @@ func (c call) eval(s *scope) (any, error) {
 	}
 	value, err := callPlain(c.name, values)
 	if id, ok := value.([16]byte); ok {
-		s.made(id)
+		s.onLiteral(id)
 	}
 	return value, err
 }
@@ -188,7 +188,8 @@ func callPlain(name string, args []any) (any, error) {
 	return nil, fmt.Errorf("%s does not take these arguments", name)
 }
 
-// longestRepeat bounds repeat: a script's mistake must not take the memory.
+// longestRepeat limits the size of repeat's result, so that a typo in a script cannot exhaust
+// memory.
 const longestRepeat = 16 << 20
 
 func repeat(what, times any) (any, error) {

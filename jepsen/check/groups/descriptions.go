@@ -6,13 +6,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// States of groups that mean that all is as it shall be. Source: Kafka, GroupState.
+// stable is the state of a group that has converged. Source: Kafka, GroupState.
 const stable = "Stable"
 
-// leftForNow is the member epoch of a static member that is expected back (KIP-848).
-const leftForNow Epoch = -2
+// staticLeaveEpoch is the member epoch of a static member that left temporarily (KIP-848).
+const staticLeaveEpoch Epoch = -2
 
-// descriptionInvariants are about what a coordinator tells of a whole group at once.
+// descriptionInvariants cover DescribeGroups and ConsumerGroupDescribe responses.
 func descriptionInvariants() []Invariant {
 	return []Invariant{
 		{"G-LegalTarget", "A described target assignment gives each partition to at most one member, " +
@@ -55,7 +55,7 @@ func (v *view) checkTargets(d *Description) []finding {
 		}
 	}
 	if d.AssignmentEpoch != d.Epoch {
-		return all // the target is still that of an earlier epoch
+		return all // the target assignment belongs to an earlier epoch
 	}
 	for _, p := range v.subscribed(d) {
 		if owner[p] == nil {
@@ -66,8 +66,8 @@ func (v *view) checkTargets(d *Description) []finding {
 	return all
 }
 
-// subscribed are the partitions that some member of a description subscribes to, and that
-// have been there since before the group.
+// subscribed returns the partitions that a described member subscribes to and that existed before
+// the group.
 func (v *view) subscribed(d *Description) []kafka.TopicPartition {
 	var all []kafka.TopicPartition
 	for _, topic := range v.history.Topics {
@@ -93,7 +93,7 @@ func checkValidMemberEpoch(v *view) []finding {
 		holder := map[kafka.TopicPartition]MemberID{}
 		for i := range d.Members {
 			m := &d.Members[i]
-			if m.Epoch > d.Epoch || m.Epoch < leftForNow {
+			if m.Epoch > d.Epoch || m.Epoch < staticLeaveEpoch {
 				all = append(all, found([]int{d.ID}, "description %d has %s at epoch %d, and the group "+
 					"at epoch %d", d.ID, m.Member, m.Epoch, d.Epoch))
 			}
@@ -105,7 +105,7 @@ func checkValidMemberEpoch(v *view) []finding {
 				holder[p] = m.Member
 			}
 		}
-		if a := v.toldMoreThan(d); a != nil {
+		if a := v.receivedHigherEpoch(d); a != nil {
 			all = append(all, found([]int{a.ID, d.ID}, "%s received epoch %d in operation %d, but the "+
 				"group epoch was later %d (description %d)", a.Member, a.Told, a.ID, d.Epoch, d.ID))
 		}
@@ -113,17 +113,17 @@ func checkValidMemberEpoch(v *view) []finding {
 	return all
 }
 
-// toldMoreThan finds who was told a higher member epoch, before a description was asked
-// for, than the group's epoch that it tells.
-func (v *view) toldMoreThan(d *Description) *Ask {
+// receivedHigherEpoch returns a request that completed before d began and returned a member epoch
+// above d's group epoch, or nil.
+func (v *view) receivedHigherEpoch(d *Description) *Ask {
 	if v.history.Rules.Vanishes {
 		return nil
 	}
-	for _, a := range v.asks {
+	for _, a := range v.requests {
 		if a.Call >= d.Call {
 			return nil
 		}
-		if a.Consumer && a.fine() && a.Kind != Leaves && a.Return < d.Call && a.Told > d.Epoch {
+		if a.Consumer && a.confirmed() && a.Kind != Leaves && a.Return < d.Call && a.Told > d.Epoch {
 			return a
 		}
 	}
@@ -150,7 +150,7 @@ func checkStableMeansConverged(v *view) []finding {
 			case m.Epoch != d.AssignmentEpoch:
 				all = append(all, found([]int{d.ID}, "description %d reports Stable, but %s is at epoch %d "+
 					"and the assignment epoch is %d", d.ID, m.Member, m.Epoch, d.AssignmentEpoch))
-			case !sameSet(m.Assigned, m.due()):
+			case !sameSet(m.Assigned, m.expectedAssignment()):
 				all = append(all, found([]int{d.ID}, "description %d reports Stable, but %s owns [%s] and "+
 					"its target assignment is [%s]", d.ID, m.Member, v.partitionNames(m.Assigned),
 					v.partitionNames(m.Target)))
@@ -160,10 +160,10 @@ func checkStableMeansConverged(v *view) []finding {
 	return all
 }
 
-// due is what a member that has converged has: its target, but for topics that it asks for by a
-// regular expression alone which was not looked at yet. It has nothing of those, whatever the
-// target says. Source: Kafka, CurrentAssignmentBuilder.
-func (m *Described) due() []kafka.TopicPartition {
+// expectedAssignment returns the assignment of a converged member. That is its target assignment,
+// without the topics that it subscribes to only through a regular expression that is not resolved
+// yet. Source: Kafka, CurrentAssignmentBuilder.
+func (m *Described) expectedAssignment() []kafka.TopicPartition {
 	if !m.Regex {
 		return m.Target
 	}
@@ -173,8 +173,8 @@ func (m *Described) due() []kafka.TopicPartition {
 	})
 }
 
-// checkStableClassic looks at a stable group of the classic protocol: what its members
-// have is what one leader gave out at once.
+// checkStableClassic checks that no partition of a stable classic group has two owners. All
+// assignments come from one SyncGroup request of the leader.
 func (v *view) checkStableClassic(d *Description) []finding {
 	var all []finding
 	holder := map[kafka.TopicPartition]MemberID{}

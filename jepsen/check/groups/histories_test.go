@@ -16,8 +16,8 @@ import (
 
 const historiesFile = "testdata/histories.txt"
 
-// TestHistories runs the histories of testdata/histories.txt: each invariant must fire for
-// what was planted for it, with a sentence one can understand.
+// TestHistories runs the histories of testdata/histories.txt. Each invariant must fail for at least
+// one of them.
 func TestHistories(t *testing.T) {
 	fired := map[string]bool{}
 	golden.Cases(t, historiesFile, func(_, script string) string {
@@ -34,7 +34,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// line is one line of a script, in its parts.
+// line is a parsed script line.
 type line struct {
 	words  []string
 	values map[string]string
@@ -52,7 +52,7 @@ func parseLine(text string) *line {
 	return l
 }
 
-// number reads a number that the test's author wrote.
+// number parses an integer and panics on failure.
 func number(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil {
@@ -73,7 +73,7 @@ func (l *line) has(word string) bool {
 	return is
 }
 
-// between reads A..B.
+// between parses a value of the form A..B.
 func (l *line) between(name string) (from, to int) {
 	low, high, _ := strings.Cut(l.values[name], "..")
 	if high == "" {
@@ -88,11 +88,11 @@ func (l *line) millis(name string) time.Duration {
 	return time.Duration(l.number(name, 0)) * time.Millisecond
 }
 
-// operation reads the id and the events of a line, and its outcome.
+// operation parses a line's ID, events and outcome.
 func (l *line) operation() check.Operation {
 	o := check.Operation{ID: l.number("id", 0), Return: check.Never}
-	call, answer := l.between("at")
-	o.Call, o.Return = check.Event(call), check.Event(answer)
+	call, ret := l.between("at")
+	o.Call, o.Return = check.Event(call), check.Event(ret)
 	switch {
 	case l.has("code"):
 		o.Outcome = check.Failed
@@ -190,7 +190,7 @@ func (l *line) ask(kind Kind) Ask {
 	return a
 }
 
-// description reads members as NAME:EPOCH:ASSIGNED:TARGET, with partitions by digits.
+// description parses members of the form NAME:EPOCH:ASSIGNED:TARGET, with one digit per partition.
 func (l *line) description() Description {
 	d := Description{Operation: l.operation(), Group: "g", Consumer: l.has("consumer"),
 		State: l.words[1], Epoch: Epoch(l.number("epoch", 0)),
@@ -210,7 +210,7 @@ func (l *line) description() Description {
 	return d
 }
 
-// A broken script must not pass for a history.
+// The parser must not silently drop a script's fields.
 func TestScriptsAreRead(t *testing.T) {
 	h := parseHistory(t, "beats m1 at=3..4 id=7 asked=2 told=2 consumer= ms=10..20 session=500")
 	want := Ask{Operation: check.Operation{ID: 7, Call: 3, Return: 4, Outcome: check.OK}, Kind: Beats,
@@ -221,7 +221,7 @@ func TestScriptsAreRead(t *testing.T) {
 	}
 }
 
-// A loading coordinator excuses a stale heartbeat in its own groups only.
+// A coordinator load permits a stale heartbeat only in that coordinator's groups.
 func TestLoadingExcusesOnlyItsGroups(t *testing.T) {
 	for group, want := range map[Group]check.Result{"g": check.Pass, "other": check.Fail} {
 		h := parseHistory(t, `syncs m1 id=1 at=1..2 asked=1 told=1

@@ -10,8 +10,8 @@ import (
 // Group is a group.id.
 type Group string
 
-// MemberID names one life of a member in its group: the classic protocol's coordinator
-// gives it, a member of the consumer protocol makes it.
+// MemberID identifies one incarnation of a member. The coordinator generates it in the classic
+// protocol, and the member in the consumer protocol.
 type MemberID string
 
 // InstanceID is a group.instance.id; "" for a dynamic member. Source: KIP-345.
@@ -21,10 +21,10 @@ type InstanceID string
 // protocol (KIP-848).
 type Epoch int32
 
-// NoEpoch goes with a commit of nobody's: a group that only keeps offsets.
+// NoEpoch is the epoch of a commit from a non-member, which uses the group only to store offsets.
 const NoEpoch Epoch = -1
 
-// Kind is what a member asks of its coordinator.
+// Kind is the type of a membership request.
 type Kind uint8
 
 const (
@@ -38,63 +38,63 @@ const (
 	Leaves
 )
 
-// Ask is one question of a member to its coordinator, and the answer.
+// Ask is a member's request to its coordinator, with the response.
 type Ask struct {
 	check.Operation
 	Kind     Kind
 	Group    Group
 	Member   MemberID
 	Instance InstanceID
-	// Given: the question named no member, and the answer gave it this id.
+	// Given is set if the request had no member ID, and the response assigned Member.
 	Given bool
-	// Consumer: the question belongs to the consumer protocol.
+	// Consumer is set for the consumer protocol.
 	Consumer bool
-	// Asked is the epoch that the question named, Told that of an answer without error.
+	// Asked is the epoch in the request, and Told the epoch in a successful response.
 	Asked, Told Epoch
-	// Subscribed are the topics that the member asks for, nil if the question does not say.
+	// Subscribed is the member's subscription, or nil if the request omits it.
 	Subscribed []kafka.TopicID
-	// Code is the answer's error, None where there was no answer.
+	// Code is the response's error code, or None if there was no response.
 	Code kafka.ErrorCode
-	// Sent and Answered are the times of the call and the return since the run began.
+	// Sent and Answered are the times of the call and the return, relative to the start of the run.
 	Sent, Answered time.Duration
-	// Owes: after the answer, the member may have partitions to give up, of which it was
-	// told, or of which an answer that got lost would have told it. Consumer protocol only.
+	// Owes is set if the member may have partitions to revoke after this response, including ones
+	// revoked by a lost response. Consumer protocol only.
 	Owes bool
-	// Session and Rebalance are the member's time-outs.
+	// Session and Rebalance are the member's timeouts.
 	Session, Rebalance time.Duration
 }
 
-// fine reports whether the answer vouches for the member: it is one of the group.
-func (a *Ask) fine() bool {
+// confirmed reports whether the response confirms that the member belongs to the group.
+func (a *Ask) confirmed() bool {
 	return a.Outcome != check.Unknown && (a.Code == kafka.None ||
 		a.Kind == Beats && !a.Consumer && a.Code == kafka.ErrRebalanceInProgress)
 }
 
-// Tenure is a time in which a member takes itself for the owner of a partition. In the
-// classic protocol each generation begins a new one.
+// Tenure is an interval in which a member considers itself the owner of a partition. In the classic
+// protocol, each generation starts a new one.
 type Tenure struct {
 	Group     Group
 	Member    MemberID
 	Consumer  bool
 	Partition kafka.TopicPartition
-	// Epoch is the generation, or member epoch, at which it was given.
+	// Epoch is the generation or member epoch in which the partition was assigned.
 	Epoch Epoch
-	// Begin is when the answer that gave it had come, End when the member had stopped
-	// to work on it, before it told anybody; check.Never if it never has.
+	// Begin is when the assignment arrived. End is when the member stopped processing the partition,
+	// before it notified the coordinator, or check.Never.
 	Begin, End check.Event
 }
 
-// Value is what is committed: an offset, and the metadata that tells commits apart.
+// Value is a committed offset with the metadata that identifies its commit.
 type Value struct {
 	Offset   kafka.Offset
 	Metadata string
 }
 
-// None is the value of a partition without a committed offset.
+// None returns the value of a partition without a committed offset.
 func None() Value { return Value{Offset: kafka.NoOffset} }
 
-// Commit is one partition's part of one OffsetCommit that was sent. What is sent again
-// is another commit, of another value: each may take effect.
+// Commit is one partition's part of an OffsetCommit request. A retry is a separate commit with a
+// different value, because each attempt may take effect.
 type Commit struct {
 	check.Operation
 	Group     Group
@@ -104,11 +104,11 @@ type Commit struct {
 	Epoch     Epoch
 	Partition kafka.TopicPartition
 	Value     Value
-	// Code is the answer's error, None where there was no answer.
+	// Code is the response's error code, or None if there was no response.
 	Code kafka.ErrorCode
 }
 
-// Read is one partition's part of an OffsetFetch. One that is not OK says nothing.
+// Read is one partition's part of an OffsetFetch. It is ignored unless its outcome is OK.
 type Read struct {
 	check.Operation
 	Group     Group
@@ -116,14 +116,14 @@ type Read struct {
 	Value     Value
 }
 
-// Delete takes a committed offset away: OffsetDelete, or DeleteGroups.
+// Delete is the removal of a committed offset by OffsetDelete or DeleteGroups.
 type Delete struct {
 	check.Operation
 	Group     Group
 	Partition kafka.TopicPartition
 }
 
-// Start is where a member began to read a partition that it was given.
+// Start is the offset at which a member began to consume a newly assigned partition.
 type Start struct {
 	ID        int
 	Group     Group
@@ -133,8 +133,8 @@ type Start struct {
 	Offset    kafka.Offset
 }
 
-// Take is a run of records, [From, To), that a member took from a partition and worked
-// on. If Skipped, it passed over them, as the broker said that they were deleted.
+// Take is a range of records, [From, To), that a member consumed. If Skipped is set, the member
+// skipped them because the broker reported them as deleted.
 type Take struct {
 	ID        int
 	Group     Group
@@ -145,14 +145,14 @@ type Take struct {
 	Skipped   bool
 }
 
-// Description is what DescribeGroups or ConsumerGroupDescribe told of a group.
+// Description is a DescribeGroups or ConsumerGroupDescribe response for one group.
 type Description struct {
 	check.Operation
 	Group    Group
 	Consumer bool
-	// State is Kafka's name of it: Stable, Reconciling, PreparingRebalance ...
+	// State is Kafka's name for the group state: Stable, Reconciling, PreparingRebalance ...
 	State string
-	// Epoch and AssignmentEpoch are those of a consumer group.
+	// Epoch and AssignmentEpoch are set only for the consumer protocol.
 	Epoch, AssignmentEpoch Epoch
 	Members                []Described
 }
@@ -161,80 +161,79 @@ type Description struct {
 type Described struct {
 	Member   MemberID
 	Instance InstanceID
-	// Epoch is the member epoch; Subscribed are the topics it asks for. Both are only
-	// known of a consumer group.
+	// Epoch and Subscribed are the member epoch and the subscription. Both are set only for the
+	// consumer protocol.
 	Epoch      Epoch
 	Subscribed []kafka.TopicID
-	// Regex: it asks for more topics, by a regular expression.
+	// Regex is set if the member also subscribes by regular expression.
 	Regex bool
-	// Assigned is what the member has, Target what it shall have. A description of a
-	// classic group has no target.
+	// Assigned and Target are the current and the target assignment. A classic group has no target
+	// assignment.
 	Assigned, Target []kafka.TopicPartition
 }
 
-// Topic is what is known of a topic that groups subscribe to.
+// Topic describes a topic that groups subscribe to.
 type Topic struct {
 	ID kafka.TopicID
-	// Partitions is how many it has had since before the first member joined.
+	// Partitions is the partition count before the first member joined.
 	Partitions int32
 }
 
-// End is what there was to read of a partition at the end of a run.
+// End is a partition's readable range at the end of a run.
 type End struct {
 	Partition     kafka.TopicPartition
 	LogStart, End kafka.Offset
 }
 
-// Settlement is what became of a group after the world had healed: it has to settle, and
-// to have read everything, within a bound.
+// Settlement records a group's progress after all faults healed. The group must converge and
+// consume every record within Bound.
 type Settlement struct {
 	Group Group
-	// Healed is when the world had healed; Settled when a description showed every
-	// living member, and no other, with all partitions divided among them; Finished
-	// when everything was read and committed. Both are negative if that never came.
+	// Healed is when all faults had healed. Settled is when a description first showed exactly the
+	// live members, with all partitions assigned. Finished is when every record was consumed and
+	// committed. The last two are negative if that never happened.
 	Healed, Settled, Finished time.Duration
-	// Bound is how long after Healed either may be.
+	// Bound is the time allowed after Healed for both Settled and Finished.
 	Bound time.Duration
-	// Ends are the partitions that the group had to read.
+	// Ends lists the partitions that the group had to consume.
 	Ends []End
-	// Story says what a group that did not settle looked like.
+	// Story describes the state of a group that did not converge.
 	Story string
 }
 
-// Load is a coordinator that came up again, and when it had first answered for a group.
+// Load records how long a restarted coordinator took to serve a group.
 type Load struct {
 	Group Group
-	// Began is when the broker was there again, Answered when it first served an
-	// OffsetFetch of the group; negative if it never did.
+	// Began is when the broker came back. Answered is when it first served an OffsetFetch for the
+	// group, or negative if it never did.
 	Began, Answered time.Duration
 	Bound           time.Duration
-	// Code is the last error before that.
+	// Code is the last error before Answered.
 	Code kafka.ErrorCode
 }
 
 // Rules describes the guarantees of the cluster under test.
 type Rules struct {
-	// Expires: an offset may expire as soon as no member subscribes to its topic. The
-	// retention is short, or clocks jump far enough to make it so.
+	// Expires allows an offset to expire as soon as no member subscribes to its topic, because of a
+	// short retention or large clock jumps.
 	Expires bool
-	// Vanishes: a group without members and offsets is forgotten, and with it its
-	// epoch.
+	// Vanishes allows a group without members and offsets to be deleted, which resets its epoch.
 	Vanishes bool
 }
 
-// Loading is a time in which a coordinator knew of no member, or did not know that another one had
-// taken over, as its process stood still. It then answers each Heartbeat of the classic protocol
-// without error, as Kafka does, so that members wait instead of joining anew. One that was replaced
-// may answer JoinGroup, too, with a generation that is over.
+// Loading is an interval in which a coordinator had not loaded its members yet, or was paused and
+// unaware that it had been replaced. Like Kafka, a loading coordinator returns no error for a
+// classic Heartbeat, so that members wait instead of rejoining. A replaced coordinator may also
+// respond to JoinGroup with a stale generation.
 type Loading struct{ From, To check.Event }
 
-// Coordinator has the loads of one group's coordinator. Its fields are as in History.
+// Coordinator holds the Reloads and Loading of a single group's coordinator; see History.
 type Coordinator struct {
 	Reloads []check.Event
 	Loading []Loading
 }
 
-// History is what members did and saw. The order within the slices does not matter.
+// History holds the members' operations and their results, in any order.
 type History struct {
 	Rules        Rules
 	Asks         []Ask
@@ -248,15 +247,15 @@ type History struct {
 	Topics       []Topic
 	Settlements  []Settlement
 	Loads        []Load
-	// Reloads are when a coordinator had read its log anew. What a group of the classic
-	// protocol has not written by then is forgotten: who left since its last generation was
-	// synchronised is a member again, until its session ends.
+	// Reloads are the events at which a coordinator had reloaded its log. A classic group loses its
+	// unpersisted state: a member that left after the last completed SyncGroup is a member again until
+	// its session expires.
 	Reloads []check.Event
-	// Loading are the times in which a coordinator read its log.
+	// Loading lists the intervals in which a coordinator was loading its log.
 	Loading []Loading
-	// Coordinators has the loads that concern a single group. Reloads and Loading apply to all groups,
-	// for an observer that cannot tell coordinators apart.
+	// Coordinators holds the loads that affect a single group. Reloads and Loading apply to all
+	// groups, for an observer that cannot distinguish coordinators.
 	Coordinators map[Group]Coordinator
-	// Names of topics make violations readable.
+	// Names holds the topic names for messages.
 	Names map[kafka.TopicID]string
 }

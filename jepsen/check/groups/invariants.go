@@ -7,17 +7,17 @@ import (
 	"odradek/jepsen/check"
 )
 
-// Invariant is one promise that a history is held against, group by group.
+// Invariant is a guarantee that is verified for each group of a history.
 type Invariant struct {
-	// Name is as in the literature on the protocols: G- for safety, GL- for liveness.
+	// Name identifies the invariant. The prefix is G- for safety and GL- for liveness.
 	Name string
 	// Doc states the guarantee in one or two sentences.
 	Doc string
-	// check looks at one group, and says what cannot be.
+	// check returns the violations in one group.
 	check func(v *view) []finding
 }
 
-// finding is a violation in the making.
+// finding is a violation without its invariant and group.
 type finding struct {
 	sentence   string
 	operations []int
@@ -27,27 +27,26 @@ func found(operations []int, format string, args ...any) finding {
 	return finding{fmt.Sprintf(format, args...), operations}
 }
 
-// Invariants returns all of them, in the order in which violations are reported.
+// Invariants returns every invariant, in the order in which violations are reported.
 func Invariants() []Invariant {
 	return slices.Concat(memberInvariants(), descriptionInvariants(), offsetInvariants(),
-		endInvariants())
+		livenessInvariants())
 }
 
-// violationsMax is how many violations of one invariant are reported of one group: the
-// first few tell the story.
+// violationsMax limits the violations reported per invariant and group, to keep reports readable.
 const violationsMax = 3
 
-// Run holds a history against every invariant.
+// Run checks a history against every invariant.
 func Run(h *History) check.Verdict {
 	var verdict check.Verdict
 	for _, v := range views(h) {
 		v.run(&verdict)
-		v.leaveOpen(&verdict)
+		v.addOpen(&verdict)
 	}
 	return verdict
 }
 
-// run holds one group against every invariant.
+// run checks one group against every invariant.
 func (v *view) run(verdict *check.Verdict) {
 	for _, invariant := range Invariants() {
 		findings := invariant.check(v)
@@ -64,8 +63,8 @@ func violation(name, promise string, group Group, f finding) check.Verdict {
 		About: about, Expected: promise, Came: f.sentence}}}
 }
 
-// leaveOpen takes over what a group's history leaves undecided.
-func (v *view) leaveOpen(verdict *check.Verdict) {
+// addOpen records the reasons why a group's history is inconclusive.
+func (v *view) addOpen(verdict *check.Verdict) {
 	for _, sentence := range v.open {
 		verdict.Add(check.Verdict{Result: check.Undecided,
 			Open: []string{fmt.Sprintf("group %s: %s", v.group, sentence)}})

@@ -10,8 +10,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// No invariant may object to a history of a group that kept its promises, and neither may
-// the search.
+// Histories of a correct group pass every invariant and the search.
 func TestLegalHistoriesPass(t *testing.T) {
 	suite.QuickChecks(t, 20)
 	for name, kind := range map[string]struct{ consumer, expires bool }{
@@ -19,16 +18,16 @@ func TestLegalHistoriesPass(t *testing.T) {
 		"consumer, expiring": {consumer: true, expires: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			judge := func(h *History) {
+			verify := func(h *History) {
 				if verdict, _ := RunSearched(h, check.Search{}); verdict.Result != check.Pass {
-					t.Fatalf("%v\n%s", verdict, story(h))
+					t.Fatalf("%v\n%s", verdict, formatHistory(h))
 				}
 			}
 			rapid.Check(t, func(t *rapid.T) {
-				judge(legalHistory(drawn{t}, kind.consumer, kind.expires, 150))
+				verify(legalHistory(drawn{t}, kind.consumer, kind.expires, 150))
 			})
 			for seed := range suite.Size[uint64](20, 800) {
-				judge(legalHistory(newSeeded(seed), kind.consumer, kind.expires, 400))
+				verify(legalHistory(newSeeded(seed), kind.consumer, kind.expires, 400))
 			}
 		})
 	}

@@ -8,7 +8,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// memberInvariants are about who is in a group, and who owns what.
+// memberInvariants cover group membership and partition ownership.
 func memberInvariants() []Invariant {
 	return []Invariant{
 		{"G-SingleOwner", "No two members that the coordinator considers live own the same partition " +
@@ -26,14 +26,13 @@ func memberInvariants() []Invariant {
 	}
 }
 
-// checkSingleOwner looks for two tenures that were certain at the same time:
+// checkSingleOwner finds two tenures of one partition whose confirmed intervals overlap:
 //
-//	a   begin |----------------| vouched
-//	b              begin |---------------| vouched
+//	a   begin |----------------| confirmed
+//	b              begin |---------------| confirmed
 //
-// Both of them have to be vouched for after the second began. The answer that gives a
-// partition may be under way for so long that it arrives at somebody who is no longer a
-// member.
+// Both must be confirmed after the second began, because an assignment can be delayed until its
+// recipient is no longer a member.
 func checkSingleOwner(v *view) []finding {
 	type certain struct {
 		*Tenure
@@ -41,8 +40,8 @@ func checkSingleOwner(v *view) []finding {
 	}
 	byPartition := map[kafka.TopicPartition][]certain{}
 	var all []finding
-	for _, t := range v.tenures { // by begin
-		until := v.vouched(t)
+	for _, t := range v.tenures { // sorted by Begin
+		until := v.confirmedUntil(t)
 		if until == 0 {
 			continue
 		}
@@ -62,7 +61,7 @@ func checkSingleOwner(v *view) []finding {
 
 func checkEpochMonotonic(v *view) []finding {
 	var all []finding
-	for _, l := range v.lives {
+	for _, l := range v.members {
 		all = append(all, v.checkMemberEpochs(l)...)
 	}
 	if v.history.Rules.Vanishes {
@@ -74,16 +73,16 @@ func checkEpochMonotonic(v *view) []finding {
 	return append(all, v.checkGroupEpochs()...)
 }
 
-// checkMemberEpochs sees that a member is never told of an older epoch than before. One
-// that joins again begins anew, and so does a copy of its joining that comes late. In the
-// classic protocol it goes on in its group, unless that has become empty and was replaced by a
-// consumer group: such a one takes a member under the id that it had, and counts from 1.
-func (v *view) checkMemberEpochs(l *life) []finding {
+// checkMemberEpochs checks that the epochs that a member receives never decrease. In the consumer
+// protocol, every join resets the comparison, including a delayed duplicate. A classic join does so
+// only if the group may have become empty and been replaced by a consumer group, which admits the
+// member under its old ID and restarts at epoch 1.
+func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 	var all []finding
-	var last *Ask // with the highest epoch that was told, of those that were over
+	var last *Ask // the completed request with the highest epoch
 	var pending []*Ask
 	replaced := v.consumer && v.history.Rules.Vanishes
-	for _, a := range l.asks {
+	for _, a := range l.requests {
 		for len(pending) > 0 && pending[0].Return < a.Call {
 			if last == nil || pending[0].Told >= last.Told {
 				last = pending[0]
@@ -100,7 +99,7 @@ func (v *view) checkMemberEpochs(l *life) []finding {
 			all = append(all, found([]int{last.ID, a.ID}, "%s received epoch %d in operation %d, and "+
 				"later epoch %d in operation %d", l.member, last.Told, last.ID, a.Told, a.ID))
 		}
-		if a.Consumer || a.Kind == Syncs { // what else was told, a crash may take back
+		if a.Consumer || a.Kind == Syncs { // a crash can undo any other epoch
 			pending = append(pending, a)
 			slices.SortFunc(pending, func(a, b *Ask) int { return cmp.Compare(a.Return, b.Return) })
 		}
@@ -108,13 +107,13 @@ func (v *view) checkMemberEpochs(l *life) []finding {
 	return all
 }
 
-// checkGenerations sees that no member of a group of the classic protocol is told of an
-// older generation than one that was synchronised before it asked. JoinGroup writes nothing, so a
-// coordinator that has been replaced unawares may answer it; the SyncGroup after it fails.
+// checkGenerations checks that no classic member receives a generation older than one that was
+// synced before its request. JoinGroup writes nothing to the log, so a coordinator that is unaware
+// of its replacement may still serve it. The following SyncGroup then fails.
 func (v *view) checkGenerations() []finding {
 	var all []finding
 	best := v.synchronised()
-	for _, a := range v.asks {
+	for _, a := range v.requests {
 		if a.Outcome != check.OK || a.Code != kafka.None || a.Kind == Leaves {
 			continue
 		}
@@ -130,11 +129,11 @@ func (v *view) checkGenerations() []finding {
 	return all
 }
 
-// record is who raised something to its highest so far, by the time of the return.
-type record []*Ask
+// syncHistory holds the SyncGroup requests that raised the highest generation, sorted by return.
+type syncHistory []*Ask
 
-// before is the highest that was over before an event, or nil.
-func (r record) before(at check.Event) *Ask {
+// before returns the request with the highest generation that completed before an event, or nil.
+func (r syncHistory) before(at check.Event) *Ask {
 	i, _ := slices.BinarySearchFunc(r, at, func(a *Ask, at check.Event) int {
 		return cmp.Compare(a.Return, at)
 	})
@@ -144,17 +143,17 @@ func (r record) before(at check.Event) *Ask {
 	return r[i-1]
 }
 
-// synchronised are the generations that are certainly in the log, each where it was first
-// seen to be.
-func (v *view) synchronised() record {
+// synchronised returns the generations that are certainly in the log, each with the first SyncGroup
+// that confirmed it.
+func (v *view) synchronised() syncHistory {
 	var all []*Ask
-	for _, a := range v.asks {
+	for _, a := range v.requests {
 		if a.Kind == Syncs && a.Outcome == check.OK && a.Code == kafka.None {
 			all = append(all, a)
 		}
 	}
 	slices.SortFunc(all, func(a, b *Ask) int { return cmp.Compare(a.Return, b.Return) })
-	var rising record
+	var rising syncHistory
 	for _, a := range all {
 		if len(rising) == 0 || a.Told > rising[len(rising)-1].Told {
 			rising = append(rising, a)
@@ -163,17 +162,18 @@ func (v *view) synchronised() record {
 	return rising
 }
 
-// checkGroupEpochs holds what descriptions of a consumer group tell against each other.
+// checkGroupEpochs checks that the epoch of a consumer group never decreases between descriptions.
 func (v *view) checkGroupEpochs() []finding {
 	var all []finding
 	byCall := slices.Clone(v.descriptions)
 	slices.SortFunc(byCall, func(a, b *Description) int { return cmp.Compare(a.Call, b.Call) })
 	next := 0
-	var last *Description // of those that were over, with the highest epoch
+	var last *Description // the completed description with the highest epoch
 	for _, d := range byCall {
 		for ; next < len(v.descriptions) && v.descriptions[next].Return < d.Call; next++ {
-			if over := v.descriptions[next]; over.Consumer && (last == nil || over.Epoch > last.Epoch) {
-				last = over
+			if completed := v.descriptions[next]; completed.Consumer &&
+				(last == nil || completed.Epoch > last.Epoch) {
+				last = completed
 			}
 		}
 		if d.Consumer && last != nil && d.Epoch < last.Epoch {
@@ -184,12 +184,12 @@ func (v *view) checkGroupEpochs() []finding {
 	return all
 }
 
-// checkUniqueIDs looks for ids that were given twice: by a process that has forgotten what it
-// gave before, or that makes them from the same numbers.
+// checkUniqueIDs finds member IDs that were assigned twice, for example by a coordinator that lost
+// its state or reused its random numbers.
 func checkUniqueIDs(v *view) []finding {
 	var all []finding
 	given := map[MemberID]*Ask{}
-	for _, a := range v.asks {
+	for _, a := range v.requests {
 		if !a.Given {
 			continue
 		}
@@ -202,21 +202,21 @@ func checkUniqueIDs(v *view) []finding {
 	return all
 }
 
-// checkStaticIdentity looks for a member that is vouched for after another one with the
-// same instance id certainly was in the group, and had joined later.
+// checkStaticIdentity finds a static member whose requests still succeed after a newer member with
+// the same instance ID has certainly joined.
 func checkStaticIdentity(v *view) []finding {
 	var all []finding
-	for _, l := range v.lives {
+	for _, l := range v.members {
 		if l.instance == "" || l.first == check.Never {
 			continue
 		}
-		for _, old := range v.lives {
+		for _, old := range v.members {
 			if old.instance != l.instance || old.member == l.member || old.last <= l.first ||
-				len(old.asks) == 0 || old.asks[0].Call >= l.asks[0].Call {
+				len(old.requests) == 0 || old.requests[0].Call >= l.requests[0].Call {
 				continue
 			}
-			// Both were vouched for: the one that joined later is who the id stands for.
-			if by, kind := v.vouchedAfter(old, l.first); by != 0 && old.first < l.asks[0].Call {
+			// Both were confirmed, so the instance ID belongs to the member that joined later.
+			if by, kind := v.successAfter(old, l.first); by != 0 && old.first < l.requests[0].Call {
 				all = append(all, found([]int{by}, "%s has held instance ID %s since event %d, but a later "+
 					"%s from its predecessor %s succeeded (operation %d)", l.member,
 					l.instance, l.first, kind, old.member, by))
@@ -226,17 +226,16 @@ func checkStaticIdentity(v *view) []finding {
 	return all
 }
 
-// vouchedAfter finds a question of a member that was sent after an event and granted.
-func (v *view) vouchedAfter(l *life, after check.Event) (operation int, kind string) {
-	// A member of the consumer protocol that begins again at epoch 0 may have taken the
-	// instance id back.
-	if slices.ContainsFunc(l.asks, func(a *Ask) bool {
+// successAfter finds a successful request or commit that a member sent after an event.
+func (v *view) successAfter(l *memberHistory, after check.Event) (operation int, kind string) {
+	// A consumer-protocol member that rejoins at epoch 0 may have reclaimed the instance ID.
+	if slices.ContainsFunc(l.requests, func(a *Ask) bool {
 		return a.Consumer && a.Kind == Joins && a.Call > l.first
 	}) {
 		return 0, ""
 	}
-	for _, a := range l.asks {
-		if a.Call > after && a.fine() && a.Kind != Leaves {
+	for _, a := range l.requests {
+		if a.Call > after && a.confirmed() && a.Kind != Leaves {
 			return a.ID, "request"
 		}
 	}
@@ -248,22 +247,22 @@ func (v *view) vouchedAfter(l *life, after check.Event) (operation int, kind str
 	return 0, ""
 }
 
-// checkMemberExpiry looks for members that are told to be unknown although, not long ago,
-// they were vouched for. "Not long" counts from when the question was sent.
+// checkMemberExpiry finds members that receive UNKNOWN_MEMBER_ID before their timeouts can have
+// expired. The timeouts count from when the last confirmed request was sent.
 func (v *view) checkMemberExpiry() []finding {
 	var all []finding
-	for _, l := range v.lives {
+	for _, l := range v.members {
 		synced := Epoch(-1)
-		var alive *Ask // the last sign of life that nobody can have overlooked
-		for _, a := range l.asks {
+		var alive *Ask // the last request that certainly renewed the session
+		for _, a := range l.requests {
 			if a.Kind == Leaves && a.Outcome == check.Unknown {
 				break // it may end the membership at any later time
 			}
 			switch {
 			case a.Outcome == check.Unknown:
-				// It may have had its effect, but that ends no session.
+				// The request may have taken effect, but cannot have ended the session.
 			case a.Kind == Leaves || a.Kind == Joins && !a.Consumer:
-				// A member that joins is waited for; what is in no log yet, a crash may take.
+				// A joining member waits for the rebalance, and a crash can lose its unpersisted state.
 				alive, synced = nil, -1
 			case a.Code == kafka.ErrUnknownMemberID:
 				if alive != nil && alive.Return < a.Call && !v.replaced(l, a.Return) &&
@@ -275,12 +274,12 @@ func (v *view) checkMemberExpiry() []finding {
 				}
 				alive = nil
 			case a.Code != kafka.None:
-				alive = nil // also a rebalance, which may have begun long before
+				alive = nil // includes a rebalance, which may have begun long before
 			case a.Kind == Syncs:
-				// Its session may go on from when it joined, which can be long ago.
+				// The session may still count from the JoinGroup, which can be long ago.
 				alive, synced = nil, a.Told
 			case a.Owes:
-				alive = nil // the time for giving up a partition may have begun long before
+				alive = nil // the revocation timeout may have started long before
 			case a.Consumer || a.Told == synced:
 				alive = a
 			}
@@ -289,10 +288,10 @@ func (v *view) checkMemberExpiry() []finding {
 	return all
 }
 
-// replaced reports whether another member with the same instance id may have taken the
-// place of one before an event.
-func (v *view) replaced(l *life, before check.Event) bool {
-	return l.instance != "" && slices.ContainsFunc(v.asks, func(a *Ask) bool {
+// replaced reports whether another member with the same instance ID may have replaced l before an
+// event.
+func (v *view) replaced(l *memberHistory, before check.Event) bool {
+	return l.instance != "" && slices.ContainsFunc(v.requests, func(a *Ask) bool {
 		return a.Instance == l.instance && a.Member != l.member && a.Kind == Joins && a.Call < before
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// join has a client ask for membership.
+// join sends a client's join request.
 func (m *model) join(c *modelClient) {
 	m.lose(c)
 	if m.consumer || c.id == "" {
@@ -17,7 +17,7 @@ func (m *model) join(c *modelClient) {
 	}
 	id, instance := c.id, c.instance
 	var f *modelFlight
-	f = m.ask(c, Joins, func(a *Ask) {
+	f = m.request(c, Joins, func(a *Ask) {
 		for other, member := range m.members {
 			if instance != "" && member.instance == instance && other != id {
 				if m.consumer {
@@ -27,7 +27,7 @@ func (m *model) join(c *modelClient) {
 				if member.joining != nil {
 					member.joining.held = false
 				}
-				delete(m.members, other) // the older one is fenced
+				delete(m.members, other) // fence the older member
 			}
 		}
 		member := m.members[id]
@@ -49,7 +49,7 @@ func (m *model) join(c *modelClient) {
 		f.held = true
 	}, func(a *Ask) {
 		if m.consumer {
-			m.heard(c, a)
+			m.handleHeartbeatResponse(c, a)
 			return
 		}
 		member := m.members[c.id]
@@ -58,13 +58,13 @@ func (m *model) join(c *modelClient) {
 			c.id = ""
 			return
 		}
-		// The generation that it was told of is the one that it joined.
+		// The response carries the generation that the member joined.
 		a.Told = member.epoch
 		c.epoch = a.Told
 	})
 }
 
-// complete ends a rebalance that waits for nobody.
+// complete finishes a classic rebalance once every member has rejoined.
 func (m *model) complete() {
 	if m.consumer || m.preparing == 0 || len(m.members) == 0 {
 		return
@@ -84,11 +84,11 @@ func (m *model) complete() {
 	m.drop()
 }
 
-// sync has a client of the classic protocol ask for its partitions.
+// sync sends a classic client's SyncGroup.
 func (m *model) sync(c *modelClient) {
 	id, epoch := c.id, c.epoch
 	var given []kafka.Partition
-	m.ask(c, Syncs, func(a *Ask) {
+	m.request(c, Syncs, func(a *Ask) {
 		member := m.members[id]
 		switch {
 		case member == nil:
@@ -103,14 +103,14 @@ func (m *model) sync(c *modelClient) {
 		}
 		member.seen, a.Told = m.now, epoch
 		for p := range kafka.Partition(modelPartitions) {
-			if m.wanted(p) == id {
+			if m.targetOwner(p) == id {
 				given = append(given, p)
 			}
 		}
 		member.owned = given
 	}, func(a *Ask) {
 		if a.Code != kafka.None {
-			m.refused(c, a.Code)
+			m.handleError(c, a.Code)
 			return
 		}
 		c.synced = true
@@ -120,8 +120,8 @@ func (m *model) sync(c *modelClient) {
 	})
 }
 
-// refused has a client do what it must after an error.
-func (m *model) refused(c *modelClient, code kafka.ErrorCode) {
+// handleError resets a client after an error response.
+func (m *model) handleError(c *modelClient, code kafka.ErrorCode) {
 	id := c.id
 	m.lose(c)
 	if m.consumer || code == kafka.ErrUnknownMemberID || code == kafka.ErrFencedInstanceID {
@@ -130,10 +130,10 @@ func (m *model) refused(c *modelClient, code kafka.ErrorCode) {
 	c.id = id
 }
 
-func (m *model) beat(c *modelClient) {
+func (m *model) heartbeat(c *modelClient) {
 	id, epoch := c.id, c.epoch
 	owned := m.ownedBy(c)
-	m.ask(c, Beats, func(a *Ask) {
+	m.request(c, Beats, func(a *Ask) {
 		member := m.members[id]
 		switch {
 		case member == nil:
@@ -155,15 +155,15 @@ func (m *model) beat(c *modelClient) {
 	}, func(a *Ask) {
 		switch {
 		case m.consumer:
-			m.heard(c, a)
+			m.handleHeartbeatResponse(c, a)
 		case a.Code != kafka.None:
-			m.refused(c, a.Code)
+			m.handleError(c, a.Code)
 		}
 	})
 }
 
-// reconcile moves a member of the consumer protocol towards its target: it gives up
-// first, and gets only what nobody has.
+// reconcile moves a consumer-protocol member towards its target assignment. The member revokes
+// partitions first, and receives only unowned ones.
 func (m *model) reconcile(member *modelMember, reported []kafka.Partition) {
 	taken := func(p kafka.Partition) bool {
 		for _, other := range m.members {
@@ -180,7 +180,7 @@ func (m *model) reconcile(member *modelMember, reported []kafka.Partition) {
 		return
 	}
 	for _, p := range slices.Clone(member.owned) {
-		if m.wanted(p) != member.id {
+		if m.targetOwner(p) != member.id {
 			member.owned = slices.DeleteFunc(member.owned, func(o kafka.Partition) bool { return o == p })
 			if slices.Contains(reported, p) {
 				member.revoking = append(member.revoking, p)
@@ -193,22 +193,22 @@ func (m *model) reconcile(member *modelMember, reported []kafka.Partition) {
 	}
 	member.epoch = m.epoch
 	for p := range kafka.Partition(modelPartitions) {
-		if m.wanted(p) == member.id && !taken(p) {
+		if m.targetOwner(p) == member.id && !taken(p) {
 			member.owned = append(member.owned, p)
 		}
 	}
 }
 
-// heard has a client of the consumer protocol take in an answer.
-func (m *model) heard(c *modelClient, a *Ask) {
+// handleHeartbeatResponse applies a ConsumerGroupHeartbeat response at the client.
+func (m *model) handleHeartbeatResponse(c *modelClient, a *Ask) {
 	if a.Code != kafka.None {
-		m.refused(c, a.Code)
+		m.handleError(c, a.Code)
 		return
 	}
 	c.epoch = a.Told
 	member := m.members[c.id]
 	if member == nil || member.epoch != c.epoch {
-		c.owes = true // the answer is older than what the coordinator has by now
+		c.owes = true // the response is older than the coordinator's state
 		return
 	}
 	for p := range kafka.Partition(modelPartitions) {
@@ -222,11 +222,11 @@ func (m *model) heard(c *modelClient, a *Ask) {
 	c.owes = len(member.revoking) > 0
 }
 
-// leave has a client go.
+// leave sends a client's leave request.
 func (m *model) leave(c *modelClient) {
 	id := c.id
 	m.lose(c)
-	m.ask(c, Leaves, func(a *Ask) {
+	m.request(c, Leaves, func(a *Ask) {
 		if m.members[id] == nil {
 			a.Code = kafka.ErrUnknownMemberID
 			return
@@ -235,7 +235,7 @@ func (m *model) leave(c *modelClient) {
 	}, func(*Ask) { c.id = "" })
 }
 
-// commit has a client commit where it is, or was.
+// commit sends an OffsetCommit.
 func (m *model) commit(c *modelClient, p kafka.Partition, at kafka.Offset) {
 	m.values++
 	index := len(m.h.Commits)
@@ -265,7 +265,8 @@ func (m *model) commit(c *modelClient, p kafka.Partition, at kafka.Offset) {
 	})
 }
 
-// fetchOffset has somebody ask for a committed offset; an owner begins to read there.
+// fetchOffset sends an OffsetFetch. If the client owns the partition, it starts consuming at the
+// result.
 func (m *model) fetchOffset(c *modelClient, p kafka.Partition) {
 	if c.busy {
 		return

@@ -35,8 +35,8 @@ const (
 	modelLogEnd     = 1000
 )
 
-// model is a group whose coordinator keeps every promise, seen by clients through a bad
-// network and through crashes of their own. What it records is a legal history.
+// model is a group with a correct coordinator, an unreliable network and clients that crash. It
+// records a legal history.
 type model struct {
 	chooser
 	h        History
@@ -47,14 +47,14 @@ type model struct {
 	clients  []*modelClient
 	flights  []*modelFlight
 
-	// The coordinator.
+	// Coordinator state.
 	epoch     Epoch
-	preparing check.Event // since when a rebalance waits for members, or 0
+	preparing check.Event // start of the current join phase, or 0
 	members   map[MemberID]*modelMember
 	committed map[kafka.Partition]Value
 }
 
-// modelMember is a member as the coordinator has it.
+// modelMember is the coordinator's state for a member.
 type modelMember struct {
 	id       MemberID
 	instance InstanceID
@@ -63,13 +63,13 @@ type modelMember struct {
 	epoch    Epoch
 	synced   bool
 	owned    []kafka.Partition
-	// revoking are those that a member of the consumer protocol has to give up, since
-	// the event.
+	// revoking holds the partitions that a consumer-protocol member must revoke, and since is when the
+	// revocation began.
 	revoking []kafka.Partition
 	since    check.Event
 }
 
-// modelClient is a member as it sees itself.
+// modelClient is a member's own state.
 type modelClient struct {
 	process  int
 	id       MemberID
@@ -81,24 +81,24 @@ type modelClient struct {
 	busy     bool
 }
 
-// cursor is where a client reads a partition.
+// cursor is a client's position in a partition.
 type cursor struct {
-	tenure  int // in the history
+	tenure  int // index in h.Tenures
 	started bool
 	at      kafka.Offset
 }
 
-// modelFlight is a question under way.
+// modelFlight is a request in flight.
 type modelFlight struct {
 	client    *modelClient
 	process   func()
-	answer    func(lost bool)
+	respond   func(lost bool)
 	processed bool
-	held      bool // the coordinator does not answer yet
-	orphan    bool // nobody waits for the answer
+	held      bool // the coordinator is delaying the response
+	orphan    bool // the client no longer waits for the response
 }
 
-// legalHistory runs the model to its end.
+// legalHistory runs the model and returns its history.
 func legalHistory(c chooser, consumer, expires bool, steps int) *History {
 	m := &model{chooser: c, consumer: consumer, members: map[MemberID]*modelMember{},
 		committed: map[kafka.Partition]Value{}}
@@ -121,7 +121,7 @@ func legalHistory(c chooser, consumer, expires bool, steps int) *History {
 		case 5:
 			m.deliver()
 		default:
-			m.accident()
+			m.randomEvent()
 		}
 	}
 	return &m.h
@@ -141,15 +141,15 @@ func partition(p kafka.Partition) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: kafka.TopicID{modelTopic}, Partition: p}
 }
 
-// send enters a question, and returns the index for its answer.
-func (m *model) send(c *modelClient, process func(), answer func(lost bool)) *modelFlight {
-	f := &modelFlight{client: c, process: process, answer: answer}
+// send puts a request in flight.
+func (m *model) send(c *modelClient, process func(), respond func(lost bool)) *modelFlight {
+	f := &modelFlight{client: c, process: process, respond: respond}
 	c.busy = true
 	m.flights = append(m.flights, f)
 	return f
 }
 
-// arrive has the coordinator take in a question.
+// arrive delivers a random request to the coordinator.
 func (m *model) arrive() {
 	for range 3 {
 		if len(m.flights) == 0 {
@@ -165,7 +165,7 @@ func (m *model) arrive() {
 	}
 }
 
-// deliver has an answer come to its client.
+// deliver delivers a random response to its client.
 func (m *model) deliver() {
 	for range 3 {
 		if len(m.flights) == 0 {
@@ -175,33 +175,33 @@ func (m *model) deliver() {
 		if f.processed && !f.held && !f.orphan {
 			f.client.busy = false
 			f.orphan = true
-			f.answer(false)
+			f.respond(false)
 			m.drop()
 			return
 		}
 	}
 }
 
-// drop forgets flights that are over.
+// drop removes completed requests.
 func (m *model) drop() {
 	m.flights = slices.DeleteFunc(m.flights, func(f *modelFlight) bool {
 		return f.processed && f.orphan && !f.held
 	})
 }
 
-// accident has something go wrong, or time pass.
-func (m *model) accident() {
+// randomEvent injects a fault, advances time, describes the group or fetches an offset.
+func (m *model) randomEvent() {
 	switch m.choose(5) {
-	case 0: // a connection breaks: its request may still be under way
+	case 0: // a connection breaks; its request may still arrive
 		for _, f := range m.flights {
 			if !f.orphan && m.choose(3) == 0 {
 				f.orphan, f.client.busy = true, false
-				f.answer(true)
+				f.respond(true)
 				break
 			}
 		}
 		m.drop()
-	case 1: // a client crashes, and begins anew
+	case 1: // a client crashes and restarts
 		c := m.clients[m.choose(len(m.clients))]
 		if !c.busy {
 			m.lose(c)
@@ -217,7 +217,7 @@ func (m *model) accident() {
 	}
 }
 
-// expire throws out who was silent for too long, or keeps a rebalance waiting.
+// expire removes members whose session or rebalance timeout has expired.
 func (m *model) expire() {
 	for _, id := range m.order() {
 		member := m.members[id]
@@ -233,7 +233,7 @@ func (m *model) expire() {
 	m.complete()
 }
 
-// order lists the members in an order.
+// order returns the sorted member IDs.
 func (m *model) order() []MemberID {
 	var ids []MemberID
 	for id := range m.members {
@@ -255,8 +255,8 @@ func (m *model) remove(id MemberID) {
 	}
 }
 
-// wanted is who shall have a partition.
-func (m *model) wanted(p kafka.Partition) MemberID {
+// targetOwner returns a partition's owner in the target assignment.
+func (m *model) targetOwner(p kafka.Partition) MemberID {
 	ids := m.order()
 	if len(ids) == 0 {
 		return ""
@@ -264,7 +264,7 @@ func (m *model) wanted(p kafka.Partition) MemberID {
 	return ids[(int(p)+int(m.epoch))%len(ids)]
 }
 
-// lose has a client give everything up.
+// lose releases all of a client's partitions and resets its epoch.
 func (m *model) lose(c *modelClient) {
 	for p := range modelPartitions {
 		m.release(c, kafka.Partition(p))
@@ -288,7 +288,7 @@ func (m *model) take(c *modelClient, p kafka.Partition) {
 		Partition: partition(p), Epoch: c.epoch, Begin: m.tick(), End: check.Never})
 }
 
-// begin has an idle client do something.
+// begin starts an idle client's next action.
 func (m *model) begin(c *modelClient) {
 	if c.busy {
 		return
@@ -317,7 +317,7 @@ func (m *model) begin(c *modelClient) {
 	case m.choose(12) == 0:
 		m.leave(c)
 	default:
-		m.beat(c)
+		m.heartbeat(c)
 	}
 }
 
@@ -331,9 +331,9 @@ func (m *model) ownedBy(c *modelClient) []kafka.Partition {
 	return all
 }
 
-// ask enters a question to the coordinator; process gives the code and the epoch told.
-func (m *model) ask(c *modelClient, kind Kind, process func(a *Ask),
-	answer func(a *Ask)) *modelFlight {
+// request records and sends a membership request. process sets the response's error code and epoch.
+func (m *model) request(c *modelClient, kind Kind, process func(a *Ask),
+	respond func(a *Ask)) *modelFlight {
 	index := len(m.h.Asks)
 	m.h.Asks = append(m.h.Asks, Ask{Operation: m.operation(c.process), Kind: kind, Group: "g",
 		Member: c.id, Instance: c.instance, Consumer: m.consumer, Asked: c.epoch,
@@ -348,7 +348,7 @@ func (m *model) ask(c *modelClient, kind Kind, process func(a *Ask),
 		if lost {
 			c.owes = true
 			if kind == Joins || kind == Syncs || kind == Leaves {
-				m.lose(c) // it begins anew
+				m.lose(c) // rejoin as a new member
 				c.id = ""
 			}
 			return
@@ -358,7 +358,7 @@ func (m *model) ask(c *modelClient, kind Kind, process func(a *Ask),
 		if a.Code != kafka.None {
 			a.Outcome = check.Failed
 		}
-		answer(a)
+		respond(a)
 		a.Owes = c.owes
 	})
 }
@@ -374,7 +374,7 @@ func (m *model) describe() {
 			one.Assigned = append(one.Assigned, partition(p))
 		}
 		for p := range kafka.Partition(modelPartitions) {
-			if m.consumer && m.wanted(p) == id {
+			if m.consumer && m.targetOwner(p) == id {
 				one.Target = append(one.Target, partition(p))
 			}
 		}
@@ -391,8 +391,8 @@ func (m *model) describe() {
 	m.h.Descriptions = append(m.h.Descriptions, d)
 }
 
-// story lists a history, for failures.
-func story(h *History) string {
+// formatHistory lists a history's operations for failure messages.
+func formatHistory(h *History) string {
 	text := ""
 	for _, a := range h.Asks {
 		text += fmt.Sprintf("%+v\n", a)

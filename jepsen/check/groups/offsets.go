@@ -9,7 +9,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// offsetInvariants are about committed offsets, and what was read by them.
+// offsetInvariants cover committed offsets and the positions at which members resume.
 func offsetInvariants() []Invariant {
 	return []Invariant{
 		{"G-OffsetStable", "OffsetFetch returns the latest committed offset, never a stale or " +
@@ -46,8 +46,8 @@ func checkOffsetStable(v *view) []finding {
 	return all
 }
 
-// checkOffsetExpiry finds fetches that were told of no offset where there was one that
-// nothing can have taken away.
+// checkOffsetExpiry finds fetches that returned no offset although the committed offset cannot have
+// expired or been deleted.
 func (v *view) checkOffsetExpiry() []finding {
 	var all []finding
 	for _, r := range v.registers {
@@ -59,7 +59,7 @@ func (v *view) checkOffsetExpiry() []finding {
 	return all
 }
 
-// conflicting tells of two zones that cannot be.
+// conflicting describes two conflicting zones.
 func (v *view) conflicting(r *register, a, b *zone) finding {
 	return found([]int{a.first.ID, a.last.ID, b.first.ID, b.last.ID},
 		"%s: the committed offset was %d %q from event %d (operation %d) to event %d (operation %d), "+
@@ -69,15 +69,16 @@ func (v *view) conflicting(r *register, a, b *zone) finding {
 		max(b.f(), b.s()), b.first.ID)
 }
 
-// span is a time, from one event to another.
+// span is an interval between two events.
 type span struct{ from, to check.Event }
 
-// attended are the times at which some member certainly subscribed to a topic: it asked for
-// nothing else, or had one of its partitions and had not unsubscribed.
-func (v *view) attended(topic kafka.TopicID) []span {
+// subscribedSpans returns the merged intervals in which some member certainly subscribed to a
+// topic: all its subscriptions included the topic, or it owned one of the partitions and had not
+// unsubscribed.
+func (v *view) subscribedSpans(topic kafka.TopicID) []span {
 	var certain []span
-	for _, l := range v.lives {
-		if l.wants(topic) {
+	for _, l := range v.members {
+		if l.alwaysSubscribed(topic) {
 			certain = append(certain, l.memberships(v.consumer)...)
 		}
 	}
@@ -85,7 +86,7 @@ func (v *view) attended(topic kafka.TopicID) []span {
 		if t.Partition.Topic != topic {
 			continue
 		}
-		if until := min(v.vouched(t), v.unsubscribed(t)); until > t.Begin {
+		if until := min(v.confirmedUntil(t), v.unsubscribed(t)); until > t.Begin {
 			certain = append(certain, span{t.Begin, until})
 		}
 	}
@@ -101,32 +102,32 @@ func (v *view) attended(topic kafka.TopicID) []span {
 	return all
 }
 
-// unsubscribed is from when the member of a tenure may not subscribe to its topic, check.Never if
-// it does throughout. In a consumer group a subscription changes with the request that says so, and
-// the member keeps its partitions until it has revoked them.
+// unsubscribed returns the event from which a tenure's member may have unsubscribed from the topic,
+// or check.Never. In a consumer group, a subscription changes as soon as the request is processed,
+// but the member keeps its partitions until it has revoked them.
 func (v *view) unsubscribed(t *Tenure) check.Event {
 	from, l := check.Never, v.byMember[t.Member]
 	if l == nil || !v.consumer {
 		return from
 	}
-	for _, a := range l.asks {
+	for _, a := range l.requests {
 		switch {
 		case a.Subscribed == nil:
 		case !slices.Contains(a.Subscribed, t.Partition.Topic):
 			from = min(from, a.Call)
-		case a.fine() && a.Return <= t.Begin:
+		case a.confirmed() && a.Return <= t.Begin:
 			from = check.Never
 		}
 	}
 	return from
 }
 
-// emptied says of a fetch of a register that found nothing whether the offset may have
-// been taken away since it was last committed for sure.
+// emptied returns a predicate for fetches that found no offset. It reports whether the offset may
+// have expired or been deleted since the last successful commit.
 func (v *view) emptied(r *register) func(*Read) bool {
-	var attended []span
+	var subscribed []span
 	if v.history.Rules.Expires {
-		attended = v.attended(r.partition.Topic)
+		subscribed = v.subscribedSpans(r.partition.Topic)
 	}
 	return func(read *Read) bool {
 		since := span{0, read.Return}
@@ -140,7 +141,7 @@ func (v *view) emptied(r *register) func(*Read) bool {
 				return true
 			}
 		}
-		return v.history.Rules.Expires && !slices.ContainsFunc(attended, func(s span) bool {
+		return v.history.Rules.Expires && !slices.ContainsFunc(subscribed, func(s span) bool {
 			return s.from < since.from && s.to > since.to
 		})
 	}
@@ -189,34 +190,35 @@ func checkFencedCommit(v *view) []finding {
 	return all
 }
 
-// ended finds what ended a commit's member for good before the commit was sent: it left,
-// or was told that it is not one any more; nil if it is not certain to have ended.
+// ended returns the request that proves that c's member was permanently removed before c was sent:
+// a successful leave, or a failure with UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. It returns nil if
+// there is none.
 //
-// In the classic protocol that is in no log before the next generation is synchronised, here
-// as in Kafka, and a coordinator that loads its groups meanwhile has the member back until its
-// session ends. Nobody else has its partitions then: that would take the next generation.
+// As in Kafka, the classic protocol does not persist a removal until the next generation is synced.
+// A coordinator that reloads before then restores the member until its session expires. No other
+// member can own its partitions meanwhile, because that requires the next generation.
 func (v *view) ended(c *Commit) *Ask {
 	l := v.byMember[c.Member]
 	if l == nil {
 		return nil
 	}
 	var end *Ask
-	for _, a := range l.asks {
-		over := a.Outcome == check.OK && a.Kind == Leaves && a.Code == kafka.None ||
+	for _, a := range l.requests {
+		removed := a.Outcome == check.OK && a.Kind == Leaves && a.Code == kafka.None ||
 			a.Outcome == check.Failed && (a.Code == kafka.ErrUnknownMemberID ||
 				a.Code == kafka.ErrFencedInstanceID)
-		over = over && (a.Consumer || !v.history.reloaded(a.Group, a.Call, c.Return))
+		removed = removed && (a.Consumer || !v.history.reloaded(a.Group, a.Call, c.Return))
 		switch {
-		case over && a.Return < c.Call && end == nil:
+		case removed && a.Return < c.Call && end == nil:
 			end = a
 		case a.Kind == Joins && a.Consumer && end != nil:
-			return nil // its id may have come back
+			return nil // the member may have rejoined with the same ID
 		}
 	}
 	return end
 }
 
-// reloaded reports whether a group's coordinator may have read its log between two events.
+// reloaded reports whether a group's coordinator may have reloaded its log between two events.
 func (h *History) reloaded(group Group, from, to check.Event) bool {
 	between := func(at check.Event) bool { return from < at && at < to }
 	return slices.ContainsFunc(h.Reloads, between) ||
@@ -226,7 +228,7 @@ func (h *History) reloaded(group Group, from, to check.Event) bool {
 func checkCommitBeforeRevoke(v *view) []finding {
 	type partition struct {
 		read ranges
-		next int // of the takes
+		next int // index of the next take
 	}
 	byPartition := map[kafka.TopicPartition]*partition{}
 	takes := map[kafka.TopicPartition][]*Take{}
@@ -234,7 +236,7 @@ func checkCommitBeforeRevoke(v *view) []finding {
 		takes[t.Partition] = append(takes[t.Partition], t)
 	}
 	var all []finding
-	for _, s := range v.starts { // by time
+	for _, s := range v.starts { // sorted by time
 		p := byPartition[s.Partition]
 		if p == nil {
 			p = &partition{}
@@ -253,10 +255,10 @@ func checkCommitBeforeRevoke(v *view) []finding {
 	return all
 }
 
-// ranges are runs of offsets, apart from each other and in order: [from, to).
+// ranges is a sorted list of disjoint offset ranges [from, to).
 type ranges []struct{ from, to kafka.Offset }
 
-// add adds [from, to).
+// add adds [from, to), merging ranges that overlap or touch.
 func (r *ranges) add(from, to kafka.Offset) {
 	if from >= to {
 		return

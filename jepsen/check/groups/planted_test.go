@@ -11,22 +11,22 @@ import (
 	"odradek/jepsen/check"
 )
 
-// planted are ways to make a legal history impossible. Each returns false when the
-// history has nothing to spoil in that way.
+// planted maps invariant names to mutations that make a legal history violate them. A mutation
+// returns false if it does not apply to the history.
 func planted() map[string]map[string]func(c chooser, h *History) bool {
 	return map[string]map[string]func(c chooser, h *History) bool{
 		"G-SingleOwner":    {"two owners": plantTwoOwners},
 		"G-EpochMonotonic": {"an older epoch": plantOldEpoch, "an older group": plantOldGroup},
 		"G-UniqueMemberID": {"an id": plantSameID},
-		"G-StaticIdentity": {"an old member is heard": plantSameInstance},
-		"G-NoEarlyExpiry":  {"a lively member": plantUnknown, "an offset": plantNothing},
+		"G-StaticIdentity": {"old member not fenced": plantSameInstance},
+		"G-NoEarlyExpiry":  {"a live member": plantUnknown, "an offset": plantLostOffset},
 		"G-LegalTarget":    {"two targets": plantTwoTargets, "no target": plantNoTarget},
 		"G-ValidMemberEpoch": {"above the group's": plantHighEpoch,
 			"two holders": plantTwoHolders},
 		"G-StableMeansConverged": {"not its target": plantUnfinished},
 		"G-OffsetStable":         {"an old offset": plantOldOffset, "made up": plantMadeUp},
-		"G-FencedCommitNoEffect": {"refused and seen": plantRefusedSeen,
-			"after it was gone": plantAfterTheEnd, "of an old generation": plantOldGeneration},
+		"G-FencedCommitNoEffect": {"rejected but read": plantRejectedCommitSeen,
+			"after it was gone": plantCommitAfterLeave, "of an old generation": plantOldGeneration},
 		"G-CommitBeforeRevoke": {"a start too far": plantFarStart},
 		"GL-Converges":         {"never": plantUnsettled(false)},
 		"GL-UnseenZero":        {"a record": plantUnseen, "never": plantUnsettled(true)},
@@ -34,7 +34,7 @@ func planted() map[string]map[string]func(c chooser, h *History) bool {
 	}
 }
 
-// Whatever is planted into whatever history, its invariant finds it.
+// Each invariant finds the violations planted for it in random histories.
 func TestPlantedViolationsAreFound(t *testing.T) {
 	plants := planted()
 	for _, invariant := range Invariants() {
@@ -55,7 +55,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 					if !slices.ContainsFunc(verdict.Violations, func(v check.Violation) bool {
 						return v.Check == invariant.Name
 					}) {
-						t.Fatalf("seed %d: %v\n%s", seed, verdict, story(h))
+						t.Fatalf("seed %d: %v\n%s", seed, verdict, formatHistory(h))
 					}
 					if slices.ContainsFunc(verdict.Violations, func(v check.Violation) bool {
 						return v.Check == check.SecondOpinion
@@ -71,7 +71,7 @@ func TestPlantedViolationsAreFound(t *testing.T) {
 	}
 }
 
-// after makes an operation at the end of the history.
+// after returns a successful operation that follows the whole history.
 func after(h *History) check.Operation {
 	last := check.Event(0)
 	for _, a := range h.Asks {
@@ -103,7 +103,7 @@ func plantTwoOwners(_ chooser, h *History) bool {
 	for _, a := range v.tenures {
 		for _, b := range v.tenures {
 			if a.Partition != b.Partition && a.Member != b.Member && a.Begin < b.Begin &&
-				v.vouched(a) > b.Begin && v.vouched(b) > 0 {
+				v.confirmedUntil(a) > b.Begin && v.confirmedUntil(b) > 0 {
 				b.Partition = a.Partition
 				return true
 			}
@@ -121,7 +121,7 @@ func plantOldEpoch(_ chooser, h *History) bool {
 		again := *a
 		again.Operation = after(h)
 		again.Told--
-		again.Session = 0 // it proves nothing else
+		again.Session = 0 // keep it out of the expiry check
 		h.Asks = append(h.Asks, again)
 		return !slices.ContainsFunc(h.Asks, func(b Ask) bool {
 			return b.Member == a.Member && b.Kind == Joins && b.Call > a.Call
@@ -157,16 +157,16 @@ func plantSameID(_ chooser, h *History) bool {
 
 func plantSameInstance(_ chooser, h *History) bool {
 	v := views(h)[0]
-	for _, a := range v.lives {
-		for _, b := range v.lives {
-			if a.first < b.asks[0].Call && b.first < a.last && a.asks[0].Call < b.asks[0].Call {
+	for _, a := range v.members {
+		for _, b := range v.members {
+			if a.first < b.requests[0].Call && b.first < a.last && a.requests[0].Call < b.requests[0].Call {
 				for i := range h.Asks {
 					if one := &h.Asks[i]; one.Member == a.member || one.Member == b.member {
 						one.Instance = "same"
 					}
 				}
 				a.instance, b.instance = "same", "same"
-				by, _ := v.vouchedAfter(a, b.first)
+				by, _ := v.successAfter(a, b.first)
 				return by != 0
 			}
 		}
@@ -201,8 +201,7 @@ func plantUnknown(_ chooser, h *History) bool {
 	return false
 }
 
-// accepted are the commits that were accepted, in the order of their calls, of the
-// first partition that has any.
+// accepted returns the successful commits of the first partition that has any, sorted by call.
 func accepted(h *History) []*Commit {
 	var all []*Commit
 	for i := range h.Commits {
@@ -219,9 +218,9 @@ func reads(h *History, p kafka.TopicPartition, value Value) {
 	h.Reads = append(h.Reads, Read{after(h), "g", p, value})
 }
 
-// plantNothing has the offset be gone for a moment: where offsets expire, somebody has to
-// see it afterwards.
-func plantNothing(_ chooser, h *History) bool {
+// plantLostOffset adds a fetch that finds no offset after a successful commit. It does not apply if
+// offsets may expire.
+func plantLostOffset(_ chooser, h *History) bool {
 	all := accepted(h)
 	if len(all) == 0 || h.Rules.Expires {
 		return false
@@ -299,7 +298,7 @@ func plantMadeUp(_ chooser, h *History) bool {
 	return true
 }
 
-func plantRefusedSeen(_ chooser, h *History) bool {
+func plantRejectedCommitSeen(_ chooser, h *History) bool {
 	for i := range h.Commits {
 		if c := &h.Commits[i]; c.Outcome == check.Failed {
 			reads(h, c.Partition, c.Value)
@@ -309,7 +308,7 @@ func plantRefusedSeen(_ chooser, h *History) bool {
 	return false
 }
 
-func plantAfterTheEnd(_ chooser, h *History) bool {
+func plantCommitAfterLeave(_ chooser, h *History) bool {
 	for _, a := range h.Asks {
 		if a.Kind == Leaves && a.Outcome == check.OK {
 			h.Commits = append(h.Commits, Commit{Operation: after(h), Group: "g", Member: a.Member,

@@ -8,28 +8,25 @@ import (
 	"odradek/jepsen/check"
 )
 
-// A committed offset is a register: commits write it, fetches read it, and every value is
-// written once. Which commit a fetch saw is known, so whether there is an order of all that
-// gives every answer needs no search (Gibbons and Korach, 1997). All operations on one value
-// make a cluster, with the commit first. Let f be the first return among them, and s the
-// last call:
-//
+// A committed offset is a register: commits write it, fetches read it, and every value is written
+// once. Each fetch thus identifies the commit that it saw, so linearizability can be checked
+// without a search (Gibbons and Korach, 1997). The operations on one value form a cluster, which
+// starts with the commit. Let f be the cluster's first return, and s its last call:
 //	    commit    |-----|            commit |-------|
 //	    fetch           |---|        fetch     |--------|
 //	                 f  s                      s    f
 //	forward zone:    <-->            backward: <---->
 //
-// A forward zone is a time in which the register certainly had the value. A backward zone
-// has some moment at which it had it. There is an order if and only if no fetch is over
-// before its commit is called, no two forward zones overlap, and no backward zone lies
-// within a forward zone.
+// The register had the value throughout a forward zone, and at some instant of a backward zone. A
+// history is linearizable if and only if no fetch returns before its commit is called, no two
+// forward zones overlap, and no backward zone lies within a forward zone.
 //
-// A commit of unknown outcome that nobody saw is left out: its moment may be yet to come.
+// A commit with an unknown outcome is omitted if no fetch saw it, because it may take effect later.
 
 // register is one partition's committed offset.
 type register struct {
 	partition kafka.TopicPartition
-	commits   []*Commit // that may have had an effect, or are proven not to
+	commits   []*Commit // including rejected ones
 	reads     []*Read
 	deletes   []*Delete
 	byValue   map[Value]*Commit
@@ -82,19 +79,19 @@ func splitRegisters(h *History, of func(Group) *view) {
 
 // zone is a cluster, as described above.
 type zone struct {
-	// commit is nil for the value of a register that was never written, or was emptied.
+	// commit is nil for the empty value, whether initial or left by a deletion or expiry.
 	commit *Commit
-	// first and last are the operations that return first and are called last.
+	// first is the operation with the earliest return, and last the one with the latest call.
 	first, last check.Operation
 }
 
 func (z *zone) f() check.Event { return z.first.Return }
 func (z *zone) s() check.Event { return z.last.Call }
 
-// never reports whether the zone is that of a register which was never written.
+// never reports whether the zone belongs to the initial empty value.
 func (z *zone) never() bool { return z.commit == nil && z.first == check.Operation{} }
 
-// forward reports whether the register had the value for a time, instead of at a moment.
+// forward reports whether z is a forward zone.
 func (z *zone) forward() bool { return z.f() < z.s() }
 
 func (z *zone) add(o check.Operation) {
@@ -113,8 +110,8 @@ func (z *zone) value() Value {
 	return z.commit.Value
 }
 
-// zones clusters what was done to a register. emptied says of a fetch that found nothing
-// whether the value may have been taken away before it: by a deletion, or by expiry.
+// zones groups a register's operations into clusters. For a fetch that found no offset, emptied
+// reports whether the offset may have expired or been deleted.
 func (r *register) zones(emptied func(*Read) bool) []*zone {
 	byCommit := map[*Commit]*zone{}
 	var all []*zone
@@ -137,7 +134,7 @@ func (r *register) zones(emptied func(*Read) bool) []*zone {
 		case c != nil && c.Outcome != check.Failed && c.Call < read.Return:
 			put(c, read.Operation)
 		}
-		// What else there is to say of a read has an invariant of its own.
+		// Other invariants report the remaining cases.
 	}
 	for _, c := range r.commits {
 		if c.Outcome == check.OK || byCommit[c] != nil && c.Outcome == check.Unknown {
@@ -149,12 +146,12 @@ func (r *register) zones(emptied func(*Read) bool) []*zone {
 		}
 	}
 	for _, d := range r.deletes {
-		if d.Outcome == check.OK { // there was a moment at which there was nothing
+		if d.Outcome == check.OK { // the register was empty at some instant
 			all = append(all, &zone{first: d.Operation, last: d.Operation})
 		}
 	}
 	if z := byCommit[nil]; z != nil {
-		z.add(check.Operation{}) // it was so from the beginning
+		z.add(check.Operation{}) // the register starts out empty
 	}
 	slices.SortFunc(all, func(a, b *zone) int {
 		return cmp.Or(cmp.Compare(min(a.f(), a.s()), min(b.f(), b.s())), cmp.Compare(a.s(), b.s()))
@@ -162,12 +159,12 @@ func (r *register) zones(emptied func(*Read) bool) []*zone {
 	return all
 }
 
-// conflict finds two zones that no order can have, or nil.
+// conflict returns two zones that rule out a linearization, or nil.
 func conflict(zones []*zone) (a, b *zone) {
-	var open *zone // the forward zone that reaches furthest so far
+	var open *zone // the forward zone with the latest end so far
 	for _, z := range zones {
 		if open != nil && open.commit == nil && z.commit == nil {
-			continue // both say that there was nothing
+			continue // both zones have the empty value
 		}
 		if open != nil && z.forward() && z.f() < open.s() {
 			return open, z

@@ -12,16 +12,15 @@ import (
 )
 
 const (
-	// searchOperationsMax is how many operations of one register are searched through, and
-	// searchOpenMax how many of them may be under way at a time: see jepsen/check.
+	// searchOperationsMax and searchOpenMax limit the total and the concurrent operations in the
+	// search of one register; see jepsen/check.
 	searchOperationsMax = 3000
 	searchOpenMax       = 15
 )
 
-// RunSearched is Run with a second opinion on the registers, by Porcupine. If it
-// disagrees, one of the two is wrong, and the history fails for that. Unlike all else of
-// this package it reads the clock and starts goroutines, which have ended when it returns
-// but for those of a search that ran out of patience.
+// RunSearched is like Run, but cross-checks the registers with Porcupine. A disagreement is a bug
+// in one of the two, and fails the history. Unlike the rest of the package, it reads the clock and
+// starts goroutines, which outlive the call only if a search times out.
 func RunSearched(h *History, s check.Search) (check.Verdict, check.Searched) {
 	var verdict check.Verdict
 	var searched check.Searched
@@ -30,22 +29,22 @@ func RunSearched(h *History, s check.Search) (check.Verdict, check.Searched) {
 	for _, v := range all {
 		v.run(&verdict)
 		for _, i := range random.Perm(len(v.registers)) {
-			v.second(v.registers[i], s, &verdict, &searched)
+			v.crossCheck(v.registers[i], s, &verdict, &searched)
 		}
-		v.leaveOpen(&verdict)
+		v.addOpen(&verdict)
 	}
 	return verdict, searched
 }
 
-// second seeks a second opinion on one register.
-func (v *view) second(r *register, s check.Search, verdict *check.Verdict,
+// crossCheck compares the invariants' verdict on one register with a search.
+func (v *view) crossCheck(r *register, s check.Search, verdict *check.Verdict,
 	searched *check.Searched) {
 	operations, lenient := v.operations(r)
 	a, _ := conflict(r.zones(v.emptied(r)))
 	switch {
 	case r.impossible():
-		return // a fetch that saw what nobody wrote: there is no order to look for
-	case len(operations) > searchOperationsMax || openMost(operations) > searchOpenMax:
+		return // no linearization can exist, and an invariant reports it
+	case len(operations) > searchOperationsMax || maxConcurrency(operations) > searchOpenMax:
 		searched.Wide++
 		return
 	case s.OperationsMax > 0 && a == nil && searched.Operations+len(operations) > s.OperationsMax:
@@ -71,7 +70,7 @@ func (v *view) second(r *register, s check.Search, verdict *check.Verdict,
 	}
 }
 
-// impossible reports whether some fetch was told what no commit can have written.
+// impossible reports whether a fetch returned a value that no commit can have written.
 func (r *register) impossible() bool {
 	return slices.ContainsFunc(r.reads, func(read *Read) bool {
 		c := r.byValue[read.Value]
@@ -79,15 +78,15 @@ func (r *register) impossible() bool {
 	})
 }
 
-// step is what the search knows of one operation.
+// step is a read or a write in the Porcupine model.
 type step struct {
 	writes bool
 	value  Value
 }
 
-// operations are those of a register as the search has them. Each fetch that may have
-// seen an emptied register brings along an emptying of its own. That makes the search
-// lenient: another fetch may be served by it as well.
+// operations converts a register's operations for Porcupine. Each fetch that may have seen an
+// emptied register gets a concurrent write of the empty value. That makes the search lenient,
+// because the write can also explain another fetch.
 func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool) {
 	add := func(s step, call, ret check.Event) {
 		all = append(all, porcupine.Operation{ClientId: len(all), Input: s, Call: int64(call),
@@ -111,7 +110,7 @@ func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool)
 		case c.Outcome == check.OK:
 			add(step{true, c.Value}, c.Call, c.Return)
 		case c.Outcome == check.Unknown && again:
-			add(step{true, c.Value}, c.Call, at) // it had taken effect by then
+			add(step{true, c.Value}, c.Call, at) // it took effect before the first read of it returned
 		}
 	}
 	for _, d := range r.deletes {
@@ -123,7 +122,7 @@ func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool)
 	return all, lenient
 }
 
-// registerModel is a register that begins empty.
+// registerModel returns the model of an initially empty register.
 func registerModel() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return None() },
@@ -137,8 +136,8 @@ func registerModel() porcupine.Model {
 	}
 }
 
-// openMost is how many operations are under way at the most.
-func openMost(all []porcupine.Operation) int {
+// maxConcurrency returns the largest number of operations in flight at once.
+func maxConcurrency(all []porcupine.Operation) int {
 	type moment struct {
 		at   int64
 		open int

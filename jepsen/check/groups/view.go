@@ -9,54 +9,53 @@ import (
 	"odradek/jepsen/check"
 )
 
-// view is one group's part of a history, with what follows from it.
+// view holds one group's operations and the facts derived from them.
 type view struct {
 	group   Group
 	history *History
-	// consumer and classic say which protocols its members speak.
+	// consumer and classic record which protocols the members use.
 	consumer, classic bool
-	asks              []*Ask // by call
+	requests          []*Ask // sorted by call
 	tenures           []*Tenure
 	commits           []*Commit
-	descriptions      []*Description // by return
+	descriptions      []*Description // sorted by return
 	starts            []*Start
-	takes             []*Take // by time
+	takes             []*Take // sorted by time
 	settlements       []*Settlement
 	loads             []*Load
-	lives             []*life // by first call
-	byMember          map[MemberID]*life
-	registers         []*register // by partition
+	members           []*memberHistory // sorted by first call
+	byMember          map[MemberID]*memberHistory
+	registers         []*register // sorted by partition
 	open              []string
 }
 
-// life is what one member id did in a group.
-type life struct {
+// memberHistory holds the operations of one member ID.
+type memberHistory struct {
 	member   MemberID
 	instance InstanceID
 	consumer bool
-	asks     []*Ask    // by call
-	commits  []*Commit // that were answered without error, by call
-	// first is when the group certainly had the member, in its log: check.Never if
-	// that was never proven.
+	requests []*Ask    // sorted by call
+	commits  []*Commit // successful commits, sorted by call
+	// first is the earliest event at which the membership was certainly persisted, or check.Never.
 	first check.Event
-	// last is when a question was sent that proves that the group still had it.
+	// last is the call of the last request that confirmed the membership.
 	last check.Event
 }
 
-// views splits a history by group, in the order of names.
+// views splits a history by group, sorted by group ID.
 func views(h *History) []*view {
 	byName := map[Group]*view{}
 	of := func(group Group) *view {
 		v := byName[group]
 		if v == nil {
-			v = &view{group: group, history: h, byMember: map[MemberID]*life{}}
+			v = &view{group: group, history: h, byMember: map[MemberID]*memberHistory{}}
 			byName[group] = v
 		}
 		return v
 	}
 	for i := range h.Asks {
 		v := of(h.Asks[i].Group)
-		v.asks = append(v.asks, h.asWhatItProves(&h.Asks[i]))
+		v.requests = append(v.requests, h.asEvidence(&h.Asks[i]))
 	}
 	for i := range h.Tenures {
 		of(h.Tenures[i].Group).tenures = append(of(h.Tenures[i].Group).tenures, &h.Tenures[i])
@@ -91,15 +90,15 @@ func views(h *History) []*view {
 	return all
 }
 
-// asWhatItProves is a question as it came, or without an answer if nobody may have looked at it: a
-// Heartbeat that a coordinator was sent while it read its log.
-func (h *History) asWhatItProves(a *Ask) *Ask {
+// asEvidence returns a, except that a classic Heartbeat that overlaps a coordinator load gets an
+// unknown outcome. A loading coordinator responds without checking the member.
+func (h *History) asEvidence(a *Ask) *Ask {
 	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {
 		return a
 	}
-	unheard := *a
-	unheard.Outcome, unheard.Return = check.Unknown, check.Never
-	return &unheard
+	unchecked := *a
+	unchecked.Outcome, unchecked.Return = check.Unknown, check.Never
+	return &unchecked
 }
 
 func (h *History) duringLoading(a *Ask) bool {
@@ -108,9 +107,9 @@ func (h *History) duringLoading(a *Ask) bool {
 		slices.ContainsFunc(h.Coordinators[a.Group].Loading, overlaps)
 }
 
-// derive works out who was a member when.
+// derive sorts the operations and builds the member histories.
 func (v *view) derive() {
-	slices.SortFunc(v.asks, func(a, b *Ask) int { return cmp.Compare(a.Call, b.Call) })
+	slices.SortFunc(v.requests, func(a, b *Ask) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortFunc(v.tenures, func(a, b *Tenure) int { return cmp.Compare(a.Begin, b.Begin) })
 	slices.SortFunc(v.commits, func(a, b *Commit) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortFunc(v.takes, func(a, b *Take) int { return cmp.Compare(a.At, b.At) })
@@ -118,65 +117,64 @@ func (v *view) derive() {
 	slices.SortFunc(v.descriptions, func(a, b *Description) int {
 		return cmp.Compare(a.Return, b.Return)
 	})
-	for _, a := range v.asks {
+	for _, a := range v.requests {
 		v.consumer, v.classic = v.consumer || a.Consumer, v.classic || !a.Consumer
 		if a.Member == "" {
-			continue // it was never told who it is
+			continue // the member was never assigned an ID
 		}
 		l := v.byMember[a.Member]
 		if l == nil {
-			l = &life{member: a.Member, instance: a.Instance, consumer: a.Consumer,
+			l = &memberHistory{member: a.Member, instance: a.Instance, consumer: a.Consumer,
 				first: check.Never}
 			v.byMember[a.Member] = l
-			v.lives = append(v.lives, l)
+			v.members = append(v.members, l)
 		}
-		l.asks = append(l.asks, a)
+		l.requests = append(l.requests, a)
 	}
 	for _, c := range v.commits {
 		if l := v.byMember[c.Member]; l != nil && c.Outcome == check.OK && c.Epoch > NoEpoch {
 			l.commits = append(l.commits, c)
 		}
 	}
-	for _, l := range v.lives {
+	for _, l := range v.members {
 		l.derive()
 	}
 }
 
-// derive finds the time of a certain membership.
-func (l *life) derive() {
-	for _, a := range l.asks {
-		if a.fine() && (a.Kind == Syncs || a.Consumer && a.Kind <= Beats) {
-			l.first = min(l.first, a.Return)
+// derive computes first and last.
+func (m *memberHistory) derive() {
+	for _, a := range m.requests {
+		if a.confirmed() && (a.Kind == Syncs || a.Consumer && a.Kind <= Beats) {
+			m.first = min(m.first, a.Return)
 		}
-		if a.fine() && a.Kind != Leaves && a.Told > 0 {
-			l.last = max(l.last, a.Call)
+		if a.confirmed() && a.Kind != Leaves && a.Told > 0 {
+			m.last = max(m.last, a.Call)
 		}
 	}
-	for _, c := range l.commits {
-		l.last = max(l.last, c.Call)
+	for _, c := range m.commits {
+		m.last = max(m.last, c.Call)
 	}
 }
 
-// wants reports whether all that a member ever said is that it subscribes to a topic.
-func (l *life) wants(topic kafka.TopicID) bool {
-	said := false
-	for _, a := range l.asks {
+// alwaysSubscribed reports whether the member sent a subscription, and included topic in every one.
+func (m *memberHistory) alwaysSubscribed(topic kafka.TopicID) bool {
+	subscribed := false
+	for _, a := range m.requests {
 		if a.Subscribed == nil {
 			continue
 		}
-		if said = slices.Contains(a.Subscribed, topic); !said {
+		if subscribed = slices.Contains(a.Subscribed, topic); !subscribed {
 			return false
 		}
 	}
-	return said
+	return subscribed
 }
 
-// memberships are the times in which the group certainly had a member. One of the consumer
-// protocol keeps its id when it was thrown out and joins again, so each joining begins
-// another. In a group of both protocols that is so for all: a coordinator takes a classic
-// member in by whatever id it names there. Source: Kafka,
-// GroupMetadataManager.classicGroupJoinToConsumerGroup.
-func (l *life) memberships(both bool) []span {
+// memberships returns the intervals in which the member certainly belonged to the group. A
+// consumer-protocol member keeps its ID when it rejoins after a removal, so each join starts a new
+// interval. In a mixed group that also holds for classic members, which the coordinator admits
+// under any ID that they send. Source: Kafka, GroupMetadataManager.classicGroupJoinToConsumerGroup.
+func (m *memberHistory) memberships(both bool) []span {
 	var all []span
 	now := span{from: check.Never}
 	end := func() {
@@ -185,12 +183,12 @@ func (l *life) memberships(both bool) []span {
 		}
 		now = span{from: check.Never}
 	}
-	for _, a := range l.asks {
+	for _, a := range m.requests {
 		if (a.Consumer || both) && a.Kind == Joins {
 			end()
 		}
 		switch {
-		case !a.fine() || a.Kind == Leaves:
+		case !a.confirmed() || a.Kind == Leaves:
 		case now.from == check.Never && (a.Consumer || a.Kind == Syncs):
 			now.from = a.Return
 		case now.from < a.Call && a.Told > 0:
@@ -201,16 +199,15 @@ func (l *life) memberships(both bool) []span {
 	return all
 }
 
-// vouched is until when a tenure was certainly one: the last time that its member sent a
-// question whose answer vouches for what it was given.
-func (v *view) vouched(t *Tenure) check.Event {
+// confirmedUntil returns the call of the last request that confirmed a tenure, or 0.
+func (v *view) confirmedUntil(t *Tenure) check.Event {
 	l := v.byMember[t.Member]
 	if l == nil {
 		return 0
 	}
 	last := check.Event(0)
-	for _, a := range l.asks {
-		if a.Call > t.Begin && a.Call < t.End && a.fine() && a.vouches(t) {
+	for _, a := range l.requests {
+		if a.Call > t.Begin && a.Call < t.End && a.confirmed() && a.confirmsTenure(t) {
 			last = max(last, a.Call)
 		}
 	}
@@ -224,10 +221,10 @@ func (v *view) vouched(t *Tenure) check.Event {
 	return last
 }
 
-// vouches reports whether a good answer proves that what was given in a tenure is not
-// anybody else's. A JoinGroup does not: it names no generation, and another one may have
-// come about meanwhile by a copy of an older JoinGroup that was long under way.
-func (a *Ask) vouches(t *Tenure) bool {
+// confirmsTenure reports whether a successful response to a proves that no other member owns t's
+// partition. A JoinGroup does not: it carries no generation, and a delayed duplicate of an older
+// JoinGroup may have started another one.
+func (a *Ask) confirmsTenure(t *Tenure) bool {
 	if t.Consumer {
 		return a.Kind == Beats && a.Asked > 0
 	}

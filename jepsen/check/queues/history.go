@@ -7,7 +7,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// History is what clients observed of one share partition.
+// History holds the clients' observations of one share partition.
 type History struct {
 	// Name identifies the group and partition in violations.
 	Name     string

@@ -55,7 +55,7 @@ type checker struct {
 	search   check.Search
 	searched check.Searched
 	verdict  check.Verdict
-	// rule is being checked, and has had reported violations.
+	// rule is the rule being checked, and reported counts its violations.
 	rule     rule
 	reported int
 }

@@ -7,18 +7,18 @@ import (
 	"odradek/jepsen/check"
 )
 
-// Check is one promise that a history is held against.
+// Check is a guarantee that is verified for a history.
 type Check struct {
-	// Name is T- for what transactions promise, P- for what producers do, TL- for what has to happen
-	// in time.
+	// Name identifies the check. The prefix is T- for transaction safety, P- for producer guarantees
+	// and TL- for liveness.
 	Name string
 	// Doc states the guarantee in one or two sentences.
 	Doc string
-	// check says what cannot be.
+	// check returns the violations.
 	check func(v *view) []finding
 }
 
-// finding is a violation in the making.
+// finding is a violation without its check.
 type finding struct {
 	about, sentence string
 	operations      []int
@@ -31,7 +31,7 @@ func found(about string, operations []int, format string, args ...any) finding {
 // Checks returns every check, in the order in which violations are reported.
 func Checks() []Check { return slices.Concat(recordChecks(), readChecks(), groupChecks()) }
 
-// violationsMax is how many violations one check reports: the first few tell the story.
+// violationsMax limits the violations reported per check, to keep reports readable.
 const violationsMax = 3
 
 // Run applies every check to a history.

@@ -8,7 +8,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// groupChecks are about offsets that are committed in transactions.
+// groupChecks cover offsets that are committed in transactions.
 func groupChecks() []Check {
 	return []Check{
 		{"T-OffsetsToo", "A group's committed offset is the one from the last committed transaction.",
@@ -22,23 +22,24 @@ func groupChecks() []Check {
 func checkOffsetsToo(v *view) []finding {
 	var all []finding
 	for _, p := range v.Progress {
-		// may are the offsets that it can be: several, where an end is unknown and has left no trace.
-		may, last := []kafka.Offset{kafka.NoOffset}, "no transaction"
+		// A transaction with an unknown outcome and no scanned records may or may not have committed, so
+		// several offsets can be legal.
+		legal, last := []kafka.Offset{kafka.NoOffset}, "no transaction"
 		for _, t := range v.transactions {
 			for _, o := range t.Offsets {
 				if o.Group != p.Group || o.Partition != p.Partition {
 					continue
 				}
 				if t.committed() {
-					may, last = []kafka.Offset{o.Offset}, t.Name
+					legal, last = []kafka.Offset{o.Offset}, t.Name
 				} else if t.Outcome == check.Unknown && t.sent == 0 {
-					may = append(may, o.Offset)
+					legal = append(legal, o.Offset)
 				}
 			}
 		}
-		if !slices.Contains(may, p.Committed) && !v.Rules.Loses {
+		if !slices.Contains(legal, p.Committed) && !v.Rules.Loses {
 			all = append(all, found("group "+p.Group, nil, "the group has committed offset %d of %s, but "+
-				"the last commit, by %s, was %d", p.Committed, v.name(p.Partition), last, may[0]))
+				"the last commit, by %s, was %d", p.Committed, v.name(p.Partition), last, legal[0]))
 		}
 	}
 	return all
@@ -52,16 +53,16 @@ func checkExactlyOnce(v *view) []finding {
 		if s == nil || !p.Transforms {
 			continue
 		}
-		if came := v.compareDerived(p, s.Records[:s.from(p.Committed)]); came != "" {
+		if diff := v.compareDerived(p, s.Records[:s.from(p.Committed)]); diff != "" {
 			all = append(all, found("group "+p.Group, nil, "the group has committed offset %d of %s, but %s",
-				p.Committed, v.name(p.Partition), came))
+				p.Committed, v.name(p.Partition), diff))
 		}
 	}
 	return all
 }
 
-// compareDerived holds what a group has written against what it has read, and tells the first
-// difference.
+// compareDerived compares a group's output with its input. It describes the first difference, or
+// returns "".
 func (v *view) compareDerived(p *Progress, read []check.Record) string {
 	for i := range max(len(read), len(p.Derived)) {
 		switch {

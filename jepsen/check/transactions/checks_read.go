@@ -9,7 +9,7 @@ import (
 	"odradek/jepsen/check"
 )
 
-// readChecks are about what readers of committed records are shown while transactions are open.
+// readChecks cover the records that read_committed consumers receive while transactions are open.
 func readChecks() []Check {
 	return []Check{
 		{"T-ReadAfterCommit", "No consumer reads a record before its producer has requested the commit.",
@@ -58,7 +58,7 @@ func checkSameReads(v *view) []finding {
 	return all
 }
 
-// from is the place of the first record at an offset or after it.
+// from returns the index of the first record at or after offset.
 func (s *Scan) from(offset kafka.Offset) int {
 	at, _ := slices.BinarySearchFunc(s.Records, offset, func(r check.Record, offset kafka.Offset) int {
 		return cmp.Compare(r.Offset, offset)
@@ -66,7 +66,7 @@ func (s *Scan) from(offset kafka.Offset) int {
 	return at
 }
 
-// recordAt tells of a record, or that there is none.
+// recordAt describes all[at], which may be out of range.
 func (v *view) recordAt(p kafka.TopicPartition, all []check.Record, at int) string {
 	if at >= len(all) {
 		return "nothing"

@@ -10,11 +10,11 @@ import (
 	"odradek/jepsen/check"
 )
 
-// recordChecks are about which records the scans have, and where.
+// recordChecks cover which records the scans contain, and in which order.
 func recordChecks() []Check {
 	return []Check{
 		{"T-NothingMadeUp", "Every record that is read was sent to that partition in a transaction, " +
-			"byte for byte.", checkNothingMadeUp},
+			"byte for byte.", checkNoUnknownRecords},
 		{"P-Once", "No record is duplicated, however often it was sent.", checkOnce},
 		{"P-Order", "A client's records appear in a partition in the order in which it sent them.",
 			checkOrder},
@@ -29,9 +29,9 @@ func recordChecks() []Check {
 	}
 }
 
-func checkNothingMadeUp(v *view) []finding {
+func checkNoUnknownRecords(v *view) []finding {
 	var all []finding
-	look := func(id int, p kafka.TopicPartition, records []check.Record) {
+	verify := func(id int, p kafka.TopicPartition, records []check.Record) {
 		for _, r := range records {
 			if _, known := v.writers[Record{p, r.Hash}]; !known {
 				all = append(all, found(v.name(p), []int{id}, "operation %d read a record at offset %d that "+
@@ -40,10 +40,10 @@ func checkNothingMadeUp(v *view) []finding {
 		}
 	}
 	for _, s := range v.Scans {
-		look(s.ID, s.Partition, s.Records)
+		verify(s.ID, s.Partition, s.Records)
 	}
 	for _, r := range v.Reads {
-		look(r.ID, r.Partition, r.Records)
+		verify(r.ID, r.Partition, r.Records)
 	}
 	return all
 }
@@ -86,8 +86,8 @@ func checkOrder(v *view) []finding {
 func checkCommitted(v *view) []finding {
 	var all []finding
 	for _, t := range v.transactions {
-		if t.Outcome == check.OK && t.there < t.sent && !v.Rules.Loses {
-			all = append(all, v.parts(t, "was committed"))
+		if t.Outcome == check.OK && t.visible < t.sent && !v.Rules.Loses {
+			all = append(all, v.visibility(t, "was committed"))
 		}
 	}
 	return all
@@ -96,14 +96,14 @@ func checkCommitted(v *view) []finding {
 func checkAbortedInvisible(v *view) []finding {
 	var all []finding
 	for _, t := range v.transactions {
-		if t.Outcome == check.Failed && t.there > 0 {
-			all = append(all, v.parts(t, "was not committed"))
+		if t.Outcome == check.Failed && t.visible > 0 {
+			all = append(all, v.visibility(t, "was not committed"))
 		}
 	}
 	for _, read := range v.Reads {
 		for _, r := range read.Records {
 			w := v.writers[Record{read.Partition, r.Hash}]
-			if w.written != nil && w.Outcome == check.Failed && w.there == 0 {
+			if w.written != nil && w.Outcome == check.Failed && w.visible == 0 {
 				all = append(all, found(v.name(read.Partition), []int{w.ID, read.ID}, "%s was not "+
 					"committed, and operation %d read its record at offset %d", w.Name, read.ID, r.Offset))
 			}
@@ -115,15 +115,15 @@ func checkAbortedInvisible(v *view) []finding {
 func checkAtomic(v *view) []finding {
 	var all []finding
 	for _, t := range v.transactions {
-		if t.Outcome == check.Unknown && 0 < t.there && t.there < t.sent && !v.Rules.Loses {
-			all = append(all, v.parts(t, "has an unknown outcome"))
+		if t.Outcome == check.Unknown && 0 < t.visible && t.visible < t.sent && !v.Rules.Loses {
+			all = append(all, v.visibility(t, "has an unknown outcome"))
 		}
 	}
 	return all
 }
 
-// parts says how much of a transaction is there, and which record is missing first.
-func (v *view) parts(t *written, what string) finding {
+// visibility describes how many of a transaction's records are visible, and the first missing one.
+func (v *view) visibility(t *written, what string) finding {
 	missing := ""
 	for i, r := range t.Records {
 		if _, is := v.places[r]; !is && v.scans[r.Partition] != nil {
@@ -132,18 +132,18 @@ func (v *view) parts(t *written, what string) finding {
 		}
 	}
 	return found(t.Name, []int{t.ID}, "the transaction %s, and %d of its %d records are visible%s",
-		what, t.there,
+		what, t.visible,
 		t.sent, missing)
 }
 
-// fence is the latest epoch that some client had been given by an event.
+// fence is the transaction with the highest epoch that any client had received by an event.
 type fence struct {
 	at     check.Event
 	latest *written
 }
 
-// checkFencing asks for each transaction that was committed whether a later epoch had been given
-// when its commit was asked for.
+// checkFencing finds transactions that committed although a later epoch was assigned before the
+// commit was requested.
 func checkFencing(v *view) []finding {
 	var all []finding
 	type producer struct {

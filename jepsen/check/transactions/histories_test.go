@@ -12,8 +12,8 @@ import (
 
 const historiesFile = "testdata/histories.txt"
 
-// TestHistories runs the histories of testdata/histories.txt. Each check must have one that breaks
-// it and nothing else.
+// TestHistories runs the histories of testdata/histories.txt. For each check, some history must
+// violate only that check.
 func TestHistories(t *testing.T) {
 	alone := map[string]bool{}
 	golden.Cases(t, historiesFile, func(_, script string) string {
@@ -55,7 +55,7 @@ func parseLine(text string) *line {
 	return l
 }
 
-// number reads a number that the test's author wrote.
+// number parses an integer, or returns otherwise for an empty string.
 func number(text string, otherwise int) int {
 	if text == "" {
 		return otherwise
@@ -74,15 +74,15 @@ func (l *line) has(name string) bool {
 	return is
 }
 
-// operation reads a call and its return; without them nobody asked.
+// operation parses CALL..RETURN. If the field is absent, the request was never sent.
 func (l *line) operation(name string) check.Operation {
 	o := check.Operation{ID: l.number("id", 0), Process: l.number("client", 1), Call: check.Never,
 		Return: check.Never, Outcome: check.Failed}
 	if !l.has(name) {
 		return o
 	}
-	call, answer, _ := strings.Cut(l.values[name], "..")
-	o.Call, o.Return = check.Event(number(call, 0)), check.Event(number(answer, int(check.Never)))
+	call, ret, _ := strings.Cut(l.values[name], "..")
+	o.Call, o.Return = check.Event(number(call, 0)), check.Event(number(ret, int(check.Never)))
 	switch {
 	case o.Return == check.Never:
 		o.Outcome = check.Unknown
@@ -98,7 +98,7 @@ func partition(text string) kafka.TopicPartition {
 
 func hash(text string) check.Hash { return check.HashOf([]byte(text)) }
 
-// records reads OFFSET:CONTENTS.
+// records parses OFFSET:CONTENTS pairs.
 func (l *line) records() []check.Record {
 	var all []check.Record
 	for _, pair := range l.pairs {
@@ -107,7 +107,7 @@ func (l *line) records() []check.Record {
 	return all
 }
 
-// transaction reads PARTITION:CONTENTS.
+// transaction parses a transaction, whose records are PARTITION:CONTENTS pairs.
 func (l *line) transaction() Transaction {
 	t := Transaction{Operation: l.operation("commits"), Name: "t" + l.values["id"],
 		Begun: check.Event(l.number("begun", 0))}

@@ -7,90 +7,89 @@ import (
 
 // Transaction is one transaction of one client.
 type Transaction struct {
-	// Operation is the request to commit it. If there was none, as the client aborted it or went
-	// away, Outcome is Failed and Call is check.Never. Process is the client.
+	// Operation is the commit request, and its Process is the client. If the client aborted or
+	// disappeared instead, Outcome is Failed and Call is check.Never.
 	check.Operation
-	// Name is what violations call it.
+	// Name identifies the transaction in violations.
 	Name string
-	// Producer is who had it, and Begun when the client had been told so. A zero Producer says
-	// that the recorder does not know.
+	// Producer ran the transaction, or is zero if unknown. Begun is an event by which the client had
+	// received the producer's epoch.
 	Producer Producer
 	Begun    check.Event
-	// Records are what the client sent, in that order, with or without an answer.
+	// Records holds the records in the order sent, whether acknowledged or not.
 	Records []Record
-	// Offsets are what it committed for groups.
+	// Offsets holds the group offsets sent in the transaction.
 	Offsets []Offset
 }
 
-// Producer is one epoch of a transactional id's producer id.
+// Producer identifies one epoch of a transactional producer.
 type Producer struct {
 	TransactionalID string
 	ID              kafka.ProducerID
 	Epoch           kafka.ProducerEpoch
 }
 
-// Record is a record by its partition and its contents.
+// Record identifies a record by its partition and contents.
 type Record struct {
 	Partition kafka.TopicPartition
 	Hash      check.Hash
 }
 
-// Offset is what a group is to have read of a partition, [0, Offset).
+// Offset is a group's offset commit: the group has consumed [0, Offset) of the partition.
 type Offset struct {
 	Group     string
 	Partition kafka.TopicPartition
 	Offset    kafka.Offset
 }
 
-// Read is what a client was given that reads committed records only: all that there are at the
-// offsets [From, To).
+// Read is a read_committed fetch. It must contain every committed record in [From, To).
 type Read struct {
 	check.Operation
 	Partition kafka.TopicPartition
 	From, To  kafka.Offset
-	// Records are by rising offsets.
+	// Records is sorted by offset.
 	Records []check.Record
 }
 
-// Scan is a read of a whole partition, of committed records only, after all clients have ended.
+// Scan is a read_committed read of a whole partition after all clients have stopped.
 type Scan struct {
 	check.Operation
 	Partition kafka.TopicPartition
-	// Records are what it gave, by rising offsets.
+	// Records is sorted by offset.
 	Records []check.Record
-	// End is where the partition ends for who reads all records, and Stable where it ended for this
-	// reader when the time was up that a transaction may stay open.
+	// Stable is the last stable offset after the transaction timeout has passed, and End the high
+	// watermark.
 	Stable, End kafka.Offset
 }
 
-// Progress is how far a group has come in a partition when all clients have ended.
+// Progress is a group's position in a partition after all clients have stopped.
 type Progress struct {
 	Group     string
 	Partition kafka.TopicPartition
-	// Committed is the group's offset, kafka.NoOffset if it has none.
+	// Committed is the group's committed offset, or kafka.NoOffset.
 	Committed kafka.Offset
-	// Transforms: the group writes a record for each that it reads here, in order, and commits the
+	// Transforms is set if the group produces one record per input record, in order, and commits the
 	// offset in the same transaction.
 	Transforms bool
-	// Derived is what it has written of them, in the order of the log: for each record the offset
-	// and the contents that it was made from.
+	// Derived has an entry for each output record, in log order, with the offset and hash of its input
+	// record.
 	Derived []check.Record
 }
 
 // Rules describes the guarantees of the cluster under test.
 type Rules struct {
-	// Loses: an unclean election may have taken away what was committed.
+	// Loses allows an unclean leader election to lose committed data.
 	Loses bool
 }
 
-// History is what clients did and saw. The order of the transactions is that in which they began;
-// that within the other slices does not matter.
+// History holds the clients' operations and their results. Transactions must be in the order in
+// which they began; the other slices may be in any order.
 type History struct {
 	Rules        Rules
 	Transactions []Transaction
 	Reads        []Read
 	Scans        []Scan
 	Progress     []Progress
-	// Names of topics make violations readable.
+	// Names holds the topic names for messages.
 	Names map[kafka.TopicID]string
 }

@@ -17,30 +17,29 @@ const (
 	modelSteps      = 300
 )
 
-// model is a broker that keeps every promise, seen by clients some of whose answers get lost. What
-// it records is a legal history.
+// model is a correct broker whose responses are sometimes lost. It records a legal history.
 type model struct {
 	*rand.Rand
 	h     History
 	now   check.Event
 	names int
-	// logs are what the partitions have, nil for an end marker.
+	// logs holds each partition's records, with nil for a transaction marker.
 	logs [modelPartitions][]*modelRecord
-	// open are the clients' transactions, by place in the history, -1 for none.
+	// open holds the history index of each client's open transaction, or -1.
 	open [modelClients]int
-	// epoch is that of the one transactional id, and of says which client has it.
+	// epoch is the epoch of the shared transactional ID, and owner the client that holds it.
 	epoch kafka.ProducerEpoch
-	of    int
-	// read is how far the reader has come.
+	owner int
+	// read is the consumer's position in each partition.
 	read [modelPartitions]kafka.Offset
-	// group is the transformer's offsets, derived what it has written.
+	// group holds the transforming group's offsets, and derived its output.
 	group   [modelPartitions]kafka.Offset
 	derived [modelPartitions][]check.Record
 }
 
 type modelRecord struct {
 	hash check.Hash
-	// transaction is its place in the history. ended and committed say what became of it.
+	// transaction is the history index of the record's transaction.
 	transaction      int
 	ended, committed bool
 }
@@ -49,7 +48,7 @@ func at(p int) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: kafka.TopicID{1}, Partition: kafka.Partition(p)}
 }
 
-// legalHistory runs the model to its end.
+// legalHistory runs the model and returns its history.
 func legalHistory(seed uint64) *History {
 	m := &model{Rand: rand.New(rand.NewPCG(seed, 1)), open: [modelClients]int{-1, -1, -1, -1}}
 	m.group = [modelPartitions]kafka.Offset{-1, -1, -1}
@@ -88,7 +87,7 @@ func (m *model) operation(process int) check.Operation {
 	return check.Operation{ID: m.names, Process: process, Call: m.tick(), Return: check.Never}
 }
 
-// begins has a client begin. The first two share a transactional id, and fence each other.
+// begins starts a transaction. Clients 0 and 1 share a transactional ID and fence each other.
 func (m *model) begins(client int) {
 	t := Transaction{Operation: m.operation(client), Producer: Producer{"own", 1, 0}}
 	t.Producer.ID = kafka.ProducerID(client)
@@ -96,8 +95,8 @@ func (m *model) begins(client int) {
 		if other := m.open[1-client]; other >= 0 {
 			m.end(other, false)
 		}
-		if m.of != client {
-			m.of, m.epoch = client, m.epoch+1
+		if m.owner != client {
+			m.owner, m.epoch = client, m.epoch+1
 		}
 		t.Producer = Producer{"shared", 0, m.epoch}
 	}
@@ -106,19 +105,19 @@ func (m *model) begins(client int) {
 	m.h.Transactions = append(m.h.Transactions, t)
 }
 
-// sends sends a record. One of a client that was fenced does not arrive.
+// sends produces a record. A fenced client's record is not appended.
 func (m *model) sends(client, p int) {
 	number := m.open[client]
 	t := &m.h.Transactions[number]
 	m.names++
 	record := Record{at(p), hash(fmt.Sprint(m.names))}
 	t.Records = append(t.Records, record)
-	if client > 1 || m.of == client {
+	if client > 1 || m.owner == client {
 		m.logs[p] = append(m.logs[p], &modelRecord{hash: record.Hash, transaction: number})
 	}
 }
 
-// ends has a client end its transaction, and now and then not hear what became of that.
+// ends commits or aborts a client's transaction. Sometimes the response is lost.
 func (m *model) ends(client int) {
 	number := m.open[client]
 	t := &m.h.Transactions[number]
@@ -127,7 +126,7 @@ func (m *model) ends(client int) {
 		m.end(number, false)
 		return
 	}
-	fenced := client < 2 && m.of != client
+	fenced := client < 2 && m.owner != client
 	t.Call, t.Outcome = m.tick(), check.OK
 	if fenced {
 		t.Outcome = check.Failed
@@ -141,7 +140,7 @@ func (m *model) ends(client int) {
 	t.Return = m.tick()
 }
 
-// end is what the broker does with a transaction: it has an end marker in each of its partitions.
+// end completes a transaction on the broker and writes a marker to each of its partitions.
 func (m *model) end(number int, commit bool) {
 	for p := range m.logs {
 		wrote := false
@@ -156,7 +155,8 @@ func (m *model) end(number int, commit bool) {
 	}
 }
 
-// stable are the committed records of a partition from an offset to its last stable one.
+// stable returns a partition's committed records between from and the last stable offset, and that
+// offset.
 func (m *model) stable(p int, from kafka.Offset) (all []check.Record, to kafka.Offset) {
 	for to = from; int(to) < len(m.logs[p]); to++ {
 		r := m.logs[p][to]
@@ -177,8 +177,7 @@ func (m *model) reads(p int) {
 	m.h.Reads = append(m.h.Reads, r)
 }
 
-// transforms has the group read some records and write as many, in a transaction that is committed
-// or not.
+// transforms runs one consume-transform-produce transaction, which may fail.
 func (m *model) transforms(p int) {
 	got, to := m.stable(p, max(0, m.group[p]))
 	t := Transaction{Operation: m.operation(10), Name: "a transform",
@@ -198,7 +197,7 @@ func (m *model) scan(p int) {
 	m.h.Progress = append(m.h.Progress, Progress{"g", at(p), m.group[p], true, m.derived[p]})
 }
 
-// No check may object to a history of a broker that kept its promises.
+// Histories of a correct broker pass every check.
 func TestLegalHistoriesPass(t *testing.T) {
 	for seed := range suite.Size[uint64](100, 1000) {
 		if verdict := Run(legalHistory(seed)); verdict.Result != check.Pass {
@@ -207,12 +206,12 @@ func TestLegalHistoriesPass(t *testing.T) {
 	}
 }
 
-// Whatever is changed of what was read in the end of acknowledged transactions, it is found.
+// Removing, changing or duplicating a scanned record of an acknowledged transaction is a violation.
 func TestSpoiledHistoriesFail(t *testing.T) {
 	for what, spoil := range map[string]func(s *Scan, at int){
-		"a record is gone":    func(s *Scan, at int) { s.Records = slices.Delete(s.Records, at, at+1) },
-		"a record is another": func(s *Scan, at int) { s.Records[at].Hash++ },
-		"a record is twice there": func(s *Scan, at int) {
+		"a record is lost":    func(s *Scan, at int) { s.Records = slices.Delete(s.Records, at, at+1) },
+		"a record is changed": func(s *Scan, at int) { s.Records[at].Hash++ },
+		"a record is duplicated": func(s *Scan, at int) {
 			s.Records = append(s.Records, check.Record{Offset: s.End, Hash: s.Records[at].Hash})
 		},
 	} {

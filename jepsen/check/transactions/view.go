@@ -7,26 +7,25 @@ import (
 	"odradek/jepsen/check"
 )
 
-// view is a history with what follows from it.
+// view is a history with its indexes.
 type view struct {
 	*History
 	transactions []*written
-	// writers find the transaction of a record.
+	// writers maps a record to its transaction.
 	writers map[Record]writer
-	// scans are by partition.
-	scans map[kafka.TopicPartition]*Scan
-	// places are where the scans have a record first.
+	scans   map[kafka.TopicPartition]*Scan
+	// places maps a record to its first offset in the scans.
 	places map[Record]kafka.Offset
 }
 
-// written is a transaction, and what became of its records: so many were sent to partitions that
-// were scanned, and so many of those are there.
+// written is a transaction with two counts: the records sent to scanned partitions, and those that
+// are visible in the scans.
 type written struct {
 	*Transaction
-	sent, there int
+	sent, visible int
 }
 
-// writer says who sent a record, and number counts all that were sent, in order.
+// writer is a record's transaction, and the record's index among all records sent.
 type writer struct {
 	*written
 	number int
@@ -54,25 +53,25 @@ func newView(h *History) *view {
 				t.sent++
 			}
 			if _, is := v.places[record]; is {
-				t.there++
+				t.visible++
 			}
 		}
 	}
 	return v
 }
 
-// committed reports whether a transaction was certainly committed: its client was told so, or
-// somebody can read it.
-func (t *written) committed() bool { return t.Outcome == check.OK || t.there > 0 }
+// committed reports whether a transaction certainly committed: the commit was acknowledged, or one
+// of its records is visible.
+func (t *written) committed() bool { return t.Outcome == check.OK || t.visible > 0 }
 
-// open says what keeps the checks from a verdict.
+// open returns the reasons why the history is inconclusive.
 func (v *view) open() []string {
 	var all []string
-	said := map[kafka.TopicPartition]bool{}
+	reported := map[kafka.TopicPartition]bool{}
 	for _, t := range v.transactions {
 		for _, r := range t.Records {
-			if v.scans[r.Partition] == nil && !said[r.Partition] {
-				said[r.Partition] = true
+			if v.scans[r.Partition] == nil && !reported[r.Partition] {
+				reported[r.Partition] = true
 				all = append(all, fmt.Sprintf("%s has no final scan", v.name(r.Partition)))
 			}
 		}
@@ -80,7 +79,7 @@ func (v *view) open() []string {
 	return all
 }
 
-// name is that of a partition.
+// name formats a partition for messages.
 func (v *view) name(p kafka.TopicPartition) string {
 	topic, named := v.Names[p.Topic]
 	if !named {

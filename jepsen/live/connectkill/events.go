@@ -42,7 +42,7 @@ type events struct {
 	endSnapshot                    sync.Once
 
 	mutex     sync.Mutex
-	streamed  map[change]int64 // to the offset
+	streamed  map[change]int64 // maps each change to its offset
 	history   map[string]int   // events by key
 	positions map[partition]int64
 }
@@ -135,7 +135,7 @@ func (r *run) consume() {
 	}
 }
 
-// readToEnd fails unless consume has reached the high watermarks.
+// readToEnd returns an error unless consume has reached the high watermarks.
 func (r *run) readToEnd() error {
 	ends, err := kadm.NewClient(r.client).ListEndOffsets(r.ctx, topicsOf(allTables())...)
 	r.events.mutex.Lock()

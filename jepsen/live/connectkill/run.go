@@ -44,7 +44,8 @@ type Test struct {
 
 // Result holds the counts of a run.
 type Result struct {
-	// Rows were compared at the end, Changes were streamed, and Snapshots were started.
+	// Rows counts the rows compared at the end, Changes the streamed changes, and Snapshots the
+	// snapshots started.
 	Rows, Changes, Snapshots                int
 	WorkerKills, BrokerKills, DatabaseKills int
 	// Recoveries has each round's time from its fault until the target had caught up.

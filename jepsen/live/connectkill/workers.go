@@ -65,7 +65,7 @@ func (r *run) startProcess(name string, command *exec.Cmd) (*process.Process, er
 func (r *run) victim() *worker {
 	ctx, cancel := context.WithTimeout(r.ctx, requestTimeout)
 	defer cancel()
-	status, _ := r.api().Status(ctx, sourceConnector) // without it, any worker will do
+	status, _ := r.api().Status(ctx, sourceConnector) // on error, a random worker is chosen
 	for _, w := range r.workers {
 		if r.round%2 == 1 && len(status.Tasks) > 0 && w.id == status.Tasks[0].Worker {
 			return w

@@ -61,7 +61,8 @@ func topology() *streams.Topology {
 
 	windows := streams.TumblingWindows(windowSize)
 	reportWindows("window", streams.WindowedBy(byCustomer, windows.Grace(grace)))
-	// Without repartitioning, the input order decides what is late and when a window closes.
+	// Without repartitioning, the input order determines which records are late and when a window
+	// closes.
 	reportWindows("closed", streams.WindowedBy(orders.GroupByKey(), windows.EmitOnClose()))
 
 	report("paid", streams.Join(

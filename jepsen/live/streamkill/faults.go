@@ -80,7 +80,8 @@ func (r *run) killBroker(*instance) error {
 	return r.withoutBrokers(r.oneBroker(), r.awaitFailover)
 }
 
-// pauseBroker makes a broker silent, as a power loss does: clients see timeouts instead of resets.
+// pauseBroker makes a broker unresponsive, as a power loss does: clients see timeouts instead of
+// connection resets.
 func (r *run) pauseBroker(*instance) (err error) {
 	for _, p := range r.oneBroker() {
 		if err = p.Ended(); err == nil {

@@ -4,8 +4,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// endInvariants are about what has to come about once everything works again.
-func endInvariants() []Invariant {
+// livenessInvariants cover the progress required after all faults have healed.
+func livenessInvariants() []Invariant {
 	return []Invariant{
 		{"GL-Converges", "Within a time limit after all faults have healed, every group converges: it " +
 			"consists of exactly its live members, and each partition is assigned to one of them.",
