@@ -23,14 +23,13 @@ func wakeWatchers(disk *Disk) {
 	}
 }
 
-// evict throws a file's pages out of memory, where the system does as it is
-// asked.
+// evict asks the kernel to drop a file's pages from the page cache.
 func evict(f *File) {
 	_ = unix.Fdatasync(f.fd)
 	_ = unix.Fadvise(f.fd, 0, 0, unix.FADV_DONTNEED)
 }
 
-func TestColdIsToldFromResident(t *testing.T) {
+func TestResidentDetectsColdPages(t *testing.T) {
 	for _, short := range []bool{false, true} {
 		coldAndResident(t, Options{ShortReads: short})
 	}
@@ -38,9 +37,9 @@ func TestColdIsToldFromResident(t *testing.T) {
 
 func coldAndResident(t *testing.T, o Options) {
 	onDiskWith(t, t.TempDir(), o, func(tk *task.Task, d *Disk) {
-		made, err := d.Create("a")
+		created, err := d.Create("a")
 		must(t, err)
-		f := made.(*File)
+		f := created.(*File)
 		const size = 1 << 20
 		must(t, f.WriteAt(letters(size), 0))
 		if !f.Resident(0, size) || !f.probe(0, size) || !f.Resident(size, 10) || !f.Resident(0, 0) {
@@ -60,13 +59,12 @@ func coldAndResident(t *testing.T, o Options) {
 	})
 }
 
-// TestPrefetchWaitsForWhatIsOnItsWay: pages that the kernel reads ahead have their places
-// before they have their bytes.
-func TestPrefetchWaitsForWhatIsOnItsWay(t *testing.T) {
+// Readahead adds pages to the page cache before their data has been read.
+func TestPrefetchWaitsForPendingReadahead(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
-		made, err := d.Create("a")
+		created, err := d.Create("a")
 		must(t, err)
-		f := made.(*File)
+		f := created.(*File)
 		const size, length = 1 << 20, 4096
 		must(t, f.WriteAt(letters(size), 0))
 		for range 5 {
@@ -82,18 +80,18 @@ func TestPrefetchWaitsForWhatIsOnItsWay(t *testing.T) {
 	})
 }
 
-// TestBothWaysToBringARangeIntoMemory has each of them read a cold range up to the
-// end of the file and past it, and report a descriptor that cannot be read.
-func TestBothWaysToBringARangeIntoMemory(t *testing.T) {
+// Each method must load a cold range, tolerate a range past the end of the file, and fail on an
+// invalid descriptor.
+func TestLoadMethods(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
-		made, err := d.Create("a")
+		created, err := d.Create("a")
 		must(t, err)
-		f := made.(*File)
+		f := created.(*File)
 		must(t, f.WriteAt(letters(3<<20), 0))
-		for name, load := range waysToLoad() {
+		for name, load := range loadMethods() {
 			evict(f)
 			must(t, load(f.fd, 4097, 1<<20))
-			for !f.Resident(4097, 1<<20) { // when memory is short, pages may be gone again
+			for !f.Resident(4097, 1<<20) { // memory pressure may evict the pages again
 				must(t, load(f.fd, 4097, 1<<20))
 			}
 			must(t, load(f.fd, 2<<20, 9<<20))
@@ -105,21 +103,20 @@ func TestBothWaysToBringARangeIntoMemory(t *testing.T) {
 	})
 }
 
-func waysToLoad() map[string]func(fd int, position, length int64) error {
+func loadMethods() map[string]func(fd int, position, length int64) error {
 	return map[string]func(fd int, position, length int64) error{
 		"to null": sendToNull, "by copy": new(worker).readAndDiscard}
 }
 
-// BenchmarkLoad is what it costs to find out that a range is in memory: by looking,
-// and by the two ways that also wait for it.
+// BenchmarkLoad compares the cost of Resident and of both load methods on a cached range.
 func BenchmarkLoad(b *testing.B) {
 	const size = 8 << 20
 	onDisk(b, b.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
-		made, err := d.Create("a")
+		created, err := d.Create("a")
 		must(b, err)
-		f := made.(*File)
+		f := created.(*File)
 		must(b, f.WriteAt(letters(size), 0))
-		ways := waysToLoad()
+		ways := loadMethods()
 		ways["look"] = func(_ int, position, length int64) error {
 			if !f.Resident(kafka.Position(position), length) {
 				return env.ErrCold
@@ -137,9 +134,8 @@ func BenchmarkLoad(b *testing.B) {
 	})
 }
 
-// TestAShortCountIsGoneOnWith tells the ring that the device took one block of
-// four.
-func TestAShortCountIsGoneOnWith(t *testing.T) {
+// The test fakes a completion in which only one of four blocks was written.
+func TestRingResubmitsShortWrite(t *testing.T) {
 	onDisk(t, t.TempDir(), WayRing, func(tk *task.Task, d *Disk) {
 		f := create(t, d, "a", 4*env.BlockSize)
 		p := d.Buffer(4 * env.BlockSize)
@@ -171,8 +167,7 @@ func TestAShortCountIsGoneOnWith(t *testing.T) {
 	})
 }
 
-// TestMoreWritesThanSlots has more tasks write through than the ring takes, and
-// some of them cancelled.
+// More tasks call WriteThrough than the ring has slots, and some of them are cancelled.
 func TestMoreWritesThanSlots(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		const writers = 3 * ringEntries
@@ -207,7 +202,7 @@ func TestMoreWritesThanSlots(t *testing.T) {
 	})
 }
 
-func TestADirectoryIsSyncedWithoutADescriptor(t *testing.T) {
+func TestSyncDirWithoutFreeDescriptor(t *testing.T) {
 	// The reserve would open and close descriptors in the background.
 	onDiskWith(t, t.TempDir(), Options{Way: WayBest, NoReserve: true}, func(tk *task.Task, d *Disk) {
 		must(t, d.MakeDir("topic-0"))
@@ -227,7 +222,7 @@ func TestADirectoryIsSyncedWithoutADescriptor(t *testing.T) {
 	})
 }
 
-func TestTheDescriptorLimitIsRaised(t *testing.T) {
+func TestRaiseDescriptorLimit(t *testing.T) {
 	limit, err := RaiseDescriptorLimit()
 	if err != nil || limit < 64 {
 		t.Fatalf("%d, %v", limit, err)

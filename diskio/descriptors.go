@@ -22,14 +22,15 @@ func (d *Directory) Descriptors() Descriptors {
 
 // checkFilesMax fails if no further file may be created.
 func (d *Directory) checkFilesMax() error {
-	if most := d.options.FilesMax; most > 0 && d.files.Load() >= most {
+	if limit := d.options.FilesMax; limit > 0 && d.files.Load() >= limit {
 		return d.openError(fmt.Errorf("%w (the log directories may have %d files open)",
-			env.ErrNoDescriptors, most))
+			env.ErrNoDescriptors, limit))
 	}
 	return nil
 }
 
-// openError classifies the error of a call that needs a descriptor, and reports a lack of them.
+// openError classifies the error of a call that needs a descriptor. It counts and reports
+// descriptor exhaustion.
 func (d *Directory) openError(err error) error {
 	if err = classify(err); errors.Is(err, env.ErrNoDescriptors) {
 		if d.exhaustions.Add(1); d.options.NoDescriptors != nil {
@@ -39,12 +40,12 @@ func (d *Directory) openError(err error) error {
 	return err
 }
 
-// deletedPart is the part of Options.FilesMax that may refer to deleted files.
-const deletedPart = 32
+// Deleted files may hold at most 1/deletedDivisor of Options.FilesMax.
+const deletedDivisor = 32
 
 // mayHoldDeleted reports whether another deleted file may stay open until a worker has freed its
 // blocks. Otherwise the caller has to free them itself.
 func (d *Directory) mayHoldDeleted() bool {
-	most := d.options.FilesMax
-	return most == 0 || d.reclaimer.open.Load() <= most/deletedPart
+	limit := d.options.FilesMax
+	return limit == 0 || d.reclaimer.open.Load() <= limit/deletedDivisor
 }

@@ -59,7 +59,8 @@ type Options struct {
 	ShortReads bool
 	// Tell, if set, is called on any thread when the disk becomes full or is no longer full.
 	Tell func(Room)
-	// NoDescriptors, if set, is called on any thread for each call that fails for lack of one.
+	// NoDescriptors, if set, is called on any thread for each call that fails for lack of a
+	// descriptor.
 	NoDescriptors func(error)
 	// NoReserve skips the reserve files that keep metadata writable on a full disk. It is for
 	// short-lived directories.
@@ -81,12 +82,12 @@ type Directory struct {
 	closers *workers
 	// reclaimer frees the blocks of large deleted files.
 	reclaimer *reclaimer
-	aside     *aside
+	reserve   *spaceReserve
 	// copiesOnWrite is set on Btrfs.
 	copiesOnWrite bool
 	// files is the number of open files on all shards.
 	files *atomic.Int64
-	// exhaustions counts the calls that found no descriptor.
+	// exhaustions counts the calls that failed for lack of a descriptor.
 	exhaustions atomic.Int64
 	// created are the paths that did not exist before Open, innermost first.
 	created []string
@@ -117,7 +118,7 @@ func Open(path string, options Options) (*Directory, error) {
 	}
 	return &Directory{
 		path: path, options: options, root: root, lock: lock, copiesOnWrite: isBtrfs(root),
-		workers: newWorkers(), reclaimer: newReclaimer(), aside: keepAside(root, options),
+		workers: newWorkers(), reclaimer: newReclaimer(), reserve: startReserve(root, options),
 		reactors: map[*task.Loop]Reactor{}, held: map[*File]bool{},
 		files: cmp.Or(options.OpenFiles, new(atomic.Int64)), created: created,
 		closers: newWorkers(),
@@ -134,11 +135,11 @@ func missingPaths(dir string) (paths []string) {
 		return errors.Is(err, os.ErrNotExist)
 	}
 	if note(filepath.Join(dir, inodeName(0))) {
-		for n := int64(1); n < inodesAsideMax; n++ {
+		for n := int64(1); n < reserveInodesMax; n++ {
 			paths = append(paths, filepath.Join(dir, inodeName(n)))
 		}
 	}
-	note(filepath.Join(dir, asideName))
+	note(filepath.Join(dir, reserveName))
 	note(filepath.Join(dir, lockName))
 	for dir = filepath.Clean(dir); dir != filepath.Dir(dir) && note(dir); {
 		dir = filepath.Dir(dir)
@@ -147,21 +148,21 @@ func missingPaths(dir string) (paths []string) {
 }
 
 // Room returns the file system's space usage and reports whether it is known.
-func (d *Directory) Room() (Room, bool) { return d.aside.room() }
+func (d *Directory) Room() (Room, bool) { return d.reserve.usage() }
 
 // mkdirAllDurable is os.MkdirAll with a sync of each new directory's parent.
 func mkdirAllDurable(path string) error {
 	if _, err := os.Stat(path); err == nil || !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	above := filepath.Dir(filepath.Clean(path))
-	if err := mkdirAllDurable(above); err != nil {
+	parentPath := filepath.Dir(filepath.Clean(path))
+	if err := mkdirAllDurable(parentPath); err != nil {
 		return err
 	}
 	if err := os.Mkdir(path, directoryMode); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	parent, err := os.Open(above)
+	parent, err := os.Open(parentPath)
 	if err != nil {
 		return err
 	}
@@ -179,7 +180,7 @@ func (d *Directory) Close() error { return d.closeAndRemove(nil) }
 func (d *Directory) Abandon() error { return d.closeAndRemove(d.created) }
 
 func (d *Directory) closeAndRemove(paths []string) error {
-	d.aside.close()
+	d.reserve.close()
 	d.closers.close()
 	d.workers.close()
 	d.reclaimer.close()

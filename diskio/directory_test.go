@@ -27,12 +27,12 @@ func TestMain(m *testing.M) {
 		holdLock(how, dir)
 		return
 	}
-	_ = flag.Set("rapid.checks", "30") // each check syncs; the command line can ask for more
+	_ = flag.Set("rapid.checks", "30") // each check syncs; the command line can override this
 	os.Exit(m.Run())
 }
 
-// holdLock takes a directory, as we do or as Apache Kafka does, says so, and
-// keeps it until its input ends.
+// holdLock locks a directory like Odradek or like Apache Kafka, prints "held", and keeps the lock
+// until stdin is closed.
 func holdLock(how, dir string) {
 	if how == "odradek" {
 		if _, err := Open(dir, Options{}); err != nil {
@@ -54,7 +54,7 @@ func holdLock(how, dir string) {
 	_, _ = io.Copy(io.Discard, os.Stdin) // until the test closes it
 }
 
-func TestADirectoryInUseIsRefused(t *testing.T) {
+func TestOpenRejectsLockedDirectory(t *testing.T) {
 	for _, how := range []string{"odradek", "kafka"} {
 		t.Run(how, func(t *testing.T) {
 			dir := t.TempDir()
@@ -65,9 +65,9 @@ func TestADirectoryInUseIsRefused(t *testing.T) {
 			stdout, err := child.StdoutPipe()
 			must(t, err)
 			must(t, child.Start())
-			said, err := bufio.NewReader(stdout).ReadString('\n')
-			if err != nil || said != "held\n" {
-				t.Fatalf("the child said %q, %v", said, err)
+			line, err := bufio.NewReader(stdout).ReadString('\n')
+			if err != nil || line != "held\n" {
+				t.Fatalf("the child said %q, %v", line, err)
 			}
 			_, err = Open(dir, Options{})
 			var inUse *InUseError
@@ -86,7 +86,7 @@ func TestADirectoryInUseIsRefused(t *testing.T) {
 	}
 }
 
-func TestADirectoryIsTakenOnceInAProcess(t *testing.T) {
+func TestOpenTwiceInOneProcessFails(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "made", "on", "the", "way")
 	first, err := Open(dir, Options{})
 	must(t, err)
@@ -101,7 +101,7 @@ func TestADirectoryIsTakenOnceInAProcess(t *testing.T) {
 	must(t, second.Close())
 }
 
-func TestADirectoryThatCannotBeIsRefusedWithASentence(t *testing.T) {
+func TestOpenErrorNamesInvalidPath(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	must(t, os.WriteFile(file, nil, 0o600))
 	for _, path := range []string{file, filepath.Join(file, "below")} {
@@ -142,9 +142,9 @@ func TestNamesStayInTheDirectory(t *testing.T) {
 	})
 }
 
-// TestADirectoryMayBeALink: a partition that was moved to another disk and linked to its old
-// place is used there; a link that leads nowhere is seen, and what it should have is missed.
-func TestADirectoryMayBeALink(t *testing.T) {
+// A partition that was moved to another disk works through a link at its old path. A dangling link
+// is listed, but listing its contents fails.
+func TestSymlinkedDirectory(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	must(t, os.WriteFile(filepath.Join(outside, "old"), []byte("text"), 0o600))
 	must(t, os.Symlink(outside, filepath.Join(dir, "linked")))
@@ -158,9 +158,9 @@ func TestADirectoryMayBeALink(t *testing.T) {
 		}
 		old, err := d.Open("linked/old")
 		must(t, err)
-		made, err := d.Create("linked/new")
+		created, err := d.Create("linked/new")
 		must(t, err)
-		must(t, errors.Join(made.WriteAt([]byte("more"), 0), old.Close(), made.Close()))
+		must(t, errors.Join(created.WriteAt([]byte("more"), 0), old.Close(), created.Close()))
 		must(t, errors.Join(d.Rename("linked/new", "linked/newer"), d.SyncDir(tk, "linked"),
 			d.Remove("linked/old"), d.Rename("linked", "doomed")))
 		inside, err := d.List("doomed")
@@ -174,8 +174,8 @@ func TestADirectoryMayBeALink(t *testing.T) {
 	})
 }
 
-// TestAFileThatMayOnlyBeRead is opened and read, as the user that it may keep from writing.
-func TestAFileThatMayOnlyBeRead(t *testing.T) {
+// Open falls back to read-only access if the file is not writable.
+func TestOpenReadOnlyFile(t *testing.T) {
 	if os.Geteuid() == 0 {
 		t.Skip("root may write everything")
 	}
@@ -192,7 +192,7 @@ func TestAFileThatMayOnlyBeRead(t *testing.T) {
 	})
 }
 
-func TestErrorsMeanWhatTheySay(t *testing.T) {
+func TestClassify(t *testing.T) {
 	for errno, want := range map[unix.Errno]error{
 		unix.ENOENT: env.ErrNotExist, unix.ENOTDIR: env.ErrNotExist, unix.EEXIST: env.ErrExist,
 		unix.ENOSPC: env.ErrNoSpace, unix.EDQUOT: env.ErrNoSpace, unix.EIO: env.ErrIO,
@@ -211,12 +211,11 @@ func TestErrorsMeanWhatTheySay(t *testing.T) {
 	}
 }
 
-// A directory that has as many files open as it may makes no more, and that is no
-// failure: when one was closed, there is room.
-func TestNoMoreFilesThanMayBeOpen(t *testing.T) {
-	const most = 3
+// Create fails at FilesMax, and succeeds again after a file is closed.
+func TestFilesMax(t *testing.T) {
+	const filesMax = 3
 	r := newReactor()
-	directory, err := Open(t.TempDir(), Options{FilesMax: most})
+	directory, err := Open(t.TempDir(), Options{FilesMax: filesMax})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -227,7 +226,7 @@ func TestNoMoreFilesThanMayBeOpen(t *testing.T) {
 	}
 	defer disk.Close()
 	var files []env.File
-	for i := range most {
+	for i := range filesMax {
 		f, err := disk.Create(fmt.Sprint(i))
 		if err != nil {
 			t.Fatal(err)
@@ -246,7 +245,7 @@ func TestNoMoreFilesThanMayBeOpen(t *testing.T) {
 }
 
 // The test holds on case-sensitive and case-insensitive file systems.
-func TestANameInAnotherCaseIsNotReportedAsExisting(t *testing.T) {
+func TestCaseConflictIsNotErrExist(t *testing.T) {
 	dir := t.TempDir()
 	onDisk(t, dir, WayBest, func(_ *task.Task, d *Disk) {
 		must(t, d.MakeDir("orders-0"))

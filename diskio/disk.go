@@ -84,9 +84,9 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 		return nil, fmt.Errorf("%s %q: %w", verb, name, err)
 	}
 	var fd int
-	err := d.directory.aside.withRoom(func() (err error) {
+	err := d.directory.reserve.retryIfFull(func() (err error) {
 		if flags&unix.O_CREAT != 0 {
-			fd, err = d.directory.aside.create(name, flags)
+			fd, err = d.directory.reserve.create(name, flags)
 		} else {
 			fd, err = openBeneath(d.directory.root, name, flags)
 		}
@@ -127,7 +127,7 @@ func (d *Disk) Rename(from, to string) error {
 	err := errors.Join(checkName(from), checkName(to))
 	if err == nil {
 		root := d.directory.root
-		err = classify(d.directory.aside.withRoom(func() error {
+		err = classify(d.directory.reserve.retryIfFull(func() error {
 			return unix.Renameat(root, pathOf(from), root, pathOf(to))
 		}))
 	}
@@ -147,7 +147,7 @@ func (d *Disk) Remove(name string) error {
 	if d.directory.mayHoldDeleted() {
 		held, heldErr = openBeneath(root, name, openToHold|unix.O_NOFOLLOW)
 	}
-	err := d.directory.aside.withRoom(func() error { return unlink(root, pathOf(name)) })
+	err := d.directory.reserve.retryIfFull(func() error { return unlink(root, pathOf(name)) })
 	if heldErr == nil {
 		d.directory.closeOnWorker(held)
 	}
@@ -181,8 +181,8 @@ func (d *Directory) closeOnWorker(fd int) {
 func (d *Disk) MakeDir(name string) error {
 	err := checkName(name)
 	if err == nil {
-		err = classify(d.directory.aside.withRoom(func() error {
-			return d.directory.aside.makeDir(name)
+		err = classify(d.directory.reserve.retryIfFull(func() error {
+			return d.directory.reserve.makeDir(name)
 		}))
 	}
 	if errors.Is(err, env.ErrExist) && name != "" {
@@ -211,9 +211,9 @@ func (d *Disk) listAndClose(fd int, dir string) ([]env.Entry, error) {
 	found, err := opened.ReadDir(-1)
 	slices.SortFunc(found, func(a, b os.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	entries := slices.Grow([]env.Entry(nil), len(found))
-	for _, one := range found {
-		name, stat := one.Name(), unix.Stat_t{Mode: unix.S_IFDIR}
-		if err == nil && !one.IsDir() {
+	for _, entry := range found {
+		name, stat := entry.Name(), unix.Stat_t{Mode: unix.S_IFDIR}
+		if err == nil && !entry.IsDir() {
 			err = unix.Fstatat(fd, name, &stat, unix.AT_SYMLINK_NOFOLLOW)
 		}
 		if errors.Is(err, unix.ENOENT) {
@@ -316,16 +316,16 @@ func spaceOf(fd int) Room {
 }
 
 // Full reports whether only the reserved bytes or inodes are left.
-func (d *Disk) Full() bool { return d.directory.aside.full.Load() || d.OutOfInodes() }
+func (d *Disk) Full() bool { return d.directory.reserve.full.Load() || d.OutOfInodes() }
 
 // onWorker runs fn on a worker while the task waits.
 func (d *Directory) onWorker(t *task.Task, reason string, fn func(w *worker) error) error {
 	done := new(task.Future[struct{}])
-	home := d.reactorOf(t)
-	assert.That(home != nil, "a task that waits for disk I/O runs on a shard with a Disk")
+	reactor := d.reactorOf(t)
+	assert.That(reactor != nil, "a task that waits for disk I/O runs on a shard with a Disk")
 	if !d.workers.submit(func(w *worker) {
 		err := classify(fn(w))
-		home.Post(func() { done.Resolve(struct{}{}, err) })
+		reactor.Post(func() { done.Resolve(struct{}{}, err) })
 	}) {
 		return env.ErrClosed
 	}

@@ -46,7 +46,7 @@ func smallFileSystem(t *testing.T) string {
 	return ""
 }
 
-// otherProgram uses up what a directory needs.
+// otherProgram simulates another program that exhausts descriptors or inodes.
 type otherProgram struct {
 	t         *testing.T
 	mount     string
@@ -83,7 +83,7 @@ func (o otherProgram) TakeInodes() (restore func()) {
 	}
 	return func() {
 		must(o.t, os.RemoveAll(dir))
-		o.directory.aside.lookOnce()
+		o.directory.reserve.check()
 	}
 }
 
@@ -92,40 +92,40 @@ func TestExhaustionContract(t *testing.T) {
 	if mount == "" {
 		return
 	}
-	var told []string
+	var reports []string
 	var noDescriptors int
 	options := Options{NoReserve: true, NoDescriptors: func(error) { noDescriptors++ },
-		Tell: func(r Room) { told = append(told, r.String()) }}
+		Tell: func(r Room) { reports = append(reports, r.String()) }}
 	onDiskWith(t, filepath.Join(mount, "data"), options, func(tk *task.Task, d *Disk) {
-		d.directory.aside.lookOnce()
+		d.directory.reserve.check()
 		envtest.Exhaustion(t, otherProgram{t, mount, d.directory})(tk, &env.World{Disk: d})
 		r, _ := d.directory.Room()
-		if r.AsideInodes != 10 || r.Aside != r.wanted() || r.TotalInodes != 320 {
+		if r.AsideInodes != 10 || r.Aside != r.reserveBytes() || r.TotalInodes != 320 {
 			t.Errorf("afterwards: %#v", r)
 		}
 		if counted := d.directory.Descriptors().Exhaustions; counted < 3 || noDescriptors < 3 {
 			t.Errorf("%d exhaustions were counted and %d reported", counted, noDescriptors)
 		}
 	})
-	if len(told) != 2 || !strings.Contains(told[0], "out of inodes") ||
-		!strings.Contains(told[1], "no longer full") {
-		t.Errorf("logged %q", told)
+	if len(reports) != 2 || !strings.Contains(reports[0], "out of inodes") ||
+		!strings.Contains(reports[1], "no longer full") {
+		t.Errorf("logged %q", reports)
 	}
 }
 
 // The next process finds the reserve, and notices the shortage before it needs a file.
-func TestTheReserveOfInodesOutlivesTheProcess(t *testing.T) {
+func TestInodeReserveSurvivesRestart(t *testing.T) {
 	mount := smallFileSystem(t)
 	if mount == "" {
 		return
 	}
 	dir, options := filepath.Join(mount, "data"), Options{NoReserve: true}
 	onDiskWith(t, dir, options, func(_ *task.Task, d *Disk) {
-		d.directory.aside.lookOnce()
+		d.directory.reserve.check()
 		otherProgram{t, mount, d.directory}.TakeInodes()
 	})
 	onDiskWith(t, dir, options, func(_ *task.Task, d *Disk) {
-		if d.directory.aside.lookOnce(); !d.Full() || !d.OutOfInodes() {
+		if d.directory.reserve.check(); !d.Full() || !d.OutOfInodes() {
 			t.Error("the shortage was not noticed")
 		}
 		must(t, d.MakeDir("journal"))

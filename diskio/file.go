@@ -112,7 +112,7 @@ func (f *File) WriteAt(p []byte, position kafka.Position) error {
 	tries := 0
 	for at := int64(position); len(p) > 0; {
 		n, errno := f.write(p, at)
-		if errno == unix.EINTR || errno != 0 && f.disk.directory.aside.again(errno, &tries) {
+		if errno == unix.EINTR || errno != 0 && f.disk.directory.reserve.shouldRetry(errno, &tries) {
 			continue
 		}
 		if errno != 0 {
@@ -145,7 +145,7 @@ func (f *File) WriteVector(pieces [][]byte, position kafka.Position) error {
 		}
 		n, errno := pageCacheWriteVector(f.fd, d.vectors[:count], total, at)
 		clear(d.vectors[:count])
-		if errno == unix.EINTR || errno != 0 && d.directory.aside.again(errno, &tries) {
+		if errno == unix.EINTR || errno != 0 && d.directory.reserve.shouldRetry(errno, &tries) {
 			continue
 		}
 		if errno != 0 {
@@ -192,7 +192,7 @@ func (f *File) Truncate(size int64) error {
 	f.beginChange()
 	defer f.endChange()
 	f.stopZeroing()
-	err := f.disk.directory.aside.withRoom(func() error { return unix.Ftruncate(f.fd, size) })
+	err := f.disk.directory.reserve.retryIfFull(func() error { return unix.Ftruncate(f.fd, size) })
 	if err != nil {
 		return f.opError("truncate", kafka.Position(size), err)
 	}

@@ -20,8 +20,8 @@ func (g guardedDisk) Inspect(t *task.Task, dirs []string, file string) ([][]env.
 	return g.inner.Inspect(t, dirs, file)
 }
 
-// Guard returns the disk as an env.HangingDisk, or d itself without Options.Guarded. Call it once,
-// and use only Close of d afterwards.
+// Guard returns the disk as an env.HangingDisk, or d itself without Options.Guarded. Call it once.
+// Afterwards, only Close may be called on d directly.
 func (d *Disk) Guard() env.Disk {
 	if d.runner == nil {
 		return d
@@ -32,7 +32,7 @@ func (d *Disk) Guard() env.Disk {
 // guarded reports whether a hung call must not block the shard.
 func (d *Directory) guarded() bool { return d.options.Guarded != nil }
 
-// runOrWait makes a call at once. If it hangs in a guarded directory, only the task waits.
+// runOrWait runs call immediately. If it hangs in a guarded directory, only the task waits.
 func (d *Disk) runOrWait(t *task.Task, call func()) {
 	if d.runner == nil {
 		call()
@@ -40,17 +40,18 @@ func (d *Disk) runOrWait(t *task.Task, call func()) {
 	}
 	done := new(task.Future[struct{}])
 	if !d.runner.Run(call, func() { done.Resolve(struct{}{}, nil) }) {
-		_, _ = done.Await(t, kafka.Never, "a hung file system") // it has no deadline
+		_, _ = done.Await(t, kafka.Never, "a hung file system") // no deadline
 	}
 }
 
-// MayBlock reports whether sending a range could wait for a change of the file, which may hang
-// while it holds the inode's lock. Any shard may call it.
+// MayBlock reports whether sending a range could block on a modification of the file, which may
+// hang while it holds the inode lock. Any shard may call it.
 func (f *File) MayBlock(position kafka.Position, length int64) bool {
 	return f.changing.Load() && !f.Resident(position, length)
 }
 
-// beginChange sets what MayBlock tests, in a guarded directory.
+// beginChange marks the file as being modified, for MayBlock. It applies only to guarded
+// directories.
 func (f *File) beginChange() {
 	if f.disk.runner != nil {
 		f.changing.Store(true)

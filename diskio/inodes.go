@@ -12,22 +12,22 @@ import (
 	"odradek/core/env"
 )
 
-// Inodes have a reserve like bytes (aside.go): empty, numbered files in the log directory. They
-// cannot be in a subdirectory, which Apache Kafka would reject. A call that finds no inode takes
-// one file, so the others stay out of the reach of other programs.
+// Inodes have a reserve too (see reserve.go), made of empty, numbered files in the log directory.
+// Apache Kafka would reject a subdirectory for them. A call that needs an inode takes just one
+// file, so that other programs cannot claim the rest.
 const (
-	// inodePrefix has a character that no topic name has.
+	// inodePrefix contains a character that is illegal in topic names.
 	inodePrefix = ".odradek.inode+"
-	// inodesAsideMax covers the journals of many shards and the first commit to each partition of
-	// the internal topics. A small file system gives only its inodesPart.
-	inodesAsideMax = 512
-	inodesPart     = 32
+	// reserveInodesMax covers the journals of many shards and the first commit to each partition of
+	// the internal topics. The reserve takes at most 1/inodesDivisor of all inodes.
+	reserveInodesMax = 512
+	inodesDivisor    = 32
 )
 
-// inodeReserve is the files from 0 up to held. Any thread may use it.
+// inodeReserve is the set of files numbered 0 to held-1. It is safe for concurrent use.
 type inodeReserve struct {
 	root int
-	// mutex serializes the changes of held.
+	// mutex serializes updates of held.
 	mutex sync.Mutex
 	held  atomic.Int64
 	// out is set from a shortage until the reserve is complete and twice as many inodes are free.
@@ -36,7 +36,7 @@ type inodeReserve struct {
 
 func inodeName(n int64) string { return inodePrefix + strconv.FormatInt(n, 10) }
 
-// find counts the files that an earlier process has left.
+// find counts the files left by an earlier process.
 func (r *inodeReserve) find(root int) {
 	r.root = root
 	var stat unix.Stat_t
@@ -45,7 +45,7 @@ func (r *inodeReserve) find(root int) {
 	}
 }
 
-// grow adds one file, and reports whether it could.
+// grow adds one file and reports whether it succeeded.
 func (r *inodeReserve) grow() bool {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -75,68 +75,70 @@ func (r *inodeReserve) spend(use func(name string) error) bool {
 	return false
 }
 
-// inodesWanted is the size of the reserve. It is 0 if the file system has no limit, like Btrfs.
-func (r Room) inodesWanted() int64 { return min(r.TotalInodes/inodesPart, inodesAsideMax) }
+// reserveInodes returns the target size of the inode reserve. It is 0 if the file system has no
+// inode limit, like Btrfs.
+func (r Room) reserveInodes() int64 { return min(r.TotalInodes/inodesDivisor, reserveInodesMax) }
 
-// judgeInodes refills the reserve, and decides whether the disk is out of inodes.
-func (a *aside) judgeInodes(r Room) {
-	wanted, free := r.inodesWanted(), r.FreeInodes
-	for a.inodes.held.Load() < wanted && free > 0 && a.inodes.grow() {
+// checkInodes refills the inode reserve and decides whether the disk is out of inodes.
+func (s *spaceReserve) checkInodes(r Room) {
+	wanted, free := r.reserveInodes(), r.FreeInodes
+	for s.inodes.held.Load() < wanted && free > 0 && s.inodes.grow() {
 		free--
 	}
-	if complete := a.inodes.held.Load() >= wanted; complete && free >= 2*wanted {
-		a.turnInodes(false)
-	} else if free < wanted && r.Free >= r.wanted() { // XFS and ZFS derive inodes from free bytes
-		a.turnInodes(true)
+	if complete := s.inodes.held.Load() >= wanted; complete && free >= 2*wanted {
+		s.setOutOfInodes(false)
+	} else if free < wanted && r.Free >= r.reserveBytes() { // XFS and ZFS derive inodes from bytes
+		s.setOutOfInodes(true)
 	}
 }
 
-func (a *aside) turnInodes(out bool) {
-	if a.inodes.out.Swap(out) != out {
-		a.report()
+func (s *spaceReserve) setOutOfInodes(out bool) {
+	if s.inodes.out.Swap(out) != out {
+		s.report()
 	}
 }
 
-// lacksInodes reports whether a call that creates a name has failed for lack of an inode.
-func (a *aside) lacksInodes(err error) bool {
+// lacksInodes reports whether a call failed for lack of an inode, and if so records the shortage.
+func (s *spaceReserve) lacksInodes(err error) bool {
 	if !IsFull(err) {
 		return false
 	}
-	if r := spaceOf(a.root); r.TotalInodes == 0 || r.FreeInodes > 0 {
+	if r := spaceOf(s.root); r.TotalInodes == 0 || r.FreeInodes > 0 {
 		return false
 	}
-	a.turnInodes(true)
+	s.setOutOfInodes(true)
 	return true
 }
 
-// create opens a new file. Without a free inode, it renames a file of the reserve. The name is free
-// then, or the call would have failed with EEXIST.
-func (a *aside) create(name string, flags int) (int, error) {
-	fd, err := openBeneath(a.root, name, flags)
-	if !a.lacksInodes(err) {
+// create opens a new file. If no inode is free, it renames a reserve file. That cannot replace an
+// existing file, because the open would have failed with EEXIST.
+func (s *spaceReserve) create(name string, flags int) (int, error) {
+	fd, err := openBeneath(s.root, name, flags)
+	if !s.lacksInodes(err) {
 		return fd, err
 	}
-	rename := func(spare string) error { return unix.Renameat(a.root, spare, a.root, name) }
-	if !a.inodes.spend(rename) {
+	rename := func(spare string) error { return unix.Renameat(s.root, spare, s.root, name) }
+	if !s.inodes.spend(rename) {
 		return -1, errNoInodes
 	}
-	if fd, err = openBeneath(a.root, name, flags&^(unix.O_CREAT|unix.O_EXCL)); err != nil {
-		_ = unix.Unlinkat(a.root, name, 0) // a failed call has no effect
+	if fd, err = openBeneath(s.root, name, flags&^(unix.O_CREAT|unix.O_EXCL)); err != nil {
+		_ = unix.Unlinkat(s.root, name, 0) // a failed call has no effect
 	}
 	return fd, err
 }
 
-// makeDirTries bounds the files that one directory may cost if another program takes their inodes.
+// makeDirTries bounds the reserve files spent on one directory if another program keeps taking the
+// freed inodes.
 const makeDirTries = 4
 
-// makeDir creates a directory. Without a free inode, it removes a file of the reserve.
-func (a *aside) makeDir(name string) error {
-	remove := func(spare string) error { return unix.Unlinkat(a.root, spare, 0) }
+// makeDir creates a directory. If no inode is free, it deletes a reserve file.
+func (s *spaceReserve) makeDir(name string) error {
+	remove := func(spare string) error { return unix.Unlinkat(s.root, spare, 0) }
 	for try := 0; ; try++ {
-		if err := unix.Mkdirat(a.root, pathOf(name), directoryMode); !a.lacksInodes(err) {
+		if err := unix.Mkdirat(s.root, pathOf(name), directoryMode); !s.lacksInodes(err) {
 			return err
 		}
-		if try == makeDirTries || !a.inodes.spend(remove) {
+		if try == makeDirTries || !s.inodes.spend(remove) {
 			return errNoInodes
 		}
 	}
@@ -145,4 +147,4 @@ func (a *aside) makeDir(name string) error {
 var errNoInodes = fmt.Errorf("%w (%w)", env.ErrNoInodes, unix.ENOSPC)
 
 // OutOfInodes implements env.InodeDisk.
-func (d *Disk) OutOfInodes() bool { return d.directory.aside.inodes.out.Load() }
+func (d *Disk) OutOfInodes() bool { return d.directory.reserve.inodes.out.Load() }

@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-func TestInspectOmitsWhatItCannotRead(t *testing.T) {
+func TestInspectOmitsUnreadableDirectories(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		for _, dir := range []string{"good", "good/sub", "large", "empty"} {
 			must(t, d.MakeDir(dir))

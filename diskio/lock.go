@@ -26,7 +26,7 @@ func takeLock(root int, path string) (int, error) {
 	}
 	var stat unix.Stat_t
 	if err == nil && unix.Fstat(fd, &stat) == nil && stat.Nlink == 0 {
-		err = unix.EAGAIN // the previous holder removed the file, so this lock excludes nobody
+		err = unix.EAGAIN // the previous holder deleted the file, so this lock is ineffective
 	}
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		err = &InUseError{Path: path, PID: readPID(fd)}

@@ -40,7 +40,7 @@ func checkName(name string) error {
 
 // isOwnName reports whether an entry of the log directory is the lock or part of a reserve.
 func isOwnName(name string) bool {
-	return name == lockName || name == asideName || strings.HasPrefix(name, inodePrefix)
+	return name == lockName || name == reserveName || strings.HasPrefix(name, inodePrefix)
 }
 
 // pathOf converts a name to a path for openat and related calls.

@@ -7,38 +7,37 @@ import (
 	"odradek/core/kafka"
 )
 
-// pins are what connections still want to read of a file: any shard pins and
-// unpins. The ranges are kept for who truncates; a file has as many as answers with a
-// part of it wait to leave.
+// pins tracks the parts of a file that connections still need. Any shard may pin and unpin. There
+// is one range per queued response that refers to the file, and truncation is checked against them.
 type pins struct {
-	mutex  sync.Mutex
-	whole  int
-	ranges []pinnedRange
+	mutex    sync.Mutex
+	filePins int
+	ranges   []pinnedRange
 }
 
 // pinnedRange is [position, end).
 type pinnedRange struct{ position, end int64 }
 
-// Pin keeps the bytes readable through Close and Remove until Unpin.
+// Pin keeps the file readable until Unpin, even after Close or Remove.
 func (f *File) Pin() {
 	f.hold()
 	f.mutex.Lock()
-	f.whole++
+	f.filePins++
 	f.mutex.Unlock()
 }
 
-// Unpin takes a Pin back.
+// Unpin releases a Pin.
 func (f *File) Unpin() {
 	f.mutex.Lock()
-	f.whole--
-	matched := f.whole >= 0
+	f.filePins--
+	matched := f.filePins >= 0
 	f.mutex.Unlock()
 	assert.That(matched, "each Unpin matches a Pin")
 	f.release()
 }
 
-// PinRange is Pin for a range that is going to be sent: Truncate asserts that it
-// is not cut off.
+// PinRange is like Pin for a range that is about to be sent. Truncate asserts that it removes no
+// pinned range.
 func (f *File) PinRange(position kafka.Position, length int64) {
 	f.hold()
 	f.mutex.Lock()
@@ -46,16 +45,16 @@ func (f *File) PinRange(position kafka.Position, length int64) {
 	f.mutex.Unlock()
 }
 
-// UnpinRange takes a PinRange of the same range back.
+// UnpinRange releases a PinRange of the same range.
 func (f *File) UnpinRange(position kafka.Position, length int64) {
 	f.mutex.Lock()
-	found := f.forget(pinnedRange{int64(position), int64(position) + length})
+	found := f.removeRange(pinnedRange{int64(position), int64(position) + length})
 	f.mutex.Unlock()
 	assert.That(found, "a range is unpinned only if it was pinned")
 	f.release()
 }
 
-func (p *pins) forget(r pinnedRange) bool {
+func (p *pins) removeRange(r pinnedRange) bool {
 	for i := range p.ranges {
 		if p.ranges[i] == r {
 			last := len(p.ranges) - 1
@@ -70,12 +69,12 @@ func (p *pins) forget(r pinnedRange) bool {
 // PinnedBehind implements env.PinnedFile.
 func (f *File) PinnedBehind(position kafka.Position) bool {
 	f.mutex.Lock()
-	whole := f.whole > 0
+	pinned := f.filePins > 0
 	f.mutex.Unlock()
-	return whole || f.pinnedEnd() > int64(position)
+	return pinned || f.pinnedEnd() > int64(position)
 }
 
-// pinnedEnd is where the furthest pinned range ends.
+// pinnedEnd returns the highest end of any pinned range, or 0.
 func (p *pins) pinnedEnd() int64 {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()

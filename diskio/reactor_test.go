@@ -17,7 +17,7 @@ type reactor struct {
 	loop    *task.Loop
 	start   time.Time
 	mutex   sync.Mutex
-	some    sync.Cond
+	wake    sync.Cond
 	posted  []func()
 	ended   bool
 	watches sync.WaitGroup
@@ -25,7 +25,7 @@ type reactor struct {
 
 func newReactor() *reactor {
 	r := &reactor{loop: task.NewLoop(1), start: time.Now()}
-	r.some.L = &r.mutex
+	r.wake.L = &r.mutex
 	return r
 }
 
@@ -38,18 +38,18 @@ func (r *reactor) Post(fn func()) bool {
 		return false
 	}
 	r.posted = append(r.posted, fn)
-	r.some.Signal()
+	r.wake.Signal()
 	return true
 }
 
-// Watch has a goroutine wait for the eventfd, until the reactor ends.
+// Watch polls the eventfd on a goroutine until the reactor stops.
 func (r *reactor) Watch(fd int, ready func()) error {
 	mine, err := unix.Dup(fd)
 	if err != nil {
 		return err
 	}
 	r.watches.Add(1)
-	go func() { // ends at the first event after the reactor's end
+	go func() { // exits at the first event after the reactor stops
 		defer r.watches.Done()
 		defer func() { _ = unix.Close(mine) }()
 		for {
@@ -70,7 +70,7 @@ func (r *reactor) run() {
 	for r.loop.Tasks() > 0 {
 		r.mutex.Lock()
 		for len(r.posted) == 0 && r.loop.NextDeadline() == kafka.Never {
-			r.some.Wait()
+			r.wake.Wait()
 		}
 		posted := r.posted
 		r.posted = nil
@@ -82,7 +82,7 @@ func (r *reactor) run() {
 	}
 }
 
-// end makes Post refuse and wakes the watchers.
+// end rejects further posts, stops the watchers and closes the disk.
 func (r *reactor) end(disk *Disk) {
 	r.mutex.Lock()
 	r.ended = true
@@ -93,7 +93,7 @@ func (r *reactor) end(disk *Disk) {
 	disk.Close()
 }
 
-// onDisk runs a body in a task of a fresh disk in dir.
+// onDisk opens a Disk in dir and runs body in a task.
 func onDisk(t testing.TB, dir string, way Way, body func(tk *task.Task, d *Disk)) {
 	t.Helper()
 	onDiskWith(t, dir, Options{Way: way}, body)
@@ -127,13 +127,13 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// create makes a file of a size.
+// create creates a file and preallocates size bytes.
 func create(t testing.TB, d *Disk, name string, size int64) *File {
 	t.Helper()
-	made, err := d.Create(name)
+	file, err := d.Create(name)
 	must(t, err)
-	must(t, made.Preallocate(size))
-	return made.(*File)
+	must(t, file.Preallocate(size))
+	return file.(*File)
 }
 
 // content reads a whole file.

@@ -17,10 +17,10 @@ const (
 	// probeStep is the sampling distance on kernels without cachestat (before Linux 6.5).
 	probeStep = 64 << 10
 	pageBytes = 4096
-	// aheadBytesMin and aheadBytesMax bound the readahead of sequential reads, such as journal replay.
-	// It keeps the device busy while the previous part is processed.
-	aheadBytesMin = 1 << 20
-	aheadBytesMax = 8 << 20
+	// readaheadBytesMin and readaheadBytesMax bound the readahead of sequential reads, such as journal
+	// replay. It keeps the device busy while the previous part is processed.
+	readaheadBytesMin = 1 << 20
+	readaheadBytesMax = 8 << 20
 )
 
 // isOpen reports whether the descriptor is open. Any shard may call it.
@@ -54,7 +54,7 @@ func (f *File) readSome(p []byte, position int64) (int, unix.Errno) {
 	if !f.noNowait.Load() {
 		n, errno := f.readCached(p, position)
 		if n == 0 && errno == 0 && len(p) > 0 {
-			return 0, f.endOrCold(position)
+			return 0, f.eofOrCold(position)
 		}
 		if errno != unix.EOPNOTSUPP && errno != unix.ENOSYS {
 			return n, errno
@@ -69,9 +69,9 @@ func (f *File) readSome(p []byte, position int64) (int, unix.Errno) {
 	return n, 0
 }
 
-// endOrCold interprets a read of 0 bytes. It returns EAGAIN before the end of the file, because
+// eofOrCold interprets a read of 0 bytes. It returns EAGAIN before the end of the file, because
 // Linux 5.9 and 5.10 also return 0 for an uncached page. Source: preadv2(2), Bugs.
-func (f *File) endOrCold(position int64) unix.Errno {
+func (f *File) eofOrCold(position int64) unix.Errno {
 	var stat unix.Stat_t
 	err := retry(func() error { return unix.Fstat(f.fd, &stat) })
 	var errno unix.Errno
@@ -97,7 +97,7 @@ func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, err
 		}
 		length := int64(len(p))
 		if !f.disk.commits {
-			length = f.ahead(int64(position), length)
+			length = f.readaheadLength(int64(position), length)
 		}
 		if err := f.warm(t, position, length); err != nil {
 			return 0, err
@@ -113,10 +113,10 @@ type sequence struct {
 	next, window int64
 }
 
-// ahead returns the length to prefetch for a read. It grows while reads are sequential.
-func (s *sequence) ahead(position, length int64) int64 {
+// readaheadLength returns the length to prefetch for a read. It grows while reads are sequential.
+func (s *sequence) readaheadLength(position, length int64) int64 {
 	if s.next > 0 && position <= s.next && s.next <= position+length {
-		s.window = min(max(2*s.window, aheadBytesMin), aheadBytesMax)
+		s.window = min(max(2*s.window, readaheadBytesMin), readaheadBytesMax)
 	} else {
 		s.window = 0
 	}

@@ -11,7 +11,7 @@ import (
 
 // load blocks until a range is in the page cache.
 func (w *worker) load(fd int, position, length int64) error {
-	if length >= aheadBytesMin {
+	if length >= readaheadBytesMin {
 		// Request the whole range at once, and the next one in advance. This is a hint.
 		_ = unix.Fadvise(fd, position, 2*length, unix.FADV_WILLNEED)
 	}

@@ -12,7 +12,7 @@ import (
 	"odradek/core/task"
 )
 
-// letters is content that differs by place.
+// letters returns test data that varies with the position.
 func letters(length int) []byte {
 	p := make([]byte, length)
 	for i := range p {
@@ -21,20 +21,20 @@ func letters(length int) []byte {
 	return p
 }
 
-// TestEveryWayToReadGivesTheSameBytes reads cold and warm, around the ends and
-// past them, as new and as old kernels do.
-func TestEveryWayToReadGivesTheSameBytes(t *testing.T) {
+// The test reads cold and cached ranges, including at and past the end of the file, with and
+// without Options.ShortReads.
+func TestReadMethodsAgree(t *testing.T) {
 	for _, short := range []bool{false, true} {
-		everyWayToRead(t, Options{ShortReads: short})
+		checkReadMethods(t, Options{ShortReads: short})
 	}
 }
 
-func everyWayToRead(t *testing.T, o Options) {
+func checkReadMethods(t *testing.T, o Options) {
 	onDiskWith(t, t.TempDir(), o, func(tk *task.Task, d *Disk) {
 		want := letters(300_000)
-		made, err := d.Create("a")
+		file, err := d.Create("a")
 		must(t, err)
-		f := made.(*File)
+		f := file.(*File)
 		must(t, f.WriteAt(want, 0))
 		for name, read := range map[string]func(p []byte, at kafka.Position) (int, error){
 			"ReadAt":   func(p []byte, at kafka.Position) (int, error) { return f.ReadAt(tk, p, at) },
@@ -67,7 +67,7 @@ func everyWayToRead(t *testing.T, o Options) {
 	})
 }
 
-// TestOldKernels takes the paths of systems without openat2 and fallocate.
+// TestOldKernels covers the fallbacks for systems without openat2 and fallocate.
 func TestOldKernels(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		fd, err := openPlain(d.directory.root, "a", unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, fileMode)
@@ -85,25 +85,25 @@ func TestOldKernels(t *testing.T) {
 	})
 }
 
-func TestWriteBehindIsAHint(t *testing.T) {
+func TestStartWritebackIsOnlyAHint(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
-		made, err := d.Create("a")
+		file, err := d.Create("a")
 		must(t, err)
 		want := letters(1 << 20)
-		must(t, made.WriteAt(want, 0))
-		for i := range 10 * droppableMax { // more than the workers take
-			made.StartWriteback(kafka.Position(i*4096), 4096)
+		must(t, file.WriteAt(want, 0))
+		for i := range 10 * droppableMax { // overloads the workers
+			file.StartWriteback(kafka.Position(i*4096), 4096)
 		}
-		must(t, made.Sync(tk))
-		if !bytes.Equal(content(t, tk, made), want) {
+		must(t, file.Sync(tk))
+		if !bytes.Equal(content(t, tk, file), want) {
 			t.Error("other bytes")
 		}
-		must(t, made.Close())
-		made.StartWriteback(0, 10) // of a closed file: nothing
+		must(t, file.Close())
+		file.StartWriteback(0, 10) // a no-op on a closed file
 	})
 }
 
-func TestWorkersFinishWhatWasSubmitted(t *testing.T) {
+func TestCloseWaitsForSubmittedJobs(t *testing.T) {
 	w := newWorkers()
 	results := make(chan int, 1000)
 	for i := range 1000 {
@@ -120,11 +120,11 @@ func TestWorkersFinishWhatWasSubmitted(t *testing.T) {
 	}
 }
 
-func TestAPinnedRangeIsNotCutOff(t *testing.T) {
+func TestTruncatingPinnedRangePanics(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
-		made, err := d.Create("a")
+		file, err := d.Create("a")
 		must(t, err)
-		f := made.(*File)
+		f := file.(*File)
 		must(t, f.WriteAt(letters(100), 0))
 		f.PinRange(10, 20)
 		f.PinRange(0, 5)
@@ -152,23 +152,23 @@ func TestAPinnedRangeIsNotCutOff(t *testing.T) {
 	})
 }
 
-func TestReadingOnBringsInMoreAndMore(t *testing.T) {
+func TestSequentialReadsGrowReadahead(t *testing.T) {
 	var s sequence
 	for i, step := range []struct{ position, length, want int64 }{
-		{0, 4096, 4096}, // the first read of a file may be its only one
-		{4096, 4096, aheadBytesMin},
-		{4096 + aheadBytesMin, 4096, 2 * aheadBytesMin},
-		{4096 + 3*aheadBytesMin - 100, 4096, 4 * aheadBytesMin}, // partly in memory
-		{50 << 20, 4096, 4096},                                  // elsewhere
-		{50<<20 + 4096, 20 << 20, 20 << 20},                     // more than the window
+		{0, 4096, 4096}, // no readahead on the first read
+		{4096, 4096, readaheadBytesMin},
+		{4096 + readaheadBytesMin, 4096, 2 * readaheadBytesMin},
+		{4096 + 3*readaheadBytesMin - 100, 4096, 4 * readaheadBytesMin}, // partly prefetched
+		{50 << 20, 4096, 4096},              // not sequential
+		{50<<20 + 4096, 20 << 20, 20 << 20}, // more than the window
 		{1 << 20, 4096, 4096},
 	} {
-		if got := s.ahead(step.position, step.length); got != step.want {
+		if got := s.readaheadLength(step.position, step.length); got != step.want {
 			t.Errorf("read %d: %d bytes, want %d", i, got, step.want)
 		}
 	}
 	for range 10 {
-		if got := s.ahead(s.next, 1); got > aheadBytesMax {
+		if got := s.readaheadLength(s.next, 1); got > readaheadBytesMax {
 			t.Errorf("%d bytes at once", got)
 		}
 	}

@@ -23,7 +23,7 @@ const (
 
 // reclaimer frees the blocks of large deleted files, one file at a time.
 type reclaimer struct {
-	// open counts the descriptors from closeOnWorker until they are closed.
+	// open counts the descriptors passed to closeOnWorker that are not closed yet.
 	open  atomic.Int64
 	mutex sync.Mutex
 	// waiting holds the last open descriptor of each queued file.
@@ -31,11 +31,11 @@ type reclaimer struct {
 	// working is set while a goroutine processes the queue.
 	working bool
 	running sync.WaitGroup
-	// over is closed at shutdown, which cancels the pauses.
-	over chan struct{}
+	// stop is closed at shutdown, which cancels the pauses.
+	stop chan struct{}
 }
 
-func newReclaimer() *reclaimer { return &reclaimer{over: make(chan struct{})} }
+func newReclaimer() *reclaimer { return &reclaimer{stop: make(chan struct{})} }
 
 // free closes a descriptor that may be the last of a deleted file. It may block, so a worker calls
 // it.
@@ -107,15 +107,16 @@ func truncateInSteps(fd int, pause func(time.Duration) bool) {
 // pause sleeps to let other I/O proceed. It returns false at shutdown.
 func (r *reclaimer) pause(length time.Duration) bool {
 	select {
-	case <-r.over:
+	case <-r.stop:
 		return false
 	case <-time.After(length):
 		return true
 	}
 }
 
-// close frees the queued files without pauses and waits for that. free must not be called again.
+// close frees the queued files without pauses and waits until that is done. free must not be called
+// afterwards.
 func (r *reclaimer) close() {
-	close(r.over)
+	close(r.stop)
 	r.running.Wait()
 }

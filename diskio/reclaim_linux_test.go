@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// removedFile makes a large file, opens it as often as asked, and removes its name.
+// removedFile creates a large file, opens it once with each of flags, and unlinks it.
 func removedFile(t *testing.T, flags ...int) (fds []int, content []byte) {
 	t.Helper()
 	content = bytes.Repeat([]byte("odradek "), (3*reclaimStepBytes+1000)/8)
@@ -45,8 +45,8 @@ func sizeOf(t *testing.T, fd int) int64 {
 	return stat.Size
 }
 
-// A large file gives its blocks back in steps, and only until there is no time left.
-func TestALargeFileIsCutDownInSteps(t *testing.T) {
+// Truncation stops as soon as pause returns false.
+func TestLargeFileIsTruncatedInSteps(t *testing.T) {
 	fds, _ := removedFile(t, unix.O_RDWR)
 	defer unix.Close(fds[0])
 	var sizes []int64
@@ -60,9 +60,9 @@ func TestALargeFileIsCutDownInSteps(t *testing.T) {
 	}
 }
 
-// Who has a removed file open reads it to its end, in this process or another; the last to
-// let go of it may cut it.
-func TestAFileThatSomebodyReadsIsNotCut(t *testing.T) {
+// A deleted file must stay intact while any process has it open. Only the last holder may truncate
+// it.
+func TestFileWithAnotherReaderIsNotTruncated(t *testing.T) {
 	for _, last := range []int{unix.O_RDWR, unix.O_PATH} {
 		fds, content := removedFile(t, last, unix.O_RDONLY)
 		reader := os.NewFile(uintptr(fds[1]), "large")
@@ -87,8 +87,8 @@ func TestAFileThatSomebodyReadsIsNotCut(t *testing.T) {
 	}
 }
 
-// What waits for its turn is closed when the process ends.
-func TestNothingIsLeftToReclaim(t *testing.T) {
+// Queued descriptors are closed at shutdown.
+func TestReclaimerCloseDrainsQueue(t *testing.T) {
 	r := newReclaimer()
 	fds, _ := removedFile(t, unix.O_RDWR)
 	more, _ := removedFile(t, unix.O_RDWR)
@@ -102,9 +102,9 @@ func TestNothingIsLeftToReclaim(t *testing.T) {
 	}
 }
 
-// What sendfile has handed to a socket are the file's own pages, and the peer may take them
-// long after the file was removed: cutting it must not change them.
-func TestWhatIsOnItsWayToAPeerStaysWhole(t *testing.T) {
+// sendfile queues the file's own pages in the socket, and the peer may read them long after the
+// file was deleted. Truncation must not change them.
+func TestTruncationPreservesInFlightPages(t *testing.T) {
 	fds, content := removedFile(t, unix.O_RDWR)
 	defer unix.Close(fds[0])
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

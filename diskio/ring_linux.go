@@ -109,7 +109,8 @@ type ringWrite struct {
 	p        []byte
 	position int64
 	ended    task.Signal
-	// done is set on completion, and left when the task stops waiting. Both together free the slot.
+	// done is set on completion, and left when the task stops waiting. The slot is freed once both are
+	// set.
 	done, left bool
 	err        error
 }
@@ -180,8 +181,8 @@ func (r *ring) checkWrite() error {
 	return nil
 }
 
-func (r *ring) register(what uintptr, argument unsafe.Pointer, count uintptr) error {
-	_, _, errno := unix.Syscall6(unix.SYS_IO_URING_REGISTER, uintptr(r.fd), what,
+func (r *ring) register(opcode uintptr, argument unsafe.Pointer, count uintptr) error {
+	_, _, errno := unix.Syscall6(unix.SYS_IO_URING_REGISTER, uintptr(r.fd), opcode,
 		uintptr(argument), count, 0, 0)
 	if errno != 0 {
 		return errno

@@ -23,8 +23,8 @@ const (
 	watchTick = 100 * time.Millisecond
 	// hangTicks is the timeout of a call. It is below the default timeouts of fetches and elections.
 	hangTicks = 10
-	// slowTicks is the timeout for slowPeriod after a call that took at least half of hangTicks but
-	// returned within slowTicks. It is below the default timeout of a broker's session.
+	// slowTicks replaces hangTicks for slowPeriod after a slow call: one that took at least half of
+	// hangTicks but returned within slowTicks. It is below the default broker session timeout.
 	slowTicks  = 50
 	slowPeriod = time.Minute
 )
@@ -49,7 +49,8 @@ type coroutine struct {
 	next           func() (inTime, ok bool)
 	stop           func()
 	yield          func(inTime bool) bool
-	// ticks is the age of the running call plus one, or 0. Whoever sets it to 0 resumes the shard.
+	// ticks is the age of the running call plus one, or 0. The goroutine that resets it to 0 resumes
+	// the shard.
 	ticks atomic.Int64
 	// watched is set while the timer is pending.
 	watched atomic.Bool
@@ -93,7 +94,7 @@ func (c *coroutine) serve(yield func(bool) bool) {
 		c.call()
 		ticks := c.ticks.Swap(0)
 		if ticks == 0 {
-			<-c.resumed // only then does exiting wake the timer's goroutine, and not the shard
+			<-c.resumed // so that exiting wakes the timer's goroutine instead of the shard
 			return
 		}
 		if ticks > hangTicks/2 {

@@ -2,12 +2,12 @@ package diskio
 
 import "golang.org/x/sys/unix"
 
-// shortReadBytes is the most that a read of memory gives where reads are short.
+// shortReadBytes is the maximum length of a page cache read under Options.ShortReads.
 const shortReadBytes = 3 * pageBytes
 
-// readCached reads what is in the page cache: EAGAIN when the next byte is not. Under
-// Options.ShortReads, or the build tag shortreads, it answers as Linux 5.9 and 5.10 may: with
-// fewer bytes than there are, and with 0 for a page that is not in memory.
+// readCached reads from the page cache, and returns EAGAIN if the next byte is not cached. With
+// Options.ShortReads or the build tag shortreads, it emulates Linux 5.9 and 5.10, which may return
+// a short count, and return 0 for an uncached page.
 func (f *File) readCached(p []byte, position int64) (int, unix.Errno) {
 	if !f.disk.directory.options.ShortReads {
 		return rawReadNow(f.fd, p, position)

@@ -2,5 +2,5 @@
 
 package diskio
 
-// alwaysShortReads: see Options.ShortReads.
+// alwaysShortReads forces Options.ShortReads.
 const alwaysShortReads = false

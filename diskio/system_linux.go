@@ -96,7 +96,7 @@ func disableCopyOnWrite(fd int) {
 
 // skipAccessTimes keeps cached reads from updating the inode, which can wait for the device.
 func skipAccessTimes(fd int) {
-	_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_NOATIME) // only the owner may
+	_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_NOATIME) // fails unless we own the file
 }
 
 func adviseHugePages(memory []byte) {

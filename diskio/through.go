@@ -15,8 +15,8 @@ import (
 type through struct {
 	// way is the write method. It is WayBest until the first WriteThrough chooses one.
 	way Way
-	// direct is a descriptor of the file with O_DIRECT and, unless synced is set, O_DSYNC; 0
-	// if none.
+	// direct is a second descriptor with O_DIRECT, and with O_DSYNC unless synced is set. It is 0 if
+	// there is none.
 	direct int
 	// synced is set if fdatasync follows each write. On Btrfs, an O_DSYNC write to a file without
 	// copy-on-write costs 4 device flushes instead of 2.
@@ -54,7 +54,7 @@ func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 		err = f.writeDurably(t, p, start)
 	}
 	// A retry rewrites all of p, so a partial write is harmless.
-	for tries := 0; err != nil && f.disk.directory.aside.again(err, &tries); {
+	for tries := 0; err != nil && f.disk.directory.reserve.shouldRetry(err, &tries); {
 		err = f.writeDurably(t, p, start)
 	}
 	if err != nil {
@@ -63,8 +63,8 @@ func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	return nil
 }
 
-// throughWorker writes and waits for the device on a worker.
-func (f *File) throughWorker(t *task.Task, p []byte, position int64) error {
+// writeOnWorker performs a durable write on a worker while the task waits.
+func (f *File) writeOnWorker(t *task.Task, p []byte, position int64) error {
 	f.hold()
 	fd, synced := f.direct, f.synced
 	if f.way == WayCached {

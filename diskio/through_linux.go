@@ -35,7 +35,7 @@ func (f *File) writeDurably(t *task.Task, p []byte, position int64) error {
 	if f.way == WayRing {
 		return f.disk.ring.write(t, f, p, position)
 	}
-	return f.throughWorker(t, p, position)
+	return f.writeOnWorker(t, p, position)
 }
 
 // chooseWay selects the write method, and reopens the file for direct I/O if possible.

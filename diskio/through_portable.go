@@ -13,5 +13,5 @@ func (d *Disk) closeRing() {}
 func (f *File) chooseWay() { f.way = WayCached }
 
 func (f *File) writeDurably(t *task.Task, p []byte, position int64) error {
-	return f.throughWorker(t, p, position)
+	return f.writeOnWorker(t, p, position)
 }

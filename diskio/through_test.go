@@ -18,8 +18,8 @@ import (
 
 var ways = []Way{WayRing, WayDirect, WayCached}
 
-// skipWithout ends a test whose way the machine does not have: the fall-back
-// took another.
+// skipWithout reports whether the file fell back to another write method, in which case the test
+// should return.
 func skipWithout(t testing.TB, f *File, way Way) bool {
 	if f.way != way {
 		t.Logf("this machine writes by %v instead of %v", f.way, way)
@@ -28,8 +28,7 @@ func skipWithout(t testing.TB, f *File, way Way) bool {
 	return false
 }
 
-// TestZeroingNeverOvertakesWrites writes blocks here and there into files that
-// are being zeroed in the background, and compares with a model.
+// The test writes random blocks during background zeroing and compares the file with a model.
 func TestZeroingNeverOvertakesWrites(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		type write struct{ block, count, seed int }
@@ -57,7 +56,7 @@ func TestZeroingNeverOvertakesWrites(t *testing.T) {
 				must(t, f.WriteThrough(tk, p, kafka.Position(w.block*env.BlockSize)))
 				copy(model[w.block*env.BlockSize:], p)
 				if w.seed%3 == 0 {
-					must(t, f.Sync(tk)) // lets the background get on
+					must(t, f.Sync(tk)) // lets zeroing advance
 				}
 			}
 			if got := content(t, tk, f); !bytes.Equal(got, model) {
@@ -75,8 +74,8 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 		if f.way == WayCached {
 			t.Skip("this file system takes no O_DIRECT")
 		}
-		for f.busyTo > 0 {
-			_ = f.over.Wait(tk, kafka.Never, "zeroing")
+		for f.stepEnd > 0 {
+			_ = f.stepDone.Wait(tk, kafka.Never, "zeroing")
 		}
 		if f.frontier != f.end || f.end != size {
 			t.Errorf("zeroed to %d of %d", f.frontier, f.end)
@@ -90,17 +89,17 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 	})
 }
 
-func TestBlocksBehindALongWriteAreNotZeroed(t *testing.T) {
+func TestLargeWriteDoesNotStartZeroing(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		f := create(t, d, "a", 4*zeroStepBytes)
-		must(t, f.WriteThrough(tk, d.Buffer(zeroWorthBytes+env.BlockSize), 0))
-		if f.busyTo > 0 || f.frontier != zeroWorthBytes+env.BlockSize {
+		must(t, f.WriteThrough(tk, d.Buffer(smallWriteBytesMax+env.BlockSize), 0))
+		if f.stepEnd > 0 || f.frontier != smallWriteBytesMax+env.BlockSize {
 			t.Errorf("zeroed to %d", f.frontier)
 		}
 	})
 }
 
-func TestACloseWaitsForWritesUnderWay(t *testing.T) {
+func TestCloseWaitsForInFlightWrites(t *testing.T) {
 	dir := t.TempDir()
 	directory, err := Open(dir, Options{})
 	must(t, err)
@@ -111,7 +110,7 @@ func TestACloseWaitsForWritesUnderWay(t *testing.T) {
 	r.loop.Spawn("writer", func(tk *task.Task) {
 		p := d.Buffer(env.BlockSize)
 		p[0] = 'x'
-		_ = f.WriteThrough(tk, p, 0) // its task is cancelled meanwhile
+		_ = f.WriteThrough(tk, p, 0) // the task is cancelled during the write
 		t.Error("a cancelled write returned")
 	})
 	r.loop.Turn(2)
@@ -126,14 +125,14 @@ func TestACloseWaitsForWritesUnderWay(t *testing.T) {
 	})
 }
 
-func TestPinsComeFromAnyThread(t *testing.T) {
+func TestPinFromAnyThread(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		f, err := d.Create("a")
 		must(t, err)
 		must(t, f.WriteAt([]byte("pinned"), 0))
 		f.Pin()
 		ended := make(chan error)
-		go func() { // ends with its loop
+		go func() { // exits after the loop
 			for range 1000 {
 				f.Pin()
 				p := make([]byte, 6)
@@ -156,8 +155,8 @@ func TestPinsComeFromAnyThread(t *testing.T) {
 }
 
 func TestWriteThroughHardlyAllocates(t *testing.T) {
-	const ofTheTestsReactor = 3 // its Watch and Post
-	for way, most := range map[Way]float64{WayRing: 0, WayDirect: 4} {
+	const reactorAllocs = 3 // from Watch and Post
+	for way, allocsMax := range map[Way]float64{WayRing: 0, WayDirect: 4} {
 		options := Options{Way: way, NoReserve: true} // creating the reserve allocates
 		onDiskWith(t, t.TempDir(), options, func(tk *task.Task, d *Disk) {
 			f := create(t, d, "a", 16*env.BlockSize)
@@ -173,7 +172,7 @@ func TestWriteThroughHardlyAllocates(t *testing.T) {
 				}
 			})
 			must(t, err)
-			if allocated > ofTheTestsReactor+most {
+			if allocated > reactorAllocs+allocsMax {
 				t.Errorf("%v allocations by %v", allocated, way)
 			}
 		})
@@ -196,17 +195,17 @@ func BenchmarkWriteThrough(b *testing.B) {
 					if skipWithout(b, f, way) {
 						return
 					}
-					spans := make([]time.Duration, b.N)
+					latencies := make([]time.Duration, b.N)
 					b.ResetTimer()
 					for i := range b.N {
 						begun := time.Now()
 						must(b, f.WriteThrough(tk, p, kafka.Position(i*size%file)))
-						spans[i] = time.Since(begun)
+						latencies[i] = time.Since(begun)
 					}
 					b.StopTimer()
-					slices.Sort(spans)
-					b.ReportMetric(float64(spans[b.N/2].Microseconds()), "p50-us")
-					b.ReportMetric(float64(spans[b.N*99/100].Microseconds()), "p99-us")
+					slices.Sort(latencies)
+					b.ReportMetric(float64(latencies[b.N/2].Microseconds()), "p50-us")
+					b.ReportMetric(float64(latencies[b.N*99/100].Microseconds()), "p99-us")
 				})
 			})
 		}

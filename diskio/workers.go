@@ -3,36 +3,35 @@ package diskio
 import "sync"
 
 const (
-	// workersCount is how many operations wait for the device at once. Syncs of
-	// many files share the file system's own commits: a thousand partitions that
-	// had to be synced after a crash took 0.6 s where 16 took 2.3, on a busy machine.
+	// workersCount bounds the concurrent blocking operations. Concurrent syncs share the file system's
+	// journal commits. On a busy machine, syncing 1,000 partitions after a crash took 0.6 s, compared
+	// with 2.3 s on 16 workers.
 	workersCount = 64
-	// workerScratchBytes is each worker's buffer for bringing pages in.
+	// workerScratchBytes is the size of a worker's prefetch buffer.
 	workerScratchBytes = 256 << 10
-	// droppableMax: while more jobs than this wait, hints (write-behind) are
-	// dropped.
+	// droppableMax is the queue length at which writeback hints are dropped.
 	droppableMax = 64
 )
 
-// workers are the goroutines of a Directory that may wait for the device. They
-// start with the first job and end with close.
+// workers is a Directory's pool of goroutines for blocking I/O. They start on demand and exit on
+// close.
 type workers struct {
-	mutex   sync.Mutex
-	some    sync.Cond
-	jobs    []func(w *worker)
-	idle    int
-	started int
-	closed  bool
-	running sync.WaitGroup
+	mutex     sync.Mutex
+	jobQueued sync.Cond
+	jobs      []func(w *worker)
+	idle      int
+	started   int
+	closed    bool
+	running   sync.WaitGroup
 }
 
-// worker is one of them. Its scratch is for the job it runs, and made by the
-// first that asks for it: most workers only ever sync.
+// worker is the state of one pool goroutine. scratch is allocated on first use, because most
+// workers only sync.
 type worker struct {
 	scratch []byte
 }
 
-// buffer returns the worker's scratch.
+// buffer returns the worker's scratch buffer.
 func (w *worker) buffer() []byte {
 	if w.scratch == nil {
 		w.scratch = make([]byte, workerScratchBytes)
@@ -42,11 +41,11 @@ func (w *worker) buffer() []byte {
 
 func newWorkers() *workers {
 	w := new(workers)
-	w.some.L = &w.mutex
+	w.jobQueued.L = &w.mutex
 	return w
 }
 
-// submit queues a job; it reports false, and does nothing, after close.
+// submit queues a job. After close, it drops the job and returns false.
 func (w *workers) submit(job func(w *worker)) bool { return w.add(job, false) }
 
 func (w *workers) add(job func(w *worker), droppable bool) bool {
@@ -56,30 +55,30 @@ func (w *workers) add(job func(w *worker), droppable bool) bool {
 		return false
 	}
 	w.jobs = append(w.jobs, job)
-	// Those that were woken and did not come to it yet still count as idle.
+	// A worker that has been signalled but has not taken its job yet still counts as idle.
 	if w.idle < len(w.jobs) && w.started < workersCount {
 		w.started++
 		w.running.Add(1)
-		go w.serve() // ends with close
+		go w.serve() // exits on close
 		return true
 	}
-	w.some.Signal()
+	w.jobQueued.Signal()
 	return true
 }
 
 func (w *workers) serve() {
 	defer w.running.Done()
-	me := new(worker)
+	self := new(worker)
 	for {
 		job := w.next()
 		if job == nil {
 			return
 		}
-		job(me)
+		job(self)
 	}
 }
 
-// next waits for a job; nil when there will be none.
+// next waits for a job. It returns nil once the pool is closed and the queue is empty.
 func (w *workers) next() func(w *worker) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
@@ -88,7 +87,7 @@ func (w *workers) next() func(w *worker) {
 			return nil
 		}
 		w.idle++
-		w.some.Wait()
+		w.jobQueued.Wait()
 		w.idle--
 	}
 	job := w.jobs[0]
@@ -97,11 +96,11 @@ func (w *workers) next() func(w *worker) {
 	return job
 }
 
-// close waits until what was submitted is done.
+// close stops the pool and waits for the submitted jobs.
 func (w *workers) close() {
 	w.mutex.Lock()
 	w.closed = true
 	w.mutex.Unlock()
-	w.some.Broadcast()
+	w.jobQueued.Broadcast()
 	w.running.Wait()
 }

@@ -2,12 +2,11 @@ package diskio
 
 import "testing"
 
-// A worker that was woken for one job, and has not come to it yet, does not keep the
-// next one waiting.
-func TestEachOfSeveralJobsGetsAWorker(t *testing.T) {
+// A worker that has been signalled for one job must not count as available for the next.
+func TestEachJobGetsAWorker(t *testing.T) {
 	w := newWorkers()
 	defer w.close()
-	w.idle, w.started = 1, 1 // one that sleeps soundly
+	w.idle, w.started = 1, 1 // an idle worker that never wakes
 	job := func(*worker) {}
 	if w.submit(job); w.started != 1 {
 		t.Error("a job is not left to the worker that is idle")

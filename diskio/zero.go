@@ -9,41 +9,40 @@ import (
 )
 
 const (
-	// zeroStepBytes is what the background writes at a time: commits wait behind it.
+	// zeroStepBytes is the size of one background write. It is small because commits queue behind it.
 	zeroStepBytes = 64 << 10
-	// zeroWorthBytes is the longest write that is helped by it. A longer one takes the
-	// device longer than noting that its blocks are in use does, and so does zeroing them.
-	zeroWorthBytes = 32 << 10
+	// smallWriteBytesMax is the largest write that benefits from zeroing. For a larger one, both the
+	// write and its zeroing take longer than the metadata update that zeroing avoids.
+	smallWriteBytesMax = 32 << 10
 )
 
-// zeroing writes the blocks of a preallocated file once before WriteThrough
-// comes to them. The file system has to note, durably, the first write to each
-// block that was only allocated; a small commit to blocks that were written before
-// needs no such note and takes half the time. Each step costs the commit beside it
-// as much, so they follow one another to the end of the file: then none does.
+// zeroing writes the blocks of a preallocated file ahead of WriteThrough. The first write to an
+// allocated block requires a durable file system metadata update, so a small commit to blocks
+// already written takes half the time. Each zeroing step slows a concurrent commit just as much, so
+// the steps run back to back until the end of the file, and later commits pay nothing.
 //
 //	0            frontier        frontier+step            end
 //	| written or zeroed | being zeroed | allocated, not written |
 //
-// Invariant: whatever WriteThrough was given lies below the frontier before it
-// is submitted, and only blocks from the frontier on are zeroed: no zero ever
-// follows data. WriteThrough of a block that is being zeroed waits for that.
+// Invariant: zeros never overwrite data. WriteThrough moves the frontier past its range before it
+// submits the write, and each step starts at the frontier. A write that overlaps the current step
+// waits for it.
 type zeroing struct {
 	frontier int64
 	end      int64
-	// busyTo is the end of the step a worker writes now, 0 if none does.
-	busyTo int64
-	// worthwhile says that the last WriteThrough was one that is helped by it.
-	worthwhile bool
-	// quiet is held by the worker while it writes. It guards stopped, after
-	// which nothing is zeroed any more.
-	quiet   sync.Mutex
+	// stepEnd is the end of the step in flight, or 0 if there is none.
+	stepEnd int64
+	// smallWrites is set if the last WriteThrough was at most smallWriteBytesMax.
+	smallWrites bool
+	// writing is held by the worker during a step. It guards stopped, which disables zeroing
+	// permanently.
+	writing sync.Mutex
 	stopped bool
-	// over is told when a step has ended.
-	over task.Signal
+	// stepDone is signalled when a step completes.
+	stepDone task.Signal
 }
 
-// expectZeroing notes that [from, to) was just allocated.
+// expectZeroing records that [from, to) has just been allocated.
 func (z *zeroing) expectZeroing(from, to int64) {
 	if z.stopped {
 		return
@@ -55,72 +54,72 @@ func (z *zeroing) expectZeroing(from, to int64) {
 	z.end = to &^ (env.BlockSize - 1)
 }
 
-// claim puts a range that is about to be written below the frontier, waiting for
-// the zeroing of its blocks if that is under way, and has the zeroing go on.
+// claim moves the frontier past a range that is about to be written, after waiting for any step
+// that overlaps it. It then continues zeroing.
 func (f *File) claim(t *task.Task, start, end int64) {
-	for f.busyTo > 0 && start < f.busyTo && end > f.busyTo-zeroStepBytes {
-		_ = f.over.Wait(t, kafka.Never, "new blocks to be zeroed") // no deadline: no error
+	for f.stepEnd > 0 && start < f.stepEnd && end > f.stepEnd-zeroStepBytes {
+		_ = f.stepDone.Wait(t, kafka.Never, "new blocks to be zeroed") // no deadline
 	}
 	f.frontier = max(f.frontier, end)
-	f.worthwhile = end-start <= zeroWorthBytes
-	f.zeroMore()
+	f.smallWrites = end-start <= smallWriteBytesMax
+	f.startZeroStep()
 }
 
-// zeroMore starts the next step, if there is one and none is under way.
-func (f *File) zeroMore() {
-	if !f.worthwhile || f.busyTo > 0 || f.direct == 0 || f.frontier >= f.end {
+// startZeroStep starts the next step if one is needed and none is in flight.
+func (f *File) startZeroStep() {
+	if !f.smallWrites || f.stepEnd > 0 || f.direct == 0 || f.frontier >= f.end {
 		return
 	}
 	from, to := f.frontier, min(f.frontier+zeroStepBytes, f.end)
-	f.frontier, f.busyTo = to, to
+	f.frontier, f.stepEnd = to, to
 	f.hold()
 	d := f.disk
 	submitted := d.directory.workers.submit(func(*worker) {
 		err := f.zero(from, to)
 		f.release()
-		d.reactor.Post(func() { f.zeroed(err) })
+		d.reactor.Post(func() { f.onZeroStepDone(err) })
 	})
 	if !submitted {
-		f.busyTo = 0
+		f.stepEnd = 0
 		f.release()
 	}
 }
 
-// zero writes a step, on a worker, unless it was told to stop before.
+// zero writes one step, unless zeroing has been stopped. It runs on a worker.
 func (f *File) zero(from, to int64) error {
-	f.quiet.Lock()
-	defer f.quiet.Unlock()
+	f.writing.Lock()
+	defer f.writing.Unlock()
 	if f.stopped {
 		return env.ErrClosed
 	}
 	return writeAll(f.direct, zeroBlocks()[:to-from], from)
 }
 
-// zeroed is called when a step has ended. After an error there are no more: the
-// blocks stay as good as allocated.
-func (f *File) zeroed(err error) {
-	f.busyTo = 0
-	f.over.Broadcast()
+// onZeroStepDone starts the next step. An error ends zeroing, which is harmless because the blocks
+// remain allocated.
+func (f *File) onZeroStepDone(err error) {
+	f.stepEnd = 0
+	f.stepDone.Broadcast()
 	if err != nil {
 		f.end = 0
 		return
 	}
 	if !f.closed {
-		f.zeroMore()
+		f.startZeroStep()
 	}
 }
 
-// stopZeroing ends the zeroing of a file that is used in another way, for good.
-// It waits for a step that is under way: a millisecond, once.
+// stopZeroing permanently disables zeroing before the file is modified by anything but
+// WriteThrough. The first call may block for about 1 ms on a step in flight.
 func (f *File) stopZeroing() {
 	if f.end == 0 {
 		return
 	}
 	f.end = 0
-	f.quiet.Lock()
+	f.writing.Lock()
 	f.stopped = true
-	f.quiet.Unlock()
+	f.writing.Unlock()
 }
 
-// zeroBlocks is a step of zeros that the device can read.
+// zeroBlocks returns zeroStepBytes of zeros, aligned for direct I/O.
 var zeroBlocks = sync.OnceValue(func() []byte { return mapBuffer(zeroStepBytes) })

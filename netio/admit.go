@@ -9,11 +9,11 @@ import (
 	"odradek/core/env"
 )
 
-// Why a connection is refused: see Config.Refused.
+// Reasons for rejecting a connection, as passed to Config.Refused.
 var (
-	// ErrNodeFull: there are Config.ConnectionsMax, or the process has no descriptor left.
+	// ErrNodeFull means that Config.ConnectionsMax is reached or the process is out of descriptors.
 	ErrNodeFull = errors.New("the open file limit allows no more connections")
-	// ErrTooMany and ErrTooManyOfHost: env.ConnectionLimits allow no more.
+	// ErrTooMany and ErrTooManyOfHost mean that a limit in env.ConnectionLimits is reached.
 	ErrTooMany       = errors.New("the connection limit is reached")
 	ErrTooManyOfHost = errors.New("the per-host connection limit is reached")
 	errListenerFull  = fmt.Errorf("%w for a listener", ErrTooMany)
@@ -30,13 +30,13 @@ func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
 	all.overrides = overrides
 }
 
-// isOwnLimit reports whether a connection exceeds the limit of its host or listener. Displacing an
+// isOwnLimit reports whether a connection exceeds the limit of its host or listener. Evicting an
 // arbitrary other connection would not help it.
-func isOwnLimit(full error) bool {
-	return errors.Is(full, ErrTooManyOfHost) || errors.Is(full, errListenerFull)
+func isOwnLimit(err error) bool {
+	return errors.Is(err, ErrTooManyOfHost) || errors.Is(err, errListenerFull)
 }
 
-// admit counts a connection from a host. The error says why there are enough.
+// admit counts a new connection from host, or returns an error that names the exceeded limit.
 func (all *listeners) admit(listener string, host netip.Addr) error {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
@@ -62,22 +62,22 @@ func (all *listeners) admit(listener string, host netip.Addr) error {
 	return nil
 }
 
-// reportRefused tells the starter that a connection was refused, now and then.
-func (n *Node) reportRefused(why error) {
-	if n.refused != nil && n.listeners.mayReport(why, time.Now()) {
-		n.refused(why)
+// reportRefused calls Config.Refused, subject to refusedReportInterval.
+func (n *Node) reportRefused(reason error) {
+	if n.refused != nil && n.listeners.mayReport(reason, time.Now()) {
+		n.refused(reason)
 	}
 }
 
-func (all *listeners) mayReport(why error, now time.Time) bool {
+func (all *listeners) mayReport(reason error, now time.Time) bool {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
-	if last, told := all.reportedAt[why]; told && now.Sub(last) < refusedReportInterval {
+	if last, reported := all.reportedAt[reason]; reported && now.Sub(last) < refusedReportInterval {
 		return false
 	}
 	if all.reportedAt == nil {
 		all.reportedAt = map[error]time.Time{}
 	}
-	all.reportedAt[why] = now
+	all.reportedAt[reason] = now
 	return true
 }

@@ -21,7 +21,7 @@ func TestStopLeavesNoGoroutineOrDescriptor(t *testing.T) {
 	goroutines, open := runtime.NumGoroutine(), len(descriptors(t))
 	m, addresses := newMutual(), make(chan env.Address, 2)
 	node := sure(netio.Start(netio.Config{Shards: 2, TLS: m, Boot: func(w *env.World) {
-		addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", roomy(), new(echo))).Address()
+		addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), new(echo))).Address()
 	}}))
 	<-addresses
 	address := string(<-addresses)
@@ -29,7 +29,7 @@ func TestStopLeavesNoGoroutineOrDescriptor(t *testing.T) {
 	sure(clients[1].Write([]byte{22, 3, 1, 0, 1, 1}))
 	sure(clients[2].Write(framed(nil)))
 	sure(io.ReadAll(clients[2]))
-	ask(t, tls.Client(clients[3], m.Config), "established")
+	expectEcho(t, tls.Client(clients[3], m.Config), "established")
 	node.Stop()
 	sure(0, node.Wait())
 	if leaked := len(descriptors(t)) - len(clients) - open; leaked > 0 {

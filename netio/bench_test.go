@@ -15,17 +15,17 @@ import (
 	"odradek/netio"
 )
 
-// requestBytes is the size of the benchmark's requests and answers: a Produce
-// of one small record.
+// requestBytes is the size of the benchmark's requests and responses, about that of a Produce
+// request with one small record.
 const requestBytes = 200
 
-// load is one shard's side of the benchmark that asks: connections with a number
-// of requests in flight each, until count answers came.
+// load is the benchmark's client. It keeps a fixed number of requests in flight per connection
+// until all responses have arrived.
 type load struct {
 	echo
 	request []byte
 	left    int // requests to send
-	open    int // answers to come
+	open    int // responses outstanding
 	done    chan struct{}
 }
 
@@ -33,21 +33,21 @@ func (l *load) Received(c env.Conn, frame *env.Frame) {
 	frame.Release()
 	l.open--
 	if l.left > 0 {
-		l.ask(c)
+		l.send(c)
 	}
 	if l.open == 0 {
 		l.done <- struct{}{}
 	}
 }
 
-func (l *load) ask(c env.Conn) {
+func (l *load) send(c env.Conn) {
 	l.left--
 	l.open++
 	l.chunks[0].Bytes = l.request
 	c.Send(l.chunks[:1])
 }
 
-// threadCPU is what the calling thread has used.
+// threadCPU returns the CPU time of the calling thread.
 func threadCPU() time.Duration {
 	var used unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &used); err != nil {
@@ -64,8 +64,7 @@ func onShard(n *netio.Node, shard int, fn func()) {
 	done.Wait()
 }
 
-// pair is a node whose shard 0 echoes and whose shard 1 asks over
-// connections to it.
+// pair is a node with a server on shard 0 and its client on shard 1.
 type pair struct {
 	node  *netio.Node
 	load  *load
@@ -88,7 +87,7 @@ func newPair(t testing.TB, connections int, door env.Door) *pair {
 	return p
 }
 
-// newPairOn has shard 0 append to a journal before it answers.
+// newPairOn returns a pair whose server appends to a journal before it responds.
 func newPairOn(t testing.TB, connections int, a *appender, way diskio.Way) *pair {
 	p := newLoad()
 	address := make(chan env.Address, 1)
@@ -117,7 +116,7 @@ func newLoad() *pair {
 }
 
 func (p *pair) serve(t testing.TB, w *env.World, door env.Door, address chan env.Address) {
-	l, err := w.Network.Listen("127.0.0.1:0", roomy(), door)
+	l, err := w.Network.Listen("127.0.0.1:0", highLimits(), door)
 	if err != nil {
 		t.Errorf("listen: %v", err)
 	}
@@ -128,7 +127,7 @@ func (p *pair) dial(t testing.TB, w *env.World, connections int, address chan en
 	to := <-address
 	w.Loop.Spawn("dialler", func(tk *task.Task) {
 		for range connections {
-			c, err := w.Network.Dial(tk, to, roomy(), p.load, kafka.Never)
+			c, err := w.Network.Dial(tk, to, highLimits(), p.load, kafka.Never)
 			if err != nil {
 				t.Errorf("dial: %v", err)
 			}
@@ -138,19 +137,19 @@ func (p *pair) dial(t testing.TB, w *env.World, connections int, address chan en
 	})
 }
 
-// run has count requests answered, inFlight of each connection at a time.
+// run completes count requests, with inFlight outstanding per connection.
 func (p *pair) run(count, inFlight int) {
 	p.node.Shard(1).Post(func() { p.start(count, inFlight) })
 	<-p.load.done
 }
 
-// start is called on the asking shard.
+// start sends the first requests. It runs on the client's shard.
 func (p *pair) start(count, inFlight int) {
 	p.load.left = count
 	for range inFlight {
 		for _, c := range p.conns {
 			if p.load.left > 0 {
-				p.load.ask(c)
+				p.load.send(c)
 			}
 		}
 	}
@@ -160,7 +159,7 @@ func BenchmarkEcho(b *testing.B) {
 	for _, shape := range []struct{ connections, inFlight int }{{1, 1}, {16, 1}, {64, 8}} {
 		b.Run(fmt.Sprintf("%dx%d", shape.connections, shape.inFlight), func(b *testing.B) {
 			p := newPair(b, shape.connections, new(echo))
-			p.run(10000, shape.inFlight) // warm
+			p.run(10000, shape.inFlight) // warm up
 			var before, after time.Duration
 			onShard(p.node, 0, func() { before = threadCPU() })
 			b.ResetTimer()
@@ -173,9 +172,9 @@ func BenchmarkEcho(b *testing.B) {
 	}
 }
 
-// sink answers every frame with one byte, whatever its size.
+// sink responds to every frame with one byte.
 type sink struct {
-	doorOf
+	funcDoor
 	chunks [1]env.Chunk
 }
 
@@ -190,7 +189,7 @@ func BenchmarkReceive(b *testing.B) {
 		b.Run(fmt.Sprintf("%dKiB", size>>10), func(b *testing.B) {
 			p := newPair(b, 4, new(sink))
 			p.load.request = framed(make([]byte, size+100))
-			p.run(200, 2) // warm
+			p.run(200, 2) // warm up
 			var before, after time.Duration
 			onShard(p.node, 0, func() { before = threadCPU() })
 			b.SetBytes(int64(size))
@@ -204,7 +203,7 @@ func BenchmarkReceive(b *testing.B) {
 	}
 }
 
-// pingPong is a node whose shards send a message to and fro.
+// pingPong is a node whose two shards bounce a message between them.
 type pingPong struct {
 	node  *netio.Node
 	serve func()
@@ -229,17 +228,17 @@ func newPingPong(t testing.TB) *pingPong {
 			}
 		})
 	})
-	onShard(p.node, 0, func() {}) // booted
+	onShard(p.node, 0, func() {}) // wait for Boot
 	return p
 }
 
-// run has the message go there and back count times.
+// run performs count round trips.
 func (p *pingPong) run(count int) {
 	p.node.Shard(0).Post(func() { p.left = count; p.serve() })
 	<-p.done
 }
 
-// BenchmarkWake measures a message to another shard and back, both asleep.
+// BenchmarkWake measures a message round trip between two sleeping shards.
 func BenchmarkWake(b *testing.B) {
 	p := newPingPong(b)
 	p.run(1000)

@@ -7,21 +7,20 @@ import (
 	"odradek/core/task"
 )
 
-// clock is env.Clock: the loop's instant, and the machine's wall clock read at
-// most once a turn.
+// clock implements env.Clock. It reads the system's wall clock at most once per turn.
 type clock struct {
 	loop *task.Loop
-	// start is the zero of the node's instants; time.Since of it is monotonic.
+	// start is the origin of the node's instants. It carries a monotonic clock reading.
 	start time.Time
 	wall  kafka.Timestamp
-	// wallAt is the turn for which wall was read.
+	// wallAt is the instant of the turn in which wall was read.
 	wallAt kafka.Instant
 }
 
-// Now is the instant of the current turn.
+// Now returns the instant of the current turn.
 func (c *clock) Now() kafka.Instant { return c.loop.Now() }
 
-// Wall is the wall clock in milliseconds since 1970.
+// Wall returns the wall-clock time in milliseconds since the Unix epoch.
 func (c *clock) Wall() kafka.Timestamp {
 	if now := c.loop.Now(); now != c.wallAt {
 		c.wall, c.wallAt = kafka.Timestamp(time.Now().UnixMilli()), now
@@ -29,8 +28,8 @@ func (c *clock) Wall() kafka.Timestamp {
 	return c.wall
 }
 
-// read looks at the monotonic clock. It is never zero, so that a turn's instant
-// differs from that of a clock that was never read.
+// read returns the monotonic time. It never returns zero, so a turn's instant differs from the
+// initial wallAt.
 func (c *clock) read() kafka.Instant {
 	return kafka.Instant(time.Since(c.start)) + 1
 }

@@ -19,16 +19,16 @@ import (
 // harness is the envtest.Harness of the real network and the real disk.
 type harness struct {
 	way diskio.Way
-	// on makes a directory for a test.
-	on func(t testing.TB) string
+	// newDir creates a directory for a test.
+	newDir func(t testing.TB) string
 	// tls, when set, encrypts every connection.
 	tls netio.TLS
 	// guarded is diskio.Options.Guarded.
 	guarded *atomic.Bool
 }
 
-// Directory makes an empty log directory.
-func (h harness) Directory(t testing.TB) envtest.Directory { return h.on(t) }
+// Directory creates an empty log directory.
+func (h harness) Directory(t testing.TB) envtest.Directory { return h.newDir(t) }
 
 // Run boots a node and runs a body on each shard.
 func (h harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
@@ -62,12 +62,12 @@ func (h harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
-	over := make(chan struct{})
-	go func() { running.Wait(); close(over) }() // ends with the bodies
+	done := make(chan struct{})
+	go func() { running.Wait(); close(done) }() // exits when the bodies return
 	select {
-	case <-over:
-	case <-time.After(60 * time.Second): // no healthy world needs it
-		t.Error("the bodies do not return:\n" + stories(node, len(bodies)))
+	case <-done:
+	case <-time.After(60 * time.Second): // only a hung test takes this long
+		t.Error("the bodies do not return:\n" + describeTasks(node, len(bodies)))
 	}
 	node.Stop()
 	if err := node.Wait(); err != nil {
@@ -78,8 +78,8 @@ func (h harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body)
 	}
 }
 
-// stories asks every shard what its tasks wait for.
-func stories(node *netio.Node, shards int) string {
+// describeTasks returns the state of every shard's tasks.
+func describeTasks(node *netio.Node, shards int) string {
 	lines := make(chan string, shards)
 	for shard := range shards {
 		shard := node.Shard(shard)
@@ -101,27 +101,27 @@ func stories(node *netio.Node, shards int) string {
 
 func temporary(t testing.TB) string { return t.TempDir() }
 
-func TestTheConformanceSuite(t *testing.T) {
+func TestConformance(t *testing.T) {
 	t.Parallel()
 	t.Run("best", func(t *testing.T) {
 		t.Parallel()
-		envtest.Suite(t, harness{on: temporary})
+		envtest.Suite(t, harness{newDir: temporary})
 	})
 	t.Run("guarded, in memory", func(t *testing.T) {
 		suite.LongOnly(t)
 		t.Parallel()
 		guarded := new(atomic.Bool)
 		guarded.Store(true)
-		envtest.Suite(t, harness{on: inMemory, guarded: guarded})
+		envtest.Suite(t, harness{newDir: inMemory, guarded: guarded})
 	})
 	t.Run("no direct access, in memory", func(t *testing.T) {
 		suite.LongOnly(t)
 		t.Parallel()
-		envtest.Suite(t, harness{way: diskio.WayCached, on: inMemory})
+		envtest.Suite(t, harness{way: diskio.WayCached, newDir: inMemory})
 	})
 }
 
-// inMemory makes a directory on a file system without a device.
+// inMemory creates a directory on tmpfs, if possible.
 func inMemory(t testing.TB) string {
 	dir, err := os.MkdirTemp("/dev/shm", "netio-test-")
 	if err != nil {

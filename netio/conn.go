@@ -33,8 +33,8 @@ type conn struct {
 	shard   *Shard
 	door    env.Door
 	options *env.Options
-	// home is the listener that accepted the connection, or nil if it was dialled.
-	home     *listener
+	// listener accepted the connection. It is nil for a dialled connection.
+	listener *listener
 	local    env.Address
 	remote   netip.AddrPort
 	attached any
@@ -82,7 +82,7 @@ func (c *conn) ready(events uint32) {
 	if events&(eventRead|eventPeerClosed|eventFailed) != 0 {
 		c.readable(events)
 		if c.lender != nil {
-			c.lender.FrameProgress(c.body.bytes[:c.have])
+			c.lender.FrameProgress(c.body.bytes[:c.received])
 		}
 	}
 }
@@ -144,8 +144,8 @@ func (c *conn) notifyClosed() {
 	s.conns[c.index], moved.index = moved, c.index
 	s.conns[len(s.conns)-1] = nil
 	s.conns = s.conns[:len(s.conns)-1]
-	if c.home != nil {
-		c.home.uncount(c.remote)
+	if c.listener != nil {
+		c.listener.uncount(c.remote)
 	}
 	c.door.Closed(c, c.cause)
 }
@@ -155,7 +155,7 @@ func (c *conn) InTransit() (sending, receiving int64) {
 	if c.state == connEnded {
 		return 0, 0
 	}
-	return c.unsent + int64(unacknowledged(c.fd)), int64(c.have)
+	return c.unsent + int64(unacknowledged(c.fd)), int64(c.received)
 }
 
 // ServerName implements env.NamedConn.

@@ -17,20 +17,21 @@ import (
 // tried in parallel. Source: RFC 8305.
 const attemptDelay = 150 * time.Millisecond
 
-// Dial opens a connection to the first address of a host that accepts one. Names are looked up on
-// another goroutine. ErrRefused, ErrTimedOut (also of the deadline), ErrReset, ErrHandshake.
+// Dial connects to the first address of a host that accepts the connection. Host names are resolved
+// on another goroutine. It can fail with ErrRefused, ErrTimedOut (including when the deadline
+// passes), ErrReset or ErrHandshake.
 func (s *Shard) Dial(
 	t *task.Task, to env.Address, options env.Options, door env.Door, deadline kafka.Instant,
 ) (env.Conn, error) {
-	won, err := s.connect(t, to, &options, deadline)
+	winner, err := s.connect(t, to, &options, deadline)
 	if err != nil {
 		return nil, fmt.Errorf("dial %s: %w", to, err)
 	}
-	c := &conn{shard: s, door: door, options: &options, remote: won.at, fd: won.fd,
-		local: localAddress(won.fd)}
+	c := &conn{shard: s, door: door, options: &options, remote: winner.at, fd: winner.fd,
+		local: localAddress(winner.fd)}
 	if options.TLS != "" {
 		if err := s.dialTLS(t, c, to, deadline); err != nil {
-			s.node.resolver.demote(to, won.at)
+			s.node.resolver.demote(to, winner.at)
 			return nil, fmt.Errorf("dial %s: %w", to, err)
 		}
 	}
@@ -41,22 +42,22 @@ func (s *Shard) Dial(
 	return c, nil
 }
 
-// dialling holds the connection attempts of one Dial.
-type dialling struct {
+// runOnNode holds the connection attempts of one Dial.
+type runOnNode struct {
 	shard    *Shard
 	attempts []*attempt
 	// pending counts the attempts in flight; changed is notified when one ends.
 	pending int
 	changed task.Signal
-	won     *attempt
+	winner  *attempt
 	err     error
 }
 
 // attempt is a socket that is being connected to one address.
 type attempt struct {
-	of *dialling
-	at netip.AddrPort
-	fd socket
+	dial *runOnNode
+	at   netip.AddrPort
+	fd   socket
 	connector
 }
 
@@ -64,21 +65,21 @@ type attempt struct {
 // cancelled.
 func (s *Shard) connect(
 	t *task.Task, to env.Address, options *env.Options, deadline kafka.Instant,
-) (won *attempt, err error) {
+) (winner *attempt, err error) {
 	untried, err := s.find(t, to, deadline)
 	if err != nil {
 		return nil, err
 	}
-	d := &dialling{shard: s}
+	d := &runOnNode{shard: s}
 	defer func() {
 		for _, a := range d.attempts {
-			if a != won {
+			if a != winner {
 				a.close()
 				s.node.resolver.demote(to, a.at)
 			}
 		}
 	}()
-	for d.won == nil {
+	for d.winner == nil {
 		until := deadline
 		switch {
 		case len(untried) == 0 && d.pending == 0:
@@ -95,20 +96,20 @@ func (s *Shard) connect(
 		}
 		_ = d.changed.Wait(t, until, "a connection to be made") // the loop checks the deadline
 	}
-	return d.won, nil
+	return d.winner, nil
 }
 
 // failed records an attempt's error. A refusal takes precedence: it comes from the peer, while
 // another address may only be of a family that this machine cannot route.
-func (d *dialling) failed(err error) {
+func (d *runOnNode) failed(err error) {
 	if d.err == nil || errors.Is(err, env.ErrRefused) {
 		d.err = err
 	}
 }
 
 // start begins an attempt.
-func (d *dialling) start(at netip.AddrPort, options *env.Options) error {
-	a := &attempt{of: d, at: at}
+func (d *runOnNode) start(at netip.AddrPort, options *env.Options) error {
+	a := &attempt{dial: d, at: at}
 	d.attempts = append(d.attempts, a)
 	if err := a.connect(options); err != nil {
 		return err
@@ -119,12 +120,12 @@ func (d *dialling) start(at netip.AddrPort, options *env.Options) error {
 
 // finish records the result of an attempt.
 func (a *attempt) finish(err error) {
-	d := a.of
+	d := a.dial
 	d.pending--
 	if err != nil {
 		d.failed(err)
-	} else if d.won == nil {
-		d.won = a
+	} else if d.winner == nil {
+		d.winner = a
 	}
 	d.changed.Broadcast()
 }

@@ -30,14 +30,14 @@ func (a *attempt) connect(options *env.Options) (err error) {
 	if err = unix.Connect(a.fd, sa); err != nil && !errors.Is(err, unix.EINPROGRESS) {
 		return connectError(err)
 	}
-	a.token, err = a.of.shard.poller.add(a.fd, eventWrite, a)
+	a.token, err = a.dial.shard.poller.add(a.fd, eventWrite, a)
 	a.watched = err == nil
 	return err
 }
 
 // ready is called when the socket has connected or failed.
 func (a *attempt) ready(uint32) {
-	a.of.shard.poller.remove(a.token, a.fd)
+	a.dial.shard.poller.remove(a.token, a.fd)
 	a.watched = false
 	if errno := pendingError(a.fd); errno != 0 {
 		a.finish(causeOf(errno))
@@ -49,7 +49,7 @@ func (a *attempt) ready(uint32) {
 // close abandons the attempt.
 func (a *attempt) close() {
 	if a.watched {
-		a.of.shard.poller.unregister(a.token)
+		a.dial.shard.poller.unregister(a.token)
 	}
 	if a.fd >= 0 {
 		closeSocket(a.fd)

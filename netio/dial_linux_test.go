@@ -14,22 +14,22 @@ import (
 	"odradek/core/task"
 )
 
-// TestADialThatNobodyAnswers fills a listener's queue, so that the kernel does
-// not answer; the deadline ends the wait, and so does cancelling the task.
-func TestADialThatNobodyAnswers(t *testing.T) {
-	deaf, err := deafListener(t)
+// The listener's accept queue is full, so the kernel ignores the dial. Both the deadline and
+// cancelling the task must end the wait.
+func TestDialToUnresponsiveListener(t *testing.T) {
+	address, err := unresponsiveListener(t)
 	if err != nil {
 		t.Skipf("no listener that does not answer: %v", err)
 	}
-	dialling(t, func(tk *task.Task, w *env.World) {
+	runOnNode(t, func(tk *task.Task, w *env.World) {
 		before := sockets(t)
 		deadline := tk.Now().Plus(20 * time.Millisecond)
-		_, err := w.Network.Dial(tk, deaf, roomy(), new(doorOf), deadline)
+		_, err := w.Network.Dial(tk, address, highLimits(), new(funcDoor), deadline)
 		if !errors.Is(err, env.ErrTimedOut) {
 			t.Errorf("dial returned %v", err)
 		}
 		h := tk.Loop().Spawn("cancelled", func(tk *task.Task) {
-			_, err := w.Network.Dial(tk, deaf, roomy(), new(doorOf), kafka.Never)
+			_, err := w.Network.Dial(tk, address, highLimits(), new(funcDoor), kafka.Never)
 			t.Errorf("a cancelled dial returned %v", err)
 		})
 		tk.Yield()
@@ -41,8 +41,8 @@ func TestADialThatNobodyAnswers(t *testing.T) {
 	})
 }
 
-// deafListener listens and never accepts; its queue is full.
-func deafListener(t *testing.T) (env.Address, error) {
+// unresponsiveListener opens a listener whose accept queue is full.
+func unresponsiveListener(t *testing.T) (env.Address, error) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return "", err

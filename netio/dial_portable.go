@@ -26,7 +26,7 @@ func (a *attempt) connect(options *env.Options) error {
 		if err == nil {
 			a.fd = newSocket(conn.(*net.TCPConn))
 		}
-		a.of.shard.Post(func() {
+		a.dial.shard.Post(func() {
 			if ctx.Err() == nil {
 				a.running.Wait()
 				a.finish(connectError(err))

@@ -14,20 +14,20 @@ import (
 	"odradek/core/task"
 )
 
-// dialling runs a body on a node of one shard and waits for it.
-func dialling(t *testing.T, body func(tk *task.Task, w *env.World)) {
+// runOnNode runs body on a single-shard node and waits for it.
+func runOnNode(t *testing.T, body func(tk *task.Task, w *env.World)) {
 	t.Helper()
-	over := make(chan struct{})
+	done := make(chan struct{})
 	startNode(t, 1, func(w *env.World) {
 		w.Loop.Spawn("dials", func(tk *task.Task) {
-			defer close(over)
+			defer close(done)
 			body(tk, w)
 		})
 	})
-	<-over
+	<-done
 }
 
-func TestDialFindsNamesAndBothFamilies(t *testing.T) {
+func TestDialHostNamesAndBothFamilies(t *testing.T) {
 	for _, host := range []string{"localhost", "127.0.0.1", "::1", ""} {
 		if host == "::1" && !hasIPv6() {
 			continue
@@ -40,7 +40,7 @@ func TestDialFindsNamesAndBothFamilies(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		go func() { // ends when the listener is closed
+		go func() { // exits when the listener is closed
 			for {
 				c, err := l.Accept()
 				if err != nil {
@@ -50,14 +50,14 @@ func TestDialFindsNamesAndBothFamilies(t *testing.T) {
 			}
 		}()
 		_, port, _ := net.SplitHostPort(l.Addr().String())
-		dialling(t, func(tk *task.Task, w *env.World) {
+		runOnNode(t, func(tk *task.Task, w *env.World) {
 			var got task.Future[string]
-			door := &doorOf{received: func(_ env.Conn, f *env.Frame) {
+			door := &funcDoor{received: func(_ env.Conn, f *env.Frame) {
 				got.Resolve(string(f.Payload), nil)
 				f.Release()
 			}}
 			to := env.Address(net.JoinHostPort(host, port))
-			if _, err := w.Network.Dial(tk, to, roomy(), door, kafka.Never); err != nil {
+			if _, err := w.Network.Dial(tk, to, highLimits(), door, kafka.Never); err != nil {
 				t.Errorf("dial %s: %v", to, err)
 				return
 			}
@@ -69,16 +69,16 @@ func TestDialFindsNamesAndBothFamilies(t *testing.T) {
 	}
 }
 
-func TestDialsThatFail(t *testing.T) {
+func TestDialErrors(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	closed := l.Addr().String()
 	_ = l.Close()
-	dialling(t, func(tk *task.Task, w *env.World) {
+	runOnNode(t, func(tk *task.Task, w *env.World) {
 		// The resolver rejects this name without sending a query.
-		_, err := w.Network.Dial(tk, "no..host:1", roomy(), new(doorOf), kafka.Never)
+		_, err := w.Network.Dial(tk, "no..host:1", highLimits(), new(funcDoor), kafka.Never)
 		if err == nil {
 			t.Error("a host that is not there was dialled")
 		}
@@ -86,12 +86,12 @@ func TestDialsThatFail(t *testing.T) {
 		for to, want := range map[string]error{
 			closed: env.ErrRefused, "nonsense": nil, "127.0.0.1:99999": nil,
 		} {
-			_, err := w.Network.Dial(tk, env.Address(to), roomy(), new(doorOf), kafka.Never)
+			_, err := w.Network.Dial(tk, env.Address(to), highLimits(), new(funcDoor), kafka.Never)
 			if err == nil || want != nil && !errors.Is(err, want) {
 				t.Errorf("dial %s: %v, want %v", to, err, want)
 			}
 		}
-		_, err = w.Network.Dial(tk, env.Address(closed), roomy(), new(doorOf), tk.Now())
+		_, err = w.Network.Dial(tk, env.Address(closed), highLimits(), new(funcDoor), tk.Now())
 		if !errors.Is(err, env.ErrTimedOut) && !errors.Is(err, env.ErrRefused) {
 			t.Errorf("a dial past its deadline: %v", err)
 		}

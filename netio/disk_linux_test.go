@@ -15,9 +15,8 @@ import (
 	"odradek/diskio"
 )
 
-// TestASlowReaderOfAColdFile has a range leave bit by bit while its pages are
-// thrown out of memory again and again.
-func TestASlowReaderOfAColdFile(t *testing.T) {
+// A client reads a range slowly while its pages are repeatedly evicted from the page cache.
+func TestSlowReaderOfColdFile(t *testing.T) {
 	const size = 24 << 20
 	content := make([]byte, size)
 	for i := 0; i < size; i += 8 {
@@ -36,7 +35,7 @@ func TestASlowReaderOfAColdFile(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			l, err := w.Network.Listen("127.0.0.1:0", roomy(), &doorOf{opened: func(c env.Conn) {
+			l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{opened: func(c env.Conn) {
 				c.Send([]env.Chunk{{File: f, Length: size}})
 				_ = f.Close() // the queued range keeps it open
 			}})

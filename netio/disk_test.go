@@ -29,13 +29,13 @@ func startWithDisk(
 			t.Error(err)
 		}
 	})
-	return startNodeOf(t, netio.Config{
+	return startNodeWith(t, netio.Config{
 		Shards: shards, Boot: boot,
 		OpenDisk: func(s *netio.Shard) (netio.Disk, error) { return directory.Disk(s) },
 	}), path
 }
 
-func TestADiskThatCannotBeOpenedEndsTheNode(t *testing.T) {
+func TestOpenDiskErrorStopsNode(t *testing.T) {
 	path := t.TempDir()
 	directory, err := diskio.Open(path, diskio.Options{})
 	if err != nil {
@@ -59,17 +59,17 @@ func TestADiskThatCannotBeOpenedEndsTheNode(t *testing.T) {
 	}
 }
 
-// appender is the smallest durable server: a request is copied to a staging
-// buffer, a task writes what came together through, and then it is answered.
+// appender is a minimal durable server. It copies requests to a staging buffer, commits them in
+// groups with WriteThrough, and then responds.
 type appender struct {
-	doorOf
+	funcDoor
 	file     env.File
 	staging  []byte
 	spare    []byte
 	used     int
 	waiting  []env.Conn
 	flushing []env.Conn
-	some     task.Signal
+	staged   task.Signal
 	chunks   [1]env.Chunk
 	position kafka.Position
 	commits  int
@@ -84,13 +84,13 @@ func (a *appender) Received(c env.Conn, frame *env.Frame) {
 	a.used += copy(a.staging[a.used:], frame.Payload)
 	a.waiting = append(a.waiting, c)
 	frame.Release()
-	a.some.Notify()
+	a.staged.Notify()
 }
 
 func (a *appender) commit(tk *task.Task) error {
 	for {
 		for a.used == 0 {
-			_ = a.some.Wait(tk, kafka.Never, "something to commit")
+			_ = a.staged.Wait(tk, kafka.Never, "something to commit")
 		}
 		length := (a.used + env.BlockSize - 1) &^ (env.BlockSize - 1)
 		p := a.staging[:length]
@@ -113,7 +113,7 @@ func (a *appender) commit(tk *task.Task) error {
 
 var oneByte = []byte{0, 0, 0, 1, 0}
 
-// open makes a journal whose blocks were all written once.
+// open creates a journal and writes each of its blocks once.
 func (a *appender) open(tk *task.Task, d env.Disk) error {
 	a.staging, a.spare = d.Buffer(stagingBytes), d.Buffer(stagingBytes)
 	f, err := d.Create("journal")
@@ -127,19 +127,19 @@ func (a *appender) open(tk *task.Task, d env.Disk) error {
 	return err
 }
 
-// forgetful is a file that is never in memory, and notes what is brought there.
-type forgetful struct {
+// coldFile is a file that is never cached and records its prefetches.
+type coldFile struct {
 	*diskio.File
-	// from and to bound what was brought in, without a gap; gaps counts the others.
+	// from and to delimit the prefetched bytes. gaps counts the prefetches that skipped bytes.
 	from, to int64
 	gaps     int
 }
 
-func (f *forgetful) Resident(kafka.Position, int64) bool { return false }
+func (f *coldFile) Resident(kafka.Position, int64) bool { return false }
 
-func (f *forgetful) ReadNow([]byte, kafka.Position) (int, error) { return 0, env.ErrCold }
+func (f *coldFile) ReadNow([]byte, kafka.Position) (int, error) { return 0, env.ErrCold }
 
-func (f *forgetful) Prefetch(t *task.Task, position kafka.Position, length int64) error {
+func (f *coldFile) Prefetch(t *task.Task, position kafka.Position, length int64) error {
 	at := int64(position)
 	if f.to == 0 {
 		f.from, f.to = at, at
@@ -151,12 +151,12 @@ func (f *forgetful) Prefetch(t *task.Task, position kafka.Position, length int64
 	return f.File.Prefetch(t, position, length)
 }
 
-// TestNothingOfAColdFileIsSentUnseen has a reader pause once, and then read as fast
-// as it can: all that leaves after the pause was brought into memory before.
-func TestNothingOfAColdFileIsSentUnseen(t *testing.T) {
+// The reader pauses once and then reads at full speed. Everything sent after the pause must have
+// been prefetched.
+func TestColdRangesArePrefetchedBeforeSending(t *testing.T) {
 	const size = 48 << 20
 	address := make(chan env.Address, 1)
-	cold, full := new(forgetful), make(chan struct{})
+	cold, full := new(coldFile), make(chan struct{})
 	node, _ := startWithDisk(t, diskio.WayBest, 1, func(w *env.World) {
 		f, err := w.Disk.Create("cold")
 		if err == nil {
@@ -166,7 +166,7 @@ func TestNothingOfAColdFileIsSentUnseen(t *testing.T) {
 			t.Error(err)
 		}
 		cold.File = f.(*diskio.File)
-		l, err := w.Network.Listen("127.0.0.1:0", roomy(), &doorOf{opened: func(c env.Conn) {
+		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{opened: func(c env.Conn) {
 			c.Send([]env.Chunk{{File: cold, Length: size}})
 			w.Loop.Spawn("pause", func(tk *task.Task) {
 				for left := int64(0); left != c.Unsent(); { // until the socket is full
@@ -194,8 +194,7 @@ func TestNothingOfAColdFileIsSentUnseen(t *testing.T) {
 	})
 }
 
-// BenchmarkDurableAppend measures requests that are answered when they are on
-// the device, by each way of getting them there.
+// BenchmarkDurableAppend measures durable appends with each write method.
 func BenchmarkDurableAppend(b *testing.B) {
 	for _, way := range []diskio.Way{diskio.WayRing, diskio.WayDirect, diskio.WayCached} {
 		for _, shape := range []struct{ connections, inFlight int }{{1, 1}, {64, 8}} {
@@ -203,7 +202,7 @@ func BenchmarkDurableAppend(b *testing.B) {
 			b.Run(name, func(b *testing.B) {
 				a := new(appender)
 				p := newPairOn(b, shape.connections, a, way)
-				p.run(2000, shape.inFlight) // warm
+				p.run(2000, shape.inFlight) // warm up
 				var before, after time.Duration
 				var commits int
 				onShard(p.node, 0, func() { before, commits = threadCPU(), a.commits })
@@ -219,12 +218,12 @@ func BenchmarkDurableAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkWriteThrough commits a block to blocks that were written before, as a
-// recycled journal does, from a task of a real shard.
+// BenchmarkWriteThrough overwrites one block at a time, as a recycled journal does, from a task on
+// a real shard.
 func BenchmarkWriteThrough(b *testing.B) {
 	for _, way := range []diskio.Way{diskio.WayRing, diskio.WayDirect, diskio.WayCached} {
 		b.Run(way.String(), func(b *testing.B) {
-			spans := make([]time.Duration, b.N)
+			latencies := make([]time.Duration, b.N)
 			done := make(chan error, 1)
 			startWithDisk(b, way, 1, func(w *env.World) {
 				w.Loop.Spawn("writer", func(tk *task.Task) {
@@ -234,7 +233,7 @@ func BenchmarkWriteThrough(b *testing.B) {
 						begun := time.Now()
 						at := kafka.Position(i * env.BlockSize % journalBytes)
 						err = a.file.WriteThrough(tk, a.spare[:env.BlockSize], at)
-						spans[i] = time.Since(begun)
+						latencies[i] = time.Since(begun)
 					}
 					done <- err
 				})
@@ -242,9 +241,9 @@ func BenchmarkWriteThrough(b *testing.B) {
 			if err := <-done; err != nil {
 				b.Fatal(err)
 			}
-			slices.Sort(spans)
-			b.ReportMetric(float64(spans[b.N/2].Microseconds()), "p50-us")
-			b.ReportMetric(float64(spans[b.N*99/100].Microseconds()), "p99-us")
+			slices.Sort(latencies)
+			b.ReportMetric(float64(latencies[b.N/2].Microseconds()), "p50-us")
+			b.ReportMetric(float64(latencies[b.N*99/100].Microseconds()), "p99-us")
 		})
 	}
 }

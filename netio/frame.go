@@ -5,47 +5,46 @@ import "odradek/core/env"
 // framesKeptMax bounds how many frame structs a shard keeps for reuse.
 const framesKeptMax = 4096
 
-// frameHome is a frame together with the buffer it lives in. It is the frame's
-// FramePool, so that the buffer is found even when the owner re-sliced the
-// payload. Both structs are used again and again.
-type frameHome struct {
+// pooledFrame pairs a frame with its buffer. It is the frame's env.FramePool, so the buffer can be
+// freed even if the owner re-sliced the payload. Both structs are reused.
+type pooledFrame struct {
 	shard  *Shard
 	frame  *env.Frame
 	buffer buffer
 	size   int64
-	// conn is where it came from; it may have ended since.
+	// conn received the frame. It may have been closed since.
 	conn *conn
 }
 
-// wrap makes a frame of a connection of the first size bytes of a buffer.
+// wrap returns a frame for the first size bytes of b and counts it as delivered on c.
 func (s *Shard) wrap(c *conn, b buffer, size int) *env.Frame {
 	s.framesOut++
 	s.deliveredBytes += int64(size)
 	c.delivered += int64(size)
 	payload := b.bytes[:size:size]
 	if n := len(s.frames); n > 0 {
-		home := s.frames[n-1]
+		pooled := s.frames[n-1]
 		s.frames = s.frames[:n-1]
-		home.buffer, home.size, home.conn = b, int64(size), c
-		home.frame.Renew(payload)
-		return home.frame
+		pooled.buffer, pooled.size, pooled.conn = b, int64(size), c
+		pooled.frame.Renew(payload)
+		return pooled.frame
 	}
-	home := &frameHome{shard: s, buffer: b, size: int64(size), conn: c}
-	home.frame = env.NewFrame(payload, home)
-	return home.frame
+	pooled := &pooledFrame{shard: s, buffer: b, size: int64(size), conn: c}
+	pooled.frame = env.NewFrame(payload, pooled)
+	return pooled.frame
 }
 
 // Recycle is called by the last Frame.Release.
-func (h *frameHome) Recycle(f *env.Frame) {
-	s := h.shard
+func (p *pooledFrame) Recycle(f *env.Frame) {
+	s := p.shard
 	s.framesOut--
-	s.deliveredBytes -= h.size
-	h.conn.delivered -= h.size
-	h.conn.count(-h.size)
-	s.memory.give(h.buffer)
-	h.buffer, h.size, h.conn = buffer{}, 0, nil
+	s.deliveredBytes -= p.size
+	p.conn.delivered -= p.size
+	p.conn.addBuffered(-p.size)
+	s.memory.free(p.buffer)
+	p.buffer, p.size, p.conn = buffer{}, 0, nil
 	f.Payload = nil
 	if len(s.frames) < framesKeptMax {
-		s.frames = append(s.frames, h)
+		s.frames = append(s.frames, p)
 	}
 }

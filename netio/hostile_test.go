@@ -20,8 +20,8 @@ import (
 	"odradek/netio"
 )
 
-// ask sends a request and expects its echo: the server is alive and well.
-func ask(t testing.TB, c net.Conn, text string) {
+// expectEcho sends text and checks that the server echoes it.
+func expectEcho(t testing.TB, c net.Conn, text string) {
 	t.Helper()
 	if _, err := c.Write(framed([]byte(text))); err != nil {
 		t.Fatal(err)
@@ -31,8 +31,8 @@ func ask(t testing.TB, c net.Conn, text string) {
 	}
 }
 
-func TestGarbageHarmsNobodyElse(t *testing.T) {
-	address := listening(t, 1, roomy(), newEcho)
+func TestGarbageDoesNotAffectOtherConnections(t *testing.T) {
+	address := listening(t, 1, highLimits(), newEcho)
 	other := dial(t, address)
 	source := rand.NewChaCha8([32]byte{1})
 	for range 200 {
@@ -44,11 +44,11 @@ func TestGarbageHarmsNobodyElse(t *testing.T) {
 			_ = c.Close()
 		}
 	}
-	ask(t, other, "still here")
+	expectEcho(t, other, "still here")
 }
 
-func TestABadLengthClosesItsConnection(t *testing.T) {
-	options := roomy()
+func TestInvalidLengthClosesConnection(t *testing.T) {
+	options := highLimits()
 	address := listening(t, 1, options, newEcho)
 	other := dial(t, address)
 	for _, length := range []uint32{
@@ -61,10 +61,10 @@ func TestABadLengthClosesItsConnection(t *testing.T) {
 			t.Fatalf("length %#x: read %d bytes", length, n)
 		}
 	}
-	ask(t, other, "still here")
+	expectEcho(t, other, "still here")
 }
 
-// residentBytes is the memory of this process.
+// residentBytes returns the resident set size of this process.
 func residentBytes(t testing.TB) int {
 	t.Helper()
 	memory, err := procfs.ReadMemory(os.Getpid())
@@ -74,27 +74,27 @@ func residentBytes(t testing.TB) int {
 	return int(sure(memory, err).Resident)
 }
 
-func TestAnnouncedBytesCostNothing(t *testing.T) {
-	options := roomy()
+func TestLengthPrefixDoesNotPreallocate(t *testing.T) {
+	options := highLimits()
 	options.FrameBytesMax = 100 << 20
 	address := listening(t, 1, options, newEcho)
-	ask(t, dial(t, address), "warm")
+	expectEcho(t, dial(t, address), "warm")
 	before := residentBytes(t)
 	for range 100 {
 		c := dial(t, address)
 		_, _ = c.Write(append(binary.BigEndian.AppendUint32(nil, 100<<20), 1, 2, 3))
 	}
-	ask(t, dial(t, address), "still here") // behind the others in the one shard's queue
+	expectEcho(t, dial(t, address), "still here") // queued after the others on the only shard
 	const each = 64 << 10
 	if grown := residentBytes(t) - before; grown > 100*each {
 		t.Fatalf("100 announcements of 100 MiB took %d KiB", grown>>10)
 	}
 }
 
-func TestAFrameCutOffIsNotDelivered(t *testing.T) {
+func TestTruncatedFrameIsNotDelivered(t *testing.T) {
 	causes := make(chan error, 10)
-	address := listening(t, 1, roomy(), func(*env.World) env.Door {
-		return &doorOf{
+	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
+		return &funcDoor{
 			received: func(_ env.Conn, f *env.Frame) { t.Errorf("a frame: %q", f.Payload) },
 			closed:   func(_ env.Conn, cause error) { causes <- cause },
 		}
@@ -110,16 +110,16 @@ func TestAFrameCutOffIsNotDelivered(t *testing.T) {
 	}
 }
 
-// TestAClientThatNeverReads asks for much and takes nothing, while another
-// client is served and the first one's answers stay bounded.
-func TestAClientThatNeverReads(t *testing.T) {
+// One client sends many requests and reads nothing. Its queued responses must stay bounded, and
+// another client must still be served.
+func TestClientThatNeverReads(t *testing.T) {
 	const copiedBytesMax = 1 << 20
-	answer := framed(make([]byte, 256<<10))
+	response := framed(make([]byte, 256<<10))
 	unsent := make(chan int64, 100000)
-	address := listening(t, 1, roomy(), func(*env.World) env.Door {
-		return &doorOf{received: func(c env.Conn, f *env.Frame) {
+	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
+		return &funcDoor{received: func(c env.Conn, f *env.Frame) {
 			if len(f.Payload) == 1 {
-				c.Send([]env.Chunk{{Bytes: answer}})
+				c.Send([]env.Chunk{{Bytes: response}})
 				unsent <- c.Unsent()
 			} else {
 				c.Send([]env.Chunk{{Bytes: framed(f.Payload)}})
@@ -129,10 +129,10 @@ func TestAClientThatNeverReads(t *testing.T) {
 	})
 	greedy := dial(t, address)
 	_ = greedy.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // the server stops reading
-	questions := bytes.Repeat(framed([]byte{1}), 100000)
-	_, _ = greedy.Write(questions)
-	ask(t, dial(t, address), "served meanwhile")
-	limit := int64(copiedBytesMax + len(answer))
+	requests := bytes.Repeat(framed([]byte{1}), 100000)
+	_, _ = greedy.Write(requests)
+	expectEcho(t, dial(t, address), "served meanwhile")
+	limit := int64(copiedBytesMax + len(response))
 	for range len(unsent) {
 		if n := <-unsent; n > limit {
 			t.Fatalf("%d bytes wait for a client that never reads", n)
@@ -140,7 +140,7 @@ func TestAClientThatNeverReads(t *testing.T) {
 	}
 }
 
-func TestOnlySoManyConnections(t *testing.T) {
+func TestConnectionLimits(t *testing.T) {
 	for _, c := range []struct {
 		ofNode, allowed, ofHost int
 		why                     error
@@ -148,53 +148,52 @@ func TestOnlySoManyConnections(t *testing.T) {
 		{100, 100, 2, netio.ErrTooManyOfHost}} {
 		t.Run(c.why.Error(), func(t *testing.T) {
 			addresses, refused := make(chan env.Address, 1), make(chan error, 10)
-			startNodeOf(t, netio.Config{Shards: 1, ConnectionsMax: c.ofNode,
-				Refused: func(why error) { refused <- why },
+			startNodeWith(t, netio.Config{Shards: 1, ConnectionsMax: c.ofNode,
+				Refused: func(reason error) { refused <- reason },
 				Boot: func(w *env.World) {
 					w.Network.LimitConnections(env.ConnectionLimits{Max: c.allowed, PerHostMax: c.ofHost})
-					l, err := w.Network.Listen("127.0.0.1:0", roomy(), new(echo))
+					l, err := w.Network.Listen("127.0.0.1:0", highLimits(), new(echo))
 					if err != nil {
 						t.Errorf("listen: %v", err)
 					}
 					addresses <- l.Address()
 				}})
 			address := string(<-addresses)
-			ask(t, dial(t, address), "first")
-			ask(t, dial(t, address), "second")
+			expectEcho(t, dial(t, address), "first")
+			expectEcho(t, dial(t, address), "second")
 			for range 2 {
 				if n, err := dial(t, address).Read(make([]byte, 1)); n != 0 || err == nil {
 					t.Error("a third connection is open")
 				}
 			}
-			if why := <-refused; !errors.Is(why, c.why) || len(refused) > 0 {
-				t.Errorf("refused because %v, and told %d times more", why, len(refused))
+			if reason := <-refused; !errors.Is(reason, c.why) || len(refused) > 0 {
+				t.Errorf("refused because %v, and told %d times more", reason, len(refused))
 			}
 		})
 	}
 }
 
-// TestALastAnswerIsNotOvertakenByAReset has the server close after an answer
-// while the client's further requests lie unread in its socket.
-func TestALastAnswerIsNotOvertakenByAReset(t *testing.T) {
-	answer := framed(make([]byte, 1<<20))
-	address := listening(t, 1, roomy(), func(*env.World) env.Door {
-		return &doorOf{received: func(c env.Conn, f *env.Frame) {
-			c.Send([]env.Chunk{{Bytes: answer}})
+// The server closes after a response while further requests are unread in its socket.
+func TestResetDoesNotOvertakeLastResponse(t *testing.T) {
+	response := framed(make([]byte, 1<<20))
+	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
+		return &funcDoor{received: func(c env.Conn, f *env.Frame) {
+			c.Send([]env.Chunk{{Bytes: response}})
 			c.CloseAfterSend()
 			f.Release()
 		}}
 	})
 	c := dial(t, address)
 	requests := bytes.Repeat(framed(make([]byte, 1000)), 1000)
-	go func() { _, _ = c.Write(requests) }() // ends when the server has closed
+	go func() { _, _ = c.Write(requests) }() // exits when the server has closed
 	got, err := io.ReadAll(c)
-	if len(got) != len(answer) {
-		t.Fatalf("%d of %d bytes arrived: %v", len(got), len(answer), err)
+	if len(got) != len(response) {
+		t.Fatalf("%d of %d bytes arrived: %v", len(got), len(response), err)
 	}
 }
 
-func TestAHalfClosedClientGetsItsAnswers(t *testing.T) {
-	c := dial(t, listening(t, 1, roomy(), newEcho))
+func TestHalfClosedClientReceivesResponses(t *testing.T) {
+	c := dial(t, listening(t, 1, highLimits(), newEcho))
 	for range 10 {
 		if _, err := c.Write(framed([]byte("asked"))); err != nil {
 			t.Fatal(err)
@@ -209,11 +208,11 @@ func TestAHalfClosedClientGetsItsAnswers(t *testing.T) {
 	}
 }
 
-func TestAResetEndsAPausedConnection(t *testing.T) {
+func TestResetClosesPausedConnection(t *testing.T) {
 	causes := make(chan error, 1)
 	opened := make(chan bool, 1)
-	address := listening(t, 1, roomy(), func(*env.World) env.Door {
-		return &doorOf{
+	address := listening(t, 1, highLimits(), func(*env.World) env.Door {
+		return &funcDoor{
 			opened: func(c env.Conn) { c.Pause(true); opened <- true },
 			closed: func(_ env.Conn, cause error) { causes <- cause },
 		}
@@ -228,7 +227,7 @@ func TestAResetEndsAPausedConnection(t *testing.T) {
 	}
 }
 
-func TestTheCollectorRunsBesideBusyShards(t *testing.T) {
+func TestBusyShardsDoNotBlockGC(t *testing.T) {
 	p := newPair(t, 4, new(echo))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	p.node.Shard(1).Post(func() { p.start(20000, 4) })
@@ -249,7 +248,7 @@ func TestAddresses(t *testing.T) {
 		var at env.Address
 		booted := make(chan error, 1)
 		startNode(t, 1, func(w *env.World) {
-			l, err := w.Network.Listen(env.Address(c.listen), roomy(), new(echo))
+			l, err := w.Network.Listen(env.Address(c.listen), highLimits(), new(echo))
 			if err == nil {
 				at = l.Address()
 			}
@@ -264,7 +263,7 @@ func TestAddresses(t *testing.T) {
 			t.Errorf("%s became %s", c.listen, at)
 			continue
 		}
-		ask(t, dial(t, net.JoinHostPort(c.dial, port)), c.listen)
+		expectEcho(t, dial(t, net.JoinHostPort(c.dial, port)), c.listen)
 	}
 }
 
@@ -277,7 +276,7 @@ func hasIPv6() bool {
 	return true
 }
 
-func TestBadAddressesAreRefused(t *testing.T) {
+func TestListenRejectsInvalidAddresses(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -293,18 +292,18 @@ func TestBadAddressesAreRefused(t *testing.T) {
 		"192.0.2.1:0":         unix.EADDRNOTAVAIL.Error(),
 		taken.Addr().String(): env.ErrAddressInUse.Error(),
 	} {
-		answer := make(chan error, 1)
+		result := make(chan error, 1)
 		startNode(t, 1, func(w *env.World) {
-			_, err := w.Network.Listen(env.Address(at), roomy(), new(echo))
-			answer <- err
+			_, err := w.Network.Listen(env.Address(at), highLimits(), new(echo))
+			result <- err
 		})
-		if err := <-answer; err == nil || !strings.Contains(err.Error(), want) {
+		if err := <-result; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("listen at %q: %v, want %q", at, err, want)
 		}
 	}
 }
 
-func TestAConfigThatMakesNoSenseIsRefused(t *testing.T) {
+func TestStartRejectsInvalidConfig(t *testing.T) {
 	boot := func(*env.World) {}
 	for _, c := range []netio.Config{
 		{Shards: 0, Boot: boot}, {Shards: -1, Boot: boot}, {Shards: 1000, Boot: boot}, {Shards: 1},

@@ -16,7 +16,7 @@ var _ env.FrameLimiter = (*conn)(nil)
 func (c *conn) limitFrames() {
 	if c.options.InitialFrameBytesMax > 0 {
 		c.limited = true
-		c.displaceable = c.shard.addDisplaceable(func() { c.end(env.ErrEvicted) })
+		c.evictable = c.shard.addEvictable(func() { c.end(env.ErrEvicted) })
 		c.shard.limitedBytesMax = max(c.shard.limitedBytesMax, c.options.InitialBufferedBytesMax())
 	}
 }
@@ -25,31 +25,31 @@ func (c *conn) limitFrames() {
 func (c *conn) LiftFrameLimit() {
 	if c.limited {
 		c.limited = false
-		c.shard.displaceable.Remove(c.displaceable)
-		c.shard.limitedBytes -= c.holds()
-		c.reconsider()
+		c.shard.evictable.Remove(c.evictable)
+		c.shard.limitedBytes -= c.heldBytes()
+		c.maybeResume()
 	}
 }
 
-// count adds to the bytes that the shard has buffered for the connection.
-func (c *conn) count(bytes int64) {
+// addBuffered adjusts the shard's count of buffered bytes on behalf of the connection.
+func (c *conn) addBuffered(bytes int64) {
 	c.shard.bufferedBytes += bytes
 	if c.limited {
 		c.shard.limitedBytes += bytes
 	}
 }
 
-// evictLimited ends the connections under the initial frame limit that hold the most. Making them
-// wait instead would keep every new client from logging in. It frees half of their share, so that
-// it is seldom needed.
+// evictLimited closes connections under the initial frame limit, largest buffers first. Throttling
+// them instead would block authentication for every new client. It frees memory down to half of
+// limitedBytesMax, so that it runs rarely.
 func (s *Shard) evictLimited() {
 	var holders []*conn
 	for _, c := range s.conns {
-		if c.limited && c.holds() > 0 {
+		if c.limited && c.heldBytes() > 0 {
 			holders = append(holders, c)
 		}
 	}
-	slices.SortFunc(holders, func(a, b *conn) int { return cmp.Compare(b.holds(), a.holds()) })
+	slices.SortFunc(holders, func(a, b *conn) int { return cmp.Compare(b.heldBytes(), a.heldBytes()) })
 	for _, c := range holders {
 		if s.limitedBytes <= s.limitedBytesMax/2 {
 			return

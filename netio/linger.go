@@ -10,16 +10,15 @@ import (
 
 // Limits of lingering sockets.
 const (
-	// lingersMax bounds how many sockets of a shard linger; more are closed.
+	// lingersMax bounds the lingering sockets of a shard. Further sockets are closed immediately.
 	lingersMax = 256
-	// lingerSpan is how long the peer has to read its last answer.
-	lingerSpan = 2 * time.Second
+	// lingerTimeout is how long the peer has to read the last response.
+	lingerTimeout = 2 * time.Second
 )
 
-// linger is a socket whose last answer was handed to the kernel. Closing it
-// while unread requests are in it would send a reset, which may overtake the
-// answer; so it says that no more comes, drops what the peer still sends, and
-// closes when the peer does.
+// linger is a socket whose last response has been passed to the kernel. Closing it with unread
+// requests would send a reset, which may overtake the response. Instead, the shard shuts down the
+// write side, discards further input, and closes the socket when the peer does.
 type linger struct {
 	shard *Shard
 	fd    socket
@@ -27,10 +26,11 @@ type linger struct {
 	timer *task.Timer
 }
 
-// lingerLimit lets sockets that no longer count as connections add an eighth to the node's limit.
+// lingerLimit returns the shard's limit on lingering sockets. They no longer count as connections,
+// so together they may use only about an eighth of the node's connection limit.
 func (s *Shard) lingerLimit() int {
-	if most := s.node.listeners.nodeMax; most > 0 {
-		return min(lingersMax, most/8/len(s.node.shards)+1)
+	if nodeMax := s.node.listeners.nodeMax; nodeMax > 0 {
+		return min(lingersMax, nodeMax/8/len(s.node.shards)+1)
 	}
 	return lingersMax
 }
@@ -53,7 +53,7 @@ func (s *Shard) linger(fd socket) {
 	l.token = t
 	s.lingers++
 	l.timer = s.loop.NewTimer(l.close)
-	l.timer.Set(s.loop.Now().Plus(lingerSpan))
+	l.timer.Set(s.loop.Now().Plus(lingerTimeout))
 }
 
 func (l *linger) ready(uint32) {

@@ -34,7 +34,7 @@ type listeners struct {
 	// count is the number of connections, and fromHost the number per host.
 	count    int
 	fromHost map[netip.Addr]int
-	// atListener counts them by env.Options.Listener.
+	// atListener is the number of connections per env.Options.Listener.
 	atListener map[string]int
 	// reportedAt is the time of the last Config.Refused call for each reason.
 	reportedAt map[error]time.Time
@@ -62,11 +62,11 @@ func (all *listeners) uncount(listener string, host netip.Addr) {
 
 // group is a listening socket and the shards that share it. Only the acceptor polls the socket.
 type group struct {
-	// seeking counts the new connections that wait for an eviction on another shard.
-	seeking   atomic.Int32
-	owner     *listeners
-	requested env.Address
-	address   env.Address
+	// pendingEvictions counts the new connections that wait for an eviction on another shard.
+	pendingEvictions atomic.Int32
+	owner            *listeners
+	requested        env.Address
+	address          env.Address
 	listenSocket
 	// wildcard is set if the socket is bound to all local addresses.
 	wildcard bool
@@ -267,7 +267,7 @@ func (l *listener) assign(fd socket, peer netip.AddrPort) {
 // serve sets up a connection on this listener's shard.
 func (l *listener) serve(fd socket, peer netip.AddrPort) {
 	c := &conn{
-		shard: l.shard, door: l.door, options: l.options, home: l,
+		shard: l.shard, door: l.door, options: l.options, listener: l,
 		local: l.group.address, remote: peer, fd: fd,
 	}
 	if l.group.wildcard {

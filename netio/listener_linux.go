@@ -89,7 +89,7 @@ func (l *listener) ready(uint32) {
 		fd, peer, err := unix.Accept4(l.group.fd, unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
 		switch {
 		case err == nil:
-			l.take(fd, addressOf(peer))
+			l.handleAccepted(fd, addressOf(peer))
 		case errors.Is(err, unix.EAGAIN):
 			return
 		case errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE):
@@ -115,7 +115,7 @@ func (l *listener) refuseOne() bool {
 	_ = unix.Close(g.spare) // /dev/null
 	fd, _, err := unix.Accept4(g.fd, unix.SOCK_CLOEXEC)
 	if err == nil {
-		_ = unix.Close(fd) // refused
+		_ = unix.Close(fd) // rejected
 	}
 	g.spare = openSpare()
 	return err == nil

@@ -98,6 +98,6 @@ func (s *listenSocket) tune(socket, netip.AddrPort) {}
 func (l *listener) ready(uint32) {
 	for i := 0; i < acceptsPerTurnMax && !l.closed && len(l.group.accepted) > 0; i++ {
 		conn := <-l.group.accepted
-		l.take(newSocket(conn.(*net.TCPConn)), addressOf(conn.RemoteAddr()))
+		l.handleAccepted(newSocket(conn.(*net.TCPConn)), addressOf(conn.RemoteAddr()))
 	}
 }

@@ -25,7 +25,8 @@ func MachineHost(ctx context.Context, peers []string, needsName bool) string {
 	return chooseHost(name, resolved, interfaceAddresses(), routeSources(ctx, peers))
 }
 
-// chooseHost is the rule of MachineHost. own are the addresses that other machines can reach.
+// chooseHost implements the selection for MachineHost. own holds the local addresses that other
+// machines can reach.
 func chooseHost(name string, resolved, own, routed []netip.Addr) string {
 	isOwn := func(ip netip.Addr) bool { return slices.Contains(own, ip.Unmap()) }
 	if slices.ContainsFunc(resolved, isOwn) {
@@ -59,9 +60,9 @@ func machineName(ctx context.Context) (name string, resolved []netip.Addr) {
 
 // interfaceAddresses lists the routable addresses of the running interfaces, IPv4 first.
 func interfaceAddresses() (own []netip.Addr) {
-	links, _ := net.Interfaces() // none with an error
+	links, _ := net.Interfaces() // empty after an error
 	for _, link := range links {
-		addresses, _ := link.Addrs() // likewise
+		addresses, _ := link.Addrs() // empty after an error
 		for _, a := range addresses {
 			prefix, err := netip.ParsePrefix(a.String())
 			if err == nil && link.Flags&net.FlagRunning != 0 && prefix.Addr().IsGlobalUnicast() {

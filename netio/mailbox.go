@@ -8,30 +8,29 @@ import (
 )
 
 const (
-	// laneChunkMessages is the growth step of a lane: half a kilobyte for each
-	// pair of shards that talk.
+	// laneChunkMessages is the capacity of a lane chunk. A chunk takes about 512 bytes, and each pair
+	// of shards needs at least one.
 	laneChunkMessages = 32
-	// messagesPerTurnMax bounds how much mail of one sender a turn takes, so
-	// that a chatty shard cannot keep another from its sockets.
+	// messagesPerTurnMax bounds the messages delivered from one sender per turn, so that a busy sender
+	// cannot starve the receiver's sockets.
 	messagesPerTurnMax = 1024
 )
 
-// lane carries messages from one shard to another: a queue with one writer and
-// one reader, without a lock and without a limit, whose chunks go back and
-// forth so that a steady flow allocates nothing.
+// lane is an unbounded, lock-free, single-producer single-consumer queue from one shard to another.
+// Chunks are recycled, so a steady flow does not allocate.
 type lane struct {
-	// written by the sender
+	// tail belongs to the sender.
 	tail *laneChunk
-	// written by the receiver
+	// head and next belong to the receiver.
 	head *laneChunk
 	next int
-	// spare is an empty chunk on its way back to the sender.
+	// spare is an empty chunk that the receiver has returned for reuse.
 	spare atomic.Pointer[laneChunk]
 }
 
 type laneChunk struct {
 	messages [laneChunkMessages]any
-	// filled is how many messages are complete: the receiver reads no further.
+	// filled is the number of published messages. The receiver reads no further.
 	filled atomic.Int32
 	next   atomic.Pointer[laneChunk]
 }
@@ -41,7 +40,7 @@ func newLane() *lane {
 	return &lane{tail: c, head: c}
 }
 
-// put is called by the sending shard.
+// put appends a message. Only the sending shard may call it.
 func (l *lane) put(message any) {
 	c := l.tail
 	n := c.filled.Load()
@@ -53,14 +52,14 @@ func (l *lane) put(message any) {
 		fresh.messages[0] = message
 		fresh.filled.Store(1)
 		l.tail = fresh
-		c.next.Store(fresh) // last: a chunk that can be seen has a message
+		c.next.Store(fresh) // published last, so that a visible chunk is never empty
 		return
 	}
 	c.messages[n] = message
 	c.filled.Store(n + 1)
 }
 
-// take is called by the receiving shard.
+// take removes the oldest message. Only the receiving shard may call it.
 func (l *lane) take() (message any, ok bool) {
 	c := l.head
 	if l.next == laneChunkMessages {
@@ -83,7 +82,7 @@ func (l *lane) take() (message any, ok bool) {
 	return message, true
 }
 
-// empty is called by the receiving shard.
+// empty reports whether no message is queued. Only the receiving shard may call it.
 func (l *lane) empty() bool {
 	if l.next == laneChunkMessages {
 		return l.head.next.Load() == nil
@@ -91,31 +90,31 @@ func (l *lane) empty() bool {
 	return l.next >= int(l.head.filled.Load())
 }
 
-// waker ends a shard's sleep. Only the first of many callers makes a system
-// call, and none does while the shard is awake.
+// waker wakes a sleeping shard. Only the first caller interrupts the poller, and none does while
+// the shard is awake.
 type waker struct {
 	asleep atomic.Bool
 	interrupter
 }
 
-// wake is called by any thread, after it put something where the shard looks.
+// wake interrupts the shard's sleep. Any thread may call it after queueing work for the shard.
 func (w *waker) wake() {
 	if w.asleep.Load() && w.asleep.CompareAndSwap(true, false) {
 		w.interrupt()
 	}
 }
 
-// posts are functions that other threads want to run on the shard's.
+// posts is the queue of functions that other threads have posted to the shard.
 type posts struct {
 	mutex   sync.Mutex
 	waiting []func()
 	taken   []func()
-	// some is set while waiting is not empty, to look without the lock.
-	some   atomic.Bool
-	closed bool
+	// pending is set while waiting is not empty. It can be read without the mutex.
+	pending atomic.Bool
+	closed  bool
 }
 
-// add reports false when the shard has ended.
+// add queues fn. It returns false if the shard has stopped.
 func (p *posts) add(fn func()) bool {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
@@ -123,18 +122,18 @@ func (p *posts) add(fn func()) bool {
 		return false
 	}
 	p.waiting = append(p.waiting, fn)
-	p.some.Store(true)
+	p.pending.Store(true)
 	return true
 }
 
-// run calls what was there when it began.
+// run calls the queued functions. Functions added meanwhile wait for the next call.
 func (p *posts) run() {
-	if !p.some.Load() {
+	if !p.pending.Load() {
 		return
 	}
 	p.mutex.Lock()
 	p.taken, p.waiting = p.waiting, p.taken[:0]
-	p.some.Store(false)
+	p.pending.Store(false)
 	p.mutex.Unlock()
 	for i, fn := range p.taken {
 		p.taken[i] = nil
@@ -143,7 +142,7 @@ func (p *posts) run() {
 	p.taken = p.taken[:0]
 }
 
-// close makes add refuse, and runs what still waits.
+// close rejects further posts and runs the queued ones.
 func (p *posts) close() {
 	p.mutex.Lock()
 	p.closed = true
@@ -151,40 +150,39 @@ func (p *posts) close() {
 	p.run()
 }
 
-// mailboxes is env.Shards for one shard.
+// mailboxes implements env.Shards for one shard.
 type mailboxes struct {
 	shard   *Shard
 	handler func(from int, message any)
-	// incoming[i] carries what shard i sends here.
+	// incoming[i] carries the messages from shard i.
 	incoming []*lane
-	// woken[i] is set when shard i got mail in this turn and must be woken.
-	woken []bool
-	rouse []int
+	// needsWake[i] is set if this turn sent a message to shard i. toWake lists those shards.
+	needsWake []bool
+	toWake    []int
 }
 
-// Self is this shard's index.
+// Self returns this shard's index.
 func (m *mailboxes) Self() int { return m.shard.index }
 
-// Count is how many shards the node has.
+// Count returns the number of shards in the node.
 func (m *mailboxes) Count() int { return len(m.incoming) }
 
-// Send puts a message into a shard's mailbox. The receiver is woken when the
-// turn ends: one wake-up for all that the turn sent.
+// Send queues a message for a shard. The receiver is woken once, at the end of the turn.
 func (m *mailboxes) Send(to int, message any) {
 	m.shard.node.shards[to].mail.incoming[m.shard.index].put(message)
-	if !m.woken[to] && to != m.shard.index {
-		m.woken[to] = true
-		m.rouse = append(m.rouse, to)
+	if !m.needsWake[to] && to != m.shard.index {
+		m.needsWake[to] = true
+		m.toWake = append(m.toWake, to)
 	}
 }
 
-// Receive sets who is called with each message. Mail that came earlier waits.
+// Receive sets the message handler. Messages stay queued until it is set.
 func (m *mailboxes) Receive(handler func(from int, message any)) {
 	assert.That(m.handler == nil, "Receive is called once")
 	m.handler = handler
 }
 
-// deliver hands out what has come, at most messagesPerTurnMax of each sender.
+// deliver passes queued messages to the handler, at most messagesPerTurnMax per sender.
 func (m *mailboxes) deliver() {
 	if m.handler == nil || m.shard.closing {
 		return
@@ -212,11 +210,11 @@ func (m *mailboxes) empty() bool {
 	return true
 }
 
-// wakeReceivers ends the sleep of those who got mail in this turn.
+// wakeReceivers wakes the shards to which this turn sent messages.
 func (m *mailboxes) wakeReceivers() {
-	for _, to := range m.rouse {
-		m.woken[to] = false
+	for _, to := range m.toWake {
+		m.needsWake[to] = false
 		m.shard.node.shards[to].waker.wake()
 	}
-	m.rouse = m.rouse[:0]
+	m.toWake = m.toWake[:0]
 }

@@ -2,11 +2,10 @@ package netio
 
 import "testing"
 
-// TestALaneKeepsOrderBetweenThreads has one goroutine put and another take.
-func TestALaneKeepsOrderBetweenThreads(t *testing.T) {
+func TestLanePreservesOrderAcrossThreads(t *testing.T) {
 	const count = 100_000
 	l := newLane()
-	go func() { // ends with its loop
+	go func() { // exits after the last message
 		for i := range count {
 			l.put(i)
 		}
@@ -26,7 +25,7 @@ func TestALaneKeepsOrderBetweenThreads(t *testing.T) {
 	}
 }
 
-func TestALaneUsesItsChunksAgain(t *testing.T) {
+func TestLaneReusesChunks(t *testing.T) {
 	l := newLane()
 	message := new(int)
 	burst := func() {

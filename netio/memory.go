@@ -10,42 +10,38 @@ import (
 
 // Sizes of the buffer pool.
 const (
-	// chunkBytes is what is asked of the kernel at a time: one huge page.
+	// chunkBytes is the unit of allocation from the kernel: one huge page.
 	chunkBytes = 1 << orderMax
 	orderMax   = 21
-	// orderMin is the smallest buffer, 256 bytes: a small request and its
-	// answer fit.
+	// orderMin is the order of the smallest buffer. Its 256 bytes fit a small request or response.
 	orderMin = 8
-	// cachedBytesMax bounds the free buffers of one size that are kept for the
-	// next user as they are, not merged with their neighbours: of the smallest as
-	// many as there are requests that wait for one group commit.
+	// cachedBytesMax bounds the free buffers of each size that are cached instead of merged with their
+	// buddies. At the smallest size, it covers the requests that wait for one group commit.
 	cachedBytesMax = 256 << 10
-	// largeBytesMax bounds the free buffers of over chunkBytes that are kept.
+	// largeBytesMax bounds the total size of the pooled buffers larger than chunkBytes.
 	largeBytesMax = 16 << 20
-	// trimSpan is how long memory must have been free before it goes back to
-	// the kernel: getting it again costs a page fault for each page.
-	trimSpan = time.Second
+	// trimInterval is how long memory must stay free before it is returned to the kernel. Mapping it
+	// again costs a fault per page.
+	trimInterval = time.Second
 )
 
-// buffer is a piece of memory outside the Go heap. It has one owner. It is four
-// words: what is larger, the compiler moves through memory instead of registers,
-// and a buffer is handed on several times a frame.
+// buffer is a block of memory outside the Go heap, with a single owner. It is limited to four words
+// so that the compiler keeps it in registers, because it is passed several times per frame.
 type buffer struct {
 	bytes []byte
-	home  *chunk // nil: mapped on its own
+	chunk *chunk // nil if mapped separately
 }
 
-// order is that of a buffer which has a home.
+// order returns log2 of the buffer's size. The buffer must belong to a chunk.
 func (b buffer) order() int { return bits.TrailingZeros(uint(len(b.bytes))) }
 
-// memory is a shard's pool of buffers: a buddy allocator over huge pages with
-// a small cache of every size in front. Buffers over chunkBytes are mapped on
-// their own. New memory is touched by its user only: what was never written
-// costs nothing but addresses.
+// memory is a shard's buffer pool: a buddy allocator over huge pages, with a small cache for each
+// size. Buffers larger than chunkBytes are mapped separately. The pool never touches new memory, so
+// unwritten pages cost only address space.
 type memory struct {
 	chunks []*chunk
-	// freeChunks is how many chunks are whole; idleChunks the least of it since
-	// the last trim: that many were not needed.
+	// freeChunks is the number of empty chunks. idleChunks is its minimum since the last trim, and
+	// thus the number of chunks that were not needed.
 	freeChunks int
 	idleChunks int
 	cached     [orderMax + 1][]buffer
@@ -53,9 +49,9 @@ type memory struct {
 	largeBytes int
 	// largeLimit is Config.PooledBytesMax.
 	largeLimit int64
-	// largeUsed counts what was taken from large since the last trim.
+	// largeUsed counts the buffers taken from large since the last trim.
 	largeUsed int
-	// inUse counts buffers that have an owner.
+	// inUse is the number of allocated buffers.
 	inUse int
 }
 
@@ -67,24 +63,24 @@ type memory struct {
 //	...                                                     down to orderMin
 type chunk struct {
 	bytes []byte
-	// free[o] has a bit for each block of order o that is free as a whole and
-	// whose buddy is not: else the two are one free block of the next order.
+	// free[o] is a bitmap of the free blocks of order o.
+	//
+	// Invariant: two buddies are never both set. They are merged into a block of the next order.
 	free [orderMax + 1][]uint64
-	// count[o] is how many bits of free[o] are set; some has bit o when any is.
-	count [orderMax + 1]int32
-	some  uint32
+	// count[o] is the number of bits set in free[o]. Bit o of freeOrders is set if it is not zero.
+	count      [orderMax + 1]int32
+	freeOrders uint32
 }
 
-// orderFor is the smallest order that holds size bytes.
+// orderFor returns the smallest order that holds size bytes.
 func orderFor(size int) int {
 	return max(orderMin, bits.Len(uint(max(size, 1)-1)))
 }
 
-// take returns a buffer with room for at least size bytes. Its bytes slice is
-// empty (nil) when the kernel has no memory to give.
-func (m *memory) take(size int) buffer {
+// alloc returns a buffer of at least size bytes. Its bytes are nil if the kernel is out of memory.
+func (m *memory) alloc(size int) buffer {
 	if size > chunkBytes {
-		return m.takeLarge(size)
+		return m.allocLarge(size)
 	}
 	order := orderFor(size)
 	if cache := m.cached[order]; len(cache) > 0 {
@@ -97,7 +93,7 @@ func (m *memory) take(size int) buffer {
 	if c == nil {
 		return buffer{}
 	}
-	if c.whole() {
+	if c.isEmpty() {
 		m.freeChunks--
 		m.idleChunks = min(m.idleChunks, m.freeChunks)
 	}
@@ -105,12 +101,12 @@ func (m *memory) take(size int) buffer {
 	return c.split(order)
 }
 
-// give takes a buffer back. Nobody may use its bytes afterwards.
-func (m *memory) give(b buffer) {
+// free returns a buffer to the pool. Its bytes must not be used afterwards.
+func (m *memory) free(b buffer) {
 	m.inUse--
 	assert.That(m.inUse >= 0, "no buffer is freed twice")
-	if b.home == nil {
-		m.giveLarge(b)
+	if b.chunk == nil {
+		m.freeLarge(b)
 		return
 	}
 	order := b.order()
@@ -123,14 +119,14 @@ func (m *memory) give(b buffer) {
 }
 
 func (m *memory) merge(b buffer) {
-	b.home.join(b)
-	if b.home.whole() {
+	b.chunk.join(b)
+	if b.chunk.isEmpty() {
 		m.freeChunks++
 	}
 }
 
-// trim gives back what was not needed since the last trim. It is called about
-// every trimSpan.
+// trim unmaps the memory that has not been needed since the last trim. It is called about once per
+// trimInterval.
 func (m *memory) trim() {
 	for order := range m.cached {
 		for i, b := range m.cached[order] {
@@ -141,7 +137,7 @@ func (m *memory) trim() {
 	}
 	kept := m.chunks[:0]
 	for _, c := range m.chunks {
-		if m.idleChunks > 0 && c.whole() {
+		if m.idleChunks > 0 && c.isEmpty() {
 			m.idleChunks--
 			m.freeChunks--
 			unmapMemory(c.bytes)
@@ -161,14 +157,14 @@ func (m *memory) trim() {
 	m.largeUsed = 0
 }
 
-// hoards reports whether trims would give something back.
-func (m *memory) hoards() bool { return m.freeChunks > 0 || len(m.large) > 0 }
+// canTrim reports whether the pool holds memory that a future trim could unmap.
+func (m *memory) canTrim() bool { return m.freeChunks > 0 || len(m.large) > 0 }
 
-// chunkWith finds the first chunk with a free block of the order or a larger
-// one, or maps a new chunk. First fit lets the later chunks fall empty.
+// chunkWith returns the first chunk with a free block of at least the given order, or maps a new
+// chunk. First fit lets the later chunks drain.
 func (m *memory) chunkWith(order int) *chunk {
 	for _, c := range m.chunks {
-		if c.some>>order != 0 {
+		if c.freeOrders>>order != 0 {
 			return c
 		}
 	}
@@ -187,7 +183,7 @@ func (m *memory) chunkWith(order int) *chunk {
 	return c
 }
 
-func (m *memory) takeLarge(size int) buffer {
+func (m *memory) allocLarge(size int) buffer {
 	for i, b := range m.large {
 		if len(b.bytes) >= size && len(b.bytes) <= 2*size {
 			m.large[i] = m.large[len(m.large)-1]
@@ -206,7 +202,7 @@ func (m *memory) takeLarge(size int) buffer {
 	return buffer{bytes: mapped}
 }
 
-func (m *memory) giveLarge(b buffer) {
+func (m *memory) freeLarge(b buffer) {
 	total := int64(m.largeBytes + len(b.bytes))
 	if total > largeBytesMax || m.largeLimit > 0 && total > m.largeLimit {
 		unmapMemory(b.bytes)
@@ -216,8 +212,8 @@ func (m *memory) giveLarge(b buffer) {
 	m.largeBytes += len(b.bytes)
 }
 
-// close returns everything to the kernel, unless a buffer is still in use: its
-// owner may look at it even after the shard has ended.
+// close unmaps all memory, unless a buffer is still in use. Its owner may read it even after the
+// shard has stopped.
 func (m *memory) close() {
 	if m.inUse > 0 {
 		return
@@ -231,19 +227,19 @@ func (m *memory) close() {
 	*m = memory{}
 }
 
-func (c *chunk) whole() bool { return c.some&(1<<orderMax) != 0 }
+func (c *chunk) isEmpty() bool { return c.freeOrders&(1<<orderMax) != 0 }
 
 func (c *chunk) set(order, index int) {
 	c.free[order][index>>6] |= 1 << (index & 63)
 	c.count[order]++
-	c.some |= 1 << order
+	c.freeOrders |= 1 << order
 }
 
 func (c *chunk) clear(order, index int) {
 	c.free[order][index>>6] &^= 1 << (index & 63)
 	c.count[order]--
 	if c.count[order] == 0 {
-		c.some &^= 1 << order
+		c.freeOrders &^= 1 << order
 	}
 }
 
@@ -251,9 +247,9 @@ func (c *chunk) isFree(order, index int) bool {
 	return c.free[order][index>>6]&(1<<(index&63)) != 0
 }
 
-// split cuts a block of the order out of the smallest free block that holds it.
+// split allocates a block of the given order from the smallest free block that is large enough.
 func (c *chunk) split(order int) buffer {
-	from := order + bits.TrailingZeros32(c.some>>order)
+	from := order + bits.TrailingZeros32(c.freeOrders>>order)
 	index := c.first(from)
 	c.clear(from, index)
 	for from > order {
@@ -262,7 +258,7 @@ func (c *chunk) split(order int) buffer {
 		c.set(from, index+1)
 	}
 	start := index << order
-	return buffer{bytes: c.bytes[start : start+1<<order : start+1<<order], home: c}
+	return buffer{bytes: c.bytes[start : start+1<<order : start+1<<order], chunk: c}
 }
 
 func (c *chunk) first(order int) int {
@@ -275,7 +271,7 @@ func (c *chunk) first(order int) int {
 	return 0
 }
 
-// join frees a block and merges it with its buddy as long as that is free.
+// join frees a block and repeatedly merges it with its buddy while the buddy is free.
 func (c *chunk) join(b buffer) {
 	order := b.order()
 	index := c.offset(b.bytes) >> order

@@ -10,9 +10,9 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// TestMemoryGivesEachByteOnce takes and gives buffers of random sizes; every
-// buffer is filled with its number, which must still be there when it is given.
-func TestMemoryGivesEachByteOnce(t *testing.T) {
+// The test allocates and frees buffers of random sizes. Each buffer is marked with its number, and
+// the mark must be intact when it is freed.
+func TestBuffersDoNotOverlap(t *testing.T) {
 	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(r *rapid.T) {
 		var m memory
@@ -30,7 +30,7 @@ func TestMemoryGivesEachByteOnce(t *testing.T) {
 				size := rapid.OneOf(
 					rapid.IntRange(0, 5000), rapid.IntRange(0, 300<<10), rapid.IntRange(0, 5<<20),
 				).Draw(r, "size")
-				b := m.take(size)
+				b := m.alloc(size)
 				if len(b.bytes) < size || cap(b.bytes) > len(b.bytes) {
 					r.Fatalf("a buffer of %d for %d bytes", len(b.bytes), size)
 				}
@@ -39,18 +39,18 @@ func TestMemoryGivesEachByteOnce(t *testing.T) {
 			default:
 				at := rapid.IntRange(0, len(out)-1).Draw(r, "give")
 				checkMark(r, out[at].buffer, out[at].mark)
-				m.give(out[at].buffer)
+				m.free(out[at].buffer)
 				out[at] = out[len(out)-1]
 				out = out[:len(out)-1]
 			}
 		}
 		for _, o := range out {
 			checkMark(r, o.buffer, o.mark)
-			m.give(o.buffer)
+			m.free(o.buffer)
 		}
 		m.trim()
 		m.trim()
-		if m.inUse != 0 || len(m.chunks) != 0 || len(m.large) != 0 || m.hoards() {
+		if m.inUse != 0 || len(m.chunks) != 0 || len(m.large) != 0 || m.canTrim() {
 			r.Fatalf("kept %d chunks and %d large buffers though nothing is used",
 				len(m.chunks), len(m.large))
 		}
@@ -58,7 +58,7 @@ func TestMemoryGivesEachByteOnce(t *testing.T) {
 	})
 }
 
-// mark writes at the ends and at each page of a buffer.
+// mark writes value to each page of a buffer and to its last byte.
 func mark(b buffer, value byte) {
 	for i := 0; i < len(b.bytes); i += 4096 {
 		b.bytes[i] = value
@@ -77,11 +77,11 @@ func checkMark(r *rapid.T, b buffer, value byte) {
 	}
 }
 
-func TestMemoryIsKeptWhileItIsUsed(t *testing.T) {
+func TestTrimKeepsRecentlyUsedChunks(t *testing.T) {
 	var m memory
-	for range 10 { // something between two trims needed it each time
-		b := m.take(1 << 20)
-		m.give(b)
+	for range 10 { // the chunk is used between every two trims
+		b := m.alloc(1 << 20)
+		m.free(b)
 		m.trim()
 		if len(m.chunks) != 1 {
 			t.Fatalf("%d chunks while one is used again and again", len(m.chunks))
@@ -93,11 +93,11 @@ func TestMemoryIsKeptWhileItIsUsed(t *testing.T) {
 	}
 }
 
-func TestTakingAndGivingAllocateNothing(t *testing.T) {
+func TestPoolDoesNotUseGoHeap(t *testing.T) {
 	var m memory
 	for _, size := range []int{1, 1000, 100_000, 2 << 20} {
-		m.give(m.take(size))
-		if n := testing.AllocsPerRun(100, func() { m.give(m.take(size)) }); n != 0 {
+		m.free(m.alloc(size))
+		if n := testing.AllocsPerRun(100, func() { m.free(m.alloc(size)) }); n != 0 {
 			t.Errorf("%v allocations for a buffer of %d", n, size)
 		}
 	}
@@ -105,26 +105,26 @@ func TestTakingAndGivingAllocateNothing(t *testing.T) {
 	m.trim()
 }
 
-func BenchmarkTakeAndGive(b *testing.B) {
+func BenchmarkAllocFree(b *testing.B) {
 	var m memory
 	for b.Loop() {
-		m.give(m.take(200))
+		m.free(m.alloc(200))
 	}
 }
 
-// BenchmarkTakeAndGiveMany has as many small buffers out at a time as requests that
-// wait for one group commit.
-func BenchmarkTakeAndGiveMany(b *testing.B) {
+// BenchmarkAllocFreeMany holds many small buffers at once, like the requests that wait for one
+// group commit.
+func BenchmarkAllocFreeMany(b *testing.B) {
 	for _, out := range []int{1, 64, 512} {
 		b.Run(fmt.Sprint(out), func(b *testing.B) {
 			var m memory
 			held := make([]buffer, out)
 			for n := 0; n < b.N; n += out {
 				for i := range held {
-					held[i] = m.take(250)
+					held[i] = m.alloc(250)
 				}
 				for i := range held {
-					m.give(held[i])
+					m.free(held[i])
 				}
 			}
 			m.close()

@@ -11,11 +11,11 @@ import (
 // a power of two and at least the page size.
 func mapMemory(size, align int) []byte {
 	pageBytes := os.Getpagesize()
-	room := uintptr(size)
+	length := uintptr(size)
 	if align > pageBytes {
-		room += uintptr(align)
+		length += uintptr(align)
 	}
-	start, err := unix.MmapPtr(-1, 0, nil, room, unix.PROT_READ|unix.PROT_WRITE,
+	start, err := unix.MmapPtr(-1, 0, nil, length, unix.PROT_READ|unix.PROT_WRITE,
 		mapFlags)
 	if err != nil {
 		return nil
@@ -24,7 +24,7 @@ func mapMemory(size, align int) []byte {
 	if align <= pageBytes {
 		head = 0
 	}
-	if tail := room - head - uintptr(size); tail > 0 {
+	if tail := length - head - uintptr(size); tail > 0 {
 		_ = unix.MunmapPtr(unsafe.Add(start, head+uintptr(size)), tail) // cannot fail
 	}
 	if head > 0 {

@@ -14,42 +14,42 @@ import (
 	"odradek/core/task"
 )
 
-// shardsMax bounds the shards of a node; mailboxes cost memory for each pair.
+// shardsMax bounds the shards of a node, because each pair of shards needs mailbox memory.
 const shardsMax = 256
 
-// Disk is a log directory as one shard sees it, which the shard closes when it
-// ends, after its last task.
+// Disk is a shard's handle to a log directory. The shard closes it after its last task has exited.
 type Disk interface {
 	env.Disk
 	Close()
 }
 
-// Config says what node to start.
+// Config configures a node.
 type Config struct {
-	// Shards is how many threads serve it, 1 or more.
+	// Shards is the number of event loops, at least 1.
 	Shards int
 	// KeepGOMAXPROCS stops Start from calling RaiseGOMAXPROCS. The node works at any value.
 	KeepGOMAXPROCS bool
 	// SharedThreads lets the shards move between threads, as diskio.Options.Guarded requires.
 	SharedThreads bool
-	// ConnectionsMax is how many accepted connections the node has at once, whatever
-	// LimitConnections allows: the rest of the process needs descriptors, too. 0: any.
+	// ConnectionsMax caps the node's accepted connections regardless of LimitConnections, to leave
+	// descriptors for the rest of the process. Zero means no limit.
 	ConnectionsMax int
 	// PooledBytesMax, if positive, lowers the total size of the large free buffers that a shard keeps.
 	PooledBytesMax int64
-	// Refused, when set, is told on any thread why connections are refused, once a minute at
-	// most for each reason: ErrNodeFull, ErrTooMany or ErrTooManyOfHost.
-	Refused func(why error)
+	// Refused, if set, receives the reason for a rejected connection: ErrNodeFull, ErrTooMany or
+	// ErrTooManyOfHost. It is called on any thread, at most once a minute per reason.
+	Refused func(reason error)
 	// TLS is needed for connections with env.Options.TLS.
 	TLS TLS
-	// HandshakeFailed, when set, is told on any thread why TLS handshakes fail, at a limited rate.
-	HandshakeFailed func(why error)
-	// OpenDisk opens the shard's handle of the log directory. It is called on
-	// the shard's thread before Boot. Nil: worlds without a disk.
+	// HandshakeFailed, if set, receives TLS handshake errors. It is called on any thread, at a limited
+	// rate.
+	HandshakeFailed func(reason error)
+	// OpenDisk opens a shard's handle to the log directory. It is called on the shard's thread before
+	// Boot. If it is nil, the shards have no disk.
 	OpenDisk func(s *Shard) (Disk, error)
-	// Boot builds the shard's logic: it spawns tasks, listens, sets who gets
-	// mail. It is called on the shard's thread; the shards boot at the same
-	// time, and mail between them waits until its receiver called Receive.
+	// Boot initialises a shard: it spawns tasks, opens listeners and sets the message handler. It is
+	// called on the shard's thread. Shards boot concurrently, and messages stay queued until their
+	// receiver has called Receive.
 	Boot func(w *env.World)
 }
 
@@ -62,7 +62,7 @@ type Node struct {
 	shards    []*Shard
 	listeners listeners
 	resolver  resolver
-	refused   func(why error)
+	refused   func(reason error)
 	tls       TLS
 	failures  failures
 	running   sync.WaitGroup
@@ -77,8 +77,8 @@ type Node struct {
 	cause error
 }
 
-// Start boots a node. It returns when its threads run; what goes wrong later,
-// opening the disk included, is returned by Wait.
+// Start launches a node's shards and returns. Wait reports later failures, including a failure to
+// open the disk.
 func Start(c Config) (*Node, error) {
 	if c.Shards < 1 || c.Shards > shardsMax {
 		return nil, fmt.Errorf("invalid shard count %d: it must be between 1 and %d", c.Shards, shardsMax)
@@ -100,8 +100,8 @@ func Start(c Config) (*Node, error) {
 	for i := range c.Shards {
 		s, err := newShard(n, i)
 		if err != nil {
-			for _, made := range n.shards {
-				made.release()
+			for _, created := range n.shards {
+				created.release()
 			}
 			n.Release()
 			return nil, fmt.Errorf("start shard %d: %w", i, err)
@@ -111,7 +111,7 @@ func Start(c Config) (*Node, error) {
 	}
 	n.running.Add(c.Shards)
 	for _, s := range n.shards {
-		go s.run(c.Boot) // ends with Stop, Halt or a failure; Wait joins it
+		go s.run(c.Boot) // exits on Stop, Halt or a failure; Wait joins it
 	}
 	return n, nil
 }
@@ -126,27 +126,27 @@ func RaiseGOMAXPROCS(shards int) {
 	}
 }
 
-// Shard returns a shard, for its Post: signals, and what a starter wants of the
-// logic, have to get onto its thread.
+// Shard returns the shard with the given index. Callers use its Post method to run code, such as
+// signal handling, on the shard's thread.
 func (n *Node) Shard(index int) *Shard { return n.shards[index] }
 
-// Handshakes counts the TLS handshakes that have ended. Any thread may call it.
+// Handshakes returns the numbers of completed TLS handshakes. Any thread may call it.
 func (n *Node) Handshakes() (succeeded, failed int64) {
 	return n.handshakesSucceeded.Load(), n.handshakesFailed.Load()
 }
 
-// Stop ends the node: every connection's door is told ErrClosed, the tasks are
-// cancelled. It returns at once; Wait returns when it is done.
+// Stop shuts the node down. Each connection's Door.Closed receives ErrClosed, and the tasks are
+// cancelled. Stop does not block; use Wait to wait for the shutdown.
 func (n *Node) Stop() { n.stopAll() }
 
-// Wait returns when all threads of the node have ended: nil after Stop, *Halted
-// after World.Halt, *Failure after a panic, or the error of opening the disk.
+// Wait blocks until all of the node's threads have exited. It returns nil after Stop, *Halted after
+// World.Halt, *Failure after a panic, or the error from opening the disk.
 func (n *Node) Wait() error {
 	n.running.Wait()
 	n.resolver.cancel()
 	n.resolver.running.Wait()
 	n.helpers.Wait()
-	// Not earlier: other shards and helpers may still be reading a stopped shard's frames.
+	// Unmap only now. Until here, other shards and helpers may read a stopped shard's frames.
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	for _, s := range n.shards {
@@ -173,7 +173,7 @@ func (n *Node) stopAll() {
 	}
 }
 
-// fail keeps the first failure: the others follow from it.
+// fail records the node's first failure. Later ones are consequences of it.
 func (n *Node) fail(err error) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -188,31 +188,31 @@ func (n *Node) failure() error {
 	return n.cause
 }
 
-// Halted is why a node ended that gave itself up.
+// Halted is the error of a node that stopped itself with World.Halt.
 type Halted struct {
-	// Reason is what World.Halt was called with.
+	// Reason is the argument of World.Halt.
 	Reason error
 }
 
-// Error gives the node's last words.
+// Error returns a message that includes the reason.
 func (h *Halted) Error() string { return fmt.Sprintf("the node halted: %v", h.Reason) }
 
-// Unwrap gives the reason.
+// Unwrap returns the reason.
 func (h *Halted) Unwrap() error { return h.Reason }
 
-// Failure is why a node ended on whose thread something panicked.
+// Failure is the error of a node that stopped because of a panic.
 type Failure struct {
-	// Shard is whose thread it was.
+	// Shard is the index of the shard that panicked.
 	Shard int
-	// Value is what it panicked with; *task.Failure when a task did.
+	// Value is the panic value. It is a *task.Failure if a task panicked.
 	Value any
-	// Stack is the thread's stack; a task's own is in Value.
+	// Stack is the thread's stack trace. A task's stack trace is in Value.
 	Stack []byte
-	// Stories are the tasks of the shard at that moment, oldest first.
+	// Stories describes the shard's tasks at the time of the panic, oldest first.
 	Stories []string
 }
 
-// Error tells what happened, where, and what else the shard was doing.
+// Error returns the panic value, the stack trace and the state of the shard's tasks.
 func (f *Failure) Error() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "shard %d failed: %v\n", f.Shard, f.Value)
@@ -220,7 +220,7 @@ func (f *Failure) Error() string {
 	if err, ok := f.Value.(error); !ok || !errors.As(err, &failed) {
 		text.Write(f.Stack)
 	}
-	const storiesMax = 50 // enough to see what is going on, not a screenful of fetches
+	const storiesMax = 50 // keeps waiting fetches from flooding the report
 	for i, story := range f.Stories {
 		if i == storiesMax {
 			fmt.Fprintf(&text, "... and %d more tasks\n", len(f.Stories)-i)
@@ -231,7 +231,7 @@ func (f *Failure) Error() string {
 	return text.String()
 }
 
-// Unwrap gives the panic's value when it was an error.
+// Unwrap returns the panic value if it is an error.
 func (f *Failure) Unwrap() error {
 	err, _ := f.Value.(error)
 	return err

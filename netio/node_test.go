@@ -17,25 +17,25 @@ import (
 	"odradek/netio"
 )
 
-// roomy are options that no test runs into by accident.
-func roomy() env.Options {
+// highLimits returns options whose limits no test reaches by accident.
+func highLimits() env.Options {
 	return env.Options{FrameBytesMax: 16 << 20, UnsentBytesMax: 64 << 20}
 }
 
-// doorOf is a Door made of functions; nil ones do nothing.
-type doorOf struct {
+// funcDoor is an env.Door made of optional callbacks.
+type funcDoor struct {
 	opened   func(c env.Conn)
 	received func(c env.Conn, frame *env.Frame)
 	closed   func(c env.Conn, cause error)
 }
 
-func (d *doorOf) Opened(c env.Conn) {
+func (d *funcDoor) Opened(c env.Conn) {
 	if d.opened != nil {
 		d.opened(c)
 	}
 }
 
-func (d *doorOf) Received(c env.Conn, frame *env.Frame) {
+func (d *funcDoor) Received(c env.Conn, frame *env.Frame) {
 	if d.received != nil {
 		d.received(c, frame)
 		return
@@ -43,15 +43,15 @@ func (d *doorOf) Received(c env.Conn, frame *env.Frame) {
 	frame.Release()
 }
 
-func (d *doorOf) Closed(c env.Conn, cause error) {
+func (d *funcDoor) Closed(c env.Conn, cause error) {
 	if d.closed != nil {
 		d.closed(c, cause)
 	}
 }
 
-// echo answers every frame with its own bytes, without an allocation.
+// echo sends every frame back without allocating.
 type echo struct {
-	doorOf
+	funcDoor
 	chunks [2]env.Chunk
 	length [4]byte
 }
@@ -63,13 +63,13 @@ func (e *echo) Received(c env.Conn, frame *env.Frame) {
 	frame.Release()
 }
 
-// startNode runs a node until the test ends, which must be a clean end.
+// startNode runs a node until the test ends, and requires a clean shutdown.
 func startNode(t testing.TB, shards int, boot func(w *env.World)) *netio.Node {
 	t.Helper()
-	return startNodeOf(t, netio.Config{Shards: shards, Boot: boot})
+	return startNodeWith(t, netio.Config{Shards: shards, Boot: boot})
 }
 
-func startNodeOf(t testing.TB, c netio.Config) *netio.Node {
+func startNodeWith(t testing.TB, c netio.Config) *netio.Node {
 	t.Helper()
 	processors := runtime.GOMAXPROCS(0)
 	n, err := netio.Start(c)
@@ -86,7 +86,7 @@ func startNodeOf(t testing.TB, c netio.Config) *netio.Node {
 	return n
 }
 
-// listening starts a node whose shards listen at one address.
+// listening starts a node whose shards share one listener, and returns its address.
 func listening(
 	t testing.TB, shards int, options env.Options, door func(w *env.World) env.Door,
 ) string {
@@ -138,14 +138,14 @@ func readFrame(t testing.TB, c net.Conn) []byte {
 
 func newEcho(*env.World) env.Door { return new(echo) }
 
-func TestAnEchoOverARealSocket(t *testing.T) {
-	c := dial(t, listening(t, 2, roomy(), newEcho))
+func TestEchoOverRealSocket(t *testing.T) {
+	c := dial(t, listening(t, 2, highLimits(), newEcho))
 	for size := 0; size < 3<<20; size = size*3 + 1 {
 		payload := make([]byte, size)
 		for i := range payload {
 			payload[i] = byte(i * size)
 		}
-		go func() { _, _ = c.Write(framed(payload)) }() // ends when the echo was read
+		go func() { _, _ = c.Write(framed(payload)) }() // exits when the echo has been read
 		if got := readFrame(t, c); string(got) != string(payload) {
 			t.Fatalf("an echo of %d bytes differs", size)
 		}
@@ -154,8 +154,8 @@ func TestAnEchoOverARealSocket(t *testing.T) {
 
 func TestConnectionsSpreadEvenly(t *testing.T) {
 	const shards, each = 3, 4
-	address := listening(t, shards, roomy(), func(w *env.World) env.Door {
-		return &doorOf{opened: func(c env.Conn) {
+	address := listening(t, shards, highLimits(), func(w *env.World) env.Door {
+		return &funcDoor{opened: func(c env.Conn) {
 			c.Send([]env.Chunk{{Bytes: framed([]byte{byte(w.Shards.Self())})}})
 		}}
 	})
@@ -170,12 +170,12 @@ func TestConnectionsSpreadEvenly(t *testing.T) {
 	}
 }
 
-func TestStopTellsTheDoorsAndUnwindsTheTasks(t *testing.T) {
+func TestStopClosesConnectionsAndCancelsTasks(t *testing.T) {
 	causes := make(chan error, 1)
 	unwound := make(chan bool, 1)
 	opened := make(chan env.Address, 1)
 	n, err := netio.Start(netio.Config{Shards: 1, Boot: func(w *env.World) {
-		l, err := w.Network.Listen("127.0.0.1:0", roomy(), &doorOf{
+		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
 			opened: func(env.Conn) { opened <- "" },
 			closed: func(_ env.Conn, cause error) { causes <- cause },
 		})
@@ -209,14 +209,13 @@ func TestStopTellsTheDoorsAndUnwindsTheTasks(t *testing.T) {
 	}
 }
 
-// TestTheLastAnswerLeavesBeforeTheNodeStops has a node stopped by the very
-// request it answers.
-func TestTheLastAnswerLeavesBeforeTheNodeStops(t *testing.T) {
+// The request handler itself stops the node.
+func TestStopSendsLastResponse(t *testing.T) {
 	var n *netio.Node
 	address := make(chan env.Address, 1)
 	started := make(chan struct{})
 	n, err := netio.Start(netio.Config{Shards: 1, Boot: func(w *env.World) {
-		l, err := w.Network.Listen("127.0.0.1:0", roomy(), &doorOf{
+		l, err := w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
 			received: func(c env.Conn, f *env.Frame) {
 				<-started
 				c.Send([]env.Chunk{{Bytes: framed([]byte("stopping"))}})
@@ -234,8 +233,8 @@ func TestTheLastAnswerLeavesBeforeTheNodeStops(t *testing.T) {
 	}
 	c := dial(t, string(<-address))
 	close(started)
-	ask := framed([]byte("stop"))
-	if _, err := c.Write(ask); err != nil {
+	request := framed([]byte("stop"))
+	if _, err := c.Write(request); err != nil {
 		t.Fatal(err)
 	}
 	if got := readFrame(t, c); string(got) != "stopping" {
@@ -246,7 +245,7 @@ func TestTheLastAnswerLeavesBeforeTheNodeStops(t *testing.T) {
 	}
 }
 
-func TestAPanicEndsTheNodeWithItsStory(t *testing.T) {
+func TestTaskPanicFailsNodeAndListsTasks(t *testing.T) {
 	n, err := netio.Start(netio.Config{Shards: 2, Boot: func(w *env.World) {
 		w.Loop.Spawn("innocent", func(t *task.Task) {
 			var never task.Signal
@@ -274,7 +273,7 @@ func TestAPanicEndsTheNodeWithItsStory(t *testing.T) {
 	}
 }
 
-func TestAPanicInACallbackOrAtBootEndsTheNode(t *testing.T) {
+func TestCallbackOrBootPanicFailsNode(t *testing.T) {
 	for name, boot := range map[string]func(w *env.World){
 		"boot":  func(*env.World) { panic("of all things") },
 		"timer": func(w *env.World) { w.Loop.NewTimer(func() { panic("of all things") }).Set(0) },
@@ -301,7 +300,7 @@ func TestAPanicInACallbackOrAtBootEndsTheNode(t *testing.T) {
 	}
 }
 
-func TestHaltEndsTheNodeWithItsReason(t *testing.T) {
+func TestHaltStopsNodeWithReason(t *testing.T) {
 	reason := errors.New("the disk is gone")
 	n, err := netio.Start(netio.Config{Shards: 2, Boot: func(w *env.World) {
 		if w.Shards.Self() == 1 {
@@ -317,7 +316,7 @@ func TestHaltEndsTheNodeWithItsReason(t *testing.T) {
 	}
 }
 
-func TestMailIsKeptUntilReceiveIsCalled(t *testing.T) {
+func TestMessagesQueueUntilReceive(t *testing.T) {
 	got := make(chan int, 100)
 	startNode(t, 2, func(w *env.World) {
 		if w.Shards.Self() == 0 {

@@ -95,11 +95,11 @@ func (p *poller) poll() int {
 // releases the P to the garbage collector and other goroutines. A raw call is no faster and would
 // need runtime.Gosched after each interruption. Since io_uring interrupts at every completion, that
 // would double the cost of a commit.
-func (p *poller) sleep(span time.Duration) int {
-	n, errno := p.wait(span)
+func (p *poller) sleep(timeout time.Duration) int {
+	n, errno := p.wait(timeout)
 	if !p.millisOnly && (errno == unix.ENOSYS || errno == unix.EPERM) {
 		p.millisOnly = true
-		n, errno = p.wait(span)
+		n, errno = p.wait(timeout)
 	}
 	if errno == unix.EINTR {
 		return 0
@@ -108,22 +108,22 @@ func (p *poller) sleep(span time.Duration) int {
 	return n
 }
 
-func (p *poller) wait(span time.Duration) (int, unix.Errno) {
+func (p *poller) wait(timeout time.Duration) (int, unix.Errno) {
 	call := unix.Syscall6
 	if p.idle.beginSleep(time.Now()) {
 		call = blockingSyscall
 	}
 	events := uintptr(unsafe.Pointer(unsafe.SliceData(p.events)))
-	if span == forever || p.millisOnly {
+	if timeout == forever || p.millisOnly {
 		millis := -1
-		if span != forever {
-			millis = int(min((span+time.Millisecond-1)/time.Millisecond, 1<<30))
+		if timeout != forever {
+			millis = int(min((timeout+time.Millisecond-1)/time.Millisecond, 1<<30))
 		}
 		n, _, errno := call(unix.SYS_EPOLL_PWAIT, uintptr(p.epoll), events,
 			uintptr(len(p.events)), uintptr(millis), 0, 0)
 		return int(n), errno
 	}
-	p.timeout = unix.NsecToTimespec(int64(span))
+	p.timeout = unix.NsecToTimespec(int64(timeout))
 	n, _, errno := call(unix.SYS_EPOLL_PWAIT2, uintptr(p.epoll), events,
 		uintptr(len(p.events)), uintptr(unsafe.Pointer(&p.timeout)), 0, 0)
 	return int(n), errno

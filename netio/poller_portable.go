@@ -156,10 +156,10 @@ func (p *poller) poll() int {
 }
 
 // sleep waits for events for at most the given duration. It may return early.
-func (p *poller) sleep(span time.Duration) int {
+func (p *poller) sleep(duration time.Duration) int {
 	var timeout <-chan time.Time
-	if span != forever {
-		timeout = time.After(span)
+	if duration != forever {
+		timeout = time.After(duration)
 	}
 	select {
 	case <-p.wakeup:

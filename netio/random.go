@@ -8,9 +8,8 @@ import (
 	"odradek/core/env"
 )
 
-// random is env.Random: a ChaCha8 stream. The root's seed is the kernel's
-// randomness; a fork's is derived from its parent's and its purpose, so that
-// the order of forks does not matter.
+// random implements env.Random with a ChaCha8 stream. The kernel seeds the root. A fork's seed is
+// derived from its parent's seed and its purpose, so the order of forks does not matter.
 type random struct {
 	seed   [32]byte
 	source *rand.ChaCha8
@@ -20,22 +19,22 @@ func newRandom(seed [32]byte) *random {
 	return &random{seed, rand.NewChaCha8(seed)}
 }
 
-// freshSeed asks the kernel; since Go 1.24 that does not fail.
+// freshSeed returns a random seed from the kernel. Since Go 1.24 this cannot fail.
 func freshSeed() [32]byte {
 	var seed [32]byte
 	_, _ = cryptorand.Read(seed[:]) // documented never to return an error
 	return seed
 }
 
-// Uint64 is the stream's next number.
+// Uint64 returns the next number in the stream.
 func (r *random) Uint64() uint64 { return r.source.Uint64() }
 
-// Fork makes an independent stream for a purpose.
+// Fork returns an independent stream for the given purpose.
 func (r *random) Fork(purpose string) env.Random {
 	return newRandom(sha256.Sum256(append(r.seed[:], purpose...)))
 }
 
-// noTrace is env.Trace in production: nothing.
+// noTrace is the no-op env.Trace used in production.
 type noTrace struct{}
 
 // Event does nothing.

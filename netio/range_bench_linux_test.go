@@ -15,10 +15,10 @@ import (
 	"odradek/diskio"
 )
 
-// rangeBytes is how long a fetch's records are in the benchmarks here.
+// rangeBytes is the size of a fetched range in these benchmarks.
 const rangeBytes = 8 << 20
 
-// drop takes length bytes out of a socket without copying them.
+// drop discards length bytes from a socket without copying them.
 func drop(fd, length int) error {
 	for length > 0 {
 		n, _, errno := unix.Syscall6(unix.SYS_RECVFROM, uintptr(fd), 0, uintptr(length),
@@ -35,9 +35,9 @@ func drop(fd, length int) error {
 	return nil
 }
 
-// rangeServer answers each frame with a range of a file.
+// rangeServer responds to each frame with a file range.
 type rangeServer struct {
-	doorOf
+	funcDoor
 	file env.File
 }
 
@@ -46,7 +46,8 @@ func (r *rangeServer) Received(c env.Conn, frame *env.Frame) {
 	c.Send([]env.Chunk{{File: r.file, Length: rangeBytes}})
 }
 
-// serveRanges returns a node with a rangeServer, and a socket that is connected to it.
+// serveRanges starts a rangeServer. It returns a function that runs code on the server's thread,
+// and a connected socket.
 func serveRanges(b *testing.B, options env.Options) (onThread func(func()), fd int) {
 	address := make(chan env.Address, 1)
 	node, _ := startWithDisk(b, diskio.WayBest, 1, func(w *env.World) {
@@ -69,16 +70,15 @@ func serveRanges(b *testing.B, options env.Options) (onThread func(func()), fd i
 	return func(fn func()) { onShard(node, 0, fn) }, fd
 }
 
-// BenchmarkSendRange is a reader within the machine that asks for one range after
-// the other, by the size of the socket's send buffer.
+// BenchmarkSendRange measures sequential fetches over loopback for several send buffer sizes.
 func BenchmarkSendRange(b *testing.B) {
 	for _, size := range []int{-1, 102400, 32768, 4096} {
 		b.Run(fmt.Sprintf("buffer=%d", size), func(b *testing.B) {
-			options := roomy()
+			options := highLimits()
 			options.SendBufferBytes = size
 			onThread, fd := serveRanges(b, options)
 			request := framed([]byte("more"))
-			ask := func(times int) {
+			fetch := func(times int) {
 				for range times {
 					if _, err := unix.Write(fd, request); err != nil {
 						b.Fatal(err)
@@ -88,12 +88,12 @@ func BenchmarkSendRange(b *testing.B) {
 					}
 				}
 			}
-			ask(5)
+			fetch(5)
 			var before, after time.Duration
 			onThread(func() { before = threadCPU() })
 			b.SetBytes(rangeBytes)
 			b.ResetTimer()
-			ask(b.N)
+			fetch(b.N)
 			b.StopTimer()
 			onThread(func() { after = threadCPU() })
 			b.ReportMetric((after-before).Seconds()/(float64(b.N)*rangeBytes/(1<<30)), "cpu-s/GiB")
@@ -101,8 +101,7 @@ func BenchmarkSendRange(b *testing.B) {
 	}
 }
 
-// BenchmarkCongestionControl is sendfile alone, over loopback: what the algorithms
-// cost where there is no network.
+// BenchmarkCongestionControl measures the cost of each algorithm with bare sendfile over loopback.
 func BenchmarkCongestionControl(b *testing.B) {
 	for _, name := range []string{"bbr", "cubic", "reno"} {
 		b.Run(name, func(b *testing.B) {
@@ -116,7 +115,7 @@ func BenchmarkCongestionControl(b *testing.B) {
 			}
 			defer func() { _ = file.Close() }()
 			dropped := make(chan error, 1)
-			go func() { dropped <- drop(to, b.N*rangeBytes) }() // ends with the last byte
+			go func() { dropped <- drop(to, b.N*rangeBytes) }() // exits after the last byte
 			runtime.LockOSThread()
 			defer runtime.UnlockOSThread()
 			before := threadCPU()
@@ -138,7 +137,7 @@ func BenchmarkCongestionControl(b *testing.B) {
 	}
 }
 
-// connectedBy returns both ends of a connection; from has a congestion control.
+// connectedBy returns both ends of a connection. from uses the given congestion control.
 func connectedBy(b *testing.B, algorithm string) (from, to int) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -149,14 +148,14 @@ func connectedBy(b *testing.B, algorithm string) (from, to int) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	var refused error
+	var optionErr error
 	if err := raw.Control(func(fd uintptr) {
-		refused = unix.SetsockoptString(int(fd), unix.IPPROTO_TCP, unix.TCP_CONGESTION, algorithm)
+		optionErr = unix.SetsockoptString(int(fd), unix.IPPROTO_TCP, unix.TCP_CONGESTION, algorithm)
 	}); err != nil {
 		b.Fatal(err)
 	}
-	if refused != nil {
-		b.Skipf("this kernel does not offer it: %v", refused)
+	if optionErr != nil {
+		b.Skipf("this kernel does not offer it: %v", optionErr)
 	}
 	dialled := dial(b, listener.Addr().String())
 	accepted, err := listener.Accept()
@@ -166,10 +165,10 @@ func connectedBy(b *testing.B, algorithm string) (from, to int) {
 	return blocking(b, accepted), blocking(b, dialled)
 }
 
-// blocking returns a connection's descriptor for calls that wait.
+// blocking returns a blocking descriptor for a connection.
 func blocking(b *testing.B, c net.Conn) int {
 	file, err := c.(*net.TCPConn).File()
-	_ = c.Close() // file is a second descriptor
+	_ = c.Close() // file holds a duplicate descriptor
 	if err != nil {
 		b.Fatal(err)
 	}

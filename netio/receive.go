@@ -10,87 +10,82 @@ import (
 	"odradek/core/env"
 )
 
-// How a connection is read.
+// Limits of the receive path.
 const (
-	// scratchBytes is the shard's buffer that small frames are read into, many
-	// at a time. It fits the first- and second-level caches.
+	// scratchBytes is the size of the shard's buffer for reading small frames in bulk. It fits in the
+	// L1 and L2 caches.
 	scratchBytes = 64 << 10
-	// bulkFrameBytes: a connection that sends frames of this size and more reads
-	// bulkScratchBytes at first, so that only the head of its next frame is
-	// copied.
+	// After a frame of at least bulkFrameBytes, the next read is limited to bulkScratchBytes, so that
+	// only the head of the next frame is copied.
 	bulkFrameBytes   = 2 * scratchBytes
 	bulkScratchBytes = 8 << 10
-	// directBytesMin: when this much of a frame is missing, it is read into the
-	// frame's own buffer; less is read together with what follows.
+	// A frame with at least directBytesMin outstanding is read directly into its own buffer. A smaller
+	// remainder is read together with the following frames.
 	directBytesMin = 16 << 10
-	// readBytesPerTurnMax is what one connection may read in a turn, so that a
-	// fast sender does not keep the others waiting. Behind it, the large frame that
-	// has begun may still be read to its end, for up to finishBytesMax more. Several
-	// such frames that come in by turns have each other's bytes pushed out of the
-	// cache before anybody has looked at them, and need a buffer each.
+	// readBytesPerTurnMax is one connection's read budget per turn, so that a fast sender cannot
+	// starve the others. The connection may exceed it by finishBytesMax to finish a large frame.
+	// Interleaved large frames would each need a buffer, and would evict each other from the CPU cache
+	// before being processed.
 	readBytesPerTurnMax = 256 << 10
 	finishBytesMax      = 2 << 20
-	// workPerTurnMax is what all connections of a shard may read in a turn, in
-	// bytes, where each frame counts for frameWork more: two milliseconds or so.
-	// What is left over is read in the next turn.
+	// workPerTurnMax is the shard's read budget per turn in bytes, about 2 ms of work. Each frame
+	// costs an extra frameWork. The remaining data is read in the next turn.
 	workPerTurnMax = 8 << 20
 	frameWork      = 2 << 10
 	// Connections with frames up to smallFrameBytes, such as heartbeats, share smallWorkReserve when
 	// bulk transfers have used up the turn. Sends of that size are never deferred.
 	smallFrameBytes  = 1 << 10
 	smallWorkReserve = workPerTurnMax / 8
-	// unprovenBytesMax is the buffer of a frame of which little has arrived;
-	// it grows by growthFactor as the bytes come.
-	unprovenBytesMax = 32 << 10
-	growthFactor     = 4
-	// provenBytesMax: a connection that once sent a whole frame of a size gets
-	// a buffer of that size at once, up to this.
-	provenBytesMax = 4 << 20
+	// initialBodyBytesMax bounds the buffer of a frame of which little has arrived. The buffer grows
+	// by growthFactor as data arrives.
+	initialBodyBytesMax = 32 << 10
+	growthFactor        = 4
+	// preallocatedBytesMax bounds the buffer that is allocated up front for a connection that has
+	// already sent a complete frame of that size.
+	preallocatedBytesMax = 4 << 20
 )
 
-// receiving is the half of a connection that takes bytes in.
+// receiving is the receive state of a connection.
 //
 //	stream  | length (4) | payload (length) | length | payload ...
 //	held in   lengthBytes  body               or whole in shard.scratch
 type receiving struct {
-	lengthBytes [4]byte
-	lengthHave  int
-	// body holds the frame that is being received, of size bytes, have of them
-	// here. Its bytes are nil between frames. It may be whole: then it waits
-	// for delivery to go on.
-	body buffer
-	size int
-	have int
+	lengthBytes    [4]byte
+	lengthReceived int
+	// body buffers the current frame, of which received out of size bytes have arrived. Its bytes are
+	// nil between frames. A complete frame stays here until delivery resumes.
+	body     buffer
+	size     int
+	received int
 	// lender is set if body belongs to the door and not to the shard's pool.
 	lender env.StreamingDoor
-	// stash holds bytes behind a frame that could not be delivered:
-	// stash.bytes[stashFrom:stashTo]. Nothing is read while there are any.
+	// stash.bytes[stashFrom:stashTo] holds data that was read but could not be delivered. The socket
+	// is not read until the stash is empty.
 	stash     buffer
 	stashFrom int
 	stashTo   int
-	// charged is what the body counts for in shard.bufferedBytes: its buffer.
+	// charged is the body's share of shard.bufferedBytes: the size allocated for it.
 	charged int64
-	// delivered is the size of its frames that are not released yet.
+	// delivered is the total size of the delivered frames that have not been released.
 	delivered int64
-	// largest is the longest frame that was received whole, latest the last.
+	// largest and latest are the sizes of the largest and the most recent complete frame.
 	largest int
 	latest  int
 	paused  bool
-	// limited is set while it is under Options.InitialFrameBytesMax.
+	// limited is set while Options.InitialFrameBytesMax applies.
 	limited bool
-	// displaceable is its entry in shard.displaceable while it is limited.
-	displaceable *list.Element
-	// waitsForRoom is set while it is in shard.waitingForRoom.
-	waitsForRoom bool
-	// resuming is set while it is on shard.resumed.
+	// evictable is the connection's entry in shard.evictable while limited is set.
+	evictable *list.Element
+	// waitsForMemory is set while the connection is in shard.waitingForMemory.
+	waitsForMemory bool
+	// resuming is set while the connection is in shard.resumed.
 	resuming bool
 }
 
-// readable reads until the socket is empty, the turn's share is used up, or
-// delivery stops.
+// readable reads until the socket is empty, the turn's budget is exhausted, or delivery stops.
 func (c *conn) readable(events uint32) {
 	budget := readBytesPerTurnMax
-	for c.hasWorkLeft() && (budget > 0 || budget > -finishBytesMax && c.missesMuch()) {
+	for c.hasWorkLeft() && (budget > 0 || budget > -finishBytesMax && c.needsDirectRead()) {
 		if !c.mayRead() {
 			if events&eventFailed != 0 && c.state != connEnded {
 				c.end(causeOf(pendingError(c.fd)))
@@ -124,13 +119,13 @@ func (c *conn) readable(events uint32) {
 			c.endOfStream()
 			return
 		case direct:
-			c.have += n
-			c.keep(c.take(nil))
+			c.received += n
+			c.stashRest(c.parseFrames(nil))
 		default:
-			c.keep(c.take(into[:n]))
+			c.stashRest(c.parseFrames(into[:n]))
 		}
 		if n < len(into) {
-			return // the socket was emptied
+			return // the socket is drained
 		}
 		budget -= n
 		c.shard.workLeft -= n
@@ -143,20 +138,20 @@ func (c *conn) hasWorkLeft() bool {
 	return left > 0 || left > -smallWorkReserve && max(c.latest, c.size) <= smallFrameBytes
 }
 
-// readInto chooses where the next bytes go: the rest of a large frame to its
-// own buffer, anything else to the scratch. Over the limit, a read ends with the current length or
-// payload, so that each frame is admitted separately.
+// readInto returns the destination of the next read: the frame's own buffer for the rest of a large
+// frame, and the scratch buffer otherwise. Over the memory limit, a read stops at the end of the
+// current length or payload, so that each frame is admitted separately.
 func (c *conn) readInto(budget int) (into []byte, direct bool) {
 	overLimit := c.overLimit()
 	if overLimit && c.body.bytes == nil {
-		return c.shard.scratch[:len(c.lengthBytes)-c.lengthHave], false
+		return c.shard.scratch[:len(c.lengthBytes)-c.lengthReceived], false
 	}
-	if c.missesMuch() || overLimit && c.have < c.size {
-		if !c.makeRoom() {
+	if c.needsDirectRead() || overLimit && c.received < c.size {
+		if !c.growBody() {
 			return nil, false
 		}
-		end := min(c.size, len(c.body.bytes), c.have+budget+finishBytesMax)
-		return c.body.bytes[c.have:end], true
+		end := min(c.size, len(c.body.bytes), c.received+budget+finishBytesMax)
+		return c.body.bytes[c.received:end], true
 	}
 	if c.latest >= bulkFrameBytes {
 		return c.shard.scratch[:bulkScratchBytes], false
@@ -164,13 +159,14 @@ func (c *conn) readInto(budget int) (into []byte, direct bool) {
 	return c.shard.scratch, false
 }
 
-// missesMuch reports whether so much of a frame is missing that it is read into
-// the frame's own buffer.
-func (c *conn) missesMuch() bool {
-	return c.body.bytes != nil && c.size-c.have >= directBytesMin
+// needsDirectRead reports whether enough of the current frame is outstanding to read it directly
+// into its own buffer.
+func (c *conn) needsDirectRead() bool {
+	return c.body.bytes != nil && c.size-c.received >= directBytesMin
 }
 
-// mayRead reports whether more of the stream is wanted now.
+// mayRead reports whether the socket may be read now. A connection that only lacks memory is queued
+// to wait for it.
 func (c *conn) mayRead() bool {
 	if c.state != connOpen || !c.mayDeliver() || c.stashTo > 0 {
 		c.shard.endExemption(c)
@@ -179,23 +175,23 @@ func (c *conn) mayRead() bool {
 	if c.shard.admits(c) {
 		return true
 	}
-	c.waitForRoom()
+	c.waitForMemory()
 	return false
 }
 
-// mayDeliver reports whether the door wants another frame of the connection.
+// mayDeliver reports whether another frame may be delivered to the door.
 func (c *conn) mayDeliver() bool {
 	return c.state == connOpen && !c.paused && !c.closeAfterSend && !c.shard.closing &&
 		c.unsent <= int64(c.options.UnsentBytesMax) &&
 		(c.copied <= limitedCopiedBytesMax || c.copied <= copiedBytesMax && !c.limited ||
-			c.home == nil)
+			c.listener == nil)
 }
 
-// take cuts frames out of the stream's next bytes and delivers them. It returns
-// what it left because delivery stopped.
-func (c *conn) take(in []byte) (rest []byte) {
+// parseFrames splits in into frames and delivers them. If delivery stops, it returns the unconsumed
+// bytes.
+func (c *conn) parseFrames(in []byte) (rest []byte) {
 	for c.state == connOpen {
-		if c.body.bytes != nil && c.have == c.size {
+		if c.body.bytes != nil && c.received == c.size {
 			if !c.mayDeliver() {
 				return in
 			}
@@ -206,27 +202,27 @@ func (c *conn) take(in []byte) (rest []byte) {
 			return nil
 		}
 		if c.body.bytes != nil {
-			if !c.makeRoom() {
+			if !c.growBody() {
 				c.end(errNoMemory)
 				return nil
 			}
-			n := copy(c.body.bytes[c.have:min(c.size, len(c.body.bytes))], in)
-			c.have += n
+			n := copy(c.body.bytes[c.received:min(c.size, len(c.body.bytes))], in)
+			c.received += n
 			in = in[n:]
 			continue
 		}
 		if !c.mayDeliver() {
 			return in
 		}
-		in = c.takeNext(in)
+		in = c.parseNextFrame(in)
 	}
 	return nil
 }
 
-// takeNext takes a frame's length and, when they are all there, its bytes; else
-// it begins a body.
-func (c *conn) takeNext(in []byte) (rest []byte) {
-	size, rest, ok := c.takeLength(in)
+// parseNextFrame parses a frame's length. It delivers the frame if the payload is complete, and
+// otherwise starts buffering it in body.
+func (c *conn) parseNextFrame(in []byte) (rest []byte) {
+	size, rest, ok := c.parseLength(in)
 	if !ok {
 		return nil
 	}
@@ -236,30 +232,30 @@ func (c *conn) takeNext(in []byte) (rest []byte) {
 		return nil
 	}
 	if len(rest) >= size {
-		b := c.shard.memory.take(size)
+		b := c.shard.memory.alloc(size)
 		if b.bytes == nil {
 			c.end(errNoMemory)
 			return nil
 		}
 		copy(b.bytes, rest[:size])
-		c.count(int64(size))
+		c.addBuffered(int64(size))
 		c.deliver(b, size)
 		return rest[size:]
 	}
-	c.size, c.have = size, 0
+	c.size, c.received = size, 0
 	if c.borrowBody() {
-		c.have = copy(c.body.bytes, rest)
+		c.received = copy(c.body.bytes, rest)
 		return nil
 	}
-	room := len(rest)
+	capacity := len(rest)
 	if !c.overLimit() {
-		room = c.roomFor(room)
+		capacity = c.bodyCapacity(capacity)
 	}
-	if !c.swapBody(room) {
+	if !c.resizeBody(capacity) {
 		c.end(errNoMemory)
 		return nil
 	}
-	c.have = copy(c.body.bytes, rest)
+	c.received = copy(c.body.bytes, rest)
 	return nil
 }
 
@@ -273,68 +269,67 @@ func (c *conn) borrowBody() bool {
 	return c.lender != nil
 }
 
-// takeLength completes the 4-byte length in front of a frame.
-func (c *conn) takeLength(in []byte) (size int, rest []byte, ok bool) {
-	if c.lengthHave == 0 && len(in) >= 4 {
+// parseLength parses a frame's 4-byte length prefix, which may span several reads.
+func (c *conn) parseLength(in []byte) (size int, rest []byte, ok bool) {
+	if c.lengthReceived == 0 && len(in) >= 4 {
 		return int(int32(binary.BigEndian.Uint32(in))), in[4:], true
 	}
-	n := copy(c.lengthBytes[c.lengthHave:], in)
-	c.lengthHave += n
-	if c.lengthHave < 4 {
+	n := copy(c.lengthBytes[c.lengthReceived:], in)
+	c.lengthReceived += n
+	if c.lengthReceived < 4 {
 		return 0, nil, false
 	}
-	c.lengthHave = 0
+	c.lengthReceived = 0
 	return int(int32(binary.BigEndian.Uint32(c.lengthBytes[:]))), in[n:], true
 }
 
-// roomFor is how large a body's buffer should be when have bytes of it are here
-// or about to be. A length alone buys little: whoever announces much must send
-// much, or have done so before.
-func (c *conn) roomFor(have int) int {
-	proven := min(c.largest, provenBytesMax)
-	return min(c.size, max(unprovenBytesMax, growthFactor*have, proven))
+// bodyCapacity returns the buffer size for a frame of which received bytes have arrived. The length
+// prefix is not trusted: a peer gets a large buffer only by sending that much data, in this frame
+// or an earlier one.
+func (c *conn) bodyCapacity(received int) int {
+	preallocated := min(c.largest, preallocatedBytesMax)
+	return min(c.size, max(initialBodyBytesMax, growthFactor*received, preallocated))
 }
 
-// makeRoom makes the body's buffer larger when it is full. It reports false
-// when there is no memory.
-func (c *conn) makeRoom() bool {
-	if c.have < len(c.body.bytes) {
+// growBody enlarges the body's buffer if it is full. It returns false if allocation fails.
+func (c *conn) growBody() bool {
+	if c.received < len(c.body.bytes) {
 		return true
 	}
-	return c.swapBody(c.roomFor(c.have))
+	return c.resizeBody(c.bodyCapacity(c.received))
 }
 
-func (c *conn) swapBody(room int) bool {
+func (c *conn) resizeBody(capacity int) bool {
 	s := c.shard
-	b := s.memory.take(room)
+	b := s.memory.alloc(capacity)
 	if b.bytes == nil {
 		return false
 	}
 	if c.body.bytes != nil {
-		copy(b.bytes, c.body.bytes[:c.have])
-		s.memory.give(c.body)
+		copy(b.bytes, c.body.bytes[:c.received])
+		s.memory.free(c.body)
 	}
 	c.body = b
-	c.charge(int64(room))
+	c.charge(int64(capacity))
 	return true
 }
 
-// charge sets what the body counts for in the shard's limit.
+// charge sets the body's share of shard.bufferedBytes.
 func (c *conn) charge(bytes int64) {
-	c.count(bytes - c.charged)
+	c.addBuffered(bytes - c.charged)
 	c.charged = bytes
 }
 
 func (c *conn) deliverBody() {
 	b, size := c.body, c.size
-	c.body, c.size, c.have = buffer{}, 0, 0
+	c.body, c.size, c.received = buffer{}, 0, 0
 	if c.lender != nil {
 		c.lender, c.latest = nil, size
 		c.door.Received(c, env.NewFrame(b.bytes, nil))
 		return
 	}
 	c.charge(0)
-	c.count(int64(size))
+	c.addBuffered(int64(size))
 	c.deliver(b, size)
 }
 
@@ -345,49 +340,49 @@ func (c *conn) deliver(b buffer, size int) {
 	c.door.Received(c, c.shard.wrap(c, b, size))
 }
 
-// keep stashes what could not be delivered.
-func (c *conn) keep(rest []byte) {
+// stashRest saves the bytes that could not be delivered.
+func (c *conn) stashRest(rest []byte) {
 	if len(rest) == 0 || c.state != connOpen {
 		return
 	}
 	assert.That(c.stashTo == 0, "the socket is not read while undelivered bytes are stashed")
-	b := c.shard.memory.take(len(rest))
+	b := c.shard.memory.alloc(len(rest))
 	if b.bytes == nil {
 		c.end(errNoMemory)
 		return
 	}
 	c.stash, c.stashFrom = b, 0
 	c.stashTo = copy(b.bytes, rest)
-	c.count(int64(c.stashTo))
+	c.addBuffered(int64(c.stashTo))
 }
 
 // Pause stops or resumes the delivery of frames.
 func (c *conn) Pause(paused bool) {
 	c.paused = paused
-	c.reconsider()
+	c.maybeResume()
 }
 
-// reconsider has delivery go on, before the next poll, if it can.
-func (c *conn) reconsider() {
+// maybeResume schedules delivery to resume if it was held back and may now continue.
+func (c *conn) maybeResume() {
 	if c.resuming || !c.mayDeliver() {
 		return
 	}
-	if c.stashTo > 0 || !c.isReading() || c.body.bytes != nil && c.have == c.size ||
+	if c.stashTo > 0 || !c.isReading() || c.body.bytes != nil && c.received == c.size ||
 		c.encryption.pending() {
 		c.resuming = true
 		c.shard.resumed = append(c.shard.resumed, c)
 	}
 }
 
-// resume delivers what was held back, then asks for more of the stream.
+// resume delivers the buffered frames and then re-enables reading.
 func (c *conn) resume() {
 	c.resuming = false
 	if c.state != connOpen {
 		return
 	}
-	rest := c.take(c.stash.bytes[c.stashFrom:c.stashTo])
+	rest := c.parseFrames(c.stash.bytes[c.stashFrom:c.stashTo])
 	if c.state != connOpen {
-		return // ending gave the stash back
+		return // closing the connection freed the stash
 	}
 	if c.stashFrom = c.stashTo - len(rest); len(rest) == 0 {
 		c.dropStash()
@@ -400,11 +395,11 @@ func (c *conn) resume() {
 	}
 }
 
-// endOfStream notes that the peer sends no more. What this turn answers is
-// still sent; then the door is told.
+// endOfStream handles EOF from the peer. This turn's responses are still sent before Door.Closed is
+// called.
 func (c *conn) endOfStream() {
-	if c.body.bytes != nil || c.lengthHave > 0 {
-		c.end(env.ErrReset) // in the midst of a frame: not a clean end
+	if c.body.bytes != nil || c.lengthReceived > 0 {
+		c.end(env.ErrReset) // EOF within a frame is not a clean close
 		return
 	}
 	c.state = connEnding
@@ -417,7 +412,7 @@ func (c *conn) dropReceiving() {
 	s.endExemption(c)
 	c.LiftFrameLimit()
 	if c.body.bytes != nil && c.lender == nil {
-		s.memory.give(c.body)
+		s.memory.free(c.body)
 	}
 	c.charge(0)
 	c.body, c.lender = buffer{}, nil
@@ -426,8 +421,8 @@ func (c *conn) dropReceiving() {
 
 func (c *conn) dropStash() {
 	if c.stash.bytes != nil {
-		c.shard.memory.give(c.stash)
-		c.count(-int64(c.stashTo))
+		c.shard.memory.free(c.stash)
+		c.addBuffered(-int64(c.stashTo))
 	}
 	c.stash, c.stashFrom, c.stashTo = buffer{}, 0, 0
 }

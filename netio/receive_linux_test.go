@@ -11,26 +11,26 @@ import (
 	"odradek/core/env"
 )
 
-// counted is a door that counts the bytes of the frames that came in.
-type counted struct{ bytes, frames int }
+// countingDoor counts the received frames and their bytes.
+type countingDoor struct{ bytes, frames int }
 
-func (d *counted) Opened(env.Conn)        {}
-func (d *counted) Closed(env.Conn, error) {}
-func (d *counted) Received(_ env.Conn, frame *env.Frame) {
+func (d *countingDoor) Opened(env.Conn)        {}
+func (d *countingDoor) Closed(env.Conn, error) {}
+func (d *countingDoor) Received(_ env.Conn, frame *env.Frame) {
 	d.bytes += len(frame.Payload)
 	d.frames++
 	frame.Release()
 }
 
-// A connection whose share of a turn ends within a large frame still reads that
-// frame, and no other: else frames of several connections would come in by turns.
-func TestATurnEndsBehindALargeFrame(t *testing.T) {
+// If a connection's budget runs out within a large frame, it finishes that frame but reads no
+// other. Otherwise large frames of several connections would interleave.
+func TestTurnFinishesLargeFrame(t *testing.T) {
 	s, err := newShard(&Node{count: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.release()
-	var pipe [2]int // it takes more at once than a socket may
+	var pipe [2]int // a pipe can buffer more than a socket
 	if err := unix.Pipe2(pipe[:], unix.O_NONBLOCK|unix.O_CLOEXEC); err != nil {
 		t.Fatal(err)
 	}
@@ -38,12 +38,12 @@ func TestATurnEndsBehindALargeFrame(t *testing.T) {
 	if _, err := unix.FcntlInt(uintptr(pipe[1]), unix.F_SETPIPE_SZ, 512<<10); err != nil {
 		t.Fatal(err)
 	}
-	door := new(counted)
+	door := new(countingDoor)
 	c := &conn{shard: s, door: door, options: &env.Options{FrameBytesMax: 1 << 20}, fd: pipe[0]}
 	if err := s.open(c); err != nil {
 		t.Fatal(err)
 	}
-	// The first frame is longer than a turn's share, and both are there.
+	// The first frame exceeds a turn's budget. Both are buffered before the first read.
 	const first, second = readBytesPerTurnMax + 32<<10, 20 << 10
 	stream := make([]byte, 4+first+4+second)
 	binary.BigEndian.PutUint32(stream, first)

@@ -23,9 +23,10 @@ import (
 const (
 	// lookupTimeout bounds one lookup.
 	lookupTimeout = 30 * time.Second
-	// lookupGrace is how long after its start dials prefer a lookup to the cached addresses.
+	// lookupGrace is how long dials wait for a new lookup before they use the cached addresses. It
+	// counts from the start of the lookup.
 	lookupGrace = 50 * time.Millisecond
-	// dialMaxAge and prefetchMaxAge are the ages from which Dial and Prefetch refresh a result.
+	// dialMaxAge and prefetchMaxAge are the ages at which Dial and Prefetch refresh a result.
 	dialMaxAge     = 500 * time.Millisecond
 	prefetchMaxAge = 10 * time.Second
 	// nameMaxAge is the age at which an unused name leaves the cache.
@@ -37,7 +38,7 @@ type resolver struct {
 	lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	mutex  sync.Mutex
 	names  map[env.Address]*resolvedName
-	// cancel aborts the lookups in running when the node has stopped.
+	// cancel aborts the running lookups when the node has stopped.
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -45,10 +46,10 @@ type resolver struct {
 
 // resolvedName is the state of one host:port, guarded by resolver.mutex.
 type resolvedName struct {
-	// addresses are in the order in which to try them. err is that of the last lookup.
+	// addresses are in dial order. err is the error of the last lookup.
 	addresses []netip.AddrPort
 	err       error
-	// started and finished are those of the last lookup. done is nil unless it is running.
+	// started and finished are the times of the last lookup. done is nil unless a lookup is running.
 	started, finished time.Time
 	done              chan struct{}
 }
@@ -145,11 +146,11 @@ func (s *Shard) find(t *task.Task, to env.Address, deadline kafka.Instant) (
 	}
 	if done := name.done; done != nil && deadline > t.Now() {
 		finished := new(task.Future[struct{}])
-		s.node.helpers.Go(func() { // ends with the lookup
+		s.node.helpers.Go(func() { // exits when the lookup finishes
 			<-done
 			s.Post(func() { finished.Resolve(struct{}{}, nil) })
 		})
-		_, _ = finished.Await(t, deadline, "a host name to be looked up") // the state tells
+		_, _ = finished.Await(t, deadline, "a host name to be looked up") // checked below
 		name = s.node.resolver.refresh(to, nameMaxAge)
 	}
 	switch {

@@ -50,7 +50,7 @@ func TestDialTriesEveryAddress(t *testing.T) {
 	})
 }
 
-func TestDialSurvivesTheNameService(t *testing.T) {
+func TestDialUsesCacheDuringDNSOutage(t *testing.T) {
 	results := make(chan []netip.Addr, 1)
 	withNames(t, func() ([]netip.Addr, error) {
 		if found := <-results; found != nil {
@@ -62,7 +62,7 @@ func TestDialSurvivesTheNameService(t *testing.T) {
 		port := listenOn(s, "127.0.0.2:0", &localsDoor{})
 		listenOn(s, "127.0.0.3"+port, &localsDoor{})
 		name := "peer.test" + port
-		// respond ends the running lookup, and starts one that hangs.
+		// respond completes the running lookup and starts another, which hangs.
 		respond := func(found []netip.Addr) {
 			done := s.node.resolver.refresh(name, 0).done
 			results <- found

@@ -15,15 +15,15 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestIdleConnectionsAreCheap opens as many connections as it may, has each ask
-// once, and looks at what they keep.
+// The test opens as many connections as it can, sends one request on each, and measures the memory
+// that they retain.
 func TestIdleConnectionsAreCheap(t *testing.T) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
 	count := min(suite.Size(1000, 10000), int(limit.Cur-200)/2)
-	host, port, _ := net.SplitHostPort(listening(t, 1, roomy(), newEcho))
+	host, port, _ := net.SplitHostPort(listening(t, 1, highLimits(), newEcho))
 	number, _ := strconv.Atoi(port)
 	to := &unix.SockaddrInet4{Port: number, Addr: [4]byte(net.ParseIP(host).To4())}
 	request := framed([]byte("one request of a hundred bytes or so, which needs a buffer for a while"))
@@ -31,12 +31,12 @@ func TestIdleConnectionsAreCheap(t *testing.T) {
 	var clients []int
 	defer func() {
 		for _, fd := range clients {
-			// A reset leaves no port behind that would have to time out.
+			// Closing with a reset leaves no port in TIME_WAIT.
 			_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1})
 			_ = unix.Close(fd)
 		}
 	}()
-	answer := make([]byte, len(request))
+	response := make([]byte, len(request))
 	for range count {
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 		if err == nil {
@@ -46,12 +46,12 @@ func TestIdleConnectionsAreCheap(t *testing.T) {
 		if err == nil {
 			_, err = unix.Write(fd, request)
 		}
-		for have := 0; err == nil && have < len(answer); {
+		for have := 0; err == nil && have < len(response); {
 			var n int
-			n, err = unix.Read(fd, answer[have:])
+			n, err = unix.Read(fd, response[have:])
 			have += n
 		}
-		if err != nil || !bytes.Equal(answer, request) {
+		if err != nil || !bytes.Equal(response, request) {
 			t.Fatalf("connection %d: %v", len(clients), err)
 		}
 	}
@@ -64,11 +64,11 @@ func TestIdleConnectionsAreCheap(t *testing.T) {
 	}
 }
 
-// TestRunningOutOfDescriptors lowers the limit to what is open and expects that
-// the listener refuses and then lives on.
+// With the open file limit exhausted, the listener must reject new connections and recover
+// afterwards.
 func TestRunningOutOfDescriptors(t *testing.T) {
-	address := listening(t, 1, roomy(), newEcho)
-	ask(t, dial(t, address), "before")
+	address := listening(t, 1, highLimits(), newEcho)
+	expectEcho(t, dial(t, address), "before")
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestRunningOutOfDescriptors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ask(t, c, "fits")
+		expectEcho(t, c, "fits")
 		clients = append(clients, c)
 	}
 	host, port, _ := net.SplitHostPort(address)
@@ -108,10 +108,10 @@ func TestRunningOutOfDescriptors(t *testing.T) {
 		t.Fatalf("connect: %v, read: %d bytes, %v; the connection was to be refused", err, n, readErr)
 	}
 	for _, c := range clients {
-		ask(t, c, "still served")
+		expectEcho(t, c, "still served")
 		_ = c.Close()
 	}
-	ask(t, dial(t, address), "let in again")
+	expectEcho(t, dial(t, address), "let in again")
 }
 
 func TestRequestsAndWakesAllocateNothing(t *testing.T) {

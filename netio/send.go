@@ -69,8 +69,8 @@ type sending struct {
 	bufferFixed bool
 	// warming is set while a task prefetches the next range.
 	warming bool
-	// lagged is set from a full socket until the queue is empty. During that time queued ranges may
-	// have been evicted from the page cache.
+	// lagged is set when the socket fills up and cleared when the queue is empty. In between, queued
+	// ranges may have been evicted from the page cache.
 	lagged bool
 }
 
@@ -124,7 +124,7 @@ func (c *conn) queueBytes(bytes []byte) bool {
 		bytes = bytes[n:]
 	}
 	for len(bytes) > 0 {
-		b := c.shard.memory.take(min(max(len(bytes), pieceBytesMin), pieceBytesMax))
+		b := c.shard.memory.alloc(min(max(len(bytes), pieceBytesMin), pieceBytesMax))
 		if b.bytes == nil {
 			return false
 		}
@@ -177,7 +177,7 @@ func (s *Shard) allocPiece() *piece {
 
 func (s *Shard) freePiece(p *piece) {
 	if p.buffer.bytes != nil {
-		s.memory.give(p.buffer)
+		s.memory.free(p.buffer)
 	}
 	if p.file != nil {
 		p.unpin()
@@ -222,7 +222,7 @@ func (c *conn) flush() {
 	if c.first == nil {
 		c.flushed()
 	}
-	c.reconsider()
+	c.maybeResume()
 }
 
 // flushed is called when the queue is empty.
@@ -296,7 +296,7 @@ func (c *conn) sendRange(p *piece) (sent int64) {
 	return int64(n)
 }
 
-// advance drops the first n bytes of the first piece, a range of a file.
+// advance drops the first n bytes of the first piece, which must be a file range.
 func (c *conn) advance(p *piece, n int64) {
 	p.position += n
 	p.left -= n
@@ -353,13 +353,13 @@ func (c *conn) inline(p *piece) bool {
 	if p.left > inlineRangeBytesMax {
 		return false
 	}
-	b := c.shard.memory.take(int(p.left))
+	b := c.shard.memory.alloc(int(p.left))
 	if b.bytes == nil {
 		return false
 	}
 	n, err := p.file.ReadNow(b.bytes[:p.left], kafka.Position(p.position))
 	if err != nil || int64(n) < p.left {
-		c.shard.memory.give(b)
+		c.shard.memory.free(b)
 		return false
 	}
 	p.unpin()

@@ -34,23 +34,23 @@ type Shard struct {
 	resumed, resumedNow []*conn
 	ending              []*conn
 	ended, endedNow     []*conn
-	// waitingForRoom holds the connections throttled by BufferedBytesMax, oldest first.
-	waitingForRoom []*conn
-	// displaceable holds the unauthenticated connections, oldest first.
-	displaceable list.List
+	// waitingForMemory holds the connections throttled by BufferedBytesMax, oldest first.
+	waitingForMemory []*conn
+	// evictable holds the unauthenticated connections, oldest first.
+	evictable list.List
 	// exempt is the one connection that may read beyond BufferedBytesMax; see admits.
 	exempt *conn
-	// roomTimer runs, and watchingRoom is set, while connections are throttled; see makeRoom.
-	roomTimer    *task.Timer
-	watchingRoom bool
-	// queueAdvanced is set if the first of waitingForRoom was resumed since roomTimer was set.
+	// memoryTimer runs, and memoryTimerSet is set, while connections are throttled; see growBody.
+	memoryTimer    *task.Timer
+	memoryTimerSet bool
+	// queueAdvanced is set if the head of waitingForMemory was resumed since memoryTimer was set.
 	queueAdvanced bool
 
 	// scratch is the shared read buffer; see receive.go.
-	scratch     []byte
-	scratchHome buffer
-	frames      []*frameHome
-	pieces      []*piece
+	scratch       []byte
+	scratchBuffer buffer
+	frames        []*pooledFrame
+	pieces        []*piece
 	// plaintext and ciphertext are the shared TLS buffers, allocated on first use.
 	plaintext, ciphertext []byte
 	sendBuffers
@@ -60,8 +60,8 @@ type Shard struct {
 	deliveredBytes int64
 	framesOut      int
 	lingers        int
-	// limitedBytes is the part of bufferedBytes that open connections under the initial frame
-	// limit hold, limitedBytesMax its bound.
+	// limitedBytes is the part of bufferedBytes held by open connections under the initial frame
+	// limit. limitedBytesMax bounds it.
 	limitedBytes, limitedBytesMax int64
 	// workLeft and sendLeft are the turn's remaining receive and send budgets in bytes.
 	workLeft int
@@ -86,8 +86,8 @@ func newShard(n *Node, index int) (*Shard, error) {
 	s.clock.start = n.start
 	s.loop = task.NewLoop(s.clock.read())
 	s.clock.loop, s.loop.ReadClock = s.loop, s.clock.read
-	s.roomTimer = s.loop.NewTimer(s.makeRoom)
-	s.mail = mailboxes{shard: s, woken: make([]bool, n.count)}
+	s.memoryTimer = s.loop.NewTimer(s.onMemoryTimeout)
+	s.mail = mailboxes{shard: s, needsWake: make([]bool, n.count)}
 	for range n.count {
 		s.mail.incoming = append(s.mail.incoming, newLane())
 	}
@@ -95,12 +95,12 @@ func newShard(n *Node, index int) (*Shard, error) {
 		s.release()
 		return nil, err
 	}
-	s.scratchHome = s.memory.take(scratchBytes)
-	if s.scratchHome.bytes == nil {
+	s.scratchBuffer = s.memory.alloc(scratchBytes)
+	if s.scratchBuffer.bytes == nil {
 		s.release()
 		return nil, errNoMemory
 	}
-	s.scratch = s.scratchHome.bytes
+	s.scratch = s.scratchBuffer.bytes
 	return s, nil
 }
 
@@ -143,17 +143,17 @@ func (s *Shard) world(seed *random) *env.World {
 		Disk:    s.disk,
 		Shards:  &s.mail,
 		Trace:   noTrace{},
-		Beside:  s.beside,
+		Beside:  s.runInBackground,
 		Halt:    s.halt,
 
 		ReadClock: s.clock.read,
 	}
 }
 
-// beside runs a computation on its own goroutine while the task waits and the shard continues.
-func (s *Shard) beside(t *task.Task, work func()) {
+// runInBackground runs work on its own goroutine. The task waits, but the shard keeps running.
+func (s *Shard) runInBackground(t *task.Task, work func()) {
 	var ended task.Signal
-	over := false
+	finished := false
 	s.node.helpers.Go(func() {
 		defer func() {
 			if value := recover(); value != nil {
@@ -163,11 +163,11 @@ func (s *Shard) beside(t *task.Task, work func()) {
 		}()
 		work()
 		s.Post(func() { // fails only if the shard has stopped
-			over = true
+			finished = true
 			ended.Broadcast()
 		})
 	})
-	for !over {
+	for !finished {
 		// A wait without a deadline cannot fail.
 		_ = ended.Wait(t, kafka.Never, "a background computation")
 	}
@@ -236,7 +236,7 @@ func (s *Shard) step() {
 	s.notifyAllClosed()
 	s.resumeWaiting()
 	if now >= s.trimAt {
-		s.trimAt = now.Plus(trimSpan)
+		s.trimAt = now.Plus(trimInterval)
 		s.memory.trim()
 	}
 }
@@ -251,20 +251,20 @@ func (s *Shard) busy() bool {
 func (s *Shard) sleep() int {
 	s.waker.asleep.Store(true)
 	defer s.waker.asleep.Store(false)
-	if s.posts.some.Load() || !s.mail.empty() || s.stop.Load() {
-		return 0 // it arrived before asleep was set, so no interrupt will follow
+	if s.posts.pending.Load() || !s.mail.empty() || s.stop.Load() {
+		return 0 // work arrived before asleep was set, so no interrupt will follow
 	}
 	next := s.loop.NextDeadline()
-	if s.memory.hoards() {
+	if s.memory.canTrim() {
 		next = min(next, s.trimAt)
 	}
-	span := forever
+	timeout := forever
 	if next != kafka.Never {
-		if span = next.Since(s.clock.read()); span <= 0 {
+		if timeout = next.Since(s.clock.read()); timeout <= 0 {
 			return 0
 		}
 	}
-	n := s.poller.sleep(span)
+	n := s.poller.sleep(timeout)
 	if n == 0 { // a timeout or an interruption; io_uring interrupts before it posts its event
 		n = s.poller.poll()
 	}
@@ -353,7 +353,7 @@ func (s *Shard) shutDown() {
 	if s.disk != nil {
 		s.disk.Close()
 	}
-	s.memory.give(s.scratchHome)
+	s.memory.free(s.scratchBuffer)
 	s.release()
 }
 

@@ -36,7 +36,7 @@ type netSocket struct {
 	conn         pollable
 	raw          syscall.RawConn
 	registration atomic.Pointer[registration]
-	// full is set from a write that returned EAGAIN until the runtime reports free buffer space.
+	// full is set when a write returns EAGAIN, until the runtime reports free buffer space.
 	full atomic.Bool
 	// failure is the errno that a peek consumed. Later reads return it.
 	failure atomic.Uintptr

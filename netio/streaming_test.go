@@ -14,7 +14,7 @@ import (
 
 // lendingDoor receives frames into its own buffer.
 type lendingDoor struct {
-	doorOf
+	funcDoor
 	buffer   []byte
 	progress func(prefix []byte)
 }
@@ -42,7 +42,7 @@ func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
 			_ = c.Close()
 		}
 	}()
-	dialling(t, func(tk *task.Task, w *env.World) {
+	runOnNode(t, func(tk *task.Task, w *env.World) {
 		var ended task.Future[int]
 		frames, resume := 0, sync.OnceFunc(func() { close(seen) })
 		door := &lendingDoor{buffer: make([]byte, len(payload)), progress: func(prefix []byte) {

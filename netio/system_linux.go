@@ -59,7 +59,7 @@ func rawEpollModify(epoll, fd int, event *unix.EpollEvent) unix.Errno {
 	return errno
 }
 
-// rawSystemCalls reports that a shard holds its P during system calls.
+// rawSystemCalls is true if a shard holds its P during system calls.
 const rawSystemCalls = true
 
 const mapFlags = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE

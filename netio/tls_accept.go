@@ -14,20 +14,20 @@ import (
 	"odradek/core/task"
 )
 
-// Limits of the handshakes of accepted connections.
+// Limits on the handshakes of accepted connections.
 const (
-	// handshakeSpan is how long a client has from connecting to the end of its handshake.
-	handshakeSpan = 10 * time.Second
-	// handshakesMax is how many handshakes of a listener have a goroutine, on all shards together;
-	// but each shard may have shardHandshakesMin.
+	// handshakeTimeout bounds the time from accepting a connection to the end of its handshake.
+	handshakeTimeout = 10 * time.Second
+	// handshakesMax bounds a listener's running handshakes across all shards. Each shard may run at
+	// least shardHandshakesMin.
 	handshakesMax      = 512
 	shardHandshakesMin = 64
-	// stalledSpan is how long a handshake may wait for its client while others wait for its place.
-	// Such handshakes are looked for every stalledCheckSpan.
-	stalledSpan      = time.Second
-	stalledCheckSpan = 100 * time.Millisecond
-	// helloBytesMin is how much of a long ClientHello must have come for a handshake to start. The
-	// smallest socket buffer holds it.
+	// stallTimeout is how long a handshake may wait for its client while others are queued for a slot.
+	// It is checked every stallCheckInterval.
+	stallTimeout       = time.Second
+	stallCheckInterval = 100 * time.Millisecond
+	// helloBytesMin is how much of a long ClientHello must have arrived before its handshake starts.
+	// It fits in the smallest socket buffer.
 	helloBytesMin = 512
 )
 
@@ -35,59 +35,61 @@ const (
 const (
 	recordHeaderBytes = 5
 	recordHandshake   = 22
-	// alertNotTLS is the fatal alert protocol_version, by which clients notice a TLS listener.
+	// alertNotTLS is a fatal protocol_version alert. It lets clients detect a TLS listener.
 	alertNotTLS = "\x15\x03\x03\x00\x02\x02\x46"
 )
 
 var (
 	errNotTLS = errors.New("the client is not using TLS: set its security.protocol to SSL or " +
 		"SASL_SSL")
-	errHandshakeTimedOut  = fmt.Errorf("timed out after %v", handshakeSpan)
-	errHandshakeStalled   = errors.New("the client stalled while other handshakes were waiting")
-	errHandshakeDisplaced = errors.New("evicted because the connection limit is reached")
+	errHandshakeTimedOut = fmt.Errorf("timed out after %v", handshakeTimeout)
+	errHandshakeStalled  = errors.New("the client stalled while other handshakes were waiting")
+	errHandshakeEvicted  = errors.New("evicted because the connection limit is reached")
 )
 
-// handshakes are those of one listener on one shard. A connection is first
+// handshakes manages the TLS handshakes of one listener on one shard. A connection passes through
+// three states:
 //
-//	silent    until its ClientHello is in the socket, then
-//	queued    until there is a place, then
-//	running   with a goroutine and buffers.
+//	silent    until its ClientHello has arrived
+//	queued    until a slot is free
+//	running   with a goroutine and buffers
 //
-// Only the last costs more than a struct. Hosts take turns, and a host's newest connection goes
-// first: neither a flood from elsewhere nor a backlog of abandoned connections delays a new client.
+// Only a running handshake costs more than a struct. Hosts are served round-robin, and each host's
+// newest connection goes first. Thus neither a flood from another host nor a backlog of abandoned
+// connections delays a new client.
 type handshakes struct {
 	listener   *listener
 	running    []*handshake
 	runningMax int
-	// hosts has a *hostQueue for each host with queued handshakes, the next to be served first.
+	// hosts holds a *hostQueue for each host with queued handshakes, in round-robin order.
 	hosts  list.List
 	byHost map[netip.Addr]*list.Element
-	// processor keeps handshakes from using more processors than there are shards.
-	processor chan struct{}
-	// check is set while checking.
+	// cpu is a semaphore that limits the handshakes to one CPU per shard.
+	cpu chan struct{}
+	// check runs abortStalled. It is scheduled while checking is set.
 	check    *task.Timer
 	checking bool
 }
 
-// hostQueue has the *accepted of a host that are queued, oldest first.
+// hostQueue holds a host's queued handshakes as *accepted, oldest first.
 type hostQueue = list.List
 
-// accepted is the handshake of a connection that came in.
+// accepted is the handshake of an inbound connection.
 type accepted struct {
 	handshake
-	// queued and displaceable are its entries in its host's queue and in Shard.displaceable.
-	queued, displaceable *list.Element
+	// queued and evictable are its entries in the host's queue and in Shard.evictable.
+	queued, evictable *list.Element
 }
 
 func newHandshakes(l *listener) *handshakes {
 	all := &handshakes{listener: l, byHost: map[netip.Addr]*list.Element{},
 		runningMax: max(handshakesMax/l.shard.node.count, shardHandshakesMin),
-		processor:  make(chan struct{}, 1)}
+		cpu:        make(chan struct{}, 1)}
 	all.check = l.shard.loop.NewTimer(all.abortStalled)
 	return all
 }
 
-// accept takes a new connection, which the listener's door hears of if its handshake succeeds.
+// accept registers a new connection. Door.Opened is called only if its handshake succeeds.
 func (all *handshakes) accept(c *conn) {
 	l, loop := all.listener, c.shard.loop
 	a := &accepted{handshake: handshake{conn: c}}
@@ -96,9 +98,9 @@ func (all *handshakes) accept(c *conn) {
 		return
 	}
 	timeout := loop.NewTimer(func() { a.abort(errHandshakeTimedOut) })
-	timeout.Set(loop.Now().Plus(handshakeSpan))
-	a.displaceable = c.shard.addDisplaceable(func() { a.abort(errHandshakeDisplaced) })
-	a.early = func(events uint32) { all.peek(a, events) }
+	timeout.Set(loop.Now().Plus(handshakeTimeout))
+	a.evictable = c.shard.addEvictable(func() { a.abort(errHandshakeEvicted) })
+	a.beforeStart = func(events uint32) { all.peek(a, events) }
 	a.done = func(err error) {
 		timeout.Stop()
 		all.dequeue(a)
@@ -114,21 +116,22 @@ func (all *handshakes) accept(c *conn) {
 	}
 }
 
-// peek looks at what a client has sent before its handshake runs, and leaves it in the socket.
+// peek inspects a client's first bytes without consuming them. It queues the handshake once the
+// ClientHello has arrived, and aborts it if the client has disconnected or is not using TLS.
 func (all *handshakes) peek(a *accepted, events uint32) {
 	head := a.conn.shard.scratch[:helloBytesMin]
 	n := peekSocket(a.conn.fd, head)
-	some := n > 0
+	hasData := n > 0
 	closed := events&(eventPeerClosed|eventFailed) != 0
 	switch {
-	case some && head[0] != recordHandshake:
+	case hasData && head[0] != recordHandshake:
 		_, _ = rawWrite(a.conn.fd, []byte(alertNotTLS)) // it is closed anyway
 		a.abort(errNotTLS)
-	case closed && some:
+	case closed && hasData:
 		a.abort(io.EOF)
 	case closed:
 		a.abort(env.ErrClosed) // a health check, which is not logged
-	case !some || a.queued != nil || n < recordHeaderBytes:
+	case !hasData || a.queued != nil || n < recordHeaderBytes:
 	case n >= min(recordHeaderBytes+int(binary.BigEndian.Uint16(head[3:])), helloBytesMin):
 		all.enqueue(a)
 		all.startQueued()
@@ -144,7 +147,7 @@ func (all *handshakes) enqueue(a *accepted) {
 }
 
 func (all *handshakes) dequeue(a *accepted) {
-	a.conn.shard.displaceable.Remove(a.displaceable)
+	a.conn.shard.evictable.Remove(a.evictable)
 	if a.queued == nil {
 		return
 	}
@@ -158,7 +161,7 @@ func (all *handshakes) dequeue(a *accepted) {
 	}
 }
 
-// startQueued fills the free places.
+// startQueued starts queued handshakes while slots are free.
 func (all *handshakes) startQueued() {
 	s := all.listener.shard
 	for all.hosts.Len() > 0 && len(all.running) < all.runningMax && !s.closing {
@@ -175,15 +178,15 @@ func (all *handshakes) startQueued() {
 			continue
 		}
 		all.running = append(all.running, &a.handshake)
-		a.start(config, all.processor)
+		a.start(config, all.cpu)
 	}
 	if all.hosts.Len() > 0 && !all.checking && !s.closing {
 		all.checking = true
-		all.check.Set(s.loop.Now().Plus(stalledCheckSpan))
+		all.check.Set(s.loop.Now().Plus(stallCheckInterval))
 	}
 }
 
-// abortStalled frees a place for each queued handshake, as far as running ones have stalled.
+// abortStalled aborts stalled handshakes to free their slots, at most one per queued handshake.
 func (all *handshakes) abortStalled() {
 	all.checking = false
 	wanted := 0
@@ -192,8 +195,8 @@ func (all *handshakes) abortStalled() {
 	}
 	now := time.Since(all.listener.shard.node.start)
 	for _, h := range all.running {
-		since := time.Duration(h.waitsSince.Load())
-		if wanted > 0 && (h.aborted != nil || since > 0 && now-since >= stalledSpan) {
+		since := time.Duration(h.waitingSince.Load())
+		if wanted > 0 && (h.aborted != nil || since > 0 && now-since >= stallTimeout) {
 			h.abort(errHandshakeStalled)
 			wanted--
 		}

@@ -13,44 +13,43 @@ import (
 
 // Sizes of records, and of the steps in which they are read and written.
 const (
-	// recordBytesMax is the most plaintext of a record; recordOverheadMax is what it grows by with
-	// any cipher of crypto/tls.
+	// recordBytesMax is the maximum plaintext size of a record. recordOverheadMax is the most that any
+	// crypto/tls cipher adds to it.
 	recordBytesMax    = 16 << 10
 	recordOverheadMax = 128
-	// stepBufferBytes is the size of the buffers of a step, which stay in the second-level cache.
-	// stepBytesMax is what one system call moves; it leaves room for one more record.
+	// stepBufferBytes is the size of a step's buffers, which fit in the L2 cache. stepBytesMax bounds
+	// one system call and leaves space for one more record.
 	stepBufferBytes = 256 << 10
 	stepBytesMax    = stepBufferBytes - 2*recordBytesMax
-	// controlBytesMax bounds what a peer sends without any data in it. crypto/tls would collect up
-	// to 256 KiB of a handshake message that never ends.
+	// controlBytesMax bounds the ciphertext that a peer may send without application data. Otherwise
+	// crypto/tls would buffer up to 256 KiB of an unfinished handshake message.
 	controlBytesMax = 2 * recordBytesMax
 )
 
 var errControlRecords = errors.New("too many TLS records without data")
 
-// encryption is the TLS half of a connection. After the handshake crypto/tls works on memory
-// alone, and the shard moves many records with each system call.
+// encryption is the TLS state of a connection. After the handshake, crypto/tls works only on
+// memory, and the shard transfers many records per system call.
 //
 //	socket -> shard.ciphertext -> tls.Read  -> the frame's buffer, or shard.plaintext
 //	pieces -> shard.plaintext  -> tls.Write -> out -> socket
 type encryption struct {
 	conn *conn
 	tls  *tls.Conn
-	// handshake is set while its goroutine owns this struct.
+	// handshake is set while the handshake goroutine owns this struct.
 	handshake *handshake
-	// subject is that of the peer's certificate, if verified.
+	// subject is the subject of the peer's certificate. It is valid if verified is set.
 	subject  string
 	verified bool
-	// drained is set once the records that the handshake read ahead were taken.
+	// drained is set once the records that the handshake read ahead have been processed.
 	drained bool
 	// ended is set once the peer has sent close_notify.
 	ended bool
-	// in is ciphertext that tls has not taken yet. It is empty between reads.
+	// in is the ciphertext that tls has not consumed yet. It is empty between reads.
 	in []byte
-	// controlBytes is the ciphertext that tls has taken since it last gave plaintext.
+	// controlBytes counts the ciphertext that tls has consumed since it last returned plaintext.
 	controlBytes int
-	// out.bytes[outFrom:outTo] is ciphertext that has not left; it counts for outPlain bytes in
-	// conn.unsent.
+	// out.bytes[outFrom:outTo] is unsent ciphertext. It accounts for outPlain bytes of conn.unsent.
 	out            buffer
 	outFrom, outTo int
 	outPlain       int64
@@ -66,19 +65,19 @@ func (c *conn) PeerSubject() (subject string, ok bool) {
 	return c.encryption.subject, c.encryption.verified
 }
 
-// begin is called when the shard begins to serve the connection.
+// begin is called when the shard starts serving the connection.
 func (e *encryption) begin() {
 	s := e.conn.shard
 	if s.plaintext == nil {
 		s.plaintext, s.ciphertext = make([]byte, stepBufferBytes), make([]byte, stepBytesMax)
 	}
-	e.conn.reconsider() // epoll does not report what the handshake read ahead
+	e.conn.maybeResume() // epoll does not report data that the handshake read ahead
 }
 
-// end sends close_notify, or an alert that is due, if the socket takes it at once.
+// end sends close_notify or a pending alert, if the socket accepts it without blocking.
 func (e *encryption) end() {
 	if e.outPlain == 0 {
-		_ = e.tls.CloseWrite() // the connection ends either way
+		_ = e.tls.CloseWrite() // the connection is closed either way
 		_, _ = rawWrite(e.conn.fd, e.out.bytes[e.outFrom:e.outTo])
 	}
 	e.dropOut()
@@ -92,7 +91,7 @@ func (t transport) Read(into []byte) (int, error) {
 	case t.handshake != nil:
 		return t.handshake.read(into)
 	case len(t.in) == 0:
-		return 0, unix.EAGAIN // temporary: tls keeps the part of a record that it has
+		return 0, unix.EAGAIN // a temporary error, so tls keeps its partial record
 	case t.controlBytes > controlBytesMax:
 		return 0, errControlRecords
 	}
@@ -115,7 +114,7 @@ func (t transport) Write(record []byte) (int, error) {
 
 func (t transport) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(t.conn.remote) }
 
-// The socket and its time-outs are the shard's.
+// The shard manages the socket and its timeouts, so these methods do nothing.
 
 func (transport) LocalAddr() net.Addr              { return &net.TCPAddr{} }
 func (transport) Close() error                     { return nil }

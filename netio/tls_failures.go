@@ -12,17 +12,17 @@ import (
 	"odradek/core/env"
 )
 
-// Within failuresSpan, failuresMax failed handshakes are reported, no two of them with the same
-// listener, host and cause. A cause may quote the peer, and is cut to causeRunesMax.
+// At most failuresMax failed handshakes are reported per failuresWindow, and only one for each
+// listener, host and cause. A cause may quote the peer, so it is truncated to causeRunesMax.
 const (
-	failuresSpan  = time.Minute
-	failuresMax   = 10
-	causeRunesMax = 300
+	failuresWindow = time.Minute
+	failuresMax    = 10
+	causeRunesMax  = 300
 )
 
 // failures limits the rate at which a node reports failed handshakes.
 type failures struct {
-	report func(why error)
+	report func(err error)
 
 	mutex      sync.Mutex
 	since      time.Time
@@ -30,14 +30,14 @@ type failures struct {
 	suppressed int
 }
 
-// handshakeFailed reports why a connection's handshake failed, unless enough were reported.
+// handshakeFailed reports a failed handshake, subject to the rate limit.
 func (n *Node) handshakeFailed(c *conn, err error) {
 	if n.failures.report == nil || errors.Is(err, env.ErrClosed) {
 		return
 	}
 	cause := fmt.Sprintf("%.*s", causeRunesMax, err)
 	switch {
-	case isHangUp(err) && c.home != nil:
+	case isHangUp(err) && c.listener != nil:
 		cause = "the client closed the connection; it may not trust this node's certificate"
 	case isHangUp(err):
 		cause = "the other node closed the connection; its listener may not have TLS"
@@ -54,11 +54,12 @@ func (n *Node) handshakeFailed(c *conn, err error) {
 		c.remote, cause))
 }
 
-// admit reports whether a failure is reported, and how many were not since the last that was.
+// admit decides whether to report a failure. If so, it also returns the number of failures
+// suppressed since the last report.
 func (f *failures) admit(key string, now time.Time) (suppressed int, ok bool) {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
-	if now.Sub(f.since) >= failuresSpan {
+	if now.Sub(f.since) >= failuresWindow {
 		f.since, f.reported = now, nil
 	}
 	if len(f.reported) == failuresMax || slices.Contains(f.reported, key) {

@@ -15,51 +15,53 @@ import (
 	"odradek/core/task"
 )
 
-// handshakeBytesMax bounds what a peer sends in a handshake, and so the memory of one. Java allows
-// 32 KiB for a chain of certificates.
+// handshakeBytesMax bounds the bytes received in a handshake, and thus its memory. Java allows 32
+// KiB for a certificate chain.
 const handshakeBytesMax = 40 << 10
 
-// Why a handshake fails, beside what crypto/tls says.
+// Handshake errors in addition to those of crypto/tls.
 var (
 	errNoTLS             = errors.New("the node was started without certificates")
 	errHandshakeTooLarge = fmt.Errorf("the peer sent more than %d bytes", handshakeBytesMax)
 )
 
-// TLS has the certificates and settings that env.Options.TLS names. Any thread may call it, and
-// it must not wait. It is asked for each connection, so that certificates can change.
+// TLS provides the certificates and settings named by env.Options.TLS. Its methods must be safe for
+// concurrent use and must not block. They are called for each connection, so certificates can
+// change at run time.
 type TLS interface {
-	// Server is for accepting a connection. While it returns nil without an error, clients wait.
+	// Server returns the configuration for an accepted connection. While it returns nil without an
+	// error, clients stay queued.
 	Server(name string) (*tls.Config, error)
-	// Client is for dialling a host.
+	// Client returns the configuration for dialling host.
 	Client(name, host string) (*tls.Config, error)
 }
 
-// handshake is a connected socket on its way to being a conn. crypto/tls cannot be interrupted in
-// a handshake, so that runs on a goroutine, which reads and writes the socket itself and is woken
-// by the shard. Until the goroutine has ended, nobody else may close the socket.
+// handshake is a TLS handshake in progress. crypto/tls cannot suspend a handshake, so it runs on a
+// goroutine that reads and writes the socket directly and is woken by the shard. The shard must not
+// close the socket until the goroutine has exited.
 type handshake struct {
 	conn  *conn
 	token token
-	// done is called once, on the shard. After an error the socket is no longer the conn's.
+	// done is called once, on the shard. After an error, conn no longer owns the socket.
 	done func(err error)
-	// early is called for the socket's events before start.
-	early func(events uint32)
-	// aborted is why the shard gave it up.
-	aborted error
-	over    bool
+	// beforeStart handles the socket's events until start is called.
+	beforeStart func(events uint32)
+	// aborted is the reason passed to abort.
+	aborted  error
+	finished bool
 
-	// wake has a value after an event of the socket, and is nil before start. cancel is closed by
-	// abort. The goroutine computes only while it has a value in processor.
-	wake, cancel, processor chan struct{}
-	// waitsSince is when the goroutine first waited for the peer, counted from Node.start; zero
-	// while it is not waiting.
-	waitsSince atomic.Int64
+	// wake signals a socket event, and is nil before start. cancel is closed by abort. cpu is a
+	// semaphore that the goroutine holds while it computes.
+	wake, cancel, cpu chan struct{}
+	// waitingSince is the time at which the goroutine first waited for the peer, relative to
+	// Node.start. It is zero while the goroutine is not waiting.
+	waitingSince atomic.Int64
 	// firstWait and received belong to the goroutine.
 	firstWait time.Duration
 	received  int
 }
 
-// watch has the shard report the socket's events, and end the handshake when the shard ends.
+// watch registers the socket with the poller. The shard then also aborts the handshake at shutdown.
 func (h *handshake) watch() (err error) {
 	const events = eventRead | eventWrite | eventPeerClosed | edgeTriggered
 	configureSocket(h.conn.fd)
@@ -69,7 +71,7 @@ func (h *handshake) watch() (err error) {
 
 func (h *handshake) ready(events uint32) {
 	if h.wake == nil {
-		h.early(events)
+		h.beforeStart(events)
 		return
 	}
 	select {
@@ -78,24 +80,24 @@ func (h *handshake) ready(events uint32) {
 	}
 }
 
-// start runs the handshake. Those with the same processor compute one at a time.
-func (h *handshake) start(config *tls.Config, processor chan struct{}) {
+// start launches the handshake goroutine. Handshakes that share cpu compute one at a time.
+func (h *handshake) start(config *tls.Config, cpu chan struct{}) {
 	c := h.conn
-	h.wake, h.cancel, h.processor = make(chan struct{}, 1), make(chan struct{}), processor
+	h.wake, h.cancel, h.cpu = make(chan struct{}, 1), make(chan struct{}), cpu
 	e := &encryption{conn: c, handshake: h}
-	if c.home != nil {
+	if c.listener != nil {
 		e.tls = tls.Server(transport{e}, config)
 	} else {
 		e.tls = tls.Client(transport{e}, config)
 	}
-	c.shard.node.helpers.Go(func() { // ends with the handshake, which abort cuts short
-		h.processor <- struct{}{}
+	c.shard.node.helpers.Go(func() { // exits when the handshake completes or is aborted
+		h.cpu <- struct{}{}
 		err := e.tls.Handshake()
 		if state := e.tls.ConnectionState(); err == nil && len(state.VerifiedChains) > 0 {
 			e.subject, err = subjectName(state.PeerCertificates[0].RawSubject)
 			e.verified = true
 		}
-		<-h.processor
+		<-h.cpu
 		e.handshake = nil
 		if !c.shard.Post(func() { c.encryption = e; h.finish(err) }) {
 			closeSocket(c.fd)
@@ -103,14 +105,15 @@ func (h *handshake) start(config *tls.Config, processor chan struct{}) {
 	})
 }
 
-// abort ends the handshake: at once, or when its goroutine has noticed.
-func (h *handshake) abort(why error) {
-	if h.over || h.aborted != nil {
+// abort fails the handshake: immediately if it has not started, and otherwise when its goroutine
+// exits.
+func (h *handshake) abort(reason error) {
+	if h.finished || h.aborted != nil {
 		return
 	}
-	h.aborted = why
+	h.aborted = reason
 	if h.wake == nil {
-		h.finish(why)
+		h.finish(reason)
 	} else {
 		close(h.cancel)
 	}
@@ -118,7 +121,7 @@ func (h *handshake) abort(why error) {
 
 func (h *handshake) finish(err error) {
 	c := h.conn
-	h.over = true
+	h.finished = true
 	c.shard.poller.remove(h.token, c.fd)
 	if h.aborted != nil {
 		err = h.aborted
@@ -127,7 +130,7 @@ func (h *handshake) finish(err error) {
 	}
 	if err != nil {
 		if h.aborted == nil || errors.Is(err, errNotTLS) {
-			c.shard.linger(c.fd) // a reset would overtake the alert that tells the peer why
+			c.shard.linger(c.fd) // a reset could overtake the alert that explains the failure
 		} else {
 			closeSocket(c.fd)
 		}
@@ -139,7 +142,7 @@ func (h *handshake) finish(err error) {
 	h.done(err)
 }
 
-// read is called by the goroutine.
+// read reads from the socket, blocking the handshake goroutine until data arrives.
 func (h *handshake) read(into []byte) (int, error) {
 	if h.received >= handshakeBytesMax {
 		return 0, errHandshakeTooLarge
@@ -159,7 +162,7 @@ func (h *handshake) read(into []byte) (int, error) {
 	}
 }
 
-// write is called by the goroutine.
+// write writes to the socket, blocking the handshake goroutine until all bytes are sent.
 func (h *handshake) write(bytes []byte) (sent int, err error) {
 	for sent < len(bytes) && err == nil {
 		n, errno := rawWrite(h.conn.fd, bytes[sent:])
@@ -172,7 +175,8 @@ func (h *handshake) write(bytes []byte) (sent int, err error) {
 	return sent, err
 }
 
-// wait returns nil when a system call that failed is worth another try.
+// wait handles a failed system call, blocking after EAGAIN. It returns nil if the call should be
+// retried.
 func (h *handshake) wait(errno unix.Errno) (err error) {
 	if errno == unix.EINTR {
 		return nil
@@ -183,20 +187,20 @@ func (h *handshake) wait(errno unix.Errno) (err error) {
 	if h.firstWait == 0 {
 		h.firstWait = time.Since(h.conn.shard.node.start)
 	}
-	h.waitsSince.Store(int64(h.firstWait))
-	<-h.processor
+	h.waitingSince.Store(int64(h.firstWait))
+	<-h.cpu
 	select {
 	case <-h.wake:
 	case <-h.cancel:
 		err = env.ErrClosed
 	}
-	h.waitsSince.Store(0)
-	h.processor <- struct{}{}
+	h.waitingSince.Store(0)
+	h.cpu <- struct{}{}
 	return err
 }
 
-// dialTLS does the handshake of a dialled socket. On an error, or when the task is cancelled,
-// nothing is left of the socket.
+// dialTLS performs the client handshake on a dialled socket. The socket is closed if the handshake
+// fails or the task is cancelled.
 func (s *Shard) dialTLS(t *task.Task, c *conn, to env.Address, deadline kafka.Instant) error {
 	var result task.Future[struct{}]
 	succeeded, taken := false, false

@@ -11,11 +11,11 @@ import (
 	"odradek/core/env"
 )
 
-// pending reports whether there may be something to read that epoll does not report. e may be nil.
+// pending reports whether there may be buffered input that epoll does not report. e may be nil.
 func (e *encryption) pending() bool { return e != nil && (!e.drained || e.ended) }
 
-// read reads the socket once, and takes all whole records. It returns how many bytes it read, and
-// whether the socket may have more.
+// read reads the socket once and decrypts all complete records. It returns the number of bytes read
+// and whether the socket may have more.
 func (e *encryption) read() (n int, more bool) {
 	c := e.conn
 	if e.pending() {
@@ -24,8 +24,8 @@ func (e *encryption) read() (n int, more bool) {
 		return 0, true
 	}
 	size := scratchBytes
-	if c.missesMuch() {
-		missing := c.size - c.have
+	if c.needsDirectRead() {
+		missing := c.size - c.received
 		size = min(sealedBytesMax(missing), stepBytesMax)
 	} else if c.latest >= bulkFrameBytes {
 		size = sealedBytesMax(recordBytesMax) // so that only the head of the next frame is copied
@@ -37,7 +37,7 @@ func (e *encryption) read() (n int, more bool) {
 	case errno != 0:
 		c.end(causeOf(errno))
 	case n == 0:
-		c.endOfStream() // many clients send no close_notify; a frame that is cut short is noticed
+		c.endOfStream() // many clients omit close_notify; truncated frames are still detected
 	default:
 		e.decrypt(into[:n])
 		return n, n == size
@@ -45,18 +45,18 @@ func (e *encryption) read() (n int, more bool) {
 	return 0, false
 }
 
-// decrypt takes ciphertext and delivers the frames in it. No whole record stays in crypto/tls,
-// where epoll would not see it: what cannot be delivered goes to the stash.
+// decrypt decrypts ciphertext and delivers its frames. Undeliverable data goes to the stash,
+// because epoll would not report a complete record left in crypto/tls.
 func (e *encryption) decrypt(ciphertext []byte) {
 	c, plaintext := e.conn, e.conn.shard.plaintext
 	e.in = ciphertext
 	var err error
-	for err == nil && c.have < c.size {
-		if !c.makeRoom() {
+	for err == nil && c.received < c.size {
+		if !c.growBody() {
 			c.end(errNoMemory)
 			return
 		}
-		err = e.readRecord(c.body.bytes[:min(c.size, len(c.body.bytes))], &c.have)
+		err = e.readRecord(c.body.bytes[:min(c.size, len(c.body.bytes))], &c.received)
 	}
 	filled := 0
 	for err == nil {
@@ -64,9 +64,9 @@ func (e *encryption) decrypt(ciphertext []byte) {
 		err = e.readRecord(plaintext, &filled)
 	}
 	e.in = nil
-	c.keep(c.take(plaintext[:filled]))
+	c.stashRest(c.parseFrames(plaintext[:filled]))
 	if e.outTo > 0 {
-		c.markDirty() // tls may have answered a key update
+		c.markDirty() // tls may have responded to a key update
 	}
 	switch {
 	case errors.Is(err, unix.EAGAIN) || c.state != connOpen:
@@ -75,7 +75,7 @@ func (e *encryption) decrypt(ciphertext []byte) {
 			c.endOfStream()
 		}
 	default:
-		if c.home == nil && c.largest == 0 { // in TLS 1.3 a client hears only now of a refusal
+		if c.listener == nil && c.largest == 0 { // TLS 1.3 reports a rejected client only now
 			c.shard.node.handshakeFailed(c, err)
 		}
 		c.end(fmt.Errorf("%w: %w", env.ErrReset, err))

@@ -7,14 +7,14 @@ import (
 	"odradek/core/kafka"
 )
 
-// encryptionWork is how many times an encrypted byte counts in a turn's share of sending.
+// encryptionWork is the weight of an encrypted byte in a turn's send budget.
 const encryptionWork = 4
 
-// sealedBytesMax is the most ciphertext for so much plaintext in full records.
+// sealedBytesMax returns the maximum ciphertext size of plain bytes sent in full records.
 func sealedBytesMax(plain int) int { return plain + (plain/recordBytesMax+1)*recordOverheadMax }
 
-// flush is conn.flush with TLS. One step is encrypted at a time, when the one before has left, so
-// a slow reader holds one buffer however much of files is queued for it.
+// flush is conn.flush for TLS. It encrypts the next step only after the previous one has been sent,
+// so a slow reader holds one buffer however many file ranges are queued.
 func (e *encryption) flush() {
 	c := e.conn
 	budget := int64(sendBytesPerTurnMax)
@@ -39,12 +39,12 @@ func (e *encryption) flush() {
 	if c.first == nil && e.outTo == 0 {
 		c.flushed()
 	} else if c.warming {
-		c.watch(c.isReading()) // room in the socket is of no use meanwhile
+		c.watch(c.isReading()) // write events are useless during a prefetch
 	}
-	c.reconsider()
+	c.maybeResume()
 }
 
-// encrypt turns the next step of the queue into records. Small answers share one.
+// encrypt encrypts the next step of the send queue. Small responses share a record.
 func (e *encryption) encrypt() error {
 	c := e.conn
 	step, filled := c.shard.plaintext[:stepBytesMax], 0
@@ -73,8 +73,8 @@ func (e *encryption) encrypt() error {
 	return err
 }
 
-// readRange takes the next bytes of the first piece, a range of a file. If they are not in memory
-// it takes none, and has a worker bring them there.
+// readRange consumes the next bytes of the first piece, which must be a file range. If they are not
+// in the page cache, it starts a prefetch and returns 0.
 func (c *conn) readRange(p *piece, into []byte) (int, error) {
 	length := min(p.left, int64(len(into)))
 	n, err := 0, env.ErrCold
@@ -88,13 +88,13 @@ func (c *conn) readRange(p *piece, into []byte) (int, error) {
 	case err != nil:
 		return 0, err
 	case int64(n) < length:
-		return 0, env.ErrIO // the file was cut although it was pinned
+		return 0, env.ErrIO // the file was truncated despite the pin
 	}
 	c.advance(p, length)
 	return n, nil
 }
 
-// send hands the ciphertext to the socket, with one call.
+// send writes the pending ciphertext to the socket with one system call.
 func (e *encryption) send() {
 	c := e.conn
 	n, errno := rawWrite(c.fd, e.out.bytes[e.outFrom:e.outTo])
@@ -109,22 +109,22 @@ func (e *encryption) send() {
 	e.dropOut()
 }
 
-// reserve makes room for more ciphertext.
+// reserve grows out to hold more additional bytes.
 func (e *encryption) reserve(more int) error {
 	if e.outTo+more <= len(e.out.bytes) {
 		return nil
 	}
 	if e.outTo+more > stepBufferBytes {
-		return errControlRecords // the peer asks for key updates and does not read
+		return errControlRecords // the peer requests key updates but does not read
 	}
 	memory := &e.conn.shard.memory
-	larger := memory.take(e.outTo + more)
+	larger := memory.alloc(e.outTo + more)
 	if larger.bytes == nil {
 		return errNoMemory
 	}
 	if e.out.bytes != nil {
 		copy(larger.bytes, e.out.bytes[:e.outTo])
-		memory.give(e.out)
+		memory.free(e.out)
 	}
 	e.out = larger
 	return nil
@@ -132,7 +132,7 @@ func (e *encryption) reserve(more int) error {
 
 func (e *encryption) dropOut() {
 	if e.out.bytes != nil {
-		e.conn.shard.memory.give(e.out)
+		e.conn.shard.memory.free(e.out)
 	}
 	e.out, e.outFrom, e.outTo, e.outPlain = buffer{}, 0, 0, 0
 }

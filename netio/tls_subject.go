@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// keywords are the attribute types that RFC 2253 has names for.
+// keywords maps attribute OIDs to their RFC 2253 names.
 var keywords = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET",
 	"2.5.4.10": "O", "2.5.4.11": "OU", "0.9.2342.19200300.100.1.25": "DC",
@@ -20,12 +20,12 @@ type attribute struct {
 	Value asn1.RawValue
 }
 
-// attributeSET is a relative distinguished name. encoding/asn1 goes by the end of the type's name.
+// attributeSET is a relative distinguished name. The suffix makes encoding/asn1 parse it as a SET.
 type attributeSET []attribute
 
-// subjectName writes a certificate's subject as Java's X500Principal.getName does, which is what
-// ACLs and mapping rules written for Kafka expect. pkix.Name.String reorders attributes, and has
-// other keywords and escapes.
+// subjectName formats a certificate's subject like Java's X500Principal.getName, as Kafka ACLs and
+// principal mapping rules expect. pkix.Name.String reorders attributes and uses different keywords
+// and escapes.
 func subjectName(der []byte) (string, error) {
 	var sets []attributeSET
 	if _, err := asn1.Unmarshal(der, &sets); err != nil {

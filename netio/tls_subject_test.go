@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// subjects are names in DER, and what Java's X500Principal.getName makes of them.
+// subjects pairs DER-encoded names with the output of Java's X500Principal.getName.
 var subjects = [][2]string{
 	{"3018310a30080603550403130161310a3008060355040a130162", `O=b,CN=a`},
 	{"30303111300f060a0992268993f22c640119160178311b3008" +
@@ -20,7 +20,7 @@ var subjects = [][2]string{
 	{"3000", ``},
 }
 
-func TestSubjectsReadAsInJava(t *testing.T) {
+func TestSubjectNameMatchesJava(t *testing.T) {
 	for _, c := range subjects {
 		der, _ := hex.DecodeString(c[0])
 		if got, err := subjectName(der); err != nil || got != c[1] {
@@ -29,7 +29,7 @@ func TestSubjectsReadAsInJava(t *testing.T) {
 	}
 }
 
-// A NUL would cut the name short in other programs.
+// A NUL would truncate the name in other programs.
 func FuzzSubjectName(f *testing.F) {
 	for _, c := range subjects {
 		der, _ := hex.DecodeString(c[0])

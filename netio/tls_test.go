@@ -21,7 +21,7 @@ import (
 	"odradek/netio/certs"
 )
 
-// encrypted is a network on which every connection has TLS.
+// encrypted is a network that uses TLS for every connection.
 type encrypted struct{ env.Network }
 
 func (e encrypted) Listen(at env.Address, o env.Options, d env.Door) (env.Listener, error) {
@@ -63,20 +63,20 @@ func newMutual() mutual {
 		CurvePreferences: []tls.CurveID{tls.X25519}}}
 }
 
-// listeningTLS starts a node of one shard; failures gets what it reports of handshakes.
+// listeningTLS starts a single-shard node. failures receives its handshake errors.
 func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failures chan error) {
 	addresses, failures := make(chan env.Address), make(chan error, 100)
-	startNodeOf(t, netio.Config{Shards: 1, TLS: m,
-		HandshakeFailed: func(why error) { failures <- why },
+	startNodeWith(t, netio.Config{Shards: 1, TLS: m,
+		HandshakeFailed: func(err error) { failures <- err },
 		Boot: func(w *env.World) {
-			addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", roomy(), door)).Address()
+			addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), door)).Address()
 		}})
 	return string(<-addresses), failures
 }
 
-func TestTheNetworkCasesWithTLS(t *testing.T) {
+func TestNetworkConformanceWithTLS(t *testing.T) {
 	t.Parallel()
-	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
+	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	for _, c := range envtest.NetworkCases() {
 		if strings.HasPrefix(c.Name, "a connection limit") {
 			continue // they expect Dial to succeed for a connection that is then closed
@@ -85,7 +85,7 @@ func TestTheNetworkCasesWithTLS(t *testing.T) {
 	}
 }
 
-// corked holds back what is written until the next read, then sends it in pieces of a size.
+// corked buffers writes until the next read, and then sends them in pieces of a fixed size.
 type corked struct {
 	net.Conn
 	piece int
@@ -98,17 +98,17 @@ func (c *corked) SetWriteDeadline(time.Time) error { return nil }
 
 func (c *corked) Read(p []byte) (int, error) {
 	for c.held.Len() > 0 {
-		_, _ = c.Conn.Write(c.held.Next(c.piece)) // the read fails then
+		_, _ = c.Conn.Write(c.held.Next(c.piece)) // an error surfaces in the read
 	}
 	return c.Conn.Read(p)
 }
 
-// With large pieces, the request and close_notify come together with the end of the handshake.
-func TestTLSRecordsInAnyPieces(t *testing.T) {
+// With large pieces, the request and close_notify arrive together with the end of the handshake.
+func TestFragmentedTLSRecords(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		m := newMutual()
 		m.MaxVersion = version
-		address, _ := listeningTLS(t, m, &doorOf{received: func(c env.Conn, f *env.Frame) {
+		address, _ := listeningTLS(t, m, &funcDoor{received: func(c env.Conn, f *env.Frame) {
 			subject, _ := c.(env.TLSConn).PeerSubject()
 			c.Send([]env.Chunk{{Bytes: framed([]byte(subject + string(f.Payload)))}})
 			f.Release()
@@ -124,12 +124,12 @@ func TestTLSRecordsInAnyPieces(t *testing.T) {
 	}
 }
 
-func TestATamperedRecordEndsItsConnection(t *testing.T) {
+func TestTamperedRecordClosesConnection(t *testing.T) {
 	m := newMutual()
 	address, _ := listeningTLS(t, m, new(echo))
 	raw := &corked{Conn: dial(t, address), piece: 1 << 20}
 	c := tls.Client(raw, m.Config)
-	ask(t, c, "intact")
+	expectEcho(t, c, "intact")
 	sure(c.Write(framed([]byte("tampered"))))
 	raw.held.Bytes()[10] ^= 1
 	if got, err := io.ReadAll(c); len(got) > 0 || err == nil || !strings.Contains(err.Error(), "MAC") {
@@ -139,8 +139,8 @@ func TestATamperedRecordEndsItsConnection(t *testing.T) {
 
 func TestFailedHandshakesAreReportedOnce(t *testing.T) {
 	m := newMutual()
-	address, failures := listeningTLS(t, m, &doorOf{opened: func(env.Conn) { t.Error("opened") }})
-	refused := func(c net.Conn, sent []byte, want string) {
+	address, failures := listeningTLS(t, m, &funcDoor{opened: func(env.Conn) { t.Error("opened") }})
+	expectFailure := func(c net.Conn, sent []byte, want string) {
 		t.Helper()
 		_, _ = c.Write(sent)
 		_, _ = io.ReadAll(c)
@@ -152,34 +152,34 @@ func TestFailedHandshakesAreReportedOnce(t *testing.T) {
 		}
 	}
 	_ = dial(t, address).Close()
-	refused(dial(t, address), framed(nil), "is not using TLS")
-	refused(dial(t, address), framed(nil), "")
-	nameless, stranger := m.Clone(), newMutual()
-	nameless.Certificates, stranger.RootCAs = nil, m.RootCAs
-	refused(tls.Client(dial(t, address), nameless), nil, "provide a certificate (1 earlier")
-	refused(tls.Client(dial(t, address), stranger.Config), nil, "unknown authority")
+	expectFailure(dial(t, address), framed(nil), "is not using TLS")
+	expectFailure(dial(t, address), framed(nil), "")
+	anonymous, untrusted := m.Clone(), newMutual()
+	anonymous.Certificates, untrusted.RootCAs = nil, m.RootCAs
+	expectFailure(tls.Client(dial(t, address), anonymous), nil, "provide a certificate (1 earlier")
+	expectFailure(tls.Client(dial(t, address), untrusted.Config), nil, "unknown authority")
 	endless := append([]byte{22, 3, 1, 4, 0, 1, 0, 0xff, 0xff}, make([]byte, 1020)...)
-	refused(dial(t, address), bytes.Repeat(endless, 60), "sent more than")
+	expectFailure(dial(t, address), bytes.Repeat(endless, 60), "sent more than")
 }
 
 func TestDialWithTLSFails(t *testing.T) {
-	stranger, _ := listeningTLS(t, newMutual(), new(echo))
+	untrusted, _ := listeningTLS(t, newMutual(), new(echo))
 	silent := sure(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
-	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
+	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
-		try := func(to string, span time.Duration, want error) {
-			_, err := w.Network.Dial(tk, env.Address(to), roomy(), new(echo), tk.Now().Plus(span))
+		try := func(to string, duration time.Duration, want error) {
+			_, err := w.Network.Dial(tk, env.Address(to), highLimits(), new(echo), tk.Now().Plus(duration))
 			if !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		}
-		try(stranger, time.Minute, env.ErrHandshake)
+		try(untrusted, time.Minute, env.ErrHandshake)
 		try(silent.Addr().String(), 20*time.Millisecond, env.ErrTimedOut)
 	})
 }
 
-func TestStalledHandshakesMakeWay(t *testing.T) {
+func TestStalledHandshakesAreAborted(t *testing.T) {
 	const handshakesMax, more = 512, 100
 	m := newMutual()
 	address, failures := listeningTLS(t, m, new(echo))
@@ -189,7 +189,7 @@ func TestStalledHandshakesMakeWay(t *testing.T) {
 	if got := <-failures; !strings.Contains(got.Error(), "stalled") {
 		t.Errorf("reported %q", got)
 	}
-	ask(t, tls.Client(dial(t, address), m.Config), "served")
+	expectEcho(t, tls.Client(dial(t, address), m.Config), "served")
 	stacks := make([]byte, 16<<20)
 	running := bytes.Count(stacks[:runtime.Stack(stacks, true)], []byte("netio.(*handshake).wait("))
 	if running == 0 || running > handshakesMax {
@@ -197,23 +197,23 @@ func TestStalledHandshakesMakeWay(t *testing.T) {
 	}
 }
 
-// letPass returns when a span has passed on the clock of the node.
-func letPass(node *netio.Node, span time.Duration) {
+// sleepOnNode waits until duration has passed on the node's clock.
+func sleepOnNode(node *netio.Node, duration time.Duration) {
 	passed := make(chan struct{})
 	onShard(node, 0, func() {
 		loop := node.Shard(0).Loop()
-		loop.NewTimer(func() { close(passed) }).Set(loop.Now().Plus(span))
+		loop.NewTimer(func() { close(passed) }).Set(loop.Now().Plus(duration))
 	})
 	<-passed
 }
 
-func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
+func TestFullNodeEvictsUnauthenticatedConnections(t *testing.T) {
 	t.Parallel()
-	m, options, addresses := newMutual(), roomy(), make(chan env.Address)
+	m, options, addresses := newMutual(), highLimits(), make(chan env.Address)
 	options.InitialFrameBytesMax = 100
-	node := startNodeOf(t, netio.Config{Shards: 1, TLS: m, ConnectionsMax: 3,
+	node := startNodeWith(t, netio.Config{Shards: 1, TLS: m, ConnectionsMax: 3,
 		Boot: func(w *env.World) {
-			door := &doorOf{received: func(c env.Conn, f *env.Frame) {
+			door := &funcDoor{received: func(c env.Conn, f *env.Frame) {
 				if string(f.Payload) == "login" {
 					c.(env.FrameLimiter).LiftFrameLimit()
 				}
@@ -224,26 +224,26 @@ func TestAFullNodeDisplacesUnauthenticatedConnections(t *testing.T) {
 	address := string(<-addresses)
 	connect := func() *tls.Conn { return tls.Client(dial(t, address), m.Config) }
 	first := connect()
-	ask(t, first, "login")
+	expectEcho(t, first, "login")
 	dial(t, address)
-	ask(t, connect(), "no login")
-	letPass(node, 250*time.Millisecond)
-	ask(t, connect(), "login")
-	ask(t, connect(), "login")
+	expectEcho(t, connect(), "no login")
+	sleepOnNode(node, 250*time.Millisecond)
+	expectEcho(t, connect(), "login")
+	expectEcho(t, connect(), "login")
 	if connect().Handshake() == nil {
 		t.Error("a fourth connection was taken")
 	}
-	ask(t, first, "still here")
+	expectEcho(t, first, "still here")
 }
 
-func TestAConnectionOfAnyShardIsDisplaced(t *testing.T) {
+func TestEvictionReachesEveryShard(t *testing.T) {
 	t.Parallel()
 	const shards = 3
 	for silent := range shards {
 		m, addresses := newMutual(), make(chan env.Address, shards)
-		node := startNodeOf(t, netio.Config{Shards: shards, TLS: m, ConnectionsMax: shards,
+		node := startNodeWith(t, netio.Config{Shards: shards, TLS: m, ConnectionsMax: shards,
 			Boot: func(w *env.World) {
-				addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", roomy(), new(echo))).Address()
+				addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), new(echo))).Address()
 			}})
 		var address string
 		for range shards {
@@ -254,19 +254,19 @@ func TestAConnectionOfAnyShardIsDisplaced(t *testing.T) {
 			if i == silent {
 				dial(t, address)
 			} else {
-				ask(t, connect(), "served")
+				expectEcho(t, connect(), "served")
 			}
 		}
-		letPass(node, 400*time.Millisecond)
-		ask(t, connect(), "in the place of the silent one")
+		sleepOnNode(node, 400*time.Millisecond)
+		expectEcho(t, connect(), "in the place of the silent one")
 		if connect().Handshake() == nil {
 			t.Error("a connection more than allowed was taken")
 		}
 	}
 }
 
-// uncached is a file of which only what was prefetched is in memory.
-type uncached struct{ forgetful }
+// uncached is a file whose bytes are cached only after a prefetch.
+type uncached struct{ coldFile }
 
 func (f *uncached) ReadNow(p []byte, position kafka.Position) (int, error) {
 	if int64(position)+int64(len(p)) > f.to {
@@ -275,20 +275,20 @@ func (f *uncached) ReadNow(p []byte, position kafka.Position) (int, error) {
 	return f.File.ReadNow(p, position)
 }
 
-func TestAColdFileLeavesEncrypted(t *testing.T) {
+func TestColdFileIsSentOverTLS(t *testing.T) {
 	content := framed(bytes.Repeat([]byte("0123456"), 1<<19))
-	world := harness{way: diskio.WayCached, on: inMemory, tls: newMutual()}
+	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
-		cold := &uncached{forgetful{File: sure(w.Disk.Create("cold")).(*diskio.File)}}
+		cold := &uncached{coldFile{File: sure(w.Disk.Create("cold")).(*diskio.File)}}
 		defer cold.Close()
 		sure(0, cold.WriteAt(content, 0))
 		var equal task.Future[bool]
-		l := sure(w.Network.Listen("127.0.0.1:0", roomy(), &doorOf{
+		l := sure(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
 			received: func(_ env.Conn, f *env.Frame) {
 				equal.Resolve(bytes.Equal(f.Payload, content[4:]), nil)
 				f.Release()
 			}}))
-		c := sure(w.Network.Dial(tk, l.Address(), roomy(), new(echo), kafka.Never))
+		c := sure(w.Network.Dial(tk, l.Address(), highLimits(), new(echo), kafka.Never))
 		c.Send([]env.Chunk{{File: cold, Length: int64(len(content))}})
 		if !sure(equal.Await(tk, kafka.Never, "the file")) {
 			t.Error("other bytes arrived")

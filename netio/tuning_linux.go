@@ -51,8 +51,8 @@ func setBuffers(fd int, options *env.Options) {
 	if options.ReceiveBufferBytes > 0 {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, options.ReceiveBufferBytes)
 	}
-	if most := sendBufferMax(fd, options); most/segmentsPerBuffer < loopbackSegmentBytes {
-		size := min(max(most/segmentsPerBuffer, segmentBytesMin), segmentBytesMax)
+	if bufferMax := sendBufferMax(fd, options); bufferMax/segmentsPerBuffer < loopbackSegmentBytes {
+		size := min(max(bufferMax/segmentsPerBuffer, segmentBytesMin), segmentBytesMax)
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, size) // best effort
 	}
 }
@@ -117,7 +117,7 @@ func pace(fd int, peer netip.AddrPort, before string) {
 	if before == "" || isLocalPeer(fd, peer) {
 		return
 	}
-	// The administrator may have chosen another one for the peer's route.
+	// The administrator may have set a different algorithm for the peer's route.
 	name, err := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)
 	if err == nil && name == unpacedAlgorithm {
 		_ = unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, before) // best effort

@@ -11,14 +11,14 @@ import (
 	"odradek/core/env"
 )
 
-// socketPair is a listening socket of a group, and a connection through it.
+// socketPair is a group's listening socket and one connection to it.
 type socketPair struct {
 	group              *group
 	accepted, dialling int
 	peer               netip.AddrPort
 }
 
-// newSocketPair connects with a socket of the kernel's own choices.
+// newSocketPair opens a listener and connects to it with default socket options.
 func newSocketPair(t testing.TB, options env.Options) *socketPair {
 	t.Helper()
 	p := &socketPair{group: &group{}}
@@ -61,9 +61,9 @@ func algorithmOf(t testing.TB, fd int) string {
 	return name
 }
 
-func TestAcceptedSocketsHaveTheBuffersOfTheirListener(t *testing.T) {
+func TestAcceptedSocketsInheritBufferSizes(t *testing.T) {
 	p := newSocketPair(t, env.Options{SendBufferBytes: 20000, ReceiveBufferBytes: 30000})
-	// The kernel doubles both for its own use.
+	// The kernel doubles both sizes for its bookkeeping.
 	if size := option(t, p.accepted, unix.SOL_SOCKET, unix.SO_SNDBUF); size != 40000 {
 		t.Errorf("a send buffer of %d bytes", size)
 	}
@@ -72,9 +72,8 @@ func TestAcceptedSocketsHaveTheBuffersOfTheirListener(t *testing.T) {
 	}
 }
 
-// TestASendBufferHoldsSeveralSegments: with a single one, the peer would confirm
-// each after its delay.
-func TestASendBufferHoldsSeveralSegments(t *testing.T) {
+// If the buffer held only one segment, the peer would delay every ACK.
+func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 	for _, size := range []int{1, 4096, 20000, 32768, 60000, 65536, 102400, 200000} {
 		p := newSocketPair(t, env.Options{SendBufferBytes: size})
 		// A segment is at most half of the largest window so far, and the first window is small.
@@ -97,9 +96,8 @@ func TestASendBufferHoldsSeveralSegments(t *testing.T) {
 	}
 }
 
-// TestConnectionsWithinTheMachineAreNotPaced also sees to it that those of others
-// keep the algorithm that the administrator chose.
-func TestConnectionsWithinTheMachineAreNotPaced(t *testing.T) {
+// Connections from other machines must keep the algorithm that the administrator chose.
+func TestLocalConnectionsAreNotPaced(t *testing.T) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	must(t, err)
 	defer func() { _ = unix.Close(fd) }()

@@ -14,7 +14,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// fileBytesMax bounds a provider's file: it is the limit of a Kubernetes secret.
+// fileBytesMax bounds the size of a provider's file. It matches the limit for Kubernetes secrets.
 const fileBytesMax = 1 << 20
 
 var errNotAllowed = errors.New("the file is outside the provider's " + allowedPaths)
@@ -30,7 +30,7 @@ func newFileProvider(paths string, _ bool) (provider, error) {
 			return "", err
 		}
 		properties, err := config.ParseProperties(text)
-		if err != nil { // it quotes the file
+		if err != nil { // err would quote the file
 			return "", errors.New(`the file has a malformed \u escape: write a backslash as \\`)
 		}
 		for _, property := range slices.Backward(properties) {
@@ -52,7 +52,7 @@ func newDirectoryProvider(paths string, _ bool) (provider, error) {
 	}, err
 }
 
-// allowList has the files and directories that a provider may read; an empty one allows all.
+// allowList holds the files and directories that a provider may read. An empty list allows all.
 type allowList []string
 
 func parseAllowList(paths string) (list allowList, err error) {
@@ -71,8 +71,8 @@ func parseAllowList(paths string) (list allowList, err error) {
 	return list, nil
 }
 
-// locate follows symbolic links, which must stay within the list. Whether a file outside it exists
-// is not revealed.
+// locate resolves symbolic links and checks that the target is allowed. Its errors do not reveal
+// whether a file outside the list exists.
 func (list allowList) locate(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil || len(list) == 0 {

@@ -29,11 +29,11 @@ const (
 // provider looks up one value.
 type provider func(path, key string) (string, error)
 
-// set has the providers by name.
+// set maps names to providers.
 type set map[string]provider
 
-// New creates the providers that config.providers lists among the settings. The resolver reads the
-// files and the environment at each call, and any thread may use it.
+// New creates the providers listed in config.providers. The resolver reads the files and the
+// environment on each call, and is safe for concurrent use.
 func New(settings map[string]string) (config.Resolver, error) {
 	all := set{}
 	for name := range strings.SplitSeq(settings[config.Providers], ",") {
@@ -56,7 +56,7 @@ func newProvider(prefix string, settings map[string]string) (provider, error) {
 		create = newDirectoryProvider
 	case EnvClass:
 		parameter, create = allowlistPattern, newEnvProvider
-	default: // operators declare providers that no setting uses
+	default: // fail only on use: operators declare unused providers
 		return func(_, _ string) (string, error) {
 			return "", fmt.Errorf("%s.class must be %s, %s or %s", prefix, FileClass, DirectoryClass,
 				EnvClass)

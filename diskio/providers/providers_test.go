@@ -59,7 +59,7 @@ func load(lines string) (*config.Static, []string, error) {
 		File: lines + "\nconfig.providers=env\nconfig.providers.env.class=" + EnvClass})
 }
 
-func TestLoadResolvesOnlyValuesThatCount(t *testing.T) {
+func TestLoadResolvesOnlyEffectiveValues(t *testing.T) {
 	t.Setenv("N", "7")
 	static, warnings, err := load("node.id=${env:OVERRIDDEN}\nnode.id=${env:N}\nbroker.rack=${no:N}")
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "literally") {

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Expiry is when the certificates that a listener presents stop being valid.
+// Expiry is the expiry time of a listener's certificates.
 type Expiry struct {
 	Listener string
 	// NotAfter is the earliest expiry time in the listener's chains, issuers included.
 	NotAfter time.Time
 }
 
-// Expiries returns the current expiry time of each TLS listener, in the order of the listeners. It
-// follows reloads, and reads no file.
+// Expiries returns the expiry time of each TLS listener, in listener order. It reflects reloads but
+// reads no files.
 func (s *Store) Expiries() (all []Expiry) {
 	for _, l := range s.listeners {
 		identities := l.profile.Load().server.Certificates

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// verifyHost checks that a verified chain is for a host, by Java's rules: the common name counts if
-// no alternative name is a DNS name, and a wildcard may be part of the first label. An IP address
-// needs an alternative name.
+// verifyHost checks that a verified chain is valid for host, using Java's rules. The common name is
+// used if the certificate has no DNS subject alternative name (SAN), and a wildcard may match part
+// of the first label. An IP address requires a SAN.
 func verifyHost(chain []*x509.Certificate, host string) error {
 	leaf := chain[0]
 	err := leaf.VerifyHostname(host)

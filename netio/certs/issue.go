@@ -11,26 +11,26 @@ import (
 	"time"
 )
 
-// clockSkew is how long before it is made a certificate is valid.
+// clockSkew is how far a new certificate's NotBefore is backdated.
 const clockSkew = time.Hour
 
-// Issued is a new certificate with its key, for trying TLS out.
+// Issued is a generated certificate and its key, for testing TLS.
 type Issued struct {
-	// Certificate and Key are in PEM; the key is PKCS#8, not encrypted.
+	// Certificate and Key are PEM-encoded. The key is unencrypted PKCS#8.
 	Certificate, Key string
 
 	parsed *x509.Certificate
 	signer *ecdsa.PrivateKey
 }
 
-// NewAuthority makes a certificate authority. What it issues expires when it does.
+// NewAuthority creates a certificate authority. Its certificates expire when it does.
 func NewAuthority(name string, expires time.Time) (*Issued, error) {
 	return issue(&x509.Certificate{Subject: pkix.Name{CommonName: name}, NotAfter: expires,
 		IsCA: true, KeyUsage: x509.KeyUsageCertSign}, nil)
 }
 
-// Issue makes a certificate for a client. With hosts it is one for a node, which is both server and
-// client.
+// Issue creates a client certificate. If hosts are given, it creates a node certificate, which is
+// valid for both server and client authentication.
 func (authority *Issued) Issue(name string, hosts ...string) (*Issued, error) {
 	c := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotAfter: authority.parsed.NotAfter,
 		KeyUsage:    x509.KeyUsageDigitalSignature,
@@ -48,7 +48,7 @@ func (authority *Issued) Issue(name string, hosts ...string) (*Issued, error) {
 	return issue(c, authority)
 }
 
-// issue signs a certificate: with its own key if authority is nil.
+// issue generates a key and signs c. The certificate is self-signed if authority is nil.
 func issue(c *x509.Certificate, authority *Issued) (*Issued, error) {
 	signer, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -19,10 +19,10 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// The library reads the entries of a JKS file. Passwords are checked here, because it requires one
+// The JKS library parses the entries. Passwords are checked here, because the library requires one
 // and supports only ISO 8859-1.
 
-// jksKeyAlgorithm is in front of each encrypted key: the OID 1.3.6.1.4.1.42.2.17.1.1 in DER.
+// jksKeyAlgorithm precedes each encrypted key. It is the OID 1.3.6.1.4.1.42.2.17.1.1 in DER.
 const jksKeyAlgorithm = "\x06\x0a\x2b\x06\x01\x04\x01\x2a\x02\x11\x01\x01"
 
 func (k *keystore) parseJKS(data []byte) error {
@@ -43,13 +43,14 @@ func (k *keystore) parseJKS(data []byte) error {
 		if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
 			trusted = append(trusted, entry.Certificate)
 		} else if chain, err := store.GetPrivateKeyEntryCertificateChain(alias); err == nil {
-			if !k.withKeys { // Java trusts a key's own certificate, and not its issuers
+			if !k.withKeys { // Java trusts a key's certificate but not its issuers
 				chain = chain[:min(1, len(chain))]
 			}
 			chains = append(chains, chain...)
 		}
 	}
-	for _, certificate := range slices.Concat(chains, trusted) { // a key prefers its own chain
+	// chains first, so that a key gets its own
+	for _, certificate := range slices.Concat(chains, trusted) {
 		if err := k.addCertificate(certificate.Content); err != nil {
 			return err
 		}
@@ -60,7 +61,8 @@ func (k *keystore) parseJKS(data []byte) error {
 	return k.addJKSKeys(body)
 }
 
-// addJKSKeys decrypts the keys, and orders them as their certificates are: by alias.
+// addJKSKeys decrypts the keys and sorts them in the order of their certificates, which is by
+// alias.
 func (k *keystore) addJKSKeys(body []byte) error {
 	for _, rest := range bytes.Split(body, []byte(jksKeyAlgorithm))[1:] {
 		var sealed []byte
@@ -81,8 +83,8 @@ func (k *keystore) addJKSKeys(body []byte) error {
 	return nil
 }
 
-// decryptJKSKey returns nil for a wrong password. sealed is a salt, the key XORed with a chain of
-// hashes, and a checksum.
+// decryptJKSKey returns the decrypted key, or nil if the password is wrong. sealed consists of a
+// salt, the key XORed with a hash chain, and a checksum.
 func decryptJKSKey(sealed []byte, password string) []byte {
 	if len(sealed) <= 2*sha1.Size {
 		return nil
@@ -105,7 +107,8 @@ func jksDigest(password, body []byte) []byte {
 	return sha1Of(password, []byte("Mighty Aphrodite"), body)
 }
 
-// javaPasswords is a password in UTF-16, read as UTF-8 and as ISO 8859-1.
+// javaPasswords returns the two UTF-16 forms of a password: one decoded as UTF-8 and one as ISO
+// 8859-1.
 func javaPasswords(password string) [][]byte {
 	return [][]byte{inUTF16(password), inUTF16(config.Latin1(password))}
 }

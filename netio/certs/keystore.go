@@ -19,12 +19,12 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// What tells the formats apart.
+// Signatures of the store formats.
 const (
 	pemBegin   = "-----BEGIN "
 	jksMagic   = "\xfe\xed\xfe\xed"
 	jceksMagic = "\xce\xce\xce\xce"
-	// derSequence begins a PKCS#12 file, and a single certificate.
+	// derSequence is the first byte of both a PKCS#12 file and a DER certificate.
 	derSequence = 0x30
 )
 
@@ -32,21 +32,21 @@ const convertToJKS = "convert it with `keytool -importkeystore -deststoretype JK
 
 // keystore collects the contents of a key store or trust store.
 type keystore struct {
-	// password opens the file; passwordSetting is its name, for errors.
+	// password decrypts the store. passwordSetting names its setting in errors.
 	password, passwordSetting string
-	// withKeys is set for a key store, whose keys keyPassword decrypts.
+	// withKeys is set for a key store. keyPassword decrypts its keys.
 	withKeys    bool
 	keyPassword string
 
 	keys         []crypto.Signer
 	certificates []*x509.Certificate
-	// skipped has the reason for each certificate of a trust store that Go cannot use.
+	// skipped holds an error for each trust store certificate that Go cannot use.
 	skipped []error
 }
 
-// parse adds the contents of a file, in whichever format it has.
+// parse detects the format of a store and adds its contents.
 func (k *keystore) parse(data []byte) (err error) {
-	defer func() { // block ciphers panic on a wrong length, and a damaged file must not end a node
+	defer func() { // block ciphers panic on a bad length; a corrupt file must not crash the node
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("the store is corrupt: %v", cause)
 		}
@@ -73,7 +73,8 @@ func (k *keystore) parse(data []byte) (err error) {
 	return k.parsePKCS12(data)
 }
 
-// parsePEM also takes blocks on one line, which is what a properties file makes of them.
+// parsePEM adds the PEM blocks in text. It accepts blocks on a single line, as they come from a
+// properties file.
 func (k *keystore) parsePEM(text string) error {
 	for _, part := range strings.Split(strings.ReplaceAll(text, `\n`, "\n"), pemBegin)[1:] {
 		kind, rest, _ := strings.Cut(part, "-----")
@@ -138,7 +139,8 @@ func (k *keystore) parsePKCS12(data []byte) error {
 	return k.addKey(key, nil)
 }
 
-// parsePKCS12Keys reads a store with several keys. cause is why it is not one with a single key.
+// parsePKCS12Keys parses a store with several keys. cause is the error from parsing it as a
+// single-key store.
 func (k *keystore) parsePKCS12Keys(data []byte, cause error) error {
 	//lint:ignore SA1019 nothing else returns several keys; their wrong PEM label is not used
 	blocks, err := pkcs12.ToPEM(data, k.password)
@@ -158,8 +160,8 @@ func (k *keystore) parsePKCS12Keys(data []byte, cause error) error {
 	return nil
 }
 
-// addCertificate skips an authority that is complete but unusable, as with an unsupported curve:
-// it must not take the rest of a bundle with it.
+// addCertificate adds a DER certificate. In a trust store it skips a complete but unusable one,
+// such as one with an unsupported curve, so that the rest of the bundle still loads.
 func (k *keystore) addCertificate(der []byte) error {
 	certificate, err := x509.ParseCertificate(der)
 	if err == nil {
@@ -174,7 +176,7 @@ func (k *keystore) addCertificate(der []byte) error {
 	return nil
 }
 
-// addKey takes the results of a function that parses a key.
+// addKey adds a private key. Its parameters are the results of a key parsing function.
 func (k *keystore) addKey(key any, err error) error {
 	if err != nil {
 		return err
@@ -187,8 +189,8 @@ func (k *keystore) addKey(key any, err error) error {
 	return nil
 }
 
-// identities pairs each key with its certificate and that one's issuers, in whichever order the
-// store has them. Expired certificates that were left beside their successors are not used.
+// identities pairs each key with its certificate chain, regardless of the order in the store. It
+// ignores expired certificates whose replacements are also in the store.
 func (k *keystore) identities() (all []tls.Certificate, err error) {
 	if len(k.keys) == 0 {
 		return nil, errors.New("no private key found: add it to the key store, or set " +
@@ -229,13 +231,13 @@ func (k *keystore) identities() (all []tls.Certificate, err error) {
 	}), nil
 }
 
-// supersedes reports whether old has expired, and c is a later certificate of its subject.
+// supersedes reports whether old has expired and c is a later certificate for the same subject.
 func supersedes(c, old *x509.Certificate, now time.Time) bool {
 	return now.After(old.NotAfter) && c.NotAfter.After(old.NotAfter) &&
 		bytes.Equal(c.RawSubject, old.RawSubject)
 }
 
-// indexOfKey finds the first certificate for a key, or returns -1.
+// indexOfKey returns the index of the first certificate for key, or -1.
 func indexOfKey(all []*x509.Certificate, key crypto.Signer) int {
 	public := key.Public().(interface{ Equal(crypto.PublicKey) bool })
 	return slices.IndexFunc(all, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })

@@ -16,17 +16,18 @@ import (
 	"github.com/youmark/pkcs8"
 )
 
-// pbeIterationsMax bounds the work that a key file can ask for, as in Java.
+// pbeIterationsMax bounds a key file's iteration count, as in Java.
 const pbeIterationsMax = 5_000_000
 
-// What a PKCS#12 key derivation is for.
+// Purposes of a PKCS#12 key derivation.
 const (
 	deriveKey byte = 1
 	deriveIV  byte = 2
 )
 
-// pbeParameters are those of PBES1 (RFC 8018) and of the PKCS#12 schemes (RFC 7292). Apache Kafka
-// long read no other encrypted PEM keys, and the library reads only PBES2.
+// pbeParameters are the parameters of PBES1 (RFC 8018) and the PKCS#12 schemes (RFC 7292). For a
+// long time Apache Kafka supported only these for encrypted PEM keys, but the pkcs8 library
+// supports only PBES2.
 type pbeParameters struct {
 	Salt       []byte
 	Iterations int
@@ -52,14 +53,14 @@ func decryptPKCS8(der []byte, password string) (any, error) {
 	if err := p.decrypt(info.Scheme.Algorithm.String(), password, plain); err != nil {
 		return nil, err
 	}
-	key, err := x509.ParsePKCS8PrivateKey(plain) // it ignores the padding
+	key, err := x509.ParsePKCS8PrivateKey(plain) // ignores the padding
 	if err != nil {
 		return nil, errors.New("incorrect password")
 	}
 	return key, nil
 }
 
-// decrypt works in place.
+// decrypt decrypts data in place.
 func (p pbeParameters) decrypt(scheme, password string, data []byte) error {
 	const pkcs12 = "1.2.840.113549.1.12.1."
 	switch scheme {
@@ -79,7 +80,7 @@ func (p pbeParameters) decrypt(scheme, password string, data []byte) error {
 	return errors.New("the scheme " + scheme + " is not supported")
 }
 
-// derive is the key derivation of RFC 7292, appendix B.2, with SHA-1.
+// derive implements the key derivation of RFC 7292, appendix B.2, with SHA-1.
 func (p pbeParameters) derive(password string, purpose byte, size int) (out []byte) {
 	fill := func(pattern []byte) []byte {
 		length := (len(pattern) + sha1.BlockSize - 1) / sha1.BlockSize * sha1.BlockSize

@@ -13,17 +13,18 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// Profile is one set of ssl.* settings with its keys and certificates loaded. Any thread may use
-// it.
+// Profile is one set of ssl.* settings with its keys and certificates loaded. It is safe for
+// concurrent use.
 type Profile struct {
 	sources sources
-	// server is for accepting; its ClientCAs are nil without a trust store.
+	// server is the configuration for accepted connections. Its ClientCAs is nil without a trust
+	// store.
 	server *tls.Config
-	// warnings are about settings that do not have their full effect.
+	// warnings describe settings that are partly or wholly ignored.
 	warnings []string
 }
 
-// Load reads the files that settings name. Its errors name the setting at fault.
+// Load reads the files named in settings. Its errors name the offending setting.
 func Load(settings config.TLS) (*Profile, error) { return LoadWith(settings, readFile) }
 
 // LoadWith is like Load, for a caller that restricts which files may be read.
@@ -36,8 +37,9 @@ func LoadWith(settings config.TLS, readFile func(path string) (string, error)) (
 }
 
 func newProfile(s sources) (*Profile, error) {
-	// Without session tickets every connection proves its certificate against the present trust
-	// store. Small first records help browsers, which use part of an answer; Kafka's clients don't.
+	// Disable session tickets, so that every connection is verified against the current trust store.
+	// Disable small initial records, which help only clients that use partial responses, such as
+	// browsers.
 	p := &Profile{sources: s, server: &tls.Config{SessionTicketsDisabled: true,
 		DynamicRecordSizingDisabled: true, Time: time.Now}}
 	switch strings.ToLower(s.settings.ClientAuth) {
@@ -89,10 +91,12 @@ func (p *Profile) loadTrust() error {
 	return nil
 }
 
-// chooseCiphers enables the versions that are asked for and have one of the cipher suites.
+// chooseCiphers applies the configured cipher suites, and enables each configured protocol version
+// that supports one of them.
 func (p *Profile) chooseCiphers() error {
 	const suitesOf13 = 3
-	protocols, suites := items(p.sources.settings.Protocols), items(p.sources.settings.CipherSuites)
+	protocols, suites := splitList(p.sources.settings.Protocols),
+		splitList(p.sources.settings.CipherSuites)
 	known, count := tls.CipherSuites(), map[uint16]int{}
 	for _, name := range suites {
 		at := slices.IndexFunc(known, func(s *tls.CipherSuite) bool { return s.Name == name })
@@ -125,14 +129,14 @@ func (p *Profile) warn(format string, args ...any) {
 	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
 }
 
-func items(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+func splitList(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
 
-// Client is the configuration for connecting to a host. Without a trust store, the system's
-// authorities are trusted.
+// Client returns the configuration for connecting to host. Without a trust store, it trusts the
+// system's CAs.
 func (p *Profile) Client(host string) *tls.Config {
 	client := p.server.Clone()
 	client.ServerName = host
-	// VerifyConnection replaces the built-in check, which cannot leave out the host name alone.
+	// VerifyConnection replaces the built-in verification, which cannot skip just the host name check.
 	client.InsecureSkipVerify = true
 	client.VerifyConnection = func(state tls.ConnectionState) error {
 		chains, err := p.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth)
@@ -144,7 +148,7 @@ func (p *Profile) Client(host string) *tls.Config {
 	return client
 }
 
-// verify checks that a chain, which is not empty, leads to the trust store.
+// verify checks a non-empty chain against the trust store.
 func (p *Profile) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) (
 	verified [][]*x509.Certificate, err error) {
 	options := x509.VerifyOptions{Roots: p.server.ClientCAs, Intermediates: x509.NewCertPool(),

@@ -23,7 +23,7 @@ func sure[T any](value T, err error) T {
 
 func contents(path string) string { return string(sure(os.ReadFile(path))) }
 
-// expect checks that an error contains a text, or that there is none if the text is empty.
+// expect checks that err contains want, or is nil if want is empty.
 func expect(t *testing.T, err error, want string) {
 	t.Helper()
 	if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
@@ -62,7 +62,7 @@ func TestFormats(t *testing.T) {
 		settings.KeyPassword, settings.ClientAuth = "key-secret", "required"
 		p := sure(loadListener(settings))
 		issued := func() time.Time { return p.server.Certificates[0].Leaf.NotBefore }
-		p.server.Time = issued // whatever this machine's clock says
+		p.server.Time = issued // independent of the system clock
 		expect(t, handshake(p.server, p.Client("broker")), "")
 		expect(t, handshake(p.server, p.Client("other")), "x509")
 	}
@@ -94,7 +94,7 @@ func TestErrorsNameTheSetting(t *testing.T) {
 	}
 }
 
-func TestWhoIsAccepted(t *testing.T) {
+func TestPeerVerification(t *testing.T) {
 	ca, other := newAuthority(), newAuthority()
 	both := issued(ca, "a", "a") + issued(ca, "b", "b")
 	const suite = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"

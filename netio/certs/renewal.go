@@ -11,7 +11,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// newListenerProfile is newProfile with what a listener needs beyond a client.
+// newListenerProfile is like newProfile, but also requires a certificate, and a trust store if
+// clients are authenticated.
 func newListenerProfile(s sources) (*Profile, error) {
 	p, err := newProfile(s)
 	switch {
@@ -27,7 +28,7 @@ func newListenerProfile(s sources) (*Profile, error) {
 	return p, nil
 }
 
-// checkDates reports a certificate of the key store that has expired, or is not valid yet.
+// checkDates returns an error if a key store certificate has expired or is not yet valid.
 func (p *Profile) checkDates(now time.Time) error {
 	for _, identity := range p.server.Certificates {
 		if c := identity.Leaf; now.Before(c.NotBefore) || now.After(c.NotAfter) {
@@ -38,8 +39,8 @@ func (p *Profile) checkDates(now time.Time) error {
 	return nil
 }
 
-// checkReplaces reports why p would lock out somebody whom the profile before it served. Source:
-// KIP-226, KIP-978.
+// checkReplaces returns an error if replacing old with p would lock out existing clients or nodes.
+// Source: KIP-226, KIP-978.
 func (p *Profile) checkReplaces(old *Profile, betweenNodes bool) error {
 	if err := p.checkDates(time.Now()); err != nil && p.sources.chain != old.sources.chain {
 		return err

@@ -12,19 +12,20 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// fileBytesMax bounds a key store or trust store. All public authorities together take 250 KiB.
+// fileBytesMax bounds the size of a key store or trust store. A bundle of all public CAs takes 250
+// KiB.
 const fileBytesMax = 4 << 20
 
-// sources are settings with the contents of the files that they name. Equal sources make equal
-// profiles.
+// sources holds the settings and the contents of the files that they name. Equal sources yield
+// equal profiles.
 type sources struct {
 	settings          config.TLS
 	chain, key, trust source
 }
 
-// source is a file, or a setting with PEM text. The zero value is one that is not set.
+// source is a file or a setting with inline PEM text. The zero value means unset.
 type source struct {
-	// name is for errors.
+	// name identifies the source in errors.
 	name string
 	data string
 }
@@ -36,7 +37,7 @@ func readSources(t config.TLS, readFile func(string) (string, error)) (s sources
 			return source{}
 		case path == "":
 			return source{inlineSetting, inline}
-		case strings.Contains(path, pemBegin): // errors quote a path, and this may be a key
+		case strings.Contains(path, pemBegin): // errors quote the path, which might be a key
 			err = fmt.Errorf("%s is PEM text, not a path: use %s", fileSetting, inlineSetting)
 			return source{}
 		case inline != "":
@@ -58,7 +59,7 @@ func readSources(t config.TLS, readFile func(string) (string, error)) (s sources
 }
 
 func readFile(path string) (string, error) {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would wait
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block
 	var failed *fs.PathError
 	if errors.As(err, &failed) {
 		return "", failed.Err
@@ -74,7 +75,7 @@ func readFile(path string) (string, error) {
 	return string(data), err
 }
 
-// addTo parses a source, if it is set.
+// addTo parses the source into k, if it is set.
 func (s source) addTo(k *keystore) error {
 	if s.name == "" {
 		return nil

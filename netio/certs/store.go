@@ -11,33 +11,34 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// pollSpan is how often files are read. Their contents are compared, so it does not matter how
-// they were replaced: in place, by a rename, or by a symbolic link.
-const pollSpan = time.Second
+// pollInterval is the interval between reads of the files. Their contents are compared, so a change
+// is detected whether it was made in place, by a rename, or through a symbolic link.
+const pollInterval = time.Second
 
-// Store has the current profile of each TLS listener of a node. Any thread may call its methods.
+// Store holds the current profile of each of a node's TLS listeners. It is safe for concurrent use.
 type Store struct {
 	listeners []*listener
-	log       func(news error)
-	// started is set by Start; serving once the settings of that moment are loaded.
+	log       func(message error)
+	// started is set by Start. serving is set after the first poll that follows Start.
 	started, serving atomic.Bool
-	// changed has a value when Watch should not wait for the next poll.
+	// changed wakes Watch before the next poll is due.
 	changed chan struct{}
 }
 
 type listener struct {
 	name string
-	// controllers and betweenNodes say who connects to it.
+	// controllers is set for the controller listener. betweenNodes is set for it and for the
+	// inter-broker listener.
 	controllers, betweenNodes bool
 	settings                  atomic.Pointer[config.TLS]
 	profile                   atomic.Pointer[Profile]
-	// seen is what the last poll read, and problem what was last logged. They belong to Watch.
+	// seen is the result of the last poll, and problem the last logged problem. Only Watch uses them.
 	seen    sources
 	problem string
 }
 
-// Open loads the files of a node's TLS listeners. log is told of warnings and reloads.
-func Open(node *config.Node, layers config.Layers, log func(news error)) (*Store, error) {
+// Open loads the files of a node's TLS listeners. log receives warnings and reload messages.
+func Open(node *config.Node, layers config.Layers, log func(message error)) (*Store, error) {
 	s := &Store{log: log, changed: make(chan struct{}, 1)}
 	for _, name := range node.TLSListeners() {
 		l := &listener{name: name}
@@ -64,8 +65,8 @@ func loadListener(settings config.TLS) (*Profile, error) {
 	return newListenerProfile(read)
 }
 
-// Server implements netio.TLS. Clients wait for Start: until the node has read its metadata, it may
-// still trust an authority that was removed while it last ran.
+// Server implements netio.TLS. Except on the controller listener, clients wait until Start. Before
+// the node has read its metadata, it may still trust a CA that was removed during its last run.
 func (s *Store) Server(name string) (*tls.Config, error) {
 	l, err := s.find(name)
 	if err != nil || !l.controllers && !s.serving.Load() {
@@ -91,7 +92,7 @@ func (s *Store) find(name string) (*listener, error) {
 	return s.listeners[at], nil
 }
 
-// Check reports why a listener could not change to these settings. It reads files.
+// Check returns an error if a listener cannot switch to the given settings. It reads files.
 func (s *Store) Check(name string, settings config.TLS) error {
 	l, err := s.find(name)
 	if err != nil {
@@ -104,7 +105,7 @@ func (s *Store) Check(name string, settings config.TLS) error {
 	return p.checkReplaces(l.profile.Load(), l.betweenNodes)
 }
 
-// Configure has Watch change to the node's present settings. It does not wait.
+// Configure passes the node's current settings to Watch. It does not block.
 func (s *Store) Configure(layers config.Layers) {
 	for _, l := range s.listeners {
 		if settings := layers.TLS(l.name); *l.settings.Swap(&settings) != settings {
@@ -113,7 +114,8 @@ func (s *Store) Configure(layers config.Layers) {
 	}
 }
 
-// Start says that Configure was given the settings of the node's metadata. It does not wait.
+// Start signals that Configure has received the settings from the node's metadata. It does not
+// block.
 func (s *Store) Start() {
 	s.started.Store(true)
 	s.wake()
@@ -126,7 +128,7 @@ func (s *Store) wake() {
 	}
 }
 
-// Watch reloads what changes, until the context ends.
+// Watch reloads changed settings and files until ctx is done.
 func (s *Store) Watch(ctx context.Context) {
 	for len(s.listeners) > 0 {
 		s.poll()
@@ -134,7 +136,7 @@ func (s *Store) Watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.changed:
-		case <-time.After(pollSpan):
+		case <-time.After(pollInterval):
 		}
 	}
 }
@@ -156,8 +158,8 @@ func (s *Store) poll() {
 	s.serving.Store(started)
 }
 
-// reload takes new settings at once, and new contents of files once two polls have seen the same:
-// half of a PEM file can be a valid one.
+// reload applies new settings immediately. It applies new file contents only after two polls have
+// read the same data, because a half-written PEM file can be valid.
 func (s *Store) reload(l *listener) error {
 	old, before := l.profile.Load(), l.seen
 	read, err := readSources(*l.settings.Load(), readFile)

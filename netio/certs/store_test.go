@@ -28,7 +28,7 @@ func TestReload(t *testing.T) {
 	node := sure(layers.Node())
 	node.Cluster = &config.Cluster{Brokers: "SSL"}
 	var logged error
-	s := sure(Open(&node, layers, func(news error) { logged = errors.Join(logged, news) }))
+	s := sure(Open(&node, layers, func(message error) { logged = errors.Join(logged, message) }))
 	poll := func(want string) {
 		t.Helper()
 		before := sure(s.Server("SSL"))
@@ -55,7 +55,7 @@ func TestReload(t *testing.T) {
 		{issued(ca, "node", "a", "b"), "reloaded"},
 	} {
 		write("node.pem", c[0])
-		poll("") // it may still be written to
+		poll("") // the file may still be incomplete
 		poll(c[1])
 		poll("")
 	}

@@ -12,15 +12,15 @@ import (
 	"odradek/core/env"
 )
 
-// keeping is a door that releases nothing.
-type keeping struct {
+// holdingDoor never releases a frame.
+type holdingDoor struct {
 	frames []*env.Frame
 	causes []error
 }
 
-func (d *keeping) Opened(env.Conn)                       {}
-func (d *keeping) Received(_ env.Conn, frame *env.Frame) { d.frames = append(d.frames, frame) }
-func (d *keeping) Closed(_ env.Conn, cause error)        { d.causes = append(d.causes, cause) }
+func (d *holdingDoor) Opened(env.Conn)                       {}
+func (d *holdingDoor) Received(_ env.Conn, frame *env.Frame) { d.frames = append(d.frames, frame) }
+func (d *holdingDoor) Closed(_ env.Conn, cause error)        { d.causes = append(d.causes, cause) }
 
 // connected opens a connection of the shard and returns the peer's socket.
 func connected(t *testing.T, s *Shard, door env.Door, options *env.Options) (c *conn, peer int) {
@@ -37,10 +37,10 @@ func connected(t *testing.T, s *Shard, door env.Door, options *env.Options) (c *
 	return c, pair[1]
 }
 
-// limitedShard is a shard with a limit of 1 KiB, whose door releases nothing.
+// limitedShard is a shard with a 1 KiB memory limit and a holdingDoor.
 type limitedShard struct {
 	*Shard
-	keeping
+	holdingDoor
 	t *testing.T
 }
 
@@ -53,10 +53,11 @@ func newLimitedShard(t *testing.T) *limitedShard {
 	return &limitedShard{Shard: s, t: t}
 }
 
-// receive opens a connection that sends frames of these sizes, and reads what the shard admits.
+// receive opens a connection, sends frames of the given sizes, and reads as much as the shard
+// admits.
 func (s *limitedShard) receive(sizes ...int) *conn {
 	options := &env.Options{FrameBytesMax: 1 << 20, BufferedBytesMax: 1 << 10}
-	c, peer := connected(s.t, s.Shard, &s.keeping, options)
+	c, peer := connected(s.t, s.Shard, &s.holdingDoor, options)
 	s.t.Cleanup(func() { c.end(env.ErrClosed) })
 	for _, size := range sizes {
 		frame := binary.BigEndian.AppendUint32(nil, uint32(size))
@@ -74,19 +75,19 @@ func TestSmallRequestsPassAFullShard(t *testing.T) {
 	s := newLimitedShard(t)
 	s.receive(1024)
 	for range 20 {
-		if producer := s.receive(600); producer.holds() != 0 {
-			t.Fatalf("a waiting connection holds %d bytes", producer.holds())
+		if producer := s.receive(600); producer.heldBytes() != 0 {
+			t.Fatalf("a waiting connection holds %d bytes", producer.heldBytes())
 		}
 	}
 	follower := s.receive(100, 101)
-	if follower.holds() != 100 {
-		t.Fatalf("the follower holds %d bytes, want only its first request", follower.holds())
+	if follower.heldBytes() != 100 {
+		t.Fatalf("the follower holds %d bytes, want only its first request", follower.heldBytes())
 	}
-	s.keeping.frames[1].Release()
+	s.holdingDoor.frames[1].Release()
 	s.resumeWaiting()
 	follower.readable(eventRead)
-	if follower.delivered != 101 || len(s.waitingForRoom) != 20 {
-		t.Errorf("%d bytes delivered, %d connections wait", follower.delivered, len(s.waitingForRoom))
+	if follower.delivered != 101 || len(s.waitingForMemory) != 20 {
+		t.Errorf("%d bytes delivered, %d connections wait", follower.delivered, len(s.waitingForMemory))
 	}
 }
 
@@ -104,20 +105,20 @@ func TestStuckQueueClosesTheLargestHolder(t *testing.T) {
 	holder := s.receive(2048)
 	s.receive(100, 100)
 	waiter := s.receive(600)
-	s.keeping.frames[1].Release()
+	s.holdingDoor.frames[1].Release()
 	s.resumeWaiting()
-	if s.makeRoom(); holder.state == connEnded {
+	if s.onMemoryTimeout(); holder.state == connEnded {
 		t.Fatal("closed although the queue has advanced")
 	}
 	s.receive(100)
-	s.keeping.frames[2].Release()
+	s.holdingDoor.frames[2].Release()
 	s.resumeWaiting()
-	s.makeRoom()
+	s.onMemoryTimeout()
 	s.notifyAllClosed()
-	if len(s.causes) != 1 || !errors.Is(s.causes[0], errHeldRoom) {
+	if len(s.causes) != 1 || !errors.Is(s.causes[0], errMemoryEvicted) {
 		t.Fatalf("closed with %v", s.causes)
 	}
-	s.keeping.frames[0].Release()
+	s.holdingDoor.frames[0].Release()
 	s.resumeWaiting()
 	if waiter.readable(eventRead); waiter.delivered != 600 {
 		t.Errorf("%d bytes delivered", waiter.delivered)
@@ -127,7 +128,7 @@ func TestStuckQueueClosesTheLargestHolder(t *testing.T) {
 func TestSmallFramesPassAnExhaustedTurn(t *testing.T) {
 	for size, passes := range map[int]bool{smallFrameBytes / 2: true, 2 * smallFrameBytes: false} {
 		s := newLimitedShard(t)
-		c, peer := connected(t, s.Shard, &s.keeping, &env.Options{FrameBytesMax: 1 << 20})
+		c, peer := connected(t, s.Shard, &s.holdingDoor, &env.Options{FrameBytesMax: 1 << 20})
 		frame := append(binary.BigEndian.AppendUint32(nil, uint32(size)), make([]byte, size)...)
 		for _, s.workLeft = range []int{workPerTurnMax, 0} {
 			if _, err := unix.Write(peer, frame); err != nil {
@@ -138,7 +139,7 @@ func TestSmallFramesPassAnExhaustedTurn(t *testing.T) {
 		c.Send([]env.Chunk{{Bytes: frame}})
 		s.sendLeft = 0
 		s.flush()
-		received := len(s.keeping.frames)
+		received := len(s.holdingDoor.frames)
 		if (received == 2) != passes || (c.unsent == 0) != passes || (len(s.dirty) == 0) != passes {
 			t.Errorf("%d bytes: received %d frames, %d bytes are unsent", size, received, c.unsent)
 		}

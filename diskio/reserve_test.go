@@ -11,37 +11,37 @@ import (
 	"odradek/core/task"
 )
 
-// keptAside is an aside that nobody looks after but the test, with its room taken.
-func keptAside(t *testing.T, dir string, tell func(Room)) *aside {
+// allocatedReserve returns an allocated reserve without a monitor goroutine.
+func allocatedReserve(t *testing.T, dir string, onChange func(Room)) *spaceReserve {
 	t.Helper()
 	root, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	must(t, err)
 	t.Cleanup(func() { must(t, unix.Close(root)) })
-	a := findAside(root, tell)
-	if r, ok := a.room(); !ok || r.Free < 8*r.wanted() {
+	a := findReserve(root, onChange)
+	if r, ok := a.usage(); !ok || r.Free < 8*r.reserveBytes() {
 		t.Skip("the disk of the temporary directory is nearly full, or does not say")
 	}
-	a.lookOnce()
-	if r, _ := a.room(); r.Aside != r.wanted() || r.Full {
+	a.check()
+	if r, _ := a.usage(); r.Aside != r.reserveBytes() || r.Full {
 		t.Fatalf("after a look: %+v", r)
 	}
 	return a
 }
 
-// TestRoomKeptAsideIsGivenUpAndTakenAgain: a call that finds the disk full is done again, and
-// the room comes back when there is enough. The disk of this test has enough all the time.
-func TestRoomKeptAsideIsGivenUpAndTakenAgain(t *testing.T) {
+// A call that finds the disk full is retried, and the next check restores the reserve. The test's
+// real disk is never full.
+func TestReserveIsReleasedAndReallocated(t *testing.T) {
 	dir := t.TempDir()
-	var told []Room
-	a := keptAside(t, dir, func(r Room) { told = append(told, r) })
-	file := filepath.Join(dir, asideName)
+	var reports []Room
+	a := allocatedReserve(t, dir, func(r Room) { reports = append(reports, r) })
+	file := filepath.Join(dir, reserveName)
 	var stat unix.Stat_t
 	must(t, unix.Stat(file, &stat))
 	if stat.Blocks*512 < a.held {
 		t.Errorf("%d bytes are kept aside in %d blocks", a.held, stat.Blocks)
 	}
 	calls := 0
-	err := a.withRoom(func() error {
+	err := a.retryIfFull(func() error {
 		calls++
 		if _, err := os.Stat(file); err == nil {
 			return unix.ENOSPC
@@ -51,55 +51,55 @@ func TestRoomKeptAsideIsGivenUpAndTakenAgain(t *testing.T) {
 	if err != nil || calls != 2 {
 		t.Errorf("after %d calls: %v", calls, err)
 	}
-	if len(told) != 1 || !told[0].Full || told[0].Aside != 0 || !a.full.Load() {
-		t.Errorf("told of %+v", told)
+	if len(reports) != 1 || !reports[0].Full || reports[0].Aside != 0 || !a.full.Load() {
+		t.Errorf("told of %+v", reports)
 	}
-	a.lookOnce()
-	if len(told) != 2 || told[1].Full || a.full.Load() {
-		t.Errorf("told of %+v", told)
+	a.check()
+	if len(reports) != 2 || reports[1].Full || a.full.Load() {
+		t.Errorf("told of %+v", reports)
 	}
-	if next := findAside(a.root, nil); next.held < a.held || a.held == 0 {
+	if next := findReserve(a.root, nil); next.held < a.held || a.held == 0 {
 		t.Errorf("the next start finds %d bytes of %d", next.held, a.held)
 	}
 }
 
-// TestFullFromLittleRoomToTwiceThat is the rule by which new records are refused.
-func TestFullFromLittleRoomToTwiceThat(t *testing.T) {
-	a := keptAside(t, t.TempDir(), nil)
+// The disk becomes full below the reserve's size and recovers at twice that size.
+func TestFullHysteresis(t *testing.T) {
+	a := allocatedReserve(t, t.TempDir(), nil)
 	const total = 6400 << 20
-	wanted := Room{Total: total}.wanted()
+	wanted := Room{Total: total}.reserveBytes()
 	for i, c := range []struct {
 		free int64
 		full bool
 	}{{total / 2, false}, {wanted, false}, {wanted - 1, true}, {2*wanted - 1, true},
 		{2 * wanted, false}, {wanted, false}, {0, true}} {
-		a.judge(Room{Free: c.free, Total: total, Aside: wanted, Full: a.full.Load()})
+		a.checkBytes(Room{Free: c.free, Total: total, Aside: wanted, Full: a.full.Load()})
 		if a.full.Load() != c.full {
 			t.Errorf("%d: with %d bytes left, full is %v", i, c.free, !c.full)
 		}
 	}
 }
 
-// TestOnlyAFullDiskTakesWhatIsAside: other errors, and a disk that stays full, end a call.
-func TestOnlyAFullDiskTakesWhatIsAside(t *testing.T) {
+// Other errors are not retried, and a disk that stays full eventually fails the call.
+func TestOnlyFullDiskReleasesReserve(t *testing.T) {
 	for _, c := range []struct {
 		err   error
 		calls int
 	}{{unix.EMFILE, 1}, {unix.EFBIG, 1}, {unix.EIO, 1}, {unix.ENOSPC, 3}, {unix.EDQUOT, 3}} {
-		a := keptAside(t, t.TempDir(), nil)
+		a := allocatedReserve(t, t.TempDir(), nil)
 		calls := 0
-		err := a.withRoom(func() error { calls++; return c.err })
+		err := a.retryIfFull(func() error { calls++; return c.err })
 		if !errors.Is(err, c.err) || calls != c.calls {
 			t.Errorf("%v: %v after %d calls, not %d", c.err, err, calls, c.calls)
 		}
 	}
 }
 
-// TestNoiseTakesRoom is for file systems on which reserving takes none.
-func TestNoiseTakesRoom(t *testing.T) {
+// fillWithNoise is the fallback for file systems on which preallocation uses no space.
+func TestNoiseOccupiesBlocks(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "a"))
 	must(t, err)
-	const size = 2*asideWriteBytes + 4096
+	const size = 2*noiseWriteBytes + 4096
 	must(t, fillWithNoise(int(file.Fd()), size))
 	must(t, file.Sync())
 	var stat unix.Stat_t
@@ -110,15 +110,15 @@ func TestNoiseTakesRoom(t *testing.T) {
 	must(t, file.Close())
 }
 
-// TestOwnFilesAreHidden: who lists the directory, or names them, does not get at them.
+// The lock and reserve files can be neither listed nor opened.
 func TestOwnFilesAreHidden(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, asideName), make([]byte, 4096), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, reserveName), make([]byte, 4096), 0o600))
 	onDisk(t, dir, WayBest, func(_ *task.Task, d *Disk) {
 		if entries, err := d.List(""); err != nil || len(entries) > 0 {
 			t.Errorf("listed %v, %v", entries, err)
 		}
-		for _, name := range []string{lockName, asideName} {
+		for _, name := range []string{lockName, reserveName} {
 			if _, err := d.Open(name); err == nil {
 				t.Errorf("%s can be opened", name)
 			}

@@ -1,0 +1,138 @@
+package netio
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/internal/base/admission"
+)
+
+// memoryWaitTimeout is how long the first connection in the queue waits for memory under
+// BufferedBytesMax. After that, the connections that hold the most memory are closed.
+const memoryWaitTimeout = 10 * time.Second
+
+// errMemoryEvicted closes a connection whose memory is needed by waiting connections.
+var errMemoryEvicted = errors.New("connection closed to free request memory for other connections")
+
+// overLimit reports whether the shard's buffers have reached the connection's BufferedBytesMax.
+func (c *conn) overLimit() bool {
+	return c.options.BufferedBytesMax > 0 && c.shard.bufferedBytes >= c.options.BufferedBytesMax
+}
+
+// admits reports whether a connection may be read. Over the limit, the read must need no new memory
+// or fit in the reserve. If the buffers are mostly partial frames, which are never released, one
+// connection is exempt. If that does not help either, growBody closes connections.
+func (s *Shard) admits(c *conn) bool {
+	if !c.overLimit() || c.readsInPlace() || c.takeReserve() {
+		return true
+	}
+	if !admission.Limit(c.options.BufferedBytesMax).AdmitsOversized(s.deliveredBytes) {
+		return false
+	}
+	if s.exempt == nil {
+		s.exempt = c
+	}
+	return s.exempt == c
+}
+
+// readsInPlace reports whether the next read needs no new memory: it reads a frame's length, or
+// the rest of a frame whose full size is already counted.
+func (c *conn) readsInPlace() bool {
+	if c.body.bytes == nil {
+		return c.encryption == nil // TLS reads whole records
+	}
+	return c.charged >= int64(c.size)
+}
+
+// takeReserve allocates the current frame from the reserve if it fits; see package admission.
+func (c *conn) takeReserve() bool {
+	if c.delivered > 0 {
+		return false
+	}
+	sizeMax := admission.Limit(c.options.BufferedBytesMax).ReserveFrameBytes(c.shard.bufferedBytes)
+	if c.body.bytes == nil {
+		// With TLS the size is unknown before a read, so the previous frame is the estimate.
+		return int64(min(cmp.Or(c.latest, scratchBytes), scratchBytes)) <= sizeMax
+	}
+	return int64(c.size) <= sizeMax && c.resizeBody(c.size)
+}
+
+// endExemption ends c's exemption, if any, so that another connection may read over the limit.
+func (s *Shard) endExemption(c *conn) {
+	if s.exempt == c {
+		s.exempt = nil
+	}
+}
+
+// resumeWaiting resumes the connections that can now get memory, oldest first.
+func (s *Shard) resumeWaiting() {
+	waiting := s.waitingForMemory[:0]
+	for i, c := range s.waitingForMemory {
+		s.waitingForMemory[i] = nil
+		if c.state == connOpen && !s.admits(c) {
+			waiting = append(waiting, c)
+			continue
+		}
+		s.queueAdvanced = s.queueAdvanced || i == 0
+		c.waitsForMemory = false
+		if c.state != connOpen {
+			s.endExemption(c)
+			continue
+		}
+		c.maybeResume()
+		if !c.resuming {
+			s.endExemption(c)
+		}
+	}
+	s.waitingForMemory = waiting
+}
+
+// waitForMemory adds the connection to the queue of throttled connections.
+func (c *conn) waitForMemory() {
+	if c.waitsForMemory {
+		return
+	}
+	s := c.shard
+	c.waitsForMemory = true
+	s.waitingForMemory = append(s.waitingForMemory, c)
+	if !s.memoryTimerSet {
+		s.startMemoryTimer()
+	}
+}
+
+// startMemoryTimer schedules a check of whether the queue has advanced within memoryWaitTimeout.
+func (s *Shard) startMemoryTimer() {
+	s.memoryTimerSet = true
+	s.queueAdvanced = false
+	s.memoryTimer.Set(s.loop.Now().Plus(memoryWaitTimeout))
+}
+
+// onMemoryTimeout handles a queue that has not advanced. It closes the connections that hold the
+// most memory, until usage would fall to half of the limit. Otherwise long-polling or incomplete
+// requests could lock out all other clients. Delivered frames are released only after Door.Closed.
+func (s *Shard) onMemoryTimeout() {
+	s.memoryTimerSet = false
+	if len(s.waitingForMemory) == 0 || s.closing {
+		return
+	}
+	if !s.queueAdvanced {
+		limit := s.waitingForMemory[0].options.BufferedBytesMax
+		excess := s.bufferedBytes - limit/2
+		holders := slices.Clone(s.conns)
+		slices.SortFunc(holders,
+			func(a, b *conn) int { return cmp.Compare(b.heldBytes(), a.heldBytes()) })
+		for _, c := range holders {
+			if excess <= 0 {
+				break
+			}
+			excess -= c.heldBytes()
+			c.end(errMemoryEvicted)
+		}
+	}
+	s.startMemoryTimer()
+}
+
+// heldBytes returns the connection's share of shard.bufferedBytes.
+func (c *conn) heldBytes() int64 { return c.charged + int64(c.stashTo) + c.delivered }
