@@ -25,7 +25,7 @@ const (
 type workload interface {
 	// open starts the source system and the connector.
 	open(context.Context, *worker) error
-	// prepare adds input while the worker is paused, and adds the output it requires to want.
+	// prepare adds input while the worker is paused, and adds the expected output to want.
 	prepare(ctx context.Context, records int64, want *digest) error
 	// close is also called after open has failed.
 	close()
@@ -55,7 +55,8 @@ func (r report) Markdown() string {
 	return table
 }
 
-// compareAll continues after a failed workload, and reports the others.
+// compareAll runs every workload. It continues after a failure, and reports the workloads that
+// succeeded.
 func (b *bench) compareAll(ctx context.Context) (_ measure.Report, failures error) {
 	var all report
 	for _, name := range b.workloads {

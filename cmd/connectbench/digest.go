@@ -14,7 +14,7 @@ import (
 
 var hashSeed = maphash.MakeSeed()
 
-// stream is a partition of a topic, whose name lacks the side's prefix.
+// stream identifies a partition. The topic name omits the side's prefix.
 type stream struct {
 	topic     string
 	partition int32
@@ -30,8 +30,9 @@ type digest struct {
 
 func newDigest() *digest { return &digest{hashes: map[stream]uint64{}} }
 
-// add covers all of a mirrored record. Of a change event it covers the key, both rows and the
-// operation, since times and log positions differ between runs.
+// add hashes a record into the digest. A mirrored record is hashed in full. For a change event,
+// only the key, the before and after rows and the operation are hashed, because timestamps and log
+// positions differ between runs.
 func (d *digest) add(topic string, r *kgo.Record) {
 	if d.records++; d.records == 1 {
 		d.sample = fmt.Sprintf("%s %q", r.Key, r.Value)
@@ -57,7 +58,7 @@ func (d *digest) add(topic string, r *kgo.Record) {
 	d.hashes[s] = hash
 }
 
-// consume adds output until there are enough records, or for a second.
+// consume reads output until the digest has the given number of records, for at most one second.
 func (d *digest) consume(ctx context.Context, client *kgo.Client, records int64) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

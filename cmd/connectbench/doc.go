@@ -4,7 +4,7 @@
 //
 //	go run ./cmd/connectbench --kafka-classpath 'kafka/libs/*' --debezium-classpath 'debezium/*'
 //
-// It never reports a round whose output differs from what its input requires.
+// It never reports a round whose output differs from the expected output.
 //
 // Read compare.go first. The method is in docs/measurements.md.
 package main

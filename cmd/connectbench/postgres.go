@@ -10,8 +10,8 @@ import (
 	"odradek/internal/testserver"
 )
 
-// schema has pgbench's tables. Its transaction assigns balances instead of adding to them, so that
-// every event follows from the transaction's number.
+// schema creates pgbench's tables. Its transaction assigns balances instead of adding to them, so
+// that the transaction's number determines every event.
 const schema = `
 CREATE TABLE accounts (aid int PRIMARY KEY, bid int, abalance int, filler char(84));
 CREATE TABLE tellers (tid int PRIMARY KEY, bid int, tbalance int, filler char(84));
@@ -41,7 +41,7 @@ const (
 		WHERE pid <> pg_backend_pid() AND datname IS NOT NULL)`
 )
 
-// database is what the PostgreSQL workloads share.
+// database holds the state shared by the PostgreSQL workloads.
 type database struct {
 	server *testserver.PostgresServer
 	worker *worker
@@ -73,7 +73,7 @@ func (d *database) exec(ctx context.Context, sql string) error {
 	return err
 }
 
-// await runs the worker for a request, and then until an SQL condition holds.
+// await resumes the worker, sends the request, and waits until an SQL condition holds.
 func (d *database) await(
 	ctx context.Context, condition string, request func(context.Context) error,
 ) error {

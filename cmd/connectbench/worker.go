@@ -102,7 +102,8 @@ func (w *worker) createOutput(ctx context.Context, name string, partitions int32
 	return err
 }
 
-// createConnector needs a running worker. javaTuning applies only to Java.
+// createConnector creates a connector on the worker, which must be running. javaTuning applies only
+// to Java.
 func (w *worker) createConnector(
 	ctx context.Context, name string, config, javaTuning map[string]string,
 ) error {
@@ -125,7 +126,7 @@ func (w *worker) request(ctx context.Context, method, path string, body []byte) 
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	request.Close = true // a paused worker would time the connection out when it resumes
+	request.Close = true // a paused worker would close an idle connection when it resumes
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
@@ -138,7 +139,7 @@ func (w *worker) request(ctx context.Context, method, path string, body []byte) 
 	return errors.Join(fmt.Errorf("%s %s: %s: %s", method, path, response.Status, text), err)
 }
 
-// round resumes the worker until it has committed the wanted output.
+// round resumes the worker until it has committed the expected output.
 func (w *worker) round(ctx context.Context, want *digest) (measure.Usage, error) {
 	got, first := newDigest(), w.onResume
 	return w.process.Round(ctx, func(ctx context.Context) (done bool, err error) {

@@ -14,7 +14,7 @@ import (
 	"odradek/internal/base/version"
 )
 
-// files are what stands in the packages beside programs, and the module of the shell.
+// files holds the packaged files other than binaries, and the shell's Go module.
 //
 //go:embed files
 var files embed.FS
@@ -22,24 +22,23 @@ var files embed.FS
 func file(name string) []byte {
 	contents, err := files.ReadFile("files/" + name)
 	if err != nil {
-		panic(err) // it is embedded
+		panic(err) // the files are embedded
 	}
 	return contents
 }
 
-// release names what is made.
+// release identifies the version being built.
 type release struct {
-	// version sorts after those of earlier commits, also for Debian.
-	version string
-	// when is the time of the commit.
-	when time.Time
+	// version sorts after the versions of earlier commits, including under Debian's ordering.
+	version    string
+	commitTime time.Time
 }
 
-func (r release) fileName(what, suffix string) string {
-	return fmt.Sprintf("odradek_%s_%s.%s", r.version, what, suffix)
+func (r release) fileName(variant, suffix string) string {
+	return fmt.Sprintf("odradek_%s_%s.%s", r.version, variant, suffix)
 }
 
-// describeRelease asks git for the tag or the commit.
+// describeRelease derives the release from the current git tag or commit.
 func describeRelease() (release, error) {
 	seconds, err := output("git", "log", "-1", "--format=%ct")
 	if err != nil {
@@ -49,7 +48,7 @@ func describeRelease() (release, error) {
 	if err != nil {
 		return release{}, err
 	}
-	when := time.Unix(unix, 0).UTC()
+	commitTime := time.Unix(unix, 0).UTC()
 	tag, _ := output("git", "describe", "--tags", "--exact-match") // most commits have none
 	commit, err := output("git", "rev-parse", "HEAD")
 	if err != nil {
@@ -59,8 +58,8 @@ func describeRelease() (release, error) {
 	if err != nil {
 		return release{}, err
 	}
-	source := version.Source{Tag: tag, Commit: commit, Time: when, Modified: changes != ""}
-	return release{source.Version(), when}, nil
+	source := version.Source{Tag: tag, Commit: commit, Time: commitTime, Modified: changes != ""}
+	return release{source.Version(), commitTime}, nil
 }
 
 func output(name string, args ...string) (string, error) { return outputIn("", nil, name, args...) }
@@ -76,11 +75,11 @@ func outputIn(dir string, environment []string, name string, args ...string) (st
 type programs struct {
 	odradek, shell []byte
 	completions    map[string][]byte
-	// licenses are those of odradek's modules, shellLicenses of the shell's.
+	// licenses and shellLicenses cover the dependencies of odradek and of the shell.
 	licenses, shellLicenses []entry
 }
 
-// build makes the programs for an architecture.
+// build compiles the programs for an architecture.
 func build(work, arch string) (programs, error) {
 	var p programs
 	binary := filepath.Join(work, "odradek-"+arch)
@@ -106,7 +105,7 @@ func buildBroker(binary string, environment []string) error {
 		"-ldflags=-s -w", "-o", binary, "./cmd/odradek")
 }
 
-// completions are scripts for shells, which are the same for all architectures.
+// completions returns the shell completion scripts, which are the same for all architectures.
 func completions(work string) (map[string][]byte, error) {
 	native := filepath.Join(work, "odradek-native")
 	if err := buildBroker(native, []string{"CGO_ENABLED=0"}); err != nil {
@@ -123,14 +122,14 @@ func completions(work string) (map[string][]byte, error) {
 	return scripts, nil
 }
 
-// shellPrograms are those of u-root that the image has.
+// shellPrograms returns the u-root utilities included in the image.
 func shellPrograms() []string {
 	return []string{"cat", "chmod", "cp", "date", "echo", "false", "grep", "head",
 		"hostname", "id", "kill", "ls", "mkdir", "mv", "netcat", "printenv", "ps", "rm", "sleep",
 		"tail", "tee", "timeout", "touch", "tr", "true", "wc", "wget"}
 }
 
-// buildShell makes one binary of all the small programs, in a module of its own.
+// buildShell builds the shell and the utilities as one binary, in a separate module.
 func (p *programs) buildShell(dir string, environment []string) error {
 	for name, from := range map[string]string{
 		"go.mod": "shell.mod", "go.sum": "shell.sum", "tools.go": "shell.go.txt",
@@ -167,15 +166,15 @@ func (p *programs) buildShell(dir string, environment []string) error {
 	return err
 }
 
-// command runs a program and has its output only if it fails.
+// command runs a program. If it fails, the error includes its output.
 func command(dir string, environment []string, name string, args ...string) error {
 	run := exec.Command(name, args...)
 	run.Dir = dir
 	run.Env = append(os.Environ(), environment...)
-	var said bytes.Buffer
-	run.Stdout, run.Stderr = &said, &said
+	var out bytes.Buffer
+	run.Stdout, run.Stderr = &out, &out
 	if err := run.Run(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", strings.Join(run.Args[:min(3, len(run.Args))], " "), err, &said)
+		return fmt.Errorf("%s: %w\n%s", strings.Join(run.Args[:min(3, len(run.Args))], " "), err, &out)
 	}
 	return nil
 }

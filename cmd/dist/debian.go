@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// debianPackage is an archive of three members (deb(5)): the format's version, the
-// package's description and scripts, and the tree.
+// debianPackage returns a deb(5) archive. Its three members are the format version, the control
+// files and the file tree.
 func debianPackage(r release, arch string, tree []entry) []byte {
 	size := 0
 	var sums strings.Builder
@@ -18,13 +18,13 @@ func debianPackage(r release, arch string, tree []entry) []byte {
 	}
 	control := strings.NewReplacer("VERSION", r.version, "ARCHITECTURE", arch,
 		"SIZE", fmt.Sprint(size>>10)).Replace(string(file("control")))
-	about := []entry{
+	controlFiles := []entry{
 		{path: "control", mode: 0o644, contents: []byte(control)},
 		{path: "md5sums", mode: 0o644, contents: []byte(sums.String())},
 		{path: "conffiles", mode: 0o644, contents: []byte("/etc/odradek/server.properties\n")},
 	}
 	for _, script := range []string{"postinst", "prerm", "postrm"} {
-		about = append(about, entry{path: script, mode: 0o755, contents: file(script)})
+		controlFiles = append(controlFiles, entry{path: script, mode: 0o755, contents: file(script)})
 	}
 	var out bytes.Buffer
 	out.WriteString("!<arch>\n")
@@ -33,10 +33,11 @@ func debianPackage(r release, arch string, tree []entry) []byte {
 		contents []byte
 	}{
 		{"debian-binary", []byte("2.0\n")},
-		{"control.tar.gz", tarball(r, "./", about)},
+		{"control.tar.gz", tarball(r, "./", controlFiles)},
 		{"data.tar.gz", tarball(r, "./", tree)},
 	} {
-		fmt.Fprintf(&out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n", member.name, r.when.Unix(), 0, 0, 0o100644,
+		fmt.Fprintf(&out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n", member.name, r.commitTime.Unix(),
+			0, 0, 0o100644,
 			len(member.contents))
 		out.Write(member.contents)
 		if len(member.contents)%2 == 1 {

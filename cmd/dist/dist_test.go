@@ -31,7 +31,8 @@ func sample() (release, programs) {
 	}
 }
 
-// unpack reads a compressed archive: each entry with its mode, and where a link leads.
+// unpack reads a gzipped tar archive. It maps each name to its mode and its link target or
+// contents.
 func unpack(t *testing.T, packed []byte) map[string]string {
 	t.Helper()
 	plain, err := gzip.NewReader(bytes.NewReader(packed))
@@ -55,8 +56,7 @@ func unpack(t *testing.T, packed []byte) map[string]string {
 	}
 }
 
-// A Debian package is read by its format's own rules: members with their lengths, each at
-// an even place.
+// The test parses the ar format directly: each member has a length and starts at an even offset.
 func TestDebianPackage(t *testing.T) {
 	r, p := sample()
 	made := debianPackage(r, "arm64", installedTree(p))
@@ -116,8 +116,8 @@ func TestUnitRequiresInitializedDirectoriesAfterTheFirstStart(t *testing.T) {
 	}
 }
 
-// An image is followed as a container engine does it: from the index by digests to the
-// files, each of which has the length and the sum that are told.
+// The test reads the image like a container engine. It follows digests from the index and verifies
+// each blob's size and checksum.
 func TestImage(t *testing.T) {
 	r, p := sample()
 	made := ociArchive(r, []platform{{"amd64", imageTree(p)}, {"arm64", imageTree(p)}})
@@ -184,7 +184,7 @@ func TestImage(t *testing.T) {
 	}
 }
 
-// The same commit makes the same bytes.
+// The same commit yields identical bytes.
 func TestReproducible(t *testing.T) {
 	r, p := sample()
 	if !bytes.Equal(archive(r, installedTree(p)), archive(r, installedTree(p))) {

@@ -17,7 +17,7 @@ type platform struct {
 	tree []entry
 }
 
-// The JSON of an image, as far as it is used here. Source: the OCI image specification 1.1.
+// The subset of the image JSON used here. Source: the OCI image specification 1.1.
 type (
 	descriptor struct {
 		MediaType   string            `json:"mediaType"`
@@ -46,7 +46,7 @@ func (d *descriptor) path() string { return "blobs/" + strings.Replace(d.Digest,
 
 const mediaType = "application/vnd.oci.image."
 
-// blobs are the parts of an image, by their names in the archive.
+// blobs maps archive paths to the parts of an image.
 type blobs map[string][]byte
 
 func (b blobs) add(kind string, contents []byte) *descriptor {
@@ -61,7 +61,7 @@ func (b blobs) addJSON(kind string, value any) *descriptor {
 	return b.add(kind, text)
 }
 
-// ociArchive is an image for several architectures as one file.
+// ociArchive returns a multi-architecture OCI image as a tar file.
 func ociArchive(r release, platforms []platform) []byte {
 	all := blobs{"oci-layout": []byte(`{"imageLayoutVersion":"1.0.0"}`)}
 	list := manifest{SchemaVersion: 2, MediaType: mediaType + "index.v1+json"}
@@ -92,7 +92,7 @@ func ociArchive(r release, platforms []platform) []byte {
 	out := tar.NewWriter(&packed)
 	for _, name := range sortedKeys(all) {
 		must(out.WriteHeader(&tar.Header{Name: name, Mode: 0o644, Size: int64(len(all[name])),
-			ModTime: r.when, Typeflag: tar.TypeReg}))
+			ModTime: r.commitTime, Typeflag: tar.TypeReg}))
 		_, err := out.Write(all[name])
 		must(err)
 	}
@@ -100,8 +100,8 @@ func ociArchive(r release, platforms []platform) []byte {
 	return packed.Bytes()
 }
 
-// imageConfig says how a container is started: user, port, volumes and command are those
-// of Apache Kafka's image.
+// imageConfig returns the container configuration. The user, port, volumes and command match Apache
+// Kafka's image.
 func imageConfig(r release, arch string, layer []byte) any {
 	type object = map[string]any
 	plain, err := gzip.NewReader(bytes.NewReader(layer))
@@ -110,7 +110,7 @@ func imageConfig(r release, arch string, layer []byte) any {
 	_, err = io.Copy(sum, plain)
 	must(err)
 	return object{
-		"created": r.when, "os": "linux", "architecture": arch,
+		"created": r.commitTime, "os": "linux", "architecture": arch,
 		"rootfs": object{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sum.Sum(nil))}},
 		"config": object{
 			"User":         "appuser",

@@ -23,7 +23,7 @@ func main() {
 	}
 }
 
-// distribute writes everything that is installed.
+// distribute builds all release artifacts and writes them to out.
 func distribute(out string, architectures []string) error {
 	r, err := describeRelease()
 	if err != nil {
@@ -37,7 +37,7 @@ func distribute(out string, architectures []string) error {
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
-	made := map[string][]byte{}
+	artifacts := map[string][]byte{}
 	var images []platform
 	for _, arch := range architectures {
 		fmt.Fprintf(os.Stderr, "building for %s\n", arch)
@@ -46,23 +46,23 @@ func distribute(out string, architectures []string) error {
 			return err
 		}
 		installed := installedTree(built)
-		made[r.fileName(arch, "tar.gz")] = archive(r, installed)
-		made[r.fileName(arch, "deb")] = debianPackage(r, arch, installed)
+		artifacts[r.fileName(arch, "tar.gz")] = archive(r, installed)
+		artifacts[r.fileName(arch, "deb")] = debianPackage(r, arch, installed)
 		images = append(images, platform{arch, imageTree(built)})
 	}
-	made[r.fileName("image", "tar")] = ociArchive(r, images)
-	return write(out, made)
+	artifacts[r.fileName("image", "tar")] = ociArchive(r, images)
+	return write(out, artifacts)
 }
 
-// write puts the files and their checksums into the directory.
-func write(out string, made map[string][]byte) error {
+// write writes the artifacts and their checksums to out.
+func write(out string, artifacts map[string][]byte) error {
 	var sums strings.Builder
-	for _, name := range sortedKeys(made) {
-		if err := os.WriteFile(filepath.Join(out, name), made[name], 0o644); err != nil {
+	for _, name := range sortedKeys(artifacts) {
+		if err := os.WriteFile(filepath.Join(out, name), artifacts[name], 0o644); err != nil {
 			return err
 		}
-		fmt.Fprintf(&sums, "%x  %s\n", sha256.Sum256(made[name]), name)
-		fmt.Printf("%s  %.1f MB\n", filepath.Join(out, name), float64(len(made[name]))/1e6)
+		fmt.Fprintf(&sums, "%x  %s\n", sha256.Sum256(artifacts[name]), name)
+		fmt.Printf("%s  %.1f MB\n", filepath.Join(out, name), float64(len(artifacts[name]))/1e6)
 	}
 	return os.WriteFile(filepath.Join(out, "SHA256SUMS"), []byte(sums.String()), 0o644)
 }

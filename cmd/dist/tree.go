@@ -11,20 +11,20 @@ import (
 	"strings"
 )
 
-// entry is a file, a link or a directory of a tree.
+// entry is a file, symbolic link or directory in a file tree.
 type entry struct {
-	path string // without a slash in front; a directory's ends in one
+	path string // relative; ends in a slash for a directory
 	mode int64
-	// link is where a symbolic link leads.
+	// link is the target of a symbolic link.
 	link     string
 	contents []byte
-	// owner is the user's and the group's number.
+	// owner is both the UID and the GID.
 	owner int
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// installedTree is what a machine gets.
+// installedTree returns the files of the archive and the Debian package.
 func installedTree(p programs) []entry {
 	return append([]entry{
 		{path: "usr/bin/odradek", mode: 0o755, contents: p.odradek},
@@ -38,11 +38,10 @@ func installedTree(p programs) []entry {
 	}, p.licenses...)
 }
 
-// imageUser is the user of Apache Kafka's image: volumes that it has written belong to it.
+// imageUser is the UID of Apache Kafka's image, which owns the volumes that it has written.
 const imageUser = 1000
 
-// imageTree is the file system of the container image, with everything at the place where
-// Apache Kafka's image has it.
+// imageTree returns the container image's file system, laid out like Apache Kafka's image.
 func imageTree(p programs) []entry {
 	tree := []entry{
 		{path: "usr/bin/odradek", mode: 0o755, contents: p.odradek},
@@ -71,14 +70,14 @@ func imageTree(p programs) []entry {
 	return slices.Concat(tree, p.licenses, p.shellLicenses)
 }
 
-// tarball packs a tree, with the directories above each entry, compressed.
+// tarball returns a gzipped tar archive of a tree, including parent directories.
 func tarball(r release, prefix string, tree []entry) []byte {
 	var packed bytes.Buffer
 	compressed, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression)
 	out := tar.NewWriter(compressed)
 	for _, e := range withParents(tree) {
 		header := &tar.Header{Name: prefix + e.path, Mode: e.mode, Linkname: e.link,
-			Size: int64(len(e.contents)), ModTime: r.when, Uid: e.owner, Gid: e.owner,
+			Size: int64(len(e.contents)), ModTime: r.commitTime, Uid: e.owner, Gid: e.owner,
 			Typeflag: tar.TypeReg, Format: tar.FormatGNU}
 		switch {
 		case e.link != "":
@@ -95,7 +94,7 @@ func tarball(r release, prefix string, tree []entry) []byte {
 	return packed.Bytes()
 }
 
-// withParents adds the directories that are not named, and sorts.
+// withParents returns the sorted tree with any missing parent directories added.
 func withParents(tree []entry) []entry {
 	known := map[string]entry{}
 	for _, e := range tree {
@@ -113,14 +112,14 @@ func withParents(tree []entry) []entry {
 	})
 }
 
-// must is for writers to memory, which do not fail.
+// must panics on an error. It is for in-memory writers, which cannot fail.
 func must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// archive is the .tar.gz, in a directory of its own.
+// archive returns the .tar.gz artifact, with the tree under one top-level directory.
 func archive(r release, tree []entry) []byte {
 	return tarball(r, "odradek-"+r.version+"/", tree)
 }

@@ -12,23 +12,24 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// breaksDir is where the bugs are, each a patch that begins with its story.
+// breaksDir holds the planted bugs. Each is a patch that starts with a description.
 const breaksDir = "docs/breaks"
 
-// bug is one of breaksDir.
+// bug is a planted bug from breaksDir.
 type bug struct {
 	name string
-	// runs are those that can show it. Its patch may say "# nodes: 3" and "# workload: model"; else
-	// they have one node and the mixed workload. With "# rules: A, B" one of those has to find it.
+	// runs describes the runs that can trigger the bug. The patch headers "# nodes: 3" and "#
+	// workload: model" override the defaults, one node and the mixed workload. With "# rules: A, B",
+	// one of those rules must detect it.
 	runs runKind
-	// test is what follows "# test: " in its patch: a package and a test that replaces the seed.
+	// test is the patch's "# test:" header: a package and a directed test to run instead of seeds.
 	test string
-	// files are the patched sources, by their names from the root of the repository.
+	// files holds the patched sources, keyed by path relative to the repository root.
 	files map[string][]byte
 	// build contains the bug, and number enables it. number is 0 if the build is for this bug alone.
 	build
 	number int
-	// problem is why there is no such program.
+	// problem is set if the patch does not apply or build.
 	problem error
 }
 
@@ -52,7 +53,7 @@ func readBugs(prefixes []string) (bugs []*bug, err error) {
 			return nil, err
 		}
 		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
-		if b.runs, err = runsOf(string(text)); err != nil {
+		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		b.test = header(string(text), "test", "")
@@ -64,8 +65,8 @@ func readBugs(prefixes []string) (bugs []*bug, err error) {
 	return bugs, nil
 }
 
-// runsOf reads what the head of a patch says of the runs that can show its bug.
-func runsOf(patch string) (runs runKind, err error) {
+// parseRunKind parses the patch headers that describe the runs for a bug.
+func parseRunKind(patch string) (runs runKind, err error) {
 	if runs.nodes, err = strconv.Atoi(header(patch, "nodes", "1")); err != nil {
 		return runs, fmt.Errorf("the number of nodes: %w", err)
 	}
@@ -74,16 +75,16 @@ func runsOf(patch string) (runs runKind, err error) {
 	return runs, nil
 }
 
-// header returns the value of a line "# key: value" of a patch.
-func header(patch, key, otherwise string) string {
+// header returns the value of a patch's "# key: value" line, or fallback.
+func header(patch, key, fallback string) string {
 	if _, after, found := strings.Cut(patch, "\n# "+key+": "); found {
 		return firstLine([]byte(after))
 	}
-	return otherwise
+	return fallback
 }
 
-// buildBugs makes one build for all bugs that change only function bodies, and returns it. Every
-// other bug gets a build of its own.
+// buildBugs creates and returns one shared build for all bugs that change only function bodies.
+// Every other bug gets its own build.
 func buildBugs(dir string, bugs []*bug) (shared build, err error) {
 	var patterns []string
 	for _, b := range bugs {
@@ -139,7 +140,8 @@ func printDiffs(prefixes []string) error {
 	return nil
 }
 
-// compare finds what the bug changes in each file; false if it can't share a program.
+// compare returns the bug's change to each file, and reports whether the bug can use the shared
+// build.
 func (b *bug) compare(packages []*mutate.Package) (map[string]mutate.Change, bool) {
 	found := map[string]mutate.Change{}
 	for _, p := range packages {

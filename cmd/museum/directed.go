@@ -14,9 +14,9 @@ import (
 // bugVariable is the environment variable that enables a bug, by its number, in a test binary.
 const bugVariable = "ODRADEK_PLANTED_BUG"
 
-// directedTests runs the tests that patches name. Such a test replaces the seed of a bug that fewer
-// than 1 in 1,000 seeds detect: any change to the simulator would invalidate the seed, and finding
-// another could take hours.
+// directedTests runs the tests named in patches. A directed test replaces the seed for a bug that
+// fewer than 1 in 1,000 seeds detect, because any simulator change would invalidate the seed and
+// finding another could take hours.
 type directedTests struct {
 	// dir holds the test binaries.
 	dir string
@@ -54,7 +54,7 @@ func (d *directedTests) run(b build, number int, path, name string) (string, err
 		return "", err
 	}
 	return d.once(fmt.Sprintln(binary, number, name), func() (string, error) {
-		command := exec.Command(binary, "-test.failfast", "-test.timeout", testsLast,
+		command := exec.Command(binary, "-test.failfast", "-test.timeout", testTimeout,
 			"-test.run", "^"+name+"$")
 		command.Dir = path
 		command.Env = append(command.Environ(), longTests, bugVariable+"="+strconv.Itoa(number))

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// seedsProgram makes the runs.
+// seedsProgram is the package of the program that runs the simulations.
 const seedsProgram = "./cmd/museum/seeds"
 
 // build is a version of the repository in which some files are replaced.
@@ -43,8 +43,8 @@ func buildSeeds(dir string, replaced map[string][]byte) (b build, err error) {
 	return b, nil
 }
 
-// writeOverlay writes files, and the list that tells the go command to read them in the
-// place of others.
+// writeOverlay writes the replaced files and an overlay file for the go command, and returns the
+// overlay's path.
 func writeOverlay(dir string, replaced map[string][]byte) (string, error) {
 	root, err := os.Getwd()
 	if err != nil {
@@ -66,24 +66,24 @@ func writeOverlay(dir string, replaced map[string][]byte) (string, error) {
 	return overlay, os.WriteFile(overlay, text, 0o644)
 }
 
-// block is a piece of code that is run as a whole, up to where it branches, and the
-// counter of that.
+// block is a basic block with a coverage counter.
 type block struct {
 	File     string
-	From, To place // [From, To)
+	From, To position // [From, To)
 }
 
-type place struct{ Line, Column int }
+type position struct{ Line, Column int }
 
-func (p place) before(q place) bool {
+func (p position) before(q position) bool {
 	return p.Line < q.Line || p.Line == q.Line && p.Column < q.Column
 }
 
-// builtFile is the file of the program that tells it of counters and mutations.
+// builtFile is the file of seedsProgram that is replaced to connect it to the counters and
+// mutations.
 const builtFile = "cmd/museum/seeds/built.go"
 
-// instrument returns the sources of packages with a counter for each block, and the blocks
-// in the order of their counters.
+// instrument adds a coverage counter to each block of the packages. It returns the instrumented
+// sources, and the blocks in counter order.
 func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) {
 	replaced := map[string][]byte{}
 	var blocks []block
@@ -103,12 +103,11 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 		}
 		paths = append(paths, importable(replaced, p.Path, variables...))
 	}
-	replaced[builtFile] = built(paths, counters, nil)
+	replaced[builtFile] = generateBuiltFile(paths, counters, nil)
 	return replaced, blocks, nil
 }
 
-// plant returns the sources of packages with all mutations, numbered from 1, nil for those
-// that are not wanted.
+// plant returns sources that contain all the mutations, numbered from 1. It skips nil entries.
 func plant(packages []*mutate.Package, mutations []*mutate.Mutation) map[string][]byte {
 	all := changes{}
 	for i, m := range mutations {
@@ -119,7 +118,7 @@ func plant(packages []*mutate.Package, mutations []*mutate.Mutation) map[string]
 	return all.sources(packages)
 }
 
-// changes are those that one program holds, by file and by the number that chooses them.
+// changes holds the changes in one build, by file and by the number that enables them.
 type changes map[string]map[int]mutate.Change
 
 func (all changes) add(file string, number int, c mutate.Change) {
@@ -129,7 +128,7 @@ func (all changes) add(file string, number int, c mutate.Change) {
 	all[file][number] = c
 }
 
-// sources are the files that such a program has in the place of others.
+// sources returns the replacement files for a build with these changes.
 func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 	replaced := map[string][]byte{}
 	var paths, choices []string
@@ -140,21 +139,21 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 		}
 	}
 	for _, p := range packages {
-		var of string
+		var dir string
 		for _, name := range p.Files() {
 			if numbered := all[name]; numbered != nil {
-				replaced[name], of = p.Together(name, numbered), filepath.Dir(name)
+				replaced[name], dir = p.Together(name, numbered), filepath.Dir(name)
 			}
 		}
-		if of == "" {
+		if dir == "" {
 			continue
 		}
-		replaced[filepath.Join(of, "museum_mutation.go")] = fmt.Appendf(nil, switchesSource,
+		replaced[filepath.Join(dir, "museum_mutation.go")] = fmt.Appendf(nil, switchesSource,
 			p.Name(), mutate.Chosen, greatest+1, bugVariable)
 		choices = append(choices, fmt.Sprintf("p%d.%s[mutation] = on", len(paths), mutate.Chosen))
 		paths = append(paths, importable(replaced, p.Path, mutate.Chosen))
 	}
-	replaced[builtFile] = built(paths, nil, choices)
+	replaced[builtFile] = generateBuiltFile(paths, nil, choices)
 	return replaced
 }
 
@@ -192,8 +191,8 @@ func importable(replaced map[string][]byte, path string, variables ...string) st
 	}
 }
 
-// built is builtFile for packages, which it calls p0, p1 and so on.
-func built(paths, counters, choices []string) []byte {
+// generateBuiltFile returns the source of builtFile. It imports paths as p0, p1 and so on.
+func generateBuiltFile(paths, counters, choices []string) []byte {
 	var b bytes.Buffer
 	b.WriteString("package main\n\nimport (\n")
 	for i, path := range paths {
@@ -205,8 +204,8 @@ func built(paths, counters, choices []string) []byte {
 	return b.Bytes()
 }
 
-// blockLine is how the cover tool writes down a block: the first and the last line, and
-// the columns of both in one number.
+// blockLine matches a block in the cover tool's output: the first line, the last line, and both
+// columns packed into one number.
 var blockLine = regexp.MustCompile(`(?m)^\t\t(\d+), (\d+), 0x([0-9a-f]+), // \[\d+\]$`)
 
 func blocksOf(name string, instrumented []byte) (blocks []block) {
@@ -214,13 +213,13 @@ func blocksOf(name string, instrumented []byte) (blocks []block) {
 		number := func(i, base int) int {
 			n, err := strconv.ParseInt(string(found[i]), base, 64)
 			if err != nil {
-				panic(err) // it matched digits, a few of them
+				panic(err) // the pattern matched only a few digits
 			}
 			return int(n)
 		}
 		columns := number(3, 16)
-		blocks = append(blocks, block{name, place{number(1, 10), columns & 0xffff},
-			place{number(2, 10), columns >> 16}})
+		blocks = append(blocks, block{name, position{number(1, 10), columns & 0xffff},
+			position{number(2, 10), columns >> 16}})
 	}
 	return blocks
 }

@@ -10,69 +10,71 @@ import (
 )
 
 const (
-	// seedsAtOnce is how many seeds are looked at before the next: of these, those that
-	// reach a mutation are run, the cheapest first.
-	seedsAtOnce = 100
-	// A run may take so many times the processor time of the same run without a
-	// mutation, and a while more, before it is taken for endless.
-	slowerMost, slowerAnyway = 10, 5 * time.Second
+	// seedsPerBatch is the number of seeds considered at a time. Within a batch, the seeds that reach
+	// a mutation are run, cheapest first.
+	seedsPerBatch = 100
+	// A run counts as endless once it has used cpuLimitFactor times the CPU time of the unmutated run,
+	// plus cpuLimitSlack.
+	cpuLimitFactor, cpuLimitSlack = 10, 5 * time.Second
 )
 
-// judgeAll runs the simulator on mutations, each from the seed at which it was left.
-func (s *sample) judgeAll(ctx context.Context, all []*candidate) error {
+// evaluateAll runs the simulator on the mutations, resuming each after its last evaluated seed.
+func (s *sample) evaluateAll(ctx context.Context, all []*candidate) error {
 	for to := uint64(0); to < s.budget; {
 		from := to + 1
-		to = min(to+seedsAtOnce, s.budget)
-		open := slices.DeleteFunc(slices.Clone(all),
-			func(c *candidate) bool { return s.judged(c.judgement) || c.Seeds >= to })
-		if len(open) == 0 {
+		to = min(to+seedsPerBatch, s.budget)
+		pending := slices.DeleteFunc(slices.Clone(all),
+			func(c *candidate) bool { return s.finished(c.judgement) || c.Seeds >= to })
+		if len(pending) == 0 {
 			continue
 		}
-		if err := s.reach.learn(ctx, from, to); err != nil {
+		if err := s.coverage.measure(ctx, from, to); err != nil {
 			return err
 		}
-		if err := s.runTrials(ctx, s.trials(open, from, to)); err != nil {
+		if err := s.runTrials(ctx, s.trials(pending, from, to)); err != nil {
 			return err
 		}
-		for _, c := range open {
-			if !s.givenUp(c.judgement) {
+		for _, c := range pending {
+			if !s.abandoned(c.judgement) {
 				c.Seeds = to
 			}
 			if err := s.save(c.judgement); err != nil {
 				return err
 			}
-			if s.judged(c.judgement) {
-				s.told(c.judgement, len(all))
+			if s.finished(c.judgement) {
+				s.printProgress(c.judgement, len(all))
 			}
 		}
 	}
 	return nil
 }
 
-// trials are the seeds of [from, to] that reach any of some mutations, the cheapest first.
-func (s *sample) trials(open []*candidate, from, to uint64) []*trial {
+// trials returns a trial for each seed in [from, to] that reaches a pending mutation, cheapest
+// first.
+func (s *sample) trials(pending []*candidate, from, to uint64) []*trial {
 	bySeed := map[uint64]*trial{}
-	for _, c := range open {
-		for _, clean := range s.reach.reaching(c.mutation, max(from, c.Seeds+1), to) {
-			if bySeed[clean.Seed] == nil {
-				bySeed[clean.Seed] = &trial{clean: clean, lock: &s.lock}
+	for _, c := range pending {
+		for _, baseline := range s.coverage.reaching(c.mutation, max(from, c.Seeds+1), to) {
+			if bySeed[baseline.Seed] == nil {
+				bySeed[baseline.Seed] = &trial{baseline: baseline, lock: &s.lock}
 			}
-			bySeed[clean.Seed].reached = append(bySeed[clean.Seed].reached, c)
+			bySeed[baseline.Seed].reached = append(bySeed[baseline.Seed].reached, c)
 		}
 	}
 	return slices.SortedFunc(maps.Values(bySeed), func(a, b *trial) int {
-		return cmp.Or(cmp.Compare(a.clean.CPUMs, b.clean.CPUMs), cmp.Compare(a.clean.Seed, b.clean.Seed))
+		return cmp.Or(cmp.Compare(a.baseline.CPUMs, b.baseline.CPUMs),
+			cmp.Compare(a.baseline.Seed, b.baseline.Seed))
 	})
 }
 
-// runTrials runs several trials at a time.
+// runTrials runs the trials in parallel.
 func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
 	var taken atomic.Int64
 	return inParallel(s.jobs, func() error {
 		r := &runner{ctx: ctx, binary: s.binary}
-		defer r.end()
+		defer r.close()
 		for i := taken.Add(1) - 1; i < int64(len(trials)); i = taken.Add(1) - 1 {
-			if err := trials[i].judge(r.run, s.judged); err != nil {
+			if err := trials[i].judge(r.run, s.finished); err != nil {
 				return err
 			}
 		}
@@ -80,30 +82,31 @@ func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
 	})
 }
 
-// runner makes runs with mutations, in a new process after one that has ended the last.
+// runner runs seeds with mutations. It starts a new process whenever a run has terminated the
+// previous one.
 type runner struct {
 	ctx     context.Context
 	binary  string
 	process *process
 }
 
-// run makes a run again, with some mutations.
-func (r *runner) run(clean answer, numbers []int) (a answer, err error) {
+// run repeats a baseline run with the given mutations enabled.
+func (r *runner) run(baseline runResult, numbers []int) (a runResult, err error) {
 	if r.process == nil {
 		if r.process, err = startProcess(r.ctx, r.binary); err != nil {
 			return a, err
 		}
 	}
-	most := slowerMost*time.Duration(clean.CPUMs)*time.Millisecond + slowerAnyway
-	if a, err = r.process.run(clean.Seed, most, anyRun(), numbers...); a.ended() {
-		r.end()
+	cpuLimit := cpuLimitFactor*time.Duration(baseline.CPUMs)*time.Millisecond + cpuLimitSlack
+	if a, err = r.process.run(baseline.Seed, cpuLimit, defaultRun(), numbers...); a.killedProcess() {
+		r.close()
 	}
 	return a, cmp.Or(r.ctx.Err(), err)
 }
 
-func (r *runner) end() {
+func (r *runner) close() {
 	if r.process != nil {
-		r.process.end()
+		r.process.kill()
 		r.process = nil
 	}
 }

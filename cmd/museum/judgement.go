@@ -9,10 +9,10 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// judgement is what became of a mutation so far: a line of the file of results. The last
-// line about a mutation counts.
+// judgement is a mutation's outcome so far, stored as one line of the results file. The last line
+// for a mutation wins.
 type judgement struct {
-	// ID depends on the mutation and the lines around it alone.
+	// ID depends only on the mutation's patch.
 	ID       string      `json:"id"`
 	Kind     mutate.Kind `json:"kind"`
 	Package  string      `json:"package"`
@@ -21,23 +21,23 @@ type judgement struct {
 	Function string      `json:"function"`
 	Patch    string      `json:"patch"`
 
-	// Found: a run failed. Seed is that of the run, Rule what it said.
+	// Found is set if a run failed. Seed and Rule are that run's seed and failure.
 	Found bool   `json:"found"`
 	Seed  uint64 `json:"seed,omitempty"`
 	Rule  string `json:"rule,omitempty"`
-	// Seeds is up to which seed it was judged. Runs of these were made, as the others do
-	// not reach the mutation; in Differed of them anything at all was different: a byte
-	// that a client was sent, a write to a disk, the time of an event.
+	// Seeds is the last seed evaluated. Runs counts the seeds that reached the mutation and were run.
+	// Differed counts the runs that differed from the baseline in any way, such as a byte sent to a
+	// client, a disk write or the time of an event.
 	Seeds    uint64 `json:"seeds"`
 	Runs     int    `json:"runs"`
 	Differed int    `json:"differed"`
 
-	// Tested are the packages whose tests were run, Test the first that failed.
+	// Tested lists the packages whose tests were run. Test is the first test that failed.
 	Tested []string `json:"tested,omitempty"`
 	Test   string   `json:"test,omitempty"`
 }
 
-// newJudgement is that of a mutation about which nothing is known yet.
+// newJudgement returns the judgement of an untested mutation.
 func newJudgement(m *mutate.Mutation, source []byte) *judgement {
 	j := &judgement{Kind: m.Kind, Package: strings.TrimPrefix(m.Package, "odradek/"),
 		File: m.File, Line: m.At.Line, Function: m.Function,
@@ -47,13 +47,13 @@ func newJudgement(m *mutate.Mutation, source []byte) *judgement {
 	return j
 }
 
-// enter takes in what a run has come to with the mutation.
-func (j *judgement) enter(clean, a answer) {
+// record adds the result of a run with the mutation.
+func (j *judgement) record(baseline, a runResult) {
 	if j.Found {
-		return // by a run that went on at the same time
+		return // a concurrent run has already found it
 	}
 	j.Runs++
-	if a.Hash != clean.Hash {
+	if a.Hash != baseline.Hash {
 		j.Differed++
 	}
 	if a.Verdict != "pass" {
@@ -61,7 +61,7 @@ func (j *judgement) enter(clean, a answer) {
 	}
 }
 
-// String says in a line what became of a mutation.
+// String returns a one-line summary of the outcome.
 func (j *judgement) String() string {
 	where := fmt.Sprintf("%s:%d %s", j.File, j.Line, j.Kind)
 	switch {
@@ -73,7 +73,7 @@ func (j *judgement) String() string {
 	return fmt.Sprintf("survives  %s: %s", where, j.reason())
 }
 
-// reason says why a mutation may have survived.
+// reason returns the likely reason why the mutation survived.
 func (j *judgement) reason() string {
 	switch {
 	case j.Runs == 0:

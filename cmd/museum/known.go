@@ -15,7 +15,7 @@ const knownFile = breaksDir + "/seeds.txt"
 // seedRange is the seeds in [first, last].
 type seedRange struct{ first, last uint64 }
 
-// readSeeds reads lines of a bug's name and its seeds, as 5-5.
+// readSeeds reads lines of the form "NAME FIRST-LAST".
 func readSeeds(name string) (map[string]seedRange, error) {
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -38,7 +38,7 @@ func readSeeds(name string) (map[string]seedRange, error) {
 	return seeds, nil
 }
 
-// writeSeed replaces the line of a bug, or adds one.
+// writeSeed replaces a bug's line in the seeds file, or adds one.
 func writeSeed(name, bug string, seed uint64) error {
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {

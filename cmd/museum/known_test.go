@@ -21,14 +21,14 @@ func TestWriteSeed(t *testing.T) {
 	}
 }
 
-func TestABugCountsAsFoundOnlyByItsRules(t *testing.T) {
-	runs, err := runsOf("# A bug.\n# nodes: 3\n# rules: I-One, I-Two\n--- a/x.go\n")
+func TestOnlyListedRulesDetectABug(t *testing.T) {
+	runs, err := parseRunKind("# A bug.\n# nodes: 3\n# rules: I-One, I-Two\n--- a/x.go\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for rule, want := range map[string]bool{"I-One": true, "I-Two": true, "I-On": false, "": false} {
-		failed := answer{Verdict: "fail", Rule: rule}
-		if runs.finds(failed) != want || !runs.withAllRules().finds(failed) {
+		failed := runResult{Verdict: "fail", Rule: rule}
+		if runs.detects(failed) != want || !runs.withAllRules().detects(failed) {
 			t.Errorf("a failure by %q: found is not %v", rule, want)
 		}
 	}

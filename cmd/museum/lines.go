@@ -7,9 +7,8 @@ import (
 	"os"
 )
 
-// readLines reads a file of JSON, a value in each line, and returns where the next one
-// belongs. A program that was killed may have left half a line, which is passed over. A
-// file that does not exist is empty.
+// readLines reads a JSON Lines file. It skips partial lines, which a killed process may have left.
+// A missing file is treated as empty.
 func readLines[T any](name string) ([]T, error) {
 	text, err := os.ReadFile(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -28,13 +27,13 @@ func readLines[T any](name string) ([]T, error) {
 	return values, nil
 }
 
-// appendLine adds a value to a file of JSON lines.
+// appendLine appends a value to a JSON Lines file.
 func appendLine(file *os.File, value any) error {
 	line, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	// The line break comes first as well, in case that half a line stands before.
+	// The leading newline terminates any partial line.
 	_, err = file.Write(append(append([]byte("\n"), line...), '\n'))
 	return err
 }

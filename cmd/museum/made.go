@@ -16,12 +16,12 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// mutatedCode is where mutations are made.
+// mutatedCode lists the packages that are mutated.
 var mutatedCode = []string{"./core/...", "./broker/...", "./replica/...", "./controller/..."}
 
-// sample is a sample of mutations that is judged.
+// sample evaluates a random sample of generated mutations.
 type sample struct {
-	// The flags.
+	// Command-line flags.
 	count     int
 	draw      uint64
 	budget    uint64
@@ -31,20 +31,20 @@ type sample struct {
 	tests     bool
 	out       string
 
-	dir     string
-	sources map[string][]byte
-	reach   *reach
-	// binary makes runs with any of the mutations.
+	dir      string
+	sources  map[string][]byte
+	coverage *seedCoverage
+	// binary is the seeds program with all unfinished mutations built in.
 	binary string
 
-	// lock guards the judgements, results and what is printed.
+	// lock guards the judgements, the results file and the output.
 	lock    sync.Mutex
 	results *os.File
 	done    int
 }
 
-// visit draws the sample, judges what is not judged yet, and prints the table.
-func (s *sample) visit() (err error) {
+// run draws the sample, evaluates its unfinished mutations, and prints the report.
+func (s *sample) run() (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	defer func() {
@@ -63,7 +63,7 @@ func (s *sample) visit() (err error) {
 	if err != nil {
 		return err
 	}
-	mutations := mutate.Draw(s.chosen(packages), s.count, s.draw)
+	mutations := mutate.Draw(s.selectPackages(packages), s.count, s.draw)
 	s.sources = map[string][]byte{}
 	for _, p := range packages {
 		for _, name := range p.Files() {
@@ -75,7 +75,7 @@ func (s *sample) visit() (err error) {
 		return err
 	}
 	defer s.results.Close()
-	if s.reach, err = openReach(packages, s.dir, s.jobs); err != nil {
+	if s.coverage, err = openCoverage(packages, s.dir, s.jobs); err != nil {
 		return err
 	}
 	if s.binary, err = s.build(packages, mutations, judgements); err != nil {
@@ -86,21 +86,21 @@ func (s *sample) visit() (err error) {
 		all = append(all, &candidate{judgements[i], m, i + 1})
 	}
 	began := time.Now()
-	if err = s.judgeAll(ctx, all); err == nil && s.tests {
+	if err = s.evaluateAll(ctx, all); err == nil && s.tests {
 		err = s.testSurvivors(ctx, all)
 	}
 	fmt.Printf("\n%d mutations in %v\n", s.done, time.Since(began).Round(time.Second))
-	printTable(os.Stdout, judgements, s.judged)
+	printTable(os.Stdout, judgements, s.finished)
 	printSurvivors(os.Stdout, judgements)
 	return err
 }
 
-// build builds the program that makes runs with the mutations that are not judged yet.
+// build builds the seeds program with the unfinished mutations.
 func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
 	judgements []*judgement) (string, error) {
 	wanted := slices.Clone(mutations)
 	for i, j := range judgements {
-		if s.judged(j) {
+		if s.finished(j) {
 			wanted[i] = nil
 		}
 	}
@@ -112,18 +112,18 @@ func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
 	return built.binary, err
 }
 
-// judged reports whether the simulator has nothing left to do for a mutation.
-func (s *sample) judged(j *judgement) bool {
-	return j.Found || j.Seeds >= s.budget || s.givenUp(j)
+// finished reports whether a mutation needs no more simulator runs.
+func (s *sample) finished(j *judgement) bool {
+	return j.Found || j.Seeds >= s.budget || s.abandoned(j)
 }
 
-// givenUp reports whether a mutation has changed so many runs unnoticed that no more are made.
-func (s *sample) givenUp(j *judgement) bool {
+// abandoned reports whether a mutation has changed --differing runs without being detected.
+func (s *sample) abandoned(j *judgement) bool {
 	return !j.Found && s.differing > 0 && j.Differed >= s.differing
 }
 
-// chosen are the packages that --only names.
-func (s *sample) chosen(packages []*mutate.Package) (chosen []*mutate.Package) {
+// selectPackages returns the packages that match --only.
+func (s *sample) selectPackages(packages []*mutate.Package) (chosen []*mutate.Package) {
 	for _, p := range packages {
 		if strings.HasPrefix(strings.TrimPrefix(p.Path, "odradek/"), s.only) {
 			chosen = append(chosen, p)
@@ -132,7 +132,7 @@ func (s *sample) chosen(packages []*mutate.Package) (chosen []*mutate.Package) {
 	return chosen
 }
 
-// resume reads what the file of results knows about the mutations.
+// resume returns the mutations' judgements, restored from the results file if it has them.
 func (s *sample) resume(mutations []*mutate.Mutation) ([]*judgement, error) {
 	if s.out == "" {
 		s.out = fmt.Sprintf("%s/museum-%d.jsonl", os.TempDir(), s.draw)
@@ -149,7 +149,7 @@ func (s *sample) resume(mutations []*mutate.Mutation) ([]*judgement, error) {
 	for _, m := range mutations {
 		j := newJudgement(m, s.sources[m.File])
 		if before := known[j.ID]; before != nil {
-			before.Line = j.Line // lines above may have come or gone
+			before.Line = j.Line // lines above it may have been added or removed
 			j = before
 		}
 		all = append(all, j)
@@ -159,7 +159,7 @@ func (s *sample) resume(mutations []*mutate.Mutation) ([]*judgement, error) {
 	return all, err
 }
 
-// testSurvivors has the other tests judge what the simulator has not found.
+// testSurvivors runs the Go tests on the mutations that the simulator did not detect.
 func (s *sample) testSurvivors(ctx context.Context, all []*candidate) error {
 	var taken atomic.Int64
 	others := &otherTests{}
@@ -187,9 +187,9 @@ func (s *sample) save(j *judgement) error {
 	return appendLine(s.results, j)
 }
 
-func (s *sample) told(j *judgement, of int) {
+func (s *sample) printProgress(j *judgement, total int) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	s.done++
-	fmt.Printf("%4d/%d  %s\n", s.done, of, j)
+	fmt.Printf("%4d/%d  %s\n", s.done, total, j)
 }

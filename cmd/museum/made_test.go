@@ -20,9 +20,9 @@ func TestPatch(t *testing.T) {
 			"@@ -2,7 +2,7 @@\n 2\n 3\n 4\n-5\n+five\n 6\n 7\n 8\n"},
 		{"the first line", "one\n2\n3\n4\n5\n6\n7\n8\n9\n",
 			"@@ -1,4 +1,4 @@\n-1\n+one\n 2\n 3\n 4\n"},
-		{"lines that are gone at the end", "1\n2\n3\n4\n5\n6\n7\n",
+		{"lines deleted at the end", "1\n2\n3\n4\n5\n6\n7\n",
 			"@@ -5,5 +5,3 @@\n 5\n 6\n 7\n-8\n-9\n"},
-		{"a line that came twice", "1\n2\n2\n3\n4\n5\n6\n7\n8\n9\n",
+		{"a duplicated line", "1\n2\n2\n3\n4\n5\n6\n7\n8\n9\n",
 			"@@ -1,5 +1,6 @@\n 1\n 2\n+2\n 3\n 4\n 5\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -37,7 +37,7 @@ func TestPatch(t *testing.T) {
 	}
 }
 
-// apply has git apply a patch to the file n.txt.
+// apply runs git apply on the file n.txt and returns the result.
 func apply(t *testing.T, before, patch string) string {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "n.txt")
@@ -57,8 +57,8 @@ func apply(t *testing.T, before, patch string) string {
 	return string(text)
 }
 
-// TestCounters has the cover tool count the blocks of a function, and looks up which of
-// them a run passes that reaches a place.
+// TestCounters instruments a function with the cover tool and checks which counters are selected
+// for each position.
 func TestCounters(t *testing.T) {
 	const source = `package p
 
@@ -84,9 +84,9 @@ func f(a, b int) int {
 		t.Fatal(err)
 	}
 	blocks := blocksOf("p.go", out)
-	at := func(text string) place {
+	at := func(text string) position {
 		before := source[:strings.Index(source, text)]
-		return place{strings.Count(before, "\n") + 1, len(before) - strings.LastIndex(before, "\n")}
+		return position{strings.Count(before, "\n") + 1, len(before) - strings.LastIndex(before, "\n")}
 	}
 	for _, c := range []struct{ text, begins string }{
 		{"a < b", "{\n\tif a < b"},
@@ -94,7 +94,7 @@ func f(a, b int) int {
 		{"b++", "{\n\t\tb++"},
 		{"return b", "\n\t\treturn b"},
 		{"return a", "return a"},
-		{"b - 1", ""}, // it stands between blocks
+		{"b - 1", ""}, // between blocks
 	} {
 		p := at(c.text)
 		counters := countersOf(blocks, &mutate.Mutation{File: "p.go",
@@ -111,7 +111,7 @@ func f(a, b int) int {
 	}
 }
 
-// TestLines: what a killed program has left unfinished is no obstacle.
+// A partial line left by a killed process must not affect other lines.
 func TestLines(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "results.jsonl")
 	if empty, err := readLines[judgement](name); err != nil || empty != nil {
@@ -148,7 +148,7 @@ func TestTable(t *testing.T) {
 		{Kind: mutate.DropCall, Package: "broker", Runs: 400, Seeds: 500},
 		{Kind: mutate.DropCall, Package: "broker", Runs: 400, Seeds: 500, Differed: 1},
 		{Kind: mutate.DropCall, Package: "replica", Seeds: 100},
-	}, (&sample{budget: 500}).judged)
+	}, (&sample{budget: 500}).finished)
 	const want = `
                                             found within runs     by  by nothing
                                       made     10   100  1500  tests    all unreached no change

@@ -28,7 +28,7 @@ func main() {
 	flag.Parse()
 	if s.count > 0 {
 		s.only, s.budget = *only, cmp.Or(*budget, 1500)
-		if err := s.visit(); err != nil {
+		if err := s.run(); err != nil {
 			fmt.Fprintln(os.Stderr, "museum:", err)
 			os.Exit(1)
 		}
@@ -36,7 +36,7 @@ func main() {
 	}
 	m := &museum{known: *known, write: *write, budget: cmp.Or(*budget, 1000),
 		jobs: cmp.Or(max(s.jobs, 0), runtime.GOMAXPROCS(0))}
-	run := m.visit
+	run := m.run
 	if *diff {
 		run = printDiffs
 	}
@@ -49,7 +49,7 @@ func main() {
 	}
 }
 
-// summary is the first two lines of a reason: who, and the first violation.
+// summary returns the first two lines of a failure reason: its origin and the first violation.
 func summary(reason string) string {
 	lines := strings.SplitN(reason, "\n", 3)
 	text := strings.Join(lines[:min(2, len(lines))], " ")

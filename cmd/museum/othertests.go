@@ -17,24 +17,24 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// testsLast is how long the tests of one package may take.
-const testsLast = "5m"
+// testTimeout bounds the tests of one package.
+const testTimeout = "5m"
 
 // longTests makes tests run at full size; see internal/base/suite.
 const longTests = "LONG_TESTS=1"
 
-// otherTests judges mutations by the tests of the package that holds them and of those
-// that import it, without those of the simulator.
+// otherTests evaluates a mutation with the Go tests of its package and of the packages that import
+// it, excluding the simulator's.
 type otherTests struct {
 	lock sync.Mutex
-	// users are the packages whose tests or code import a package, by its path.
-	users map[string][]string
+	// importers maps an import path to the packages whose code or tests import it.
+	importers map[string][]string
 }
 
-// judge runs the tests.
+// judge runs the tests with the mutation applied and records the outcome in j.
 func (o *otherTests) judge(ctx context.Context, dir string, m *mutate.Mutation, source []byte,
 	j *judgement) error {
-	users, err := o.usersOf(m.Package)
+	importers, err := o.importersOf(m.Package)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (o *otherTests) judge(ctx context.Context, dir string, m *mutate.Mutation, 
 	if err != nil {
 		return err
 	}
-	for _, p := range append([]string{m.Package}, users...) {
+	for _, p := range append([]string{m.Package}, importers...) {
 		failed, err := runTests(ctx, p, "-overlay", overlay)
 		if err != nil {
 			return err
@@ -56,8 +56,8 @@ func (o *otherTests) judge(ctx context.Context, dir string, m *mutate.Mutation, 
 		if failed == "" {
 			continue
 		}
-		// What fails without the mutation, too, proves nothing. The go command remembers
-		// the result, so it is no second run for the next mutation.
+		// A test that also fails without the mutation proves nothing. The go command caches a passing
+		// result, so later mutations do not repeat this run.
 		if clean, err := runTests(ctx, p); err != nil || clean == "" {
 			j.Test = strings.TrimPrefix(p, "odradek/") + " " + failed
 			return err
@@ -68,9 +68,9 @@ func (o *otherTests) judge(ctx context.Context, dir string, m *mutate.Mutation, 
 
 var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)|^(panic: .*)`)
 
-// runTests returns the first test of a package that fails, or "".
+// runTests runs a package's tests and returns the first failure, or "".
 func runTests(ctx context.Context, path string, flags ...string) (string, error) {
-	args := append([]string{"test", "-failfast", "-timeout", testsLast}, flags...)
+	args := append([]string{"test", "-failfast", "-timeout", testTimeout}, flags...)
 	command := exec.CommandContext(ctx, "go", append(args, path)...)
 	command.Env = append(command.Environ(), longTests)
 	out, err := command.CombinedOutput()
@@ -95,26 +95,26 @@ func firstFailure(out []byte) string {
 	return firstLine(out)
 }
 
-// usersOf are the packages whose tests may notice a mutation of another.
-func (o *otherTests) usersOf(path string) ([]string, error) {
+// importersOf returns the packages whose tests may detect a mutation in the package at path.
+func (o *otherTests) importersOf(path string) ([]string, error) {
 	o.lock.Lock()
 	defer o.lock.Unlock()
-	if o.users != nil {
-		return o.users[path], nil
+	if o.importers != nil {
+		return o.importers[path], nil
 	}
 	out, err := exec.Command("go", "list",
 		"-json=ImportPath,Imports,TestImports,XTestImports", "./...").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
-	o.users = map[string][]string{}
+	o.importers = map[string][]string{}
 	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
 		var p struct {
 			ImportPath                         string
 			Imports, TestImports, XTestImports []string
 		}
 		if err := decoder.Decode(&p); errors.Is(err, io.EOF) {
-			return o.users[path], nil
+			return o.importers[path], nil
 		} else if err != nil {
 			return nil, fmt.Errorf("go list: %w", err)
 		}
@@ -126,7 +126,7 @@ func (o *otherTests) usersOf(path string) ([]string, error) {
 		slices.Sort(imports)
 		for _, imported := range slices.Compact(imports) {
 			if imported != p.ImportPath {
-				o.users[imported] = append(o.users[imported], p.ImportPath)
+				o.importers[imported] = append(o.importers[imported], p.ImportPath)
 			}
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestOtherTests breaks a search in core/order, which its own tests notice, and judges the
-// same place without a change, which they do not.
+// TestOtherTests checks that the tests of core/order detect a negated condition, and pass when the
+// mutation changes nothing.
 func TestOtherTests(t *testing.T) {
 	suite.LongOnly(t)
 	t.Chdir("../..")
@@ -23,8 +23,8 @@ func TestOtherTests(t *testing.T) {
 		}
 		source := packages[0].Source(m.File)
 		j := &judgement{}
-		// Nobody uses the package, as far as this test is concerned.
-		o := &otherTests{users: map[string][]string{}}
+		// Pretend that the package has no importers.
+		o := &otherTests{importers: map[string][]string{}}
 		if err := o.judge(t.Context(), t.TempDir(), m, source, j); err != nil {
 			t.Fatal(err)
 		}

@@ -5,24 +5,24 @@ import (
 	"strings"
 )
 
-// patchContext is how many lines stand around a change, as git has it.
+// patchContext is the number of context lines around a change, as in git.
 const patchContext = 3
 
-// patch is the difference of two versions of a file that differ in one place, in the form
-// that git apply takes.
+// patch returns a unified diff for git apply between two versions of a file that differ in one
+// place.
 func patch(name string, before, after []byte) string {
 	old, changed := strings.SplitAfter(string(before), "\n"), strings.SplitAfter(string(after), "\n")
 	first := 0
 	for first < min(len(old), len(changed)) && old[first] == changed[first] {
 		first++
 	}
-	last := 0 // how many lines are the same at the end
+	last := 0 // length of the common suffix, in lines
 	for last < min(len(old), len(changed))-first &&
 		old[len(old)-1-last] == changed[len(changed)-1-last] {
 		last++
 	}
 	from := max(first-patchContext, 0)
-	// What follows the last line break is no line.
+	// Exclude the empty element after the final newline.
 	to := min(len(old)-last+patchContext, len(old)-1)
 	end := to + len(changed) - len(old)
 	var b strings.Builder

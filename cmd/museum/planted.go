@@ -10,21 +10,21 @@ import (
 	"sync/atomic"
 )
 
-// museum looks for the bugs of breaksDir.
+// museum checks that the simulator detects the planted bugs in breaksDir.
 type museum struct {
-	// known: the seeds of knownFile are tried first. write: those found anew are entered there.
+	// known tries the seeds in knownFile first. write records newly found seeds there.
 	known, write bool
 	budget       uint64
 	jobs         int
-	// shared contains most bugs. It behaves correctly if the number 0 is enabled.
+	// shared is the build that contains most bugs. With bug number 0 it behaves correctly.
 	shared build
 	tests  directedTests
-	// failed is set when a bug was not found, or a known seed fails without its bug.
+	// failed is set if a bug survives, or if a known seed also fails without its bug.
 	failed atomic.Bool
 }
 
-// visit looks for every bug whose name begins with one of some prefixes.
-func (m *museum) visit(prefixes []string) error {
+// run checks every bug whose name starts with one of the prefixes.
+func (m *museum) run(prefixes []string) error {
 	dir, err := os.MkdirTemp("", "museum-")
 	if err != nil {
 		return err
@@ -43,46 +43,46 @@ func (m *museum) visit(prefixes []string) error {
 		return err
 	}
 	fmt.Printf(rowFormat, "bug", "seed", "result")
-	told := make([]bool, len(bugs))
+	reported := make([]bool, len(bugs))
 	var taken atomic.Int64
 	err = inParallel(m.jobs, func() (err error) {
 		for i := taken.Add(1) - 1; i < int64(len(bugs)) && err == nil; i = taken.Add(1) - 1 {
 			if b := bugs[i]; b.problem != nil {
-				told[i] = true
+				reported[i] = true
 				m.fail(b, summary(b.problem.Error()))
 			} else if b.test != "" {
-				told[i], err = true, m.tryTest(b)
+				reported[i], err = true, m.tryTest(b)
 			} else if known, has := seeds[b.name]; has && m.known {
-				told[i], err = m.tryKnown(b, known)
+				reported[i], err = m.tryKnown(b, known)
 			}
 		}
 		return err
 	})
 	for i, b := range bugs {
-		if !told[i] && err == nil {
+		if !reported[i] && err == nil {
 			err = m.search(b)
 		}
 	}
 	return err
 }
 
-// rowFormat is for a bug, the seed that found it, and what the run said.
+// rowFormat formats a bug's name, the seed that detected it, and the failure.
 const rowFormat = "%-36s %6v  %s\n"
 
-func (m *museum) fail(b *bug, why string) {
+func (m *museum) fail(b *bug, reason string) {
 	m.failed.Store(true)
-	fmt.Printf(rowFormat, b.name, "-", why)
+	fmt.Printf(rowFormat, b.name, "-", reason)
 }
 
-// tryKnown runs the known seeds of a bug, and reports whether one fails. It must pass without the
-// bug, or it proves nothing.
+// tryKnown runs a bug's known seeds and reports whether one fails. That seed must also pass without
+// the bug, or it proves nothing.
 func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 	for seed := seeds.first; seed <= seeds.last; seed++ {
 		with, err := runOnce(b.binary, seed, b.number, b.runs)
 		if err != nil {
 			return false, err
 		}
-		if !b.runs.finds(with) {
+		if !b.runs.detects(with) {
 			continue
 		}
 		without, err := runOnce(m.shared.binary, seed, 0, b.runs.withAllRules())
@@ -90,19 +90,19 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 			return false, err
 		}
 		if without.Verdict == "pass" {
-			fmt.Printf(rowFormat, b.name, seed, with.said())
+			fmt.Printf(rowFormat, b.name, seed, with.failure())
 		} else {
-			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, without.said()))
+			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, without.failure()))
 		}
 		return true, nil
 	}
 	return false, nil
 }
 
-// search looks for the lowest seed within the budget that fails with a bug and passes without it.
+// search finds the lowest seed within the budget that fails with a bug and passes without it.
 func (m *museum) search(b *bug) error {
 	var lock sync.Mutex
-	var lowest *answer
+	var lowest *runResult
 	var taken atomic.Uint64
 	err := inParallel(m.jobs, func() error {
 		for {
@@ -110,8 +110,8 @@ func (m *museum) search(b *bug) error {
 			if with == nil {
 				return err
 			}
-			if with.Verdict == "endless" || !b.runs.finds(*with) {
-				continue // the largest healthy runs come near the limits, too
+			if with.Verdict == "endless" || !b.runs.detects(*with) {
+				continue // the largest healthy runs also come close to the limits
 			}
 			without, err := runOnce(m.shared.binary, with.Seed, 0, b.runs.withAllRules())
 			if err != nil {
@@ -119,7 +119,7 @@ func (m *museum) search(b *bug) error {
 			}
 			if without.Verdict != "pass" {
 				fmt.Fprintf(os.Stderr, "museum: seed %d with %v fails without a bug: %s\n",
-					with.Seed, b.runs, without.said())
+					with.Seed, b.runs, without.failure())
 				continue
 			}
 			taken.Store(m.budget)
@@ -136,55 +136,55 @@ func (m *museum) search(b *bug) error {
 	case lowest == nil:
 		m.fail(b, fmt.Sprintf("survived %d seeds", m.budget))
 	case m.write:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+lowest.said())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+lowest.failure())
 		err = writeSeed(knownFile, b.name, lowest.Seed)
 	case m.known:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+lowest.said())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+lowest.failure())
 	default:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, lowest.said())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, lowest.failure())
 	}
 	return err
 }
 
-// nextFailure runs seeds that nobody has taken until one finds a bug or ends the process; nil when
-// the budget is used up.
-func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*answer, error) {
+// nextFailure claims and runs seeds until one detects the bug or terminates the process. It returns
+// nil when the budget is exhausted.
+func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*runResult, error) {
 	p, err := startProcess(context.Background(), b.binary)
 	if err != nil {
 		return nil, err
 	}
-	defer p.end()
+	defer p.kill()
 	for seed := taken.Add(1); seed <= m.budget; seed = taken.Add(1) {
-		a, err := p.run(seed, cleanRunMost, b.runs, b.number)
+		a, err := p.run(seed, runCPUMax, b.runs, b.number)
 		if err != nil {
 			return nil, err
 		}
-		if b.runs.finds(a) || a.ended() {
+		if b.runs.detects(a) || a.killedProcess() {
 			return &a, nil
 		}
 	}
 	return nil, nil
 }
 
-// runOnce makes a run in a process of its own.
-func runOnce(binary string, seed uint64, number int, runs runKind) (answer, error) {
+// runOnce runs one seed in a new process.
+func runOnce(binary string, seed uint64, number int, runs runKind) (runResult, error) {
 	p, err := startProcess(context.Background(), binary)
 	if err != nil {
-		return answer{}, err
+		return runResult{}, err
 	}
-	defer p.end()
-	return p.run(seed, cleanRunMost, runs, number)
+	defer p.kill()
+	return p.run(seed, runCPUMax, runs, number)
 }
 
-// ended reports whether a run was the last of its process.
-func (a *answer) ended() bool { return a.Verdict == "endless" || a.Verdict == "died" }
+// killedProcess reports whether the run terminated its process.
+func (r *runResult) killedProcess() bool { return r.Verdict == "endless" || r.Verdict == "died" }
 
-// said is why a run did not pass, in one line.
-func (a *answer) said() string {
-	if a.Verdict == "fail" {
-		return cmp.Or(summary(a.Reason), a.Verdict)
+// failure returns a one-line description of why the run did not pass.
+func (r *runResult) failure() string {
+	if r.Verdict == "fail" {
+		return cmp.Or(summary(r.Reason), r.Verdict)
 	}
-	return a.Verdict + ": " + summary(a.Reason)
+	return r.Verdict + ": " + summary(r.Reason)
 }
 
 // inParallel calls work on several goroutines and waits for them.

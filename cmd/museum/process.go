@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// answer is what cmd/museum/seeds says about a run.
-type answer struct {
+// runResult is the output of cmd/museum/seeds for one run.
+type runResult struct {
 	Seed    uint64 `json:"seed"`
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
@@ -26,27 +26,28 @@ type answer struct {
 	Reached []byte `json:"reached,omitempty"`
 }
 
-// runKind is what sim run is told beside the seed. With 0 nodes the seed says how many there are.
+// runKind holds the options of sim run other than the seed. If nodes is 0, the seed determines the
+// number of nodes.
 type runKind struct {
 	nodes    int
 	workload string
-	// rules are the only ones that count, with commas between them; "" for all.
+	// rules is a comma-separated list of the rules that count. Empty means all.
 	rules string
 }
 
-// finds reports whether a run has failed, and by a rule that counts.
-func (k runKind) finds(a answer) bool {
+// detects reports whether a run failed on a rule that counts.
+func (k runKind) detects(a runResult) bool {
 	return a.Verdict != "pass" &&
 		(k.rules == "" || slices.Contains(strings.Split(k.rules, ","), a.Rule))
 }
 
-// withAllRules is the same kind of run, in which every rule counts.
+// withAllRules returns a copy of k in which every rule counts.
 func (k runKind) withAllRules() runKind { return runKind{nodes: k.nodes, workload: k.workload} }
 
-// anyRun is what sim run makes when it is told nothing.
-func anyRun() runKind { return runKind{workload: "mixed"} }
+// defaultRun returns the default options of sim run.
+func defaultRun() runKind { return runKind{workload: "mixed"} }
 
-// String is the flags of sim run.
+// String returns the corresponding flags of sim run.
 func (k runKind) String() string {
 	return fmt.Sprintf("--nodes %d --workload %s", k.nodes, k.workload)
 }
@@ -56,15 +57,15 @@ type process struct {
 	command *exec.Cmd
 	in      io.WriteCloser
 	out     *bufio.Scanner
-	errs    bytes.Buffer
+	stderr  bytes.Buffer
 }
 
 func startProcess(ctx context.Context, binary string) (*process, error) {
 	p := &process{command: exec.CommandContext(ctx, binary)}
-	// One run after the other on one thread, with a collector that has room: that is
-	// the most runs for a processor's time.
+	// Sequential runs on one thread with infrequent garbage collection give the most runs per CPU
+	// second.
 	p.command.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
-	p.command.Stderr = &p.errs
+	p.command.Stderr = &p.stderr
 	var err error
 	if p.in, err = p.command.StdinPipe(); err != nil {
 		return nil, err
@@ -78,30 +79,30 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 	return p, p.command.Start()
 }
 
-// run makes one run, with some mutations; the number zero is none. A process that ends
-// without an answer was ended by the broker's own code, in a way that no program can
-// recover from.
-func (p *process) run(seed uint64, most time.Duration, k runKind, numbers ...int) (answer, error) {
+// run runs one seed with the given mutations enabled. The number 0 means none. If the process exits
+// without a result, the broker's code crashed it unrecoverably and the verdict is "died".
+func (p *process) run(seed uint64, cpuLimit time.Duration, k runKind,
+	numbers ...int) (runResult, error) {
 	mutations := "0"
 	for _, number := range numbers {
 		mutations += fmt.Sprint(",", number)
 	}
-	_, err := fmt.Fprintln(p.in, seed, most.Milliseconds(), mutations, k.nodes, k.workload,
+	_, err := fmt.Fprintln(p.in, seed, cpuLimit.Milliseconds(), mutations, k.nodes, k.workload,
 		cmp.Or(k.rules, "all"))
 	if err != nil {
-		return answer{}, err
+		return runResult{}, err
 	}
 	if !p.out.Scan() {
-		p.end()
-		return answer{Seed: seed, Verdict: "died", Reason: firstLine(p.errs.Bytes())}, nil
+		p.kill()
+		return runResult{Seed: seed, Verdict: "died", Reason: firstLine(p.stderr.Bytes())}, nil
 	}
-	var a answer
+	var a runResult
 	err = json.Unmarshal(p.out.Bytes(), &a)
 	return a, err
 }
 
-// end stops the process, also in the middle of a run.
-func (p *process) end() {
-	_ = p.command.Process.Kill() // it may have ended by itself
-	_ = p.command.Wait()         // killed, or ended: nothing is left to know
+// kill stops the process, even during a run.
+func (p *process) kill() {
+	_ = p.command.Process.Kill() // it may have exited already
+	_ = p.command.Wait()         // the exit status is irrelevant
 }

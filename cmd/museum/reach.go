@@ -16,35 +16,35 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// cleanRunMost is the processor time that a run of the tree without mutations may take.
-const cleanRunMost = 5 * time.Minute
+// runCPUMax is the CPU time limit of a run that has no baseline to compare with.
+const runCPUMax = 5 * time.Minute
 
-// reach knows, of the tree without mutations, what each seed comes to and which code it
-// reaches. A run is the same, event for event, until it reaches a mutation: a seed that
-// does not reach it need not be run.
+// seedCoverage holds each seed's result and code coverage on the unmutated tree. A mutated run is
+// identical to its baseline until it reaches the mutation, so seeds that never reach it can be
+// skipped.
 //
-// It finds out when it is asked, and remembers in the user's cache directory, by what the
-// program that makes the runs is made of.
-type reach struct {
+// Seeds are measured on demand. The results are cached in the user's cache directory, keyed by a
+// hash of the seeds binary.
+type seedCoverage struct {
 	packages []*mutate.Package
 	dir      string
 	jobs     int
 
 	lock   sync.Mutex
 	cache  *os.File
-	binary string // with counters; built when it is needed
+	binary string // instrumented; built on demand
 	blocks []block
-	runs   map[uint64]answer
+	runs   map[uint64]runResult
 }
 
-// openReach prepares a reach; dir is for its own use.
-func openReach(packages []*mutate.Package, dir string, jobs int) (*reach, error) {
-	r := &reach{packages: packages, dir: dir, jobs: jobs, runs: map[uint64]answer{}}
-	clean, err := buildSeeds(dir, nil)
+// openCoverage loads the cached coverage. dir is a scratch directory.
+func openCoverage(packages []*mutate.Package, dir string, jobs int) (*seedCoverage, error) {
+	r := &seedCoverage{packages: packages, dir: dir, jobs: jobs, runs: map[uint64]runResult{}}
+	baseline, err := buildSeeds(dir, nil)
 	if err != nil {
 		return nil, err
 	}
-	program, err := os.ReadFile(clean.binary)
+	program, err := os.ReadFile(baseline.binary)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func openReach(packages []*mutate.Package, dir string, jobs int) (*reach, error)
 		return nil, err
 	}
 	name := filepath.Join(home, hex.EncodeToString(sum[:8]))
-	known, err := readLines[answer](name + ".jsonl")
+	known, err := readLines[runResult](name + ".jsonl")
 	if err != nil {
 		return nil, err
 	}
@@ -64,12 +64,12 @@ func openReach(packages []*mutate.Package, dir string, jobs int) (*reach, error)
 	if r.cache, err = openLines(name + ".jsonl"); err != nil {
 		return nil, err
 	}
-	return r, r.readBlocks(name + "-" + r.sources() + ".jsonl")
+	return r, r.readBlocks(name + "-" + r.sourceHash() + ".jsonl")
 }
 
-// sources names the text of the packages: a variable with a longer name moves blocks, and
-// leaves the program as it was.
-func (r *reach) sources() string {
+// sourceHash returns a hash of the packages' source text. The binary's hash is not enough for
+// blocks: renaming a variable can move them without changing the binary.
+func (r *seedCoverage) sourceHash() string {
 	hash := sha256.New()
 	for _, p := range r.packages {
 		for _, name := range p.Files() {
@@ -79,8 +79,8 @@ func (r *reach) sources() string {
 	return hex.EncodeToString(hash.Sum(nil)[:8])
 }
 
-// cacheDir is the directory of what is known about trees. What was not written to for a
-// week is removed: it is about a tree that has changed since.
+// cacheDir returns the coverage cache directory. It deletes files that have not been modified for a
+// week, because they describe outdated trees.
 func cacheDir() (string, error) {
 	home, err := os.UserCacheDir()
 	if err != nil {
@@ -99,15 +99,15 @@ func cacheDir() (string, error) {
 		if err == nil && time.Since(info.ModTime()) > 7*24*time.Hour {
 			err = os.Remove(filepath.Join(home, entry.Name()))
 		}
-		if err != nil && !errors.Is(err, os.ErrNotExist) { // another museum was faster
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // a concurrent museum may have deleted it
 			return "", err
 		}
 	}
 	return home, nil
 }
 
-// readBlocks reads the blocks from a file, or finds them and writes it.
-func (r *reach) readBlocks(name string) (err error) {
+// readBlocks loads the blocks from a cache file, or computes them and writes the file.
+func (r *seedCoverage) readBlocks(name string) (err error) {
 	if r.blocks, err = readLines[block](name); err != nil || len(r.blocks) > 0 {
 		return err
 	}
@@ -120,15 +120,15 @@ func (r *reach) readBlocks(name string) (err error) {
 			return err
 		}
 	}
-	// A file that is only half there would shift the counters.
+	// Write atomically, because a partial file would misalign the counters.
 	if err := os.WriteFile(name+".new", text.Bytes(), 0o644); err != nil {
 		return err
 	}
 	return os.Rename(name+".new", name)
 }
 
-// build builds the program that counts what it reaches.
-func (r *reach) build() error {
+// build builds the seeds program with coverage counters.
+func (r *seedCoverage) build() error {
 	replaced, blocks, err := instrument(r.packages)
 	if err != nil {
 		return err
@@ -143,8 +143,8 @@ func (r *reach) build() error {
 	return err
 }
 
-// learn runs the seeds [from, to] that are not known yet.
-func (r *reach) learn(ctx context.Context, from, to uint64) error {
+// measure runs the seeds in [from, to] that are not cached yet.
+func (r *seedCoverage) measure(ctx context.Context, from, to uint64) error {
 	r.lock.Lock()
 	defer r.lock.Unlock()
 	seeds := make(chan uint64, to-from+1)
@@ -163,13 +163,13 @@ func (r *reach) learn(ctx context.Context, from, to uint64) error {
 		}
 	}
 	fmt.Printf("# measuring the coverage of %d seeds\n", len(seeds))
-	answers, failed := make(chan answer), make(chan error, r.jobs)
+	results, failed := make(chan runResult), make(chan error, r.jobs)
 	for range r.jobs {
-		go func() { failed <- r.follow(ctx, seeds, answers) }()
+		go func() { failed <- r.runSeeds(ctx, seeds, results) }()
 	}
 	for left := r.jobs; left > 0; {
 		select {
-		case a := <-answers:
+		case a := <-results:
 			r.runs[a.Seed] = a
 			if err := appendLine(r.cache, a); err != nil {
 				return err
@@ -183,23 +183,24 @@ func (r *reach) learn(ctx context.Context, from, to uint64) error {
 	return nil
 }
 
-// follow runs seeds with one process.
-func (r *reach) follow(ctx context.Context, seeds <-chan uint64, answers chan<- answer) error {
+// runSeeds runs seeds in one process and sends their results.
+func (r *seedCoverage) runSeeds(ctx context.Context, seeds <-chan uint64,
+	results chan<- runResult) error {
 	p, err := startProcess(ctx, r.binary)
 	if err != nil {
 		return err
 	}
-	defer p.end()
+	defer p.kill()
 	for seed := range seeds {
-		a, err := p.run(seed, cleanRunMost, anyRun())
-		if err == nil && a.ended() {
+		a, err := p.run(seed, runCPUMax, defaultRun())
+		if err == nil && a.killedProcess() {
 			err = fmt.Errorf("seed %d of the tree without mutations: %s", seed, a.Reason)
 		}
 		if err != nil {
 			return err
 		}
 		select {
-		case answers <- a:
+		case results <- a:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -207,9 +208,9 @@ func (r *reach) follow(ctx context.Context, seeds <-chan uint64, answers chan<- 
 	return nil
 }
 
-// reaching returns the runs with seeds [from, to] that reach a mutation and pass without
-// it: others prove nothing.
-func (r *reach) reaching(m *mutate.Mutation, from, to uint64) (runs []answer) {
+// reaching returns the baseline runs in [from, to] that reach a mutation. It omits failing
+// baselines, which prove nothing.
+func (r *seedCoverage) reaching(m *mutate.Mutation, from, to uint64) (runs []runResult) {
 	r.lock.Lock()
 	defer r.lock.Unlock()
 	counters := countersOf(r.blocks, m)
@@ -230,12 +231,13 @@ func hasAny(reached []byte, counters []int) bool {
 	return false
 }
 
-// countersOf are the counters of which one is above zero in each run that reaches a
-// mutation: that of the smallest block around it, or, between blocks, all of the function.
+// countersOf returns a set of counters, at least one of which is nonzero in every run that reaches
+// a mutation. It is the counter of the innermost enclosing block or, for a mutation between blocks,
+// all counters of the function.
 func countersOf(blocks []block, m *mutate.Mutation) []int {
-	at := place{m.At.Line, m.At.Column}
-	from := place{m.FunctionFrom.Line, m.FunctionFrom.Column}
-	to := place{m.FunctionTo.Line, m.FunctionTo.Column}
+	at := position{m.At.Line, m.At.Column}
+	from := position{m.FunctionFrom.Line, m.FunctionFrom.Column}
+	to := position{m.FunctionTo.Line, m.FunctionTo.Column}
 	var all []int
 	smallest := -1
 	for i, b := range blocks {

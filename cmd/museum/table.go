@@ -8,21 +8,22 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// tally counts what became of some mutations.
+// tally counts the outcomes of a set of mutations.
 type tally struct {
-	made int
-	// within counts those found by so many runs; see bounds.
+	total int
+	// within[i] counts the mutations detected within bounds[i] runs.
 	within [3]int
 	tests  int
-	// nothing noticed them; same of these, as far as a run could tell, are no change.
-	nothing, same, unreached int
+	// survived counts the undetected mutations. Of those, unchanged altered no run, and unreached were
+	// never executed.
+	survived, unchanged, unreached int
 }
 
-// bounds are the numbers of runs that the table tells apart.
+// bounds are the run counts of the table's columns.
 var bounds = [3]int{10, 100, 1500}
 
 func (t *tally) add(j *judgement) {
-	t.made++
+	t.total++
 	for i, bound := range bounds {
 		if j.Found && j.Runs <= bound {
 			t.within[i]++
@@ -33,20 +34,19 @@ func (t *tally) add(j *judgement) {
 	case j.Test != "":
 		t.tests++
 	default:
-		t.nothing++
+		t.survived++
 		if j.Runs == 0 {
 			t.unreached++
 		} else if j.Differed == 0 {
-			t.same++
+			t.unchanged++
 		}
 	}
 }
 
-// printTable prints what became of the mutations, by kind and by package. Those that are
-// not judged yet are left out, and counted.
-func printTable(out io.Writer, judgements []*judgement, judged func(*judgement) bool) {
+// printTable prints the outcomes by kind and by package. Unfinished mutations are only counted.
+func printTable(out io.Writer, judgements []*judgement, finished func(*judgement) bool) {
 	kinds, packages := map[string]*tally{}, map[string]*tally{}
-	whole, open := &tally{}, 0
+	overall, pending := &tally{}, 0
 	add := func(to map[string]*tally, name string, j *judgement) {
 		if to[name] == nil {
 			to[name] = &tally{}
@@ -54,13 +54,13 @@ func printTable(out io.Writer, judgements []*judgement, judged func(*judgement) 
 		to[name].add(j)
 	}
 	for _, j := range judgements {
-		if !judged(j) {
-			open++
+		if !finished(j) {
+			pending++
 			continue
 		}
 		add(kinds, string(j.Kind), j)
 		add(packages, j.Package, j)
-		whole.add(j)
+		overall.add(j)
 	}
 	fmt.Fprintf(out, "\n%-36s %5s  %17s  %5s  %s\n", "", "", "found within runs", "by", "by nothing")
 	fmt.Fprintf(out, "%-36s %5s  %5d %5d %5d  %5s  %5s %9s %9s\n", "", "made", bounds[0],
@@ -78,21 +78,21 @@ func printTable(out io.Writer, judgements []*judgement, judged func(*judgement) 
 		packages[name].print(out, name)
 	}
 	fmt.Fprintln(out)
-	whole.print(out, "all")
-	if open > 0 {
-		fmt.Fprintf(out, "%d more are not judged yet\n", open)
+	overall.print(out, "all")
+	if pending > 0 {
+		fmt.Fprintf(out, "%d more are not judged yet\n", pending)
 	}
 }
 
 func (t *tally) print(out io.Writer, name string) {
 	if t != nil {
-		fmt.Fprintf(out, "%-36s %5d  %5d %5d %5d  %5d  %5d %9d %9d\n", name, t.made, t.within[0],
-			t.within[1], t.within[2], t.tests, t.nothing, t.unreached, t.same)
+		fmt.Fprintf(out, "%-36s %5d  %5d %5d %5d  %5d  %5d %9d %9d\n", name, t.total, t.within[0],
+			t.within[1], t.within[2], t.tests, t.survived, t.unreached, t.unchanged)
 	}
 }
 
-// printSurvivors prints those that nothing has found, for somebody who judges whether each
-// is the same program or a hole.
+// printSurvivors prints the undetected mutations, so that a developer can decide whether each is
+// equivalent to the original or reveals a gap in the tests.
 func printSurvivors(out io.Writer, judgements []*judgement) {
 	for _, j := range judgements {
 		if !j.Found && j.Test == "" && (j.Seeds > 0 || j.Runs > 0) {

@@ -7,15 +7,15 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// Most of the time would go to mutations that runs reach and that change nothing in them. So those
-// that have seldom made a difference are tried together. If the run has the same hash as without
-// any, none of them has changed it; else each half of them is tried. A mutation is only ever found,
-// or said to differ, by a run that has no other.
+// Most of the time would be spent on mutations that are reached but do not change the run.
+// Mutations that have rarely made a difference are therefore tested in groups. If the run's hash
+// matches the baseline, none of them changed it. Otherwise the group is bisected. A failure or
+// difference is only ever attributed to a mutation that ran alone.
 
-// A mutation is quiet if it has changed one of quietOneIn runs at most.
+// A mutation is quiet if it has changed at most one in quietOneIn runs.
 const quietOneIn = 8
 
-// candidate is a mutation that is being judged, and the number by which the program has it.
+// candidate is a mutation under evaluation, with the number that enables it in the build.
 type candidate struct {
 	*judgement
 	mutation *mutate.Mutation
@@ -24,33 +24,34 @@ type candidate struct {
 
 func (c *candidate) quiet() bool { return c.Runs > 0 && c.Differed*quietOneIn <= c.Runs }
 
-// sharesFunction reports whether a program can have only one of two mutations at a time.
+// sharesFunction reports whether two mutations are in the same function, in which case they cannot
+// be enabled together.
 func (c *candidate) sharesFunction(other *candidate) bool {
 	return c.mutation.FunctionFrom == other.mutation.FunctionFrom
 }
 
-// trial is a run without mutations, and those that it reaches.
+// trial is a baseline run and the mutations that it reaches.
 type trial struct {
-	clean   answer
-	reached []*candidate
-	// lock guards the judgements: other trials go on at the same time.
+	baseline runResult
+	reached  []*candidate
+	// lock guards the judgements, which concurrent trials share.
 	lock *sync.Mutex
 }
 
-// rerun makes a run again, with the mutations of some numbers.
-type rerun func(clean answer, numbers []int) (answer, error)
+// rerun repeats a baseline run with the given mutations enabled.
+type rerun func(baseline runResult, numbers []int) (runResult, error)
 
-// judge enters what the run comes to with each mutation that is not judged yet.
-func (t *trial) judge(run rerun, judged func(*judgement) bool) error {
+// judge runs the seed with each unfinished mutation and records the results.
+func (t *trial) judge(run rerun, finished func(*judgement) bool) error {
 	var together [][]*candidate
 	for _, c := range t.reached {
 		t.lock.Lock()
-		over, quiet := judged(c.judgement), c.quiet()
+		done, quiet := finished(c.judgement), c.quiet()
 		t.lock.Unlock()
 		switch {
-		case over:
+		case done:
 		case quiet:
-			together = joined(together, c)
+			together = addToGroup(together, c)
 		default:
 			if err := t.try(run, []*candidate{c}); err != nil {
 				return err
@@ -65,8 +66,8 @@ func (t *trial) judge(run rerun, judged func(*judgement) bool) error {
 	return nil
 }
 
-// joined adds a mutation to the first group that has none in its function.
-func joined(groups [][]*candidate, c *candidate) [][]*candidate {
+// addToGroup adds a mutation to the first group that has no other mutation in the same function.
+func addToGroup(groups [][]*candidate, c *candidate) [][]*candidate {
 	for i, group := range groups {
 		if !slices.ContainsFunc(group, c.sharesFunction) {
 			groups[i] = append(group, c)
@@ -76,17 +77,17 @@ func joined(groups [][]*candidate, c *candidate) [][]*candidate {
 	return append(groups, []*candidate{c})
 }
 
-// try makes the run with a group of mutations, and with its halves if that changes anything.
+// try runs the seed with a group of mutations, and bisects the group if the run changes.
 func (t *trial) try(run rerun, group []*candidate) error {
 	var numbers []int
 	for _, c := range group {
 		numbers = append(numbers, c.number)
 	}
-	a, err := run(t.clean, numbers)
+	a, err := run(t.baseline, numbers)
 	if err != nil {
 		return err
 	}
-	if half := len(group) / 2; half > 0 && (a.Hash != t.clean.Hash || a.Verdict != "pass") {
+	if half := len(group) / 2; half > 0 && (a.Hash != t.baseline.Hash || a.Verdict != "pass") {
 		if err := t.try(run, group[:half]); err != nil {
 			return err
 		}
@@ -95,7 +96,7 @@ func (t *trial) try(run rerun, group []*candidate) error {
 	t.lock.Lock()
 	defer t.lock.Unlock()
 	for _, c := range group {
-		c.enter(t.clean, a)
+		c.record(t.baseline, a)
 	}
 	return nil
 }

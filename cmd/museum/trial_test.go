@@ -9,8 +9,8 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// quietOnes are mutations 1 to count, each in a function of its own, that have changed no run yet.
-func quietOnes(count int) (all []*candidate) {
+// quietCandidates returns mutations 1 to count, each in its own function. None has changed a run.
+func quietCandidates(count int) (all []*candidate) {
 	for number := 1; number <= count; number++ {
 		m := &mutate.Mutation{FunctionFrom: token.Position{Line: number}}
 		all = append(all, &candidate{&judgement{Runs: 1}, m, number})
@@ -18,11 +18,11 @@ func quietOnes(count int) (all []*candidate) {
 	return all
 }
 
-// judgeWith judges by runs of which one mutation changes the hash, and another the verdict. It
-// returns the mutations of each run.
+// judgeWith runs a fake trial in which mutation differs changes the hash and mutation fails changes
+// the verdict. It returns the mutations enabled in each run.
 func judgeWith(t *testing.T, all []*candidate, differs, fails int) (runs [][]int) {
-	one := &trial{clean: answer{Seed: 7, Verdict: "pass"}, reached: all, lock: &sync.Mutex{}}
-	err := one.judge(func(a answer, numbers []int) (answer, error) {
+	one := &trial{baseline: runResult{Seed: 7, Verdict: "pass"}, reached: all, lock: &sync.Mutex{}}
+	err := one.judge(func(a runResult, numbers []int) (runResult, error) {
 		runs = append(runs, numbers)
 		if slices.Contains(numbers, differs) {
 			a.Hash = "another"
@@ -38,14 +38,14 @@ func judgeWith(t *testing.T, all []*candidate, differs, fails int) (runs [][]int
 	return runs
 }
 
-func TestMutationsThatChangeNothingShareARun(t *testing.T) {
-	if runs := judgeWith(t, quietOnes(16), 0, 0); len(runs) != 1 || len(runs[0]) != 16 {
+func TestQuietMutationsShareARun(t *testing.T) {
+	if runs := judgeWith(t, quietCandidates(16), 0, 0); len(runs) != 1 || len(runs[0]) != 16 {
 		t.Errorf("runs with %v", runs)
 	}
 }
 
-func TestEachOfAGroupIsJudgedAsIfAlone(t *testing.T) {
-	all := quietOnes(16)
+func TestBisectionAttributesResults(t *testing.T) {
+	all := quietCandidates(16)
 	judgeWith(t, all, 3, 12)
 	for _, c := range all {
 		if c.Runs != 2 || (c.Differed == 1) != (c.number == 3) || c.Found != (c.number == 12) {
@@ -54,8 +54,8 @@ func TestEachOfAGroupIsJudgedAsIfAlone(t *testing.T) {
 	}
 }
 
-func TestTwoMutationsOfOneFunctionShareNoRun(t *testing.T) {
-	all := quietOnes(3)
+func TestMutationsInOneFunctionRunSeparately(t *testing.T) {
+	all := quietCandidates(3)
 	all[2].mutation = all[0].mutation
 	runs := judgeWith(t, all, 0, 0)
 	if !slices.EqualFunc(runs, [][]int{{1, 2}, {3}}, slices.Equal) {

@@ -52,7 +52,7 @@ func TestReassignToAStoppedBrokerAndCancel(t *testing.T) {
 	first.eventually(t, "tty odradek reassignments throttle", "not throttled")
 }
 
-func TestAPlanIsCheckedAgainstTheLogDirectories(t *testing.T) {
+func TestPlanIsCheckedAgainstLogDirs(t *testing.T) {
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)

@@ -32,12 +32,12 @@ func BenchmarkCreateTopics(b *testing.B) {
 				defer client.Close()
 				clients[i] = client
 			}
-			var made atomic.Int64
+			var created atomic.Int64
 			var all sync.WaitGroup
 			b.ResetTimer()
 			for _, client := range clients {
 				all.Go(func() {
-					for n := made.Add(1); n <= int64(b.N); n = made.Add(1) {
+					for n := created.Add(1); n <= int64(b.N); n = created.Add(1) {
 						if err := createOne(client, fmt.Sprintf("topic-%d", n)); err != nil {
 							b.Error(err)
 							return

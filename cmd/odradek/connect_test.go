@@ -13,7 +13,7 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// startConnect is startCommand for a connect command against b.
+// startConnect starts an `odradek connect` command against b.
 func startConnect(t *testing.T, b *testBroker, args ...string) *testBroker {
 	return startCommand(t, slices.Concat([]string{"connect"}, args, []string{"-b", b.address})...)
 }
@@ -39,7 +39,7 @@ func appendText(t *testing.T, dir, name, text string) string {
 	return file.Name()
 }
 
-func TestConnectRunContinuesWhereItStopped(t *testing.T) {
+func TestConnectRunResumesFromCommittedOffsets(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
 	b, dir := startTestBroker(t), t.TempDir()
@@ -68,7 +68,8 @@ func TestConnectRunContinuesWhereItStopped(t *testing.T) {
 }
 
 // TestConnectWorker runs testdata/connect against a worker with TLS and a password. In a script,
-// API stands for the flags that reach it, and "await TEXT" repeats a command until it prints TEXT.
+// API expands to the worker's connection flags, and "await TEXT" repeats a command until it prints
+// TEXT.
 func TestConnectWorker(t *testing.T) {
 	t.Parallel()
 	script.Run(t, "testdata/connect/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {

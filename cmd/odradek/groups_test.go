@@ -41,7 +41,7 @@ func startGroupConsumer(
 }
 
 // awaitLines waits for the given number of lines, and fails if a consumer exits first.
-func (w *watchedBuffer) awaitLines(t *testing.T, lines int, by ...*groupConsumer) {
+func (w *watchedBuffer) awaitLines(t *testing.T, lines int, consumers ...*groupConsumer) {
 	t.Helper()
 	for strings.Count(w.String(), "\n") < lines {
 		select {
@@ -49,7 +49,7 @@ func (w *watchedBuffer) awaitLines(t *testing.T, lines int, by ...*groupConsumer
 		case <-t.Context().Done():
 			return
 		}
-		for _, f := range by {
+		for _, f := range consumers {
 			select {
 			case status := <-f.status:
 				t.Fatalf("consume exited with status %d: %s", status, f.stderr.String())
@@ -60,11 +60,11 @@ func (w *watchedBuffer) awaitLines(t *testing.T, lines int, by ...*groupConsumer
 }
 
 // stop interrupts the consumer.
-func (f *groupConsumer) stop(t *testing.T) {
+func (c *groupConsumer) stop(t *testing.T) {
 	t.Helper()
-	f.cancel()
-	if status := <-f.status; status != clierr.ExitOK {
-		t.Errorf("consume exited with status %d: %s", status, f.stderr.String())
+	c.cancel()
+	if status := <-c.status; status != clierr.ExitOK {
+		t.Errorf("consume exited with status %d: %s", status, c.stderr.String())
 	}
 }
 
@@ -185,18 +185,18 @@ func TestGroupSurvivesBrokerRestart(t *testing.T) {
 	b.mustRun(t, "a\nb\n", "produce", "work", "-q")
 	read.awaitLines(t, 2, f)
 	b.stop(t)
-	again := restartTestBroker(t, b)
-	again.mustRun(t, "c\nd\n", "produce", "work", "-q")
+	restarted := restartTestBroker(t, b)
+	restarted.mustRun(t, "c\nd\n", "produce", "work", "-q")
 	read.awaitLines(t, 4, f)
 	f.stop(t)
 	if got := strings.Join(strings.Fields(read.String()), ""); got != "abcd" {
 		t.Errorf("got %q, want abcd", got)
 	}
-	state := again.mustRun(t, "", "groups", "describe", "g", "--state")
+	state := restarted.mustRun(t, "", "groups", "describe", "g", "--state")
 	if !strings.Contains(state, "\tEmpty\t") || !strings.HasSuffix(state, "\t0\n") {
 		t.Errorf("final group state: %s", state)
 	}
-	again.stop(t)
+	restarted.stop(t)
 }
 
 // Describing a group whose protocol is disabled explains how to enable the protocol.

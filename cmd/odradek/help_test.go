@@ -34,7 +34,7 @@ func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 			for _, part := range strings.Split(line, "|") {
 				words := splitWords(part)
 				if len(words) > 0 && words[0] == "odradek" {
-					found := parses(t, command.CommandPath(), words[1:])
+					found := checkExample(t, command.CommandPath(), words[1:])
 					own = own || strings.HasPrefix(found+" ", command.CommandPath()+" ")
 				}
 			}
@@ -45,8 +45,9 @@ func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 	})
 }
 
-// parses checks one example line and returns the path of the command it calls.
-func parses(t *testing.T, of string, words []string) string {
+// checkExample checks that an example line parses, and returns the path of the command that it
+// calls.
+func checkExample(t *testing.T, commandPath string, words []string) string {
 	for i, word := range words {
 		if word == ">" {
 			words = words[:i]
@@ -55,16 +56,16 @@ func parses(t *testing.T, of string, words []string) string {
 	}
 	command, rest, err := newRoot(console.New()).Find(words)
 	if err != nil {
-		t.Errorf("%s: example %q: %v", of, words, err)
+		t.Errorf("%s: example %q: %v", commandPath, words, err)
 		return ""
 	}
 	command.InitDefaultVersionFlag()
 	if err := command.ParseFlags(rest); err != nil {
-		t.Errorf("%s: example %q: %v", of, words, err)
+		t.Errorf("%s: example %q: %v", commandPath, words, err)
 	}
 	if command.Args != nil {
 		if err := command.Args(command, command.Flags().Args()); err != nil {
-			t.Errorf("%s: example %q: %v", of, words, err)
+			t.Errorf("%s: example %q: %v", commandPath, words, err)
 		}
 	}
 	return command.CommandPath()

@@ -36,7 +36,7 @@ func TestMoveBetweenLogDirs(t *testing.T) {
 	expect(move+"--cancel", "cancelled 1 move")
 	expect("odradek log-dirs", "TWO\t0\t")
 
-	// A restart resumes a move of ours, and one that Apache Kafka has begun.
+	// A restart resumes both a move that Odradek started and one that Apache Kafka started.
 	expect(move+"a:2 --to TWO --no-wait", "ONE\tTWO")
 	b.stop(t)
 	if err := os.Mkdir(filepath.Join(two, "a-3.0123456789abcdef-future"), 0o700); err != nil {

@@ -58,7 +58,7 @@ func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 	expect("odradek queues describe mail --json", `"workers":0,"backlog":0,"inFlight":0,`)
 }
 
-// --until-empty says why it is waiting, and exits after the suggested repair.
+// --until-empty reports why it is waiting, and exits after the suggested repair.
 func TestWorkExplainsStalledDeadLetters(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -70,9 +70,9 @@ func (f *redriveFixture) expect(line string, parts ...string) {
 	}
 }
 
-// bury writes dead letters for jobs of a topic, two for one partition and then two for the other.
-// An empty value stands for a dead letter without a copy.
-func (f *redriveFixture) bury(topic string, values ...string) {
+// addDeadLetters writes dead letters for jobs of a topic, alternating between its partitions every
+// two jobs. An empty value produces a dead letter without a copy of the job.
+func (f *redriveFixture) addDeadLetters(topic string, values ...string) {
 	var records []*kgo.Record
 	for _, value := range values {
 		record := &kgo.Record{Topic: "dlq.jobs"}
@@ -108,7 +108,8 @@ func numbered(prefix string, count int) (values []string) {
 	return values
 }
 
-// hexJob returns a value that gzip and zstd halve, and that snappy does not shrink.
+// hexJob returns a value that gzip and zstd compress to half its size, and that snappy cannot
+// compress.
 func hexJob(size int) string {
 	data := make([]byte, size/2)
 	rand.Read(data)
@@ -131,12 +132,12 @@ func (f *redriveFixture) redrive(ctx context.Context, options ...kgo.Opt) error 
 		queue.RedriveRequest{Queue: "q", Report: func([]queue.Redriven) error { return nil }})
 }
 
-func TestRedriveSkipsOnlyJobsThatNoCodecFits(t *testing.T) {
+func TestRedriveSkipsOnlyOversizedJobs(t *testing.T) {
 	suite.LongOnly(t)
 	f := newRedriveFixture(t)
 	fits, tooLarge := hexJob(40_000), hexJob(100_000)
 	f.expect("odradek topics alter jobs --config max.message.bytes=30000")
-	f.bury("jobs", "a", fits, "b", tooLarge, "c")
+	f.addDeadLetters("jobs", "a", fits, "b", tooLarge, "c")
 	f.expect("odradek queues redrive q --retry 0:3", "no redrive has passed it", "exit status 1")
 	f.expect("odradek queues redrive q --json", `every codec","deadLetter":"0:3"}`,
 		"republished 4 jobs", "--retry 0:3`", "exit status 1")
@@ -148,7 +149,7 @@ func TestRedriveSkipsOnlyJobsThatNoCodecFits(t *testing.T) {
 	f.expectJobs(false, "a", fits, "b", tooLarge, "c")
 
 	f.expect("odradek topics alter jobs --config cleanup.policy=compact")
-	f.bury("jobs", "no", "key", "either")
+	f.addDeadLetters("jobs", "no", "key", "either")
 	f.expect("odradek queues redrive q", "--retry 0:5-7`", "exit status 1")
 }
 
@@ -156,7 +157,7 @@ func TestConcurrentRedrivesAbortNothing(t *testing.T) {
 	suite.LongOnly(t)
 	f := newRedriveFixture(t, "--group.initial.rebalance.delay.ms", "3000")
 	jobs := numbered("job", 250)
-	f.bury("jobs", jobs...)
+	f.addDeadLetters("jobs", jobs...)
 	var runs sync.WaitGroup
 	for range 3 {
 		runs.Go(func() {
@@ -174,7 +175,7 @@ func TestConcurrentRedrivesAbortNothing(t *testing.T) {
 func TestRedriveFencesAPausedRedrive(t *testing.T) {
 	f := newRedriveFixture(t)
 	jobs := numbered("job", 6)
-	f.bury("jobs", jobs...)
+	f.addDeadLetters("jobs", jobs...)
 	var once sync.Once
 	err := f.redrive(t.Context(), kgo.WithHooks(onWrite(func(key kmsg.Key) {
 		if key == kmsg.Produce {
@@ -205,7 +206,8 @@ func (f *redriveFixture) expireLock() {
 	}
 }
 
-// Each round stops a redrive after one more of its requests, and lets another finish the work.
+// Each round stops a redrive one request later than the previous round, and a second redrive
+// finishes the work.
 func TestStoppedRedriveRepeatsNothing(t *testing.T) {
 	suite.LongOnly(t)
 	for _, how := range []string{"interrupt", "kill"} {
@@ -215,7 +217,7 @@ func TestStoppedRedriveRepeatsNothing(t *testing.T) {
 			for step := range int32(6) {
 				more := numbered(fmt.Sprint(step, "-"), 6)
 				jobs = append(jobs, more...)
-				f.bury("jobs", more...)
+				f.addDeadLetters("jobs", more...)
 				ctx, stop := context.WithCancel(t.Context())
 				var requests atomic.Int32
 				options := []kgo.Opt{kgo.WithHooks(onWrite(func(kmsg.Key) {
@@ -248,7 +250,7 @@ func TestRedriveStopsAtAMissingACL(t *testing.T) {
 	f.expect("odradek topics create other")
 	f.expect("odradek queues alter q --topic other")
 	f.expect("odradek acls allow ANONYMOUS all jobs")
-	f.bury("jobs", "a", "b", "c")
+	f.addDeadLetters("jobs", "a", "b", "c")
 	for _, resource := range []string{"write jobs", "describe jobs",
 		"write --transactional-id q.odradek-redrive", "read --group q.odradek-redrive-commits"} {
 		f.expect("odradek acls deny ANONYMOUS " + resource)
@@ -262,21 +264,21 @@ func TestRedriveStopsAtAMissingACL(t *testing.T) {
 func TestRedriveAfterTopicsAreRecreated(t *testing.T) {
 	suite.LongOnly(t)
 	f := newRedriveFixture(t)
-	f.bury("jobs", "", "a")
+	f.addDeadLetters("jobs", "", "a")
 	f.expect("odradek topics delete jobs")
 	f.eventually(t, "odradek queues redrive q --dry-run", "queue q has no topics")
 	f.expect("odradek queues redrive q", "queue q has no topics", "exit status 1")
 	f.expect("odradek topics create jobs --partitions 2")
 	f.expect(createQueue)
 	f.expect(`printf 'new\n' | odradek produce jobs --partition 0`)
-	f.bury("gone", "b")
+	f.addDeadLetters("gone", "b")
 	f.expect("odradek queues redrive q", "is newer", "the topic does not exist", "republished 1 job",
 		"--retry 0:0,0:2`", "exit status 1")
 
 	f.expect("odradek topics delete dlq.jobs")
 	f.expect(createQueue)
 	f.client = f.newClient()
-	f.bury("jobs", "c", "d", "e")
+	f.addDeadLetters("jobs", "c", "d", "e")
 	f.expect("odradek queues redrive q", "republished 3 jobs")
 	f.expectJobs(false, "new", "a", "c", "d", "e")
 }
@@ -287,7 +289,7 @@ func TestRedriveWithTheOldTransactionProtocol(t *testing.T) {
 	f.expect("odradek features downgrade transaction.version=1 --yes")
 	f.eventually(t, "odradek features describe", "transaction.version\t1")
 	jobs := numbered("job", 150)
-	f.bury("jobs", jobs...)
+	f.addDeadLetters("jobs", jobs...)
 	f.expect("odradek queues redrive q", "republished 150 jobs")
 	f.expectJobs(false, jobs...)
 }
@@ -295,7 +297,7 @@ func TestRedriveWithTheOldTransactionProtocol(t *testing.T) {
 // Older versions store their progress only in the share group.
 func TestRedriveContinuesFromTheShareGroup(t *testing.T) {
 	f := newRedriveFixture(t)
-	f.bury("jobs", "a", "b", "c")
+	f.addDeadLetters("jobs", "a", "b", "c")
 	offsets := kadm.Offsets{}
 	offsets.AddOffset("dlq.jobs", 0, 2, -1)
 	adm := kadm.NewClient(f.client)

@@ -54,7 +54,7 @@ func TestDocumentedCommandsExist(t *testing.T) {
 		}
 		for _, line := range commandLines(string(text)) {
 			words := splitWords(line)
-			if parses(t, path, words[1:]) != "" {
+			if checkExample(t, path, words[1:]) != "" {
 				found++
 			}
 		}

@@ -31,11 +31,11 @@ func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A node that already has metadata does not need a reachable bootstrap server.
-	args := append(keepsOffsets, "--controller.quorum.bootstrap.servers", "127.0.0.1:1")
+	args := append(keepOffsetsFlags, "--controller.quorum.bootstrap.servers", "127.0.0.1:1")
 	first := startTestBrokerAt(t, dir, "127.0.0.1:0", append(args, withControllers(t)...)...)
 	var others []*testBroker
 	for range 2 {
-		args := append(keepsOffsets, withControllers(t)...)
+		args := append(keepOffsetsFlags, withControllers(t)...)
 		others = append(others, startTestBroker(t, append(args, "--join", first.address)...))
 	}
 	if diff := cmp.Diff(want, withoutBrokerConfigs(snapshotOf(t, others[0].address))); diff != "" {
@@ -83,9 +83,9 @@ func moveAll(t *testing.T, adm *kadm.Client, to ...int32) {
 	}
 	var moves kadm.AlterPartitionAssignmentsReq
 	topics.EachPartition(func(p kadm.PartitionDetail) { moves.Assign(p.Topic, p.Partition, to) })
-	answers, err := adm.AlterPartitionAssignments(t.Context(), moves)
+	responses, err := adm.AlterPartitionAssignments(t.Context(), moves)
 	if err == nil {
-		err = answers.Error()
+		err = responses.Error()
 	}
 	if err != nil {
 		t.Fatal(err)

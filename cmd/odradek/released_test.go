@@ -39,7 +39,7 @@ func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, start := range []string{"first", "second"} {
-				b := startTestBrokerAt(t, dir, "127.0.0.1:0", keepsOffsets...)
+				b := startTestBrokerAt(t, dir, "127.0.0.1:0", keepOffsetsFlags...)
 				if diff := cmp.Diff(string(want), snapshotOf(t, b.address)); diff != "" {
 					t.Errorf("%s start (-released +now):\n%s", start, diff)
 				}
@@ -61,8 +61,8 @@ var releasedStates = []struct {
 	batches int
 }{{"stopped", 7}, {"lost-power", 10}}
 
-// keepsOffsets keeps the offsets of empty groups from expiring.
-var keepsOffsets = []string{"--offsets.retention.minutes", "2147483647"}
+// keepOffsetsFlags prevents the offsets of empty groups from expiring.
+var keepOffsetsFlags = []string{"--offsets.retention.minutes", "2147483647"}
 
 // The idempotent producer sends single-record batches with timestamps in the year 2200, because
 // producer state expires a day after the last timestamp.
@@ -106,12 +106,12 @@ func snapshotOf(t *testing.T, address string) string {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	a := &snapshot{ctx: ctx, admin: kadm.NewClient(client), address: address}
-	if err := errors.Join(a.topics(), a.settings(), a.groups()); err != nil {
+	s := &snapshot{ctx: ctx, admin: kadm.NewClient(client), address: address}
+	if err := errors.Join(s.topics(), s.settings(), s.groups()); err != nil {
 		t.Fatal(err)
 	}
-	slices.Sort(a.lines)
-	return strings.Join(a.lines, "\n") + "\n"
+	slices.Sort(s.lines)
+	return strings.Join(s.lines, "\n") + "\n"
 }
 
 type snapshot struct {
@@ -122,50 +122,50 @@ type snapshot struct {
 	lines   []string
 }
 
-func (a *snapshot) addLine(format string, args ...any) {
-	a.lines = append(a.lines, fmt.Sprintf(format, args...))
+func (s *snapshot) addLine(format string, args ...any) {
+	s.lines = append(s.lines, fmt.Sprintf(format, args...))
 }
 
-func (a *snapshot) topics() error {
-	all, err := a.admin.ListTopics(a.ctx)
+func (s *snapshot) topics() error {
+	all, err := s.admin.ListTopics(s.ctx)
 	if err != nil {
 		return err
 	}
-	a.names = all.Names()
-	starts, err := a.admin.ListStartOffsets(a.ctx, a.names...)
+	s.names = all.Names()
+	starts, err := s.admin.ListStartOffsets(s.ctx, s.names...)
 	if err != nil {
 		return err
 	}
-	ends, err := a.admin.ListEndOffsets(a.ctx, a.names...)
+	ends, err := s.admin.ListEndOffsets(s.ctx, s.names...)
 	if err != nil {
 		return err
 	}
 	from := map[string]map[int32]kgo.Offset{}
 	for _, topic := range all.Sorted() {
-		a.addLine("%s: id %s, %d partitions", topic.Topic, topic.ID, len(topic.Partitions))
+		s.addLine("%s: id %s, %d partitions", topic.Topic, topic.ID, len(topic.Partitions))
 		from[topic.Topic] = map[int32]kgo.Offset{}
 		for _, p := range topic.Partitions.Sorted() {
 			start, _ := starts.Lookup(topic.Topic, p.Partition)
 			end, _ := ends.Lookup(topic.Topic, p.Partition)
-			a.addLine("%s-%d: offsets from %d to %d", topic.Topic, p.Partition, start.Offset, end.Offset)
+			s.addLine("%s-%d: offsets from %d to %d", topic.Topic, p.Partition, start.Offset, end.Offset)
 			if start.Offset < end.Offset {
 				from[topic.Topic][p.Partition] = kgo.NewOffset().At(start.Offset)
 			}
 		}
 	}
-	return a.records(from, ends)
+	return s.records(from, ends)
 }
 
 // records reads partitions to their ends.
-func (a *snapshot) records(from map[string]map[int32]kgo.Offset, ends kadm.ListedOffsets) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(a.address), kgo.DisableClientMetrics(),
+func (s *snapshot) records(from map[string]map[int32]kgo.Offset, ends kadm.ListedOffsets) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.address), kgo.DisableClientMetrics(),
 		kgo.ConsumePartitions(from))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	for left := from; len(left) > 0; {
-		fetches := client.PollFetches(a.ctx)
+		fetches := client.PollFetches(s.ctx)
 		if err := fetches.Err(); err != nil {
 			return fmt.Errorf("with %v left to read: %w", left, err)
 		}
@@ -174,7 +174,7 @@ func (a *snapshot) records(from map[string]map[int32]kgo.Offset, ends kadm.Liste
 			for _, h := range r.Headers {
 				headers = append(headers, fmt.Sprintf("%s=%s", h.Key, h.Value))
 			}
-			a.addLine("%s-%d@%06d: %q %q null %v %v, headers %q, time %d type %d, codec %d", r.Topic,
+			s.addLine("%s-%d@%06d: %q %q null %v %v, headers %q, time %d type %d, codec %d", r.Topic,
 				r.Partition, r.Offset, r.Key, r.Value, r.Key == nil, r.Value == nil, headers,
 				r.Timestamp.UnixMilli(), r.Attrs.TimestampType(), r.Attrs.CompressionType())
 			if end, _ := ends.Lookup(r.Topic, r.Partition); r.Offset == end.Offset-1 {
@@ -187,40 +187,40 @@ func (a *snapshot) records(from map[string]map[int32]kgo.Offset, ends kadm.Liste
 }
 
 // settings records only explicit configs, because defaults may change between versions.
-func (a *snapshot) settings() error {
-	ofTopics, err := a.admin.DescribeTopicConfigs(a.ctx, a.names...)
+func (s *snapshot) settings() error {
+	topicConfigs, err := s.admin.DescribeTopicConfigs(s.ctx, s.names...)
 	if err != nil {
 		return err
 	}
-	ofBrokers, err := a.admin.DescribeBrokerConfigs(a.ctx, 1)
+	brokerConfigs, err := s.admin.DescribeBrokerConfigs(s.ctx, 1)
 	if err != nil {
 		return err
 	}
-	for _, resource := range slices.Concat(ofTopics, ofBrokers) {
+	for _, resource := range slices.Concat(topicConfigs, brokerConfigs) {
 		for _, c := range resource.Configs {
 			if slices.Contains([]kmsg.ConfigSource{kmsg.ConfigSourceDynamicTopicConfig,
 				kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig},
 				c.Source) {
-				a.addLine("settings of %q: %s=%s, %v", resource.Name, c.Key, c.MaybeValue(), c.Source)
+				s.addLine("settings of %q: %s=%s, %v", resource.Name, c.Key, c.MaybeValue(), c.Source)
 			}
 		}
 	}
 	return nil
 }
 
-func (a *snapshot) groups() error {
-	groups, err := a.admin.DescribeGroups(a.ctx)
+func (s *snapshot) groups() error {
+	groups, err := s.admin.DescribeGroups(s.ctx)
 	if err != nil {
 		return err
 	}
 	for _, g := range groups.Sorted() {
-		a.addLine("group %s: %s of %s", g.Group, g.State, g.ProtocolType)
-		offsets, err := a.admin.FetchOffsets(a.ctx, g.Group)
+		s.addLine("group %s: %s of %s", g.Group, g.State, g.ProtocolType)
+		offsets, err := s.admin.FetchOffsets(s.ctx, g.Group)
 		if err != nil {
 			return err
 		}
 		for _, o := range offsets.Sorted() {
-			a.addLine("group %s: %s-%d at %d, epoch %d, metadata %q", g.Group, o.Topic, o.Partition, o.At,
+			s.addLine("group %s: %s-%d at %d, epoch %d, metadata %q", g.Group, o.Topic, o.Partition, o.At,
 				o.LeaderEpoch, o.Metadata)
 		}
 	}

@@ -61,14 +61,14 @@ func runCommand(terminal bool, stdin string, args ...string) (stdout, stderr str
 	return runCommandAt("127.0.0.1:1", terminal, stdin, args...)
 }
 
-// runCommandAt is runCommand with a broker.
+// runCommandAt is like runCommand, but uses the given bootstrap address.
 func runCommandAt(
 	bootstrap string, terminal bool, stdin string, args ...string,
 ) (stdout, stderr string, status int) {
 	return runProgramAt(bootstrap, terminal, stdin, append([]string{"odradek"}, args...)...)
 }
 
-// runProgramAt is runCommandAt with the program's name first.
+// runProgramAt is like runCommandAt, but line begins with the program's name.
 func runProgramAt(
 	bootstrap string, terminal bool, stdin string, line ...string,
 ) (stdout, stderr string, status int) {

@@ -26,7 +26,7 @@ func httpStatusAndBody(t *testing.T, url string) string {
 	return fmt.Sprintf("%d %s", response.StatusCode, body)
 }
 
-func TestTheLogIsJSONAndItsLevelChanges(t *testing.T) {
+func TestJSONLogAndDynamicLogLevel(t *testing.T) {
 	b := startTestBroker(t, "--logger.format", "json", "--logger.level", "WARN", "--shards", "2",
 		"--metrics.listener", "127.0.0.1:0", "--offsets.topic.num.partitions", "1")
 	b.address = strings.TrimSuffix(b.address, `"}`)
@@ -53,7 +53,7 @@ func TestTheLogIsJSONAndItsLevelChanges(t *testing.T) {
 	}
 }
 
-func TestTheLogLevelAndHealthRespectACLs(t *testing.T) {
+func TestLogLevelAndHealthRespectACLs(t *testing.T) {
 	b := startTestBroker(t, "--authorizer.class.name", config.StandardAuthorizer)
 	defer b.stop(t)
 	clitest.ExpectText(t, b.runLine(t, "odradek configs alter broker-logger 1 root=ERROR"),

@@ -56,7 +56,8 @@ func TestMetricsReportConsumerLag(t *testing.T) {
 	b.stop(t)
 }
 
-// The counters of all shards add up, and the node reads its offsets although clients may not.
+// Counters are summed across shards, and offset metrics are exported even if ACLs deny clients
+// access to the topic.
 func TestMetricsCountClientRequests(t *testing.T) {
 	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0", "--shards", "3",
 		"--authorizer.class.name", config.StandardAuthorizer, "--allow.everyone.if.no.acl.found=true")

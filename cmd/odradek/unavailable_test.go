@@ -15,9 +15,10 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// startDegradedCluster returns the running node of two, and a function that starts the other. In
-// topic t, partition 0 is healthy, 1 has a restarted leader below min.insync.replicas and an
-// uncommitted record, and 2 has no leader.
+// startDegradedCluster starts a two-node cluster and stops the second node. It returns the first
+// node and a function that restarts the second. In topic t, partition 0 is healthy, partition 1 has
+// a restarted leader below min.insync.replicas and an uncommitted record, and partition 2 has no
+// leader.
 func startDegradedCluster(t *testing.T) (first *testBroker, restartSecond func()) {
 	settings := append(withControllers(t), "--offsets.topic.replication.factor", "1")
 	first = startTestBroker(t, settings...)
@@ -60,7 +61,7 @@ func startDegradedCluster(t *testing.T) (first *testBroker, restartSecond func()
 	}
 }
 
-func TestCommandsDeliverWhatIsReadable(t *testing.T) {
+func TestCommandsWithUnavailablePartitions(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
 	b, restartSecond := startDegradedCluster(t)

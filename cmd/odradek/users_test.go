@@ -35,9 +35,9 @@ func TestWithAuthorizer(t *testing.T) {
 	})
 }
 
-// logIn authenticates to the SASL listener of a broker started with bothListeners.
-func (b *testBroker) logIn(t *testing.T, as sasl.Mechanism) error {
-	client, err := kgo.NewClient(kgo.SASL(as),
+// authenticate connects to the SASL listener of a broker started with bothListeners.
+func (b *testBroker) authenticate(t *testing.T, mechanism sasl.Mechanism) error {
+	client, err := kgo.NewClient(kgo.SASL(mechanism),
 		kgo.SeedBrokers(b.awaitLog(t, `listens on SASL_PLAINTEXT://(\S+)`)))
 	if err != nil {
 		t.Fatal(err)
@@ -56,17 +56,18 @@ func TestInitialUsersAuthenticateUntilRemoved(t *testing.T) {
 	}
 	ann, ben := scram.Auth{User: "ann", Pass: "pw"}, scram.Auth{User: "ben", Pass: "pw"}
 	b := startTestBrokerAt(t, dir, "127.0.0.1:0", bothListeners)
-	if err := b.logIn(t, ann.AsSha256Mechanism()); err != nil {
+	if err := b.authenticate(t, ann.AsSha256Mechanism()); err != nil {
 		t.Error(err)
 	}
 	b.mustRunLater(t, "users", "remove", "ann")
 	b.stop(t)
 	b = startTestBrokerAt(t, dir, "127.0.0.1:0", bothListeners)
 	defer b.stop(t)
-	if err := b.logIn(t, ann.AsSha256Mechanism()); !errors.Is(err, kerr.SaslAuthenticationFailed) {
+	err := b.authenticate(t, ann.AsSha256Mechanism())
+	if !errors.Is(err, kerr.SaslAuthenticationFailed) {
 		t.Errorf("a removed initial user must fail authentication after a restart, got %v", err)
 	}
-	if err := b.logIn(t, ben.AsSha512Mechanism()); err != nil {
+	if err := b.authenticate(t, ben.AsSha512Mechanism()); err != nil {
 		t.Error(err)
 	}
 }
@@ -101,13 +102,13 @@ func TestOAuthKeyRotation(t *testing.T) {
 		"--"+config.OAuthKeysURL, issuer.URL, "--"+config.OAuthIssuer, "i",
 		"--"+config.OAuthAudience, "a")
 	defer b.stop(t)
-	if err := b.logIn(t, token(0)); err != nil {
+	if err := b.authenticate(t, token(0)); err != nil {
 		t.Fatal(err)
 	}
-	for current.Store(1); b.logIn(t, token(1)) != nil; {
+	for current.Store(1); b.authenticate(t, token(1)) != nil; {
 		t.Log("the new key is not known yet")
 	}
-	if b.logIn(t, token(0)) == nil {
+	if b.authenticate(t, token(0)) == nil {
 		t.Error("a token signed with a revoked key was accepted")
 	}
 }

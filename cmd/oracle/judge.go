@@ -14,19 +14,19 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// judging is `oracle judge`.
-type judging struct {
-	to      target
-	scripts bool
-	seed    uint64
-	count   int
-	wrong   int
-	// ours says that the broker is not Apache Kafka.
+// judgeRun holds the flags and state of `oracle judge`.
+type judgeRun struct {
+	to         target
+	scripts    bool
+	seed       uint64
+	count      int
+	mismatches int
+	// ours is set if the broker is Odradek and not Apache Kafka.
 	ours bool
 }
 
 func judgeCommand() *cobra.Command {
-	j := &judging{}
+	j := &judgeRun{}
 	command := &cobra.Command{
 		Use:   "judge [API or script...]",
 		Short: "check a broker's responses against sim/model",
@@ -44,41 +44,41 @@ func judgeCommand() *cobra.Command {
 	return command
 }
 
-func (j *judging) run(command *cobra.Command, names []string) error {
-	who := frames.Apache
+func (j *judgeRun) run(command *cobra.Command, names []string) error {
+	newBroker := frames.Apache
 	if j.ours {
-		who = frames.Broker
+		newBroker = frames.Broker
 	}
-	broker, err := who()
+	broker, err := newBroker()
 	if err != nil {
 		return err
 	}
 	broker.Apache = true
 	begin := time.Now()
 	judge := model.NewJudge("", broker)
-	over := &frames.Transport{Transport: tcpTransport{j.to.bootstrap}, Judge: judge,
+	transport := &frames.Transport{Transport: tcpTransport{j.to.bootstrap}, Judge: judge,
 		Now:  func() kafka.Instant { return kafka.Instant(time.Since(begin)) },
 		Wall: func() kafka.Timestamp { return kafka.Timestamp(time.Now().UnixMilli()) },
 		Wrong: func(err error) {
-			j.wrong++
+			j.mismatches++
 			fmt.Fprintf(command.OutOrStdout(), "%v\n\n", err)
 		}}
 	if j.scripts {
-		err = j.play(over, names)
+		err = j.play(transport, names)
 	} else {
-		err = (&frames.Drawn{Transport: over, Seed: j.seed, Tag: j.to.tag,
+		err = (&frames.Drawn{Transport: transport, Seed: j.seed, Tag: j.to.tag,
 			APIs: apisNamed(names)}).Ask(j.count)
 	}
-	if err == nil && j.wrong > 0 {
-		err = fmt.Errorf("%d responses do not match the model", j.wrong)
+	if err == nil && j.mismatches > 0 {
+		err = fmt.Errorf("%d responses do not match the model", j.mismatches)
 	}
 	return err
 }
 
-// play plays scripts, each with a judge that begins anew.
-func (j *judging) play(over *frames.Transport, names []string) error {
+// play runs the named scripts, resetting the model for each.
+func (j *judgeRun) play(transport *frames.Transport, names []string) error {
 	return eachScript(names, func(script oracle.Script) error {
-		_, err := frames.Play(script, j.to.tag, over)
+		_, err := frames.Play(script, j.to.tag, transport)
 		return err
 	})
 }

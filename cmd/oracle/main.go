@@ -27,7 +27,7 @@ func main() {
 	}
 }
 
-// target is what the commands that talk to a broker have in common.
+// target holds the flags shared by the commands that connect to a broker.
 type target struct {
 	bootstrap   string
 	controllers []string
@@ -45,7 +45,7 @@ func (t *target) flags(command *cobra.Command) {
 		"text added to topic names, to rerun the scripts on the same broker")
 }
 
-// transport reaches the broker, or the cluster.
+// transport returns a transport to the broker or cluster.
 func (t *target) transport() oracle.Transport {
 	if len(t.controllers) > 0 {
 		return clusterTransport{tcpTransport{t.bootstrap}, t.controllers}
@@ -53,7 +53,7 @@ func (t *target) transport() oracle.Transport {
 	return tcpTransport{t.bootstrap}
 }
 
-// play runs the named scripts, all of them if there are none, in order.
+// play runs the named scripts in order. Without names, it runs all scripts for the target's kind.
 func (t *target) play(names []string, each func(name, transcript string) error) error {
 	if len(names) == 0 && len(t.controllers) > 0 {
 		names = oracle.ClusterNames()
@@ -70,7 +70,8 @@ func (t *target) play(names []string, each func(name, transcript string) error) 
 	})
 }
 
-// eachScript hands over the named scripts, all of those for one broker if there are none, in order.
+// eachScript loads the named scripts and calls use for each in order. Without names, it loads all
+// single-broker scripts.
 func eachScript(names []string, use func(oracle.Script) error) error {
 	if len(names) == 0 {
 		names = oracle.Names()
@@ -175,8 +176,8 @@ func playFile(command *cobra.Command, at target, file string) error {
 		return err
 	}
 	transcript, err := oracle.RunAgain(script, at.tag, at.transport())
-	_, printed := fmt.Fprint(command.OutOrStdout(), transcript)
-	return errors.Join(err, printed)
+	_, printErr := fmt.Fprint(command.OutOrStdout(), transcript)
+	return errors.Join(err, printErr)
 }
 
 func settingsCommand() *cobra.Command {

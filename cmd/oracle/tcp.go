@@ -12,21 +12,21 @@ import (
 	"odradek/jepsen/oracle"
 )
 
-// tcpTransport reaches a broker over a real network.
+// tcpTransport connects to a broker over TCP.
 type tcpTransport struct{ bootstrap string }
 
 const (
 	dialTimeout = 5 * time.Second
-	// replyTimeout is when silence counts as "no reply": above anything that the
-	// scripts let a broker wait for.
+	// replyTimeout is the time after which a request counts as having no response. It exceeds the
+	// longest wait that any script requests.
 	replyTimeout = 2 * oracle.LongestWaitMillis * time.Millisecond
-	// largestReply is far above what the scripts ask for.
-	largestReply = 64 << 20
+	// replyBytesMax is far above the size of any scripted response.
+	replyBytesMax = 64 << 20
 )
 
 func (t tcpTransport) Connect() (oracle.Conn, error) { return dial(t.bootstrap) }
 
-// clusterTransport reaches the controllers, too.
+// clusterTransport also connects to the controllers.
 type clusterTransport struct {
 	tcpTransport
 	controllers []string
@@ -62,23 +62,23 @@ func (c *tcpConn) Receive() (reply []byte, closed bool, err error) {
 	}
 	var head [4]byte
 	if _, err := io.ReadFull(c.conn, head[:]); err != nil {
-		return ended(err)
+		return classifyReadError(err)
 	}
 	length := binary.BigEndian.Uint32(head[:])
-	if length > largestReply {
+	if length > replyBytesMax {
 		return nil, false, fmt.Errorf("invalid response size: %d bytes", length)
 	}
 	reply = make([]byte, length)
 	if _, err := io.ReadFull(c.conn, reply); err != nil {
-		return ended(err)
+		return classifyReadError(err)
 	}
 	return reply, false, nil
 }
 
 func (c *tcpConn) Close() { _ = c.conn.Close() } // nothing is buffered on this side
 
-// ended tells silence from the end of the stream; a reset is an end like another.
-func ended(err error) ([]byte, bool, error) {
+// classifyReadError distinguishes a timeout from a closed connection. A reset counts as closed.
+func classifyReadError(err error) ([]byte, bool, error) {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, false, oracle.ErrNoReply
 	}

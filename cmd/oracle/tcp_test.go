@@ -9,9 +9,9 @@ import (
 	"odradek/jepsen/oracle"
 )
 
-// TestReceiveTakesFramesFromAStream sends a frame in pieces, half of another, and
-// the end of the stream.
-func TestReceiveTakesFramesFromAStream(t *testing.T) {
+// The peer sends a fragmented frame, an empty frame and a partial frame, and then closes the
+// connection.
+func TestReceiveReassemblesFrames(t *testing.T) {
 	ours, theirs := net.Pipe()
 	sent := make(chan error, 1)
 	go func() {
@@ -38,11 +38,12 @@ func TestReceiveTakesFramesFromAStream(t *testing.T) {
 	}
 }
 
-func TestSilenceIsNoEnd(t *testing.T) {
-	if _, closed, err := ended(os.ErrDeadlineExceeded); closed || !errors.Is(err, oracle.ErrNoReply) {
+func TestTimeoutIsNotReportedAsClosed(t *testing.T) {
+	if _, closed, err := classifyReadError(os.ErrDeadlineExceeded); closed ||
+		!errors.Is(err, oracle.ErrNoReply) {
 		t.Errorf("a time-out is told as closed %v, %v", closed, err)
 	}
-	if _, closed, err := ended(net.ErrClosed); !closed || err != nil {
+	if _, closed, err := classifyReadError(net.ErrClosed); !closed || err != nil {
 		t.Errorf("a reset is told as closed %v, %v", closed, err)
 	}
 }

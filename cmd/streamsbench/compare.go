@@ -61,7 +61,7 @@ func (b *bench) warmUp(ctx context.Context, t *testbed, apps []*application) (in
 	})
 }
 
-// round produces records, and then lets one application after the other consume them.
+// round produces records, and then runs each application in turn until it has consumed them.
 func (b *bench) round(
 	ctx context.Context, t *testbed, phase string, records int64, apps ...*application,
 ) error {
@@ -72,13 +72,13 @@ func (b *bench) round(
 	return measure.Round(ctx, b.Progress, label, apps...)
 }
 
-// growthStep is the round that has grown a Pebble store to Keys.
+// growthStep is the usage of a round after which the Pebble store holds Keys keys.
 type growthStep struct {
 	Keys int64 `json:"keys"`
 	measure.Usage
 }
 
-// grow adds the same number of new keys ten times.
+// grow measures ten rounds, each of which adds the same number of new keys.
 func (b *bench) grow(ctx context.Context, t *testbed) (steps []growthStep, _ error) {
 	ours, stop, err := t.start(goID, b.goCommand(t.store))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/streamsbench/internal/workload"
 )
 
-// compileGo sets appDir, unless a flag has.
+// compileGo builds the Go applications and sets appDir, unless --go-apps has set it.
 func (b *bench) compileGo(ctx context.Context) error {
 	if b.appDir != "" {
 		return nil
@@ -34,7 +34,8 @@ func (b *bench) goCommand(store string) []string {
 	return []string{b.appDir + "/" + name, b.profileDir}
 }
 
-// compileJava sets javaCommand. Compiling first keeps javac out of the measured JVM.
+// compileJava compiles Queries.java and sets javaCommand. Compiling first keeps javac out of the
+// measured JVM.
 func (b *bench) compileJava(ctx context.Context) error {
 	if b.ClassPath == "" {
 		return fmt.Errorf("no class path for Kafka Streams: set --kafka-classpath or $%s, "+

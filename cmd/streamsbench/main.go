@@ -65,7 +65,8 @@ func (b *bench) parseFlags(args []string, stderr io.Writer) error {
 		measure.CheckList("--stores", b.stores, stores))
 }
 
-// measure continues after a failed query, and reports the others.
+// measure runs the selected queries. It continues after a failure, and reports the queries that
+// succeeded.
 func (b *bench) measure(ctx context.Context) (_ measure.Report, failures error) {
 	var r report
 	measureOne := func(t *testbed) (err error) {

@@ -20,12 +20,12 @@ type digest struct {
 	hash    uint64
 }
 
-// digester covers the key, value and timestamp of each record of a stream, in
-// order. Of a table it covers each key's last record, since the earlier ones
+// digester hashes the key, value and timestamp of output records. For a stream, it hashes every
+// record in order. For a table, it hashes only each key's last record, because the earlier ones
 // depend on the timing of commits.
 type digester struct {
 	stream digest
-	table  map[uint64]uint64 // hashes of keys and records; nil for a stream
+	table  map[uint64]uint64 // key hash to record hash; nil for a stream
 }
 
 func (d *digester) add(r *kgo.Record) {

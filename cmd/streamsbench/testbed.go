@@ -23,7 +23,7 @@ const (
 	javaID = "java"
 )
 
-// testbed is a new broker, and the input of one query.
+// testbed holds a new broker and the input of one query.
 type testbed struct {
 	query    workload.Query
 	store    string
@@ -102,8 +102,8 @@ func (t *testbed) produce(ctx context.Context, records int64) error {
 	return nil
 }
 
-// caughtUp reports whether an application has committed all of the input and of
-// its repartition topics.
+// caughtUp reports whether an application's committed offsets have reached the end of the input and
+// of its repartition topic.
 func (t *testbed) caughtUp(ctx context.Context, id string) (bool, error) {
 	committed, err := t.admin.FetchOffsets(ctx, id)
 	if err != nil || committed[workload.InputTopic][0].At < t.produced {

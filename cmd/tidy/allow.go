@@ -9,21 +9,19 @@ import (
 
 const allowPrefix = "//tidy:allow"
 
-// allow is one exemption: the lines it covers, its rule and its reason.
+// allow is one exemption from a rule.
 type allow struct {
 	rule, reason string
-	line         int // where it stands
-	first, last  int // the lines it covers, both inclusive
+	line         int // the line of the comment
+	first, last  int // the covered lines, inclusive
 	used         bool
 }
 
-// wholeFileRules are about a file, not a line: their exemption may stand
-// anywhere in it.
+// wholeFileRules apply to a whole file, so their exemptions may appear anywhere in it.
 var wholeFileRules = []string{"file-length", "doc-file", "banned-name"}
 
-// readAllows finds the exemptions of a file. One that stands in the doc comment
-// of a declaration covers the declaration; any other covers its own line and
-// the next one.
+// readAllows parses a file's exemptions. An exemption in a declaration's doc comment covers the
+// declaration. Any other covers its own line and the next.
 func (t *tree) readAllows(f *file) {
 	declarations := docsOf(f.syntax)
 	for _, group := range f.syntax.Comments {
@@ -58,7 +56,7 @@ func (t *tree) parseAllow(f *file, comment *ast.Comment) *allow {
 	return a
 }
 
-// docsOf maps the doc comments of a file to what they document.
+// docsOf maps a file's doc comments to their declarations.
 func docsOf(syntax *ast.File) map[*ast.CommentGroup]ast.Node {
 	docs := map[*ast.CommentGroup]ast.Node{}
 	ast.Inspect(syntax, func(n ast.Node) bool {
@@ -80,8 +78,7 @@ func docsOf(syntax *ast.File) map[*ast.CommentGroup]ast.Node {
 	return docs
 }
 
-// applyAllows drops the findings that are exempted and reports exemptions that
-// exempt nothing.
+// applyAllows drops exempted findings and reports unused exemptions.
 func (t *tree) applyAllows() {
 	files := map[string]*file{}
 	for _, p := range t.packages {
@@ -114,9 +111,8 @@ func (f *file) exempts(x finding) bool {
 	return exempt
 }
 
-// allowed lists the exemptions for the golden file: how many of each rule, then
-// each with its reason. Line numbers are left out, so that it changes only when
-// an exemption comes or goes.
+// allowed returns the contents of the golden file: the number of exemptions per rule, followed by
+// each exemption and its reason. It omits line numbers, so that unrelated edits do not change it.
 func (t *tree) allowed() string {
 	var out strings.Builder
 	var lines []string

@@ -6,15 +6,14 @@ import (
 	"strings"
 )
 
-// ban is something that would make a run depend on more than its seed, and what
-// to write instead.
+// ban is a source of nondeterminism and its replacement.
 type ban struct {
-	what    string // an import path, or a function's full name
+	name    string // an import path, or in bannedCalls the violated rule
 	instead string
 }
 
-// bannedImports lists what the deterministic half may not import; a trailing
-// slash means everything below.
+// bannedImports lists the packages that deterministic code must not import. A trailing slash
+// matches all subpackages.
 var bannedImports = []ban{
 	{"sync", "remove it: a shard is single-threaded"},
 	{"sync/", "remove it: a shard is single-threaded"},
@@ -41,7 +40,7 @@ var bannedImports = []ban{
 	{"weak", "an owner that releases the object explicitly"},
 }
 
-// bannedCalls lists functions and methods, by the rule they break.
+// bannedCalls maps nondeterministic functions and methods to the rules that they violate.
 var bannedCalls = map[string]ban{
 	"time.Now":          {"clock", "env.Clock.Now for timeouts, Wall for records"},
 	"time.Since":        {"clock", "kafka.Instant.Since on env.Clock.Now"},
@@ -67,10 +66,10 @@ var bannedCalls = map[string]ban{
 	"reflect.Value.Seq2":     {"map-keys", "order.Map"},
 }
 
-// eachDeterministic visits the files that the bans hold for.
+// eachDeterministic visits the non-test files of the deterministic packages.
 func (t *tree) eachDeterministic(visit func(p *pkg, f *file)) {
 	t.eachFile(func(p *pkg, f *file) {
-		if inDeterministicHalf(p.dir) && !f.test {
+		if isDeterministic(p.dir) && !f.test {
 			visit(p, f)
 		}
 	})
@@ -83,8 +82,8 @@ func checkBannedImports(t *tree) {
 				return // client libraries write to their caller's logger
 			}
 			for _, b := range bannedImports {
-				below := strings.HasSuffix(b.what, "/") && strings.HasPrefix(path, b.what)
-				if path == b.what || below {
+				below := strings.HasSuffix(b.name, "/") && strings.HasPrefix(path, b.name)
+				if path == b.name || below {
 					t.reportAt(f, spec.Pos(), "banned-import",
 						"deterministic code must not import "+path, b.instead)
 					return
@@ -94,8 +93,8 @@ func checkBannedImports(t *tree) {
 	})
 }
 
-// checkStatements finds what can be seen without types: go, chan, select, %p.
-// Ranging over a channel is found by checkTypes.
+// checkStatements reports the violations that need no type information: go, chan, select and %p.
+// checkTypes reports ranging over a channel.
 func checkStatements(t *tree) {
 	t.eachDeterministic(func(_ *pkg, f *file) {
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
@@ -130,8 +129,8 @@ func (t *tree) reportChannel(f *file, at token.Pos) {
 		"task.Queue, task.Signal or task.Future; env.Shards between shards")
 }
 
-// checkGlobals finds package variables and init functions. Sentinel errors and
-// blank variables (assertions that a type implements an interface) are none.
+// checkGlobals reports package variables and init functions. It allows sentinel errors and blank
+// variables, which assert that a type implements an interface.
 func checkGlobals(t *tree) {
 	t.eachDeterministic(func(_ *pkg, f *file) {
 		for _, declaration := range f.syntax.Decls {
@@ -182,8 +181,7 @@ func isSentinel(name string, value ast.Expr) bool {
 	return ok && from.Name == "errors"
 }
 
-// checkSignatures finds two parameters in a row of type int64, which a caller
-// can swap without anybody noticing.
+// checkSignatures reports adjacent int64 parameters, which a caller can swap by mistake.
 func checkSignatures(t *tree) {
 	t.eachDeterministic(func(p *pkg, f *file) {
 		if !inBroker(p.dir) {
@@ -213,9 +211,8 @@ func checkSignatures(t *tree) {
 	})
 }
 
-// checkSleepingTests finds tests that wait for a time, which makes them slow on
-// a fast machine and wrong on a slow one. It goes by the import's name, since
-// test files are not type-checked.
+// checkSleepingTests reports tests that sleep, which makes them slow on a fast machine and flaky on
+// a slow one. It matches the package by name, since test files are not type-checked.
 func checkSleepingTests(t *tree) {
 	t.eachFile(func(_ *pkg, f *file) {
 		if !f.test {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestLegacyPackagesAreClosed keeps the list from growing, and from keeping a name that a new
-// package could take.
+// TestLegacyPackagesAreClosed checks that the list does not grow and has no stale name that a new
+// package could reuse.
 func TestLegacyPackagesAreClosed(t *testing.T) {
 	const count = 87 // only ever lower it
 	legacy := fields(legacyPackages)

@@ -23,7 +23,7 @@ func main() {
 	}
 	if *list {
 		for _, r := range rules() {
-			fmt.Printf("%-18s%s\n", r.name, r.why)
+			fmt.Printf("%-18s%s\n", r.name, r.description)
 		}
 		return
 	}
@@ -42,7 +42,7 @@ func main() {
 	}
 }
 
-// load reads the repository that the working directory is in.
+// load reads the repository that contains the working directory.
 func load() (*tree, error) {
 	out, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
@@ -63,11 +63,11 @@ func load() (*tree, error) {
 	return t, err
 }
 
-// deterministicPatterns are the packages whose imports checkTypes needs.
+// deterministicPatterns returns the packages whose imports checkTypes needs.
 func deterministicPatterns(t *tree) []string {
 	var patterns []string
 	for _, p := range t.packages {
-		if inDeterministicHalf(p.dir) {
+		if isDeterministic(p.dir) {
 			patterns = append(patterns, "./"+p.dir)
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"unicode"
 )
 
-// bannedNames say nothing about what is inside; such a package or file takes in
-// whatever had no place, and everything comes to depend on it.
+// bannedNames are too generic. A package or file with such a name collects unrelated code, and
+// eventually everything depends on it.
 var bannedNames = []string{"util", "utils", "common", "helper", "helpers", "types", "misc"}
 
-// shortNames are Kafka's terms cut short. Two of them look alike, and a reader
-// who knows Kafka's own name finds nothing when searching for it.
+// shortNames are banned abbreviations of Kafka terms. They are easily confused, and a search for
+// Kafka's own name does not find them.
 var shortNames = map[string]string{
 	"hw":  "highWatermark",
 	"hwm": "highWatermark",
@@ -40,8 +40,7 @@ func checkNames(t *tree) {
 	}
 }
 
-// checkShortNames looks at the names that the file declares: what others named
-// is not ours to rename.
+// checkShortNames checks only the names that the file declares, since it cannot rename the others.
 func (t *tree) checkShortNames(f *file) {
 	ast.Inspect(f.syntax, func(n ast.Node) bool {
 		for _, id := range declared(n) {
@@ -86,8 +85,8 @@ func declared(n ast.Node) []*ast.Ident {
 	return nil
 }
 
-// camelParts cuts an identifier into its words, in lower case: newHW2 is new,
-// hw; a run of capitals is one word, up to the capital that begins the next.
+// camelParts splits an identifier into lower-case words, so newHW2 yields new and hw. A run of
+// capitals is one word, except for a last capital that starts the next word.
 func camelParts(name string) []string {
 	var parts []string
 	runes := []rune(name)

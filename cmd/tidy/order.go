@@ -8,13 +8,12 @@ import (
 	"strings"
 )
 
-// importOrder is the order of the repository's packages. "a < b" means that b
-// may import a, and everything that a may import; names on the same side of a
-// "<" may not import each other. A name stands for the packages below it that
-// have no name of their own.
+// importOrder is the layering of the repository's packages. "a < b" means that b may import a and
+// everything that a may import. Names in the same tier may not import each other. A name also
+// covers its subpackages, unless they are listed separately.
 //
-// This is the architecture. Do not change it to make a build pass: a change
-// here needs a row in docs/design.md.
+// This is the architecture. Do not change it to make a build pass: a change here needs a row in
+// docs/design.md.
 const importOrder = `
 	core/assert, core/kafka
 		< core/order, core/batch, core/pattern, core/task, core/acl
@@ -83,7 +82,7 @@ const importOrder = `
 	core/assert, internal/base/script < core/assert/golden;
 `
 
-// testOrder is what tests may import beyond importOrder.
+// testOrder lists the additional imports that tests may use.
 const testOrder = `
 	core/assert/golden < core/journal, core/log, jepsen, cmd;
 	internal/base/script < core/compact, core/coordinator, core/sharepartition,
@@ -98,9 +97,9 @@ const testOrder = `
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
 `
 
-// moduleOrder is where other modules may be used: "module < packages". A ^
-// before a package adds everything that may import it. "tests" is every test
-// file. It is not transitive.
+// moduleOrder lists the packages that may import each third-party module, as "modules < packages".
+// A ^ before a package adds all packages that may import it. "tests" matches every test file. The
+// relation is not transitive.
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
 		streams/internal/assign, connect, internal/app/console, internal/base/rawconn,
@@ -139,13 +138,13 @@ const moduleOrder = `
 	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;
 `
 
-// order is an importOrder, read and closed under "may import".
+// order is the transitive closure of a parsed importOrder.
 type order struct {
 	names []string
-	below map[string]map[string]bool // what each name may import
+	below map[string]map[string]bool // the names that each name may import
 }
 
-// parseOrder reads statements "a, b < c < d;". A # begins a comment.
+// parseOrder parses statements of the form "a, b < c < d;". A # starts a comment.
 func parseOrder(text string) *order {
 	o := &order{below: map[string]map[string]bool{}}
 	for _, statement := range strings.Split(stripComments(text), ";") {
@@ -183,7 +182,7 @@ func (o *order) put(name string, below []string) {
 	}
 }
 
-// close adds what follows: what may import c, which may import b, may import b.
+// close computes the transitive closure.
 func (o *order) close() {
 	for grown := true; grown; {
 		grown = false
@@ -201,7 +200,7 @@ func (o *order) close() {
 	}
 }
 
-// nameOf is the longest name that stands for a package, or "".
+// nameOf returns the longest name that covers a package, or "".
 func (o *order) nameOf(dir string) string {
 	best := ""
 	for _, name := range o.names {
@@ -212,8 +211,8 @@ func (o *order) nameOf(dir string) string {
 	return best
 }
 
-// allows reports whether package from may import package to. Packages that the
-// same name stands for may import each other.
+// allows reports whether package from may import package to. Packages covered by the same name may
+// import each other.
 func (o *order) allows(from, to string) bool {
 	a, b := o.nameOf(from), o.nameOf(to)
 	return a != "" && b != "" && (a == b || o.below[a][b])
@@ -285,7 +284,7 @@ func checkModuleImports(t *tree) {
 				t.reportAt(f, spec.Pos(), "module-import", path+" is not a module we depend on",
 					"the standard library, or a row in docs/design.md and a line in moduleOrder")
 			case !slices.ContainsFunc(places, func(place string) bool {
-				return placeHolds(repo, place, p.dir, f.test)
+				return placeMatches(repo, place, p.dir, f.test)
 			}):
 				t.reportAt(f, spec.Pos(), "module-import", path+" is not used in "+p.dir,
 					"it may be imported by "+strings.Join(places, ", "))
@@ -305,7 +304,7 @@ func placesOf(permissions []permission, path string) []string {
 	return nil
 }
 
-func placeHolds(repo *order, place, dir string, test bool) bool {
+func placeMatches(repo *order, place, dir string, test bool) bool {
 	if place == "tests" {
 		return test
 	}

@@ -1,17 +1,17 @@
 package main
 
-// rule is one thing that tidy looks for.
+// rule is one lint rule.
 type rule struct {
-	name string
-	why  string
-	// check finds the places; nil where another rule's check finds them too.
+	name        string
+	description string
+	// check reports the violations. It is nil if another rule's check reports them.
 	check func(t *tree)
 }
 
-// rules is the table of everything checked, in the order it is printed.
+// rules returns all rules, in the order in which they are printed.
 //
-// Those marked (deterministic code) hold in core, replica, controller,
-// broker and the stream engine, outside of tests.
+// Rules marked (deterministic code) apply to the non-test files of core, replica, controller,
+// broker and the stream engine.
 func rules() []rule {
 	return []rule{
 		{"compile", "all code must compile", nil},
@@ -45,8 +45,7 @@ func rules() []rule {
 	}
 }
 
-// run checks everything and returns what is left after the exemptions, in
-// order.
+// run applies all rules and returns the sorted findings that are not exempted.
 func (t *tree) run() []finding {
 	for _, r := range rules() {
 		if r.check != nil {

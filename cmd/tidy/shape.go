@@ -8,13 +8,12 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of size. They are hard from the first commit: what grows over them is
-// split by role, by API or by noun.
+// Hard size limits. Split code that exceeds them by role, by API or by type.
 const (
 	functionLinesMax = 70  // one screen
 	fileLinesMax     = 600 // one concept
 	testLinesMax     = 1000
-	columnsMax       = 100 // characters; a tab is one
+	columnsMax       = 100 // in runes; a tab counts as one
 )
 
 func checkSizes(t *tree) {
@@ -33,7 +32,7 @@ func checkSizes(t *tree) {
 				"split the file by subject")
 		}
 		for i, line := range lines {
-			// An address cannot be broken; anything else can.
+			// Lines with a URL are exempt, because a URL cannot be wrapped.
 			if n := utf8.RuneCount(line); n > columnsMax && !bytes.Contains(line, []byte("://")) {
 				t.report(f.name, i+1, "line-length",
 					fmt.Sprintf("%d columns, at most %d", n, columnsMax),
@@ -58,8 +57,8 @@ func (t *tree) checkFunctions(f *file) {
 	}
 }
 
-// checkDocs looks for doc.go in every package that is more than tests, and for
-// doc comments on exported names.
+// checkDocs requires a doc.go in every package with non-test code, and doc comments on exported
+// names.
 func checkDocs(t *tree) {
 	for _, p := range t.packages {
 		hasCode, hasDoc := false, false
@@ -108,7 +107,7 @@ func (t *tree) checkDocComments(f *file) {
 	}
 }
 
-// exportedReceiver reports whether a function can be reached from outside.
+// exportedReceiver reports whether a function has no receiver or an exported receiver type.
 func exportedReceiver(d *ast.FuncDecl) bool {
 	if d.Recv == nil || len(d.Recv.List) == 0 {
 		return true
@@ -124,8 +123,8 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 	return exported
 }
 
-// checkComments looks for work left undone. What may wait names its issue, in the
-// form of the first word that unfinishedMark knows, with (#12) behind it.
+// checkComments reports markers of unfinished work. A to-do marker is allowed only if an issue
+// number follows it, as in (#12).
 func checkComments(t *tree) {
 	t.eachFile(func(_ *pkg, f *file) {
 		for _, group := range f.syntax.Comments {

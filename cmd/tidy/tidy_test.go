@@ -14,8 +14,8 @@ import (
 	"odradek/core/assert/golden"
 )
 
-// TestRepository is the gate: the tree has no finding, and no exemption that
-// was not seen in review.
+// TestRepository checks that the repository has no findings, and no exemptions beyond the reviewed
+// golden file.
 func TestRepository(t *testing.T) {
 	repo, err := load()
 	if err != nil {
@@ -30,9 +30,8 @@ func TestRepository(t *testing.T) {
 	golden.Check(t, filepath.Join("testdata", "allowed.golden"), repo.allowed())
 }
 
-// TestFixtures runs the rules on small trees that break them. A fixture is
-// files, each after a line "-- name --", and after "-- findings --" what tidy
-// says about them.
+// TestFixtures runs the rules on small trees that violate them. In a fixture, each file follows a
+// "-- name --" line, and the expected output follows "-- findings --".
 func TestFixtures(t *testing.T) {
 	names, err := filepath.Glob(filepath.Join("testdata", "rules", "*.txt"))
 	if err != nil || len(names) == 0 {
@@ -92,7 +91,7 @@ func TestFilesOfOtherPlatformsAreChecked(t *testing.T) {
 	}
 }
 
-// fixtureImporter knows the standard library; any other package is empty.
+// fixtureImporter imports the standard library, and returns an empty package for any other path.
 type fixtureImporter struct{ std types.Importer }
 
 func (i fixtureImporter) Import(path string) (*types.Package, error) {
@@ -111,7 +110,7 @@ func isStandard(path string) bool {
 
 type source struct{ name, text string }
 
-// splitFixture cuts a fixture into its files and the findings it expects.
+// splitFixture splits a fixture into its files and its expected findings.
 func splitFixture(t *testing.T, name string) (sources []source, findings string) {
 	t.Helper()
 	text, err := os.ReadFile(name)
@@ -148,8 +147,8 @@ func newFixture(sources []source) *tree {
 	return t
 }
 
-// importsOf lists the standard packages that a fixture imports, so that their
-// types can be had.
+// importsOf returns the standard packages that a fixture imports, so that their export data can be
+// loaded.
 func importsOf(t *testing.T, name string) []string {
 	sources, _ := splitFixture(t, name)
 	var std []string
@@ -200,8 +199,7 @@ func TestParseOrder(t *testing.T) {
 	}
 }
 
-// TestImportOrderHasNoCycle: a cycle would let everything in it import
-// everything else.
+// A cycle would let all of its packages import each other.
 func TestImportOrderHasNoCycle(t *testing.T) {
 	o := parseOrder(importOrder)
 	for _, name := range o.names {

@@ -13,14 +13,13 @@ import (
 	"strings"
 )
 
-// tree is every Go file of the repository, parsed.
+// tree holds the parsed Go files of the repository.
 type tree struct {
 	fset     *token.FileSet
 	module   string
-	packages []*pkg // in the order of their directories
+	packages []*pkg // in directory order
 	findings []finding
-	// exports is where checkTypes finds the types of imports, unless a test gave
-	// an importer.
+	// exports provides the types of imports to checkTypes, unless a test has set importer.
 	exports  exports
 	importer types.Importer
 }
@@ -42,9 +41,9 @@ type file struct {
 	allows    []*allow
 }
 
-// inDeterministicHalf reports whether the bans on nondeterminism hold for a
-// directory: the broker and the stream engine.
-func inDeterministicHalf(dir string) bool {
+// isDeterministic reports whether the determinism rules apply to a directory. They cover the broker
+// and the stream engine.
+func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
 		return name != "statedir" && name != "statetest"
 	}
@@ -105,8 +104,8 @@ func (t *tree) readDir(root, dir string) error {
 	return nil
 }
 
-// add parses one file into p. A file that does not parse is a finding, and is
-// left out of everything else.
+// add parses one file into p. A file that does not parse is reported and excluded from all other
+// checks.
 func (t *tree) add(p *pkg, name string, source []byte, built bool) {
 	const mode = parser.ParseComments | parser.SkipObjectResolution
 	syntax, err := parser.ParseFile(t.fset, name, source, mode)
@@ -126,14 +125,14 @@ func (t *tree) add(p *pkg, name string, source []byte, built bool) {
 	t.readAllows(f)
 }
 
-func (t *tree) report(file string, line int, rule, sentence, instead string) {
+func (t *tree) report(file string, line int, rule, problem, instead string) {
 	t.findings = append(t.findings,
-		finding{file: file, line: line, rule: rule, sentence: sentence, instead: instead})
+		finding{file: file, line: line, rule: rule, problem: problem, instead: instead})
 }
 
-// reportAt is report for a place in a parsed file.
-func (t *tree) reportAt(f *file, at token.Pos, rule, sentence, instead string) {
-	t.report(f.name, t.fset.Position(at).Line, rule, sentence, instead)
+// reportAt is like report, for a position in a parsed file.
+func (t *tree) reportAt(f *file, at token.Pos, rule, problem, instead string) {
+	t.report(f.name, t.fset.Position(at).Line, rule, problem, instead)
 }
 
 func (t *tree) line(at token.Pos) int { return t.fset.Position(at).Line }

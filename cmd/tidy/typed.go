@@ -17,8 +17,8 @@ import (
 // exports maps an import path to the file that holds its compiled types.
 type exports map[string]string
 
-// listExports asks the go command for the export data of everything the
-// patterns need. What does not compile is missing; checkTypes reports it.
+// listExports runs go list to get the export data of the patterns and their dependencies. It omits
+// packages that do not compile; checkTypes reports those.
 func listExports(root string, patterns ...string) (exports, error) {
 	args := append([]string{"list", "-e", "-deps", "-export", "-json=ImportPath,Export"}, patterns...)
 	list := exec.Command("go", args...)
@@ -43,7 +43,7 @@ func listExports(root string, patterns ...string) (exports, error) {
 	}
 }
 
-// open is the lookup of go/importer.
+// open is the lookup function for go/importer.
 func (e exports) open(path string) (io.ReadCloser, error) {
 	if e[path] == "" {
 		return nil, fmt.Errorf("no type information for %s: check that it compiles", path)
@@ -51,15 +51,15 @@ func (e exports) open(path string) (io.ReadCloser, error) {
 	return os.Open(e[path])
 }
 
-// checkTypes finds what only types can tell: ranging over a map or a channel,
-// calls of banned functions under whatever name, floating point.
+// checkTypes reports the violations that need type information: ranging over a map or channel,
+// banned functions under any import name, and floating point.
 func checkTypes(t *tree) {
 	from := t.importer
 	if from == nil {
 		from = importer.ForCompiler(t.fset, "gc", t.exports.open)
 	}
 	for _, p := range t.packages {
-		if !inDeterministicHalf(p.dir) {
+		if !isDeterministic(p.dir) {
 			continue
 		}
 		var files []*ast.File
@@ -76,7 +76,7 @@ func checkTypes(t *tree) {
 			Uses:  map[*ast.Ident]types.Object{},
 		}
 		config := types.Config{Importer: from, Error: func(err error) { t.reportTypeError(p, err) }}
-		// The errors went to config.Error; what could be typed still is.
+		// config.Error receives the errors. info is still filled in as far as possible.
 		_, _ = config.Check(t.module+"/"+p.dir, t.fset, files, info)
 		for _, f := range p.files {
 			if f.built && !f.test {
@@ -120,11 +120,11 @@ func (t *tree) checkTyped(f *file, info *types.Info) {
 }
 
 func (t *tree) checkRange(f *file, n *ast.RangeStmt, info *types.Info) {
-	of := info.Types[n.X].Type
-	if of == nil {
+	typ := info.Types[n.X].Type
+	if typ == nil {
 		return
 	}
-	switch coreOf(of).(type) {
+	switch coreOf(typ).(type) {
 	case *types.Map:
 		t.reportAt(f, n.Pos(), "map-range", "map iteration order is nondeterministic",
 			"order.Map, or sort the keys first")
@@ -133,16 +133,16 @@ func (t *tree) checkRange(f *file, n *ast.RangeStmt, info *types.Info) {
 	}
 }
 
-// coreOf is the underlying type; of a type parameter, that of its constraint
-// when all of its types agree.
-func coreOf(of types.Type) types.Type {
-	parameter, ok := of.(*types.TypeParam)
+// coreOf returns the underlying type. For a type parameter whose constraint has one embedded
+// element, it returns the underlying type of that element's first term.
+func coreOf(typ types.Type) types.Type {
+	parameter, ok := typ.(*types.TypeParam)
 	if !ok {
-		return of.Underlying()
+		return typ.Underlying()
 	}
 	constraint, ok := parameter.Constraint().Underlying().(*types.Interface)
 	if !ok || constraint.NumEmbeddeds() != 1 {
-		return of.Underlying()
+		return typ.Underlying()
 	}
 	union, ok := constraint.EmbeddedType(0).(*types.Union)
 	if !ok {
@@ -154,11 +154,11 @@ func coreOf(of types.Type) types.Type {
 func (t *tree) checkUse(f *file, id *ast.Ident, object types.Object) {
 	name := fullName(object)
 	if b, ok := bannedCalls[name]; ok {
-		t.reportAt(f, id.Pos(), b.what, name+" depends on more than the seed", b.instead)
+		t.reportAt(f, id.Pos(), b.name, name+" depends on more than the seed", b.instead)
 	}
 }
 
-// fullName is pkg.Name of a function or variable and pkg.Type.Name of a method.
+// fullName returns pkg.Name for a function or package variable, and pkg.Type.Name for a method.
 func fullName(object types.Object) string {
 	switch o := object.(type) {
 	case *types.Func:
@@ -171,11 +171,11 @@ func fullName(object types.Object) string {
 	return ""
 }
 
-func isFloat(of types.Type) bool {
-	if of == nil {
+func isFloat(typ types.Type) bool {
+	if typ == nil {
 		return false
 	}
-	basic, ok := of.Underlying().(*types.Basic)
+	basic, ok := typ.Underlying().(*types.Basic)
 	return ok && basic.Info()&(types.IsFloat|types.IsComplex) != 0 &&
 		basic.Kind() != types.UntypedFloat
 }

@@ -38,7 +38,7 @@ func Main(name string, run func(_ context.Context, args []string, stdout, stderr
 	}
 }
 
-// Bench holds the flags and resources that every comparison with Java has.
+// Bench holds the flags and resources common to all comparisons with Java.
 type Bench struct {
 	ClassPath               string
 	WarmUpTime, MeasureTime time.Duration
@@ -52,7 +52,7 @@ type Bench struct {
 }
 
 // Flags returns a command's flag set, with the common flags. The durations in b are the defaults.
-// unit names what the command measures one at a time.
+// unit is the help's name for one measured item, such as "query".
 func (b *Bench) Flags(name, unit string, stderr io.Writer) *pflag.FlagSet {
 	b.name, b.Progress = name, NewProgress(stderr)
 	f := pflag.NewFlagSet(name, pflag.ContinueOnError)
@@ -83,10 +83,10 @@ func (b *Bench) Parse(f *pflag.FlagSet, args []string) error {
 	return nil
 }
 
-// Report is the result of a command. With --json, it is encoded as it is.
+// Report is the result of a command. With --json, it is encoded directly.
 type Report interface{ Markdown() string }
 
-// Run builds the programs, measures them and prints the report, even if a part of it has failed.
+// Run builds the programs, measures them and prints the report, even if some measurements failed.
 func (b *Bench) Run(ctx context.Context, stdout io.Writer, build func(context.Context) error,
 	measure func(context.Context) (Report, error)) (err error) {
 	if runtime.GOOS != "linux" {

@@ -1,5 +1,5 @@
-// Package measure is what the benchmarks that compare Odradek with other programs share. It needs
-// Linux.
+// Package measure provides shared code for the benchmarks that compare Odradek with other programs.
+// It needs Linux.
 //
 // All of them alternate between their contenders with Round. The comparisons with Java also share
 // their flags and report (Bench), a broker, processes that are paused between turns, and the

@@ -40,12 +40,13 @@ func Start(line []string, quit syscall.Signal) (_ *Process, err error) {
 	return p, nil
 }
 
-// Stop ends the process. It ignores errors, which mean that it has already exited.
+// Stop terminates the process. It ignores errors, which mean that the process has already exited.
 func (p *Process) Stop() {
 	_, _, _ = p.stdin.Close(), p.child.Signal(p.quit), p.child.Stop(syscall.SIGCONT, stopTimeout)
 }
 
-// Round resumes the process until done, which it polls, returns true. An error stops the process.
+// Round resumes the process, polls done until it returns true, and pauses the process again. On
+// error, it stops the process.
 func (p *Process) Round(
 	ctx context.Context, done func(context.Context) (bool, error),
 ) (Usage, error) {

@@ -7,7 +7,7 @@ import (
 	"odradek/internal/base/procfs"
 )
 
-// Usage is what a process has consumed in one round.
+// Usage is the resource usage of a process in one round.
 type Usage struct {
 	Seconds    float64 `json:"seconds"`
 	CPUSeconds float64 `json:"cpu_seconds"`

@@ -3,17 +3,17 @@ package measure
 import "time"
 
 const (
-	// FirstRoundRecords is also the size of the smallest round.
+	// FirstRoundRecords is the number of records in the first round, and the minimum for any round.
 	FirstRoundRecords = 2000
-	// warmUpRounds is the least number of warm-up rounds. Several let the JIT
-	// compiler see the transitions between idle and busy, too.
+	// warmUpRounds is the minimum number of warm-up rounds. With several, the JIT compiler also sees
+	// the transitions between idle and busy.
 	warmUpRounds = 5
 	// roundTimeMax keeps the pause of a process below its clients' timeouts.
 	roundTimeMax = 10 * time.Second
 )
 
-// WarmUp runs rounds until they have taken WarmUpTime, and at least one. It returns the number of
-// records for a round that takes about MeasureTime.
+// WarmUp runs at least one round, and continues until the rounds have taken WarmUpTime. It returns
+// the number of records for a round that takes about MeasureTime.
 func (b *Bench) WarmUp(round func(records int64) (Usage, error)) (int64, error) {
 	records, left := int64(FirstRoundRecords), b.WarmUpTime
 	for {

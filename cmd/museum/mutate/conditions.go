@@ -6,12 +6,12 @@ import (
 	"go/types"
 )
 
-// guard mutates the condition of an if.
+// guard mutates the condition of an if statement.
 func (w *walker) guard(n *ast.IfStmt) {
 	condition := w.text(n.Cond)
 	if comparison, ok := n.Cond.(*ast.BinaryExpr); ok && comparison.Op == token.NEQ &&
 		w.isError(comparison.X) {
-		// An error that is always or never taken for one fails every run but for this.
+		// Only ignore the error. Treating success as an error would fail every run.
 		w.replaceNode(IgnoreError, n.Cond, "false && "+condition)
 		return
 	}
@@ -20,7 +20,7 @@ func (w *walker) guard(n *ast.IfStmt) {
 	w.replaceNode(DropGuard, n.Cond, "true || ("+condition+")")
 }
 
-// binary mutates comparisons, parts of a condition, and sums with 1.
+// binary mutates comparisons, the operands of && and ||, and additions or subtractions of 1.
 func (w *walker) binary(n *ast.BinaryExpr) {
 	shifted := map[token.Token]string{token.LSS: "<=", token.LEQ: "<", token.GTR: ">=",
 		token.GEQ: ">"}
@@ -45,8 +45,8 @@ func (w *walker) binary(n *ast.BinaryExpr) {
 	}
 }
 
-// otherValues replaces one side of a comparison by others of the same integer type: a
-// variable by those in scope, a field or a getter by its siblings.
+// otherValues replaces one side of a comparison with other values of the same integer type: a
+// variable with others in scope, and a field or getter with its siblings.
 func (w *walker) otherValues(side, against ast.Expr) {
 	if !w.isInteger(side) {
 		return
@@ -74,7 +74,7 @@ func (w *walker) otherValues(side, against ast.Expr) {
 	}
 }
 
-// variablesLike are the local variables of the same type that are in scope.
+// variablesLike returns the other local variables in scope that have n's type.
 func (w *walker) variablesLike(n *ast.Ident) []string {
 	object, ok := w.info.Uses[n].(*types.Var)
 	if !ok {
@@ -93,7 +93,7 @@ func (w *walker) variablesLike(n *ast.Ident) []string {
 	return names
 }
 
-// siblings are the other fields, or methods, of the same value that have the same type.
+// siblings returns the receiver's other fields or methods that have the same type as n.
 func (w *walker) siblings(n *ast.SelectorExpr) []string {
 	selection := w.info.Selections[n]
 	if selection == nil {
@@ -113,11 +113,11 @@ func (w *walker) siblings(n *ast.SelectorExpr) []string {
 		}
 		return names
 	}
-	of := selection.Recv()
-	if pointer, ok := of.Underlying().(*types.Pointer); ok {
-		of = pointer.Elem()
+	typ := selection.Recv()
+	if pointer, ok := typ.Underlying().(*types.Pointer); ok {
+		typ = pointer.Elem()
 	}
-	if fields, ok := of.Underlying().(*types.Struct); ok {
+	if fields, ok := typ.Underlying().(*types.Struct); ok {
 		for i := range fields.NumFields() {
 			add(fields.Field(i))
 		}

@@ -1,13 +1,12 @@
-// Package mutate makes bugs by the syntax tree: small changes of one place, of the kinds
-// that people make, such as a guard dropped or a bound shifted by one.
+// Package mutate generates bugs from the syntax tree. Each is a small local change that resembles a
+// human mistake, such as a dropped guard or an off-by-one bound.
 //
-// Load reads and type-checks packages; Package.Mutations lists every change that can be
-// made to one; Draw takes a sample that depends on the sources and a number alone. A
-// Mutation is a range of bytes of one file and the text that replaces it.
+// Load parses and type-checks packages, Package.Mutations lists all their possible mutations, and
+// Draw picks a sample that depends only on the sources and a seed. A Mutation is a byte range of
+// one file and its replacement text.
 //
-// What it must never do: write a file, or draw what does not compile. What nobody outside
-// can see, such as the text of an error, is left out where the syntax tells: the rules
-// are in unseen.go.
+// The package must never write a file or draw a mutation that does not compile. It skips code that
+// is recognisably unobservable, such as error messages; excluded.go has the rules.
 //
 // Read kinds.go first, then walk.go.
 package mutate

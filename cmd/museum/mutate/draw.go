@@ -7,9 +7,8 @@ import (
 	"slices"
 )
 
-// Draw returns up to count mutations that compile. The kinds take turns, each with a
-// random one of its own; the same sources and seed give the same sample, and a greater
-// count one that begins with the smaller.
+// Draw returns up to count random mutations that compile, taking the kinds round-robin. The same
+// sources and seed give the same sample, and a larger count extends a smaller sample.
 func Draw(packages []*Package, count int, seed uint64) []*Mutation {
 	byPath := map[string]*Package{}
 	left := map[Kind][]*Mutation{}

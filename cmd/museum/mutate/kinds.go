@@ -5,7 +5,7 @@ import (
 	"go/token"
 )
 
-// Kind is what a mutation does to the code.
+// Kind is a type of mutation.
 type Kind string
 
 // The kinds, each with one example.
@@ -28,13 +28,13 @@ func Kinds() []Kind {
 		KeepOld, SwapSameType, WrongValue}
 }
 
-// Mutation replaces the bytes [From, To) of a file by Text.
+// Mutation replaces the bytes [From, To) of a file with Text.
 type Mutation struct {
 	Kind Kind
-	// Package is the import path, File the name below the root of the module, and
-	// Function the function or method, "" outside of any.
+	// Package is the import path, File the path relative to the module root, and Function the
+	// enclosing function or method.
 	Package, File, Function string
-	// At is the place of the changed code, FunctionFrom and FunctionTo that of the whole
+	// At is the position of the changed code. FunctionFrom and FunctionTo delimit the enclosing
 	// function.
 	At, FunctionFrom, FunctionTo token.Position
 	From, To                     int
@@ -49,7 +49,7 @@ func (m *Mutation) Apply(source []byte) []byte {
 	return append(mutated, source[m.To:]...)
 }
 
-// String names a mutation for a person.
+// String returns the mutation's location and kind.
 func (m *Mutation) String() string {
 	return fmt.Sprintf("%s:%d: %s in %s", m.File, m.At.Line, m.Kind, m.Function)
 }

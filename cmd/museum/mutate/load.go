@@ -19,27 +19,27 @@ import (
 
 // Package is a package of the module, parsed and type-checked, without its tests.
 type Package struct {
-	Path  string
-	files []*file
-	fset  *token.FileSet
-	types *types.Package
-	info  *types.Info
-	from  types.Importer
+	Path     string
+	files    []*file
+	fset     *token.FileSet
+	types    *types.Package
+	info     *types.Info
+	importer types.Importer
 }
 
 // file is one file of a package.
 type file struct {
-	name   string // below the root of the module
+	name   string // relative to the module root
 	source []byte
 	syntax *ast.File
-	// outline is syntax without the bodies of functions: what other files see of it.
+	// outline is syntax without function bodies, which is all that other files need for type checking.
 	outline *ast.File
 }
 
-// Name is the name of the package in its files.
+// Name returns the name in the package clause.
 func (p *Package) Name() string { return p.types.Name() }
 
-// Files are the names of the files below the root of the module, sorted.
+// Files returns the sorted file names, relative to the module root.
 func (p *Package) Files() []string {
 	var names []string
 	for _, f := range p.files {
@@ -48,22 +48,21 @@ func (p *Package) Files() []string {
 	return names
 }
 
-// Source is the text of one of the files.
+// Source returns the contents of one of the package's files.
 func (p *Package) Source(name string) []byte {
 	i := slices.IndexFunc(p.files, func(f *file) bool { return f.name == name })
 	return p.files[i].source
 }
 
-// listed is what the go command says about a package.
-type listed struct {
+// listedPackage is the output of go list for one package.
+type listedPackage struct {
 	ImportPath, Dir, Export string
 	GoFiles                 []string
 	Module                  *struct{ Dir string }
 	DepOnly                 bool
 }
 
-// Load reads the packages that the go command finds for patterns in a directory of a
-// module, without those that are not mutated.
+// Load loads the packages that match patterns in dir, except those that are excluded from mutation.
 func Load(dir string, patterns ...string) ([]*Package, error) {
 	found, err := list(dir, patterns)
 	if err != nil {
@@ -82,17 +81,17 @@ func Load(dir string, patterns ...string) ([]*Package, error) {
 	})
 	var packages []*Package
 	for _, l := range found {
-		if l.DepOnly || unseenPackages.MatchString(l.ImportPath) {
+		if l.DepOnly || excludedPackages.MatchString(l.ImportPath) {
 			continue
 		}
 		sources := map[string][]byte{}
 		for _, name := range l.GoFiles {
 			full := filepath.Join(l.Dir, name)
-			below, err := filepath.Rel(l.Module.Dir, full)
+			relative, err := filepath.Rel(l.Module.Dir, full)
 			if err != nil {
 				return nil, err
 			}
-			if sources[below], err = os.ReadFile(full); err != nil {
+			if sources[relative], err = os.ReadFile(full); err != nil {
 				return nil, err
 			}
 		}
@@ -105,8 +104,8 @@ func Load(dir string, patterns ...string) ([]*Package, error) {
 	return packages, nil
 }
 
-// list asks the go command for packages and all that they need, compiled.
-func list(dir string, patterns []string) ([]listed, error) {
+// list runs go list for the packages and their dependencies, with export data.
+func list(dir string, patterns []string) ([]listedPackage, error) {
 	args := append([]string{"list", "-deps", "-export",
 		"-json=ImportPath,Dir,Export,GoFiles,Module,DepOnly"}, patterns...)
 	command := exec.Command("go", args...)
@@ -117,9 +116,9 @@ func list(dir string, patterns []string) ([]listed, error) {
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w: %s", err, errs.String())
 	}
-	var all []listed
+	var all []listedPackage
 	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
-		var l listed
+		var l listedPackage
 		if err := decoder.Decode(&l); errors.Is(err, io.EOF) {
 			return all, nil
 		} else if err != nil {
@@ -132,7 +131,7 @@ func list(dir string, patterns []string) ([]listed, error) {
 // Check parses and type-checks the files of a package, given by name.
 func Check(path string, fset *token.FileSet, from types.Importer,
 	sources map[string][]byte) (*Package, error) {
-	p := &Package{Path: path, fset: fset, from: from, info: &types.Info{
+	p := &Package{Path: path, fset: fset, importer: from, info: &types.Info{
 		Types:      map[ast.Expr]types.TypeAndValue{},
 		Uses:       map[*ast.Ident]types.Object{},
 		Defs:       map[*ast.Ident]types.Object{},
@@ -153,10 +152,10 @@ func Check(path string, fset *token.FileSet, from types.Importer,
 	return p, err
 }
 
-// outline is a file without the bodies of its functions.
-func outline(whole *ast.File) *ast.File {
-	without := *whole
-	without.Decls = slices.Clone(whole.Decls)
+// outline returns a copy of a file without its function bodies.
+func outline(original *ast.File) *ast.File {
+	without := *original
+	without.Decls = slices.Clone(original.Decls)
 	for i, d := range without.Decls {
 		if function, ok := d.(*ast.FuncDecl); ok {
 			bodiless := *function
@@ -167,9 +166,9 @@ func outline(whole *ast.File) *ast.File {
 	return &without
 }
 
-// Compiles reports whether the package still compiles with a mutation. As no mutation
-// leaves a function's body, only the errors of the mutated file count: the outlines of
-// others do not use what they import.
+// Compiles reports whether the package still compiles with a mutation. Mutations stay within a
+// function body, so only errors in the mutated file count. The outlines of the other files have
+// unused imports.
 func (p *Package) Compiles(m *Mutation) bool {
 	var syntax []*ast.File
 	for _, f := range p.files {
@@ -185,13 +184,13 @@ func (p *Package) Compiles(m *Mutation) bool {
 		syntax = append(syntax, parsed)
 	}
 	compiles := true
-	config := types.Config{Importer: p.from, Error: func(err error) {
+	config := types.Config{Importer: p.importer, Error: func(err error) {
 		var at types.Error
 		if !errors.As(err, &at) || p.fset.Position(at.Pos).Filename == m.File {
 			compiles = false
 		}
 	}}
-	// The errors went to config.Error.
+	// config.Error receives the errors.
 	_, _ = config.Check(p.Path, p.fset, syntax, nil)
 	return compiles
 }

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// cases are functions, each with all the mutations of one kind that can be made to it:
-// what stands in the line that differs, or in the lines, divided by " / ".
+// cases pairs functions with all their mutations of one kind. Each mutation is given as its changed
+// lines, separated by " / ".
 var cases = []struct {
 	name, source string
 	kind         Kind
@@ -41,7 +41,7 @@ func f(n int) {
 	for i := 0; i < n; i++ {
 	}
 }`, ShiftBound, []string{"for i := 0; i <= n; i++ {"}},
-	{"one more or less", `
+	{"off by one", `
 func f(o offset) offset {
 	next := o + 1
 	return next
@@ -63,26 +63,26 @@ func f(a *pair) {
 	a.first = 1
 	a.second = a.first
 }`, SwapNext, []string{"a.second = a.first / a.first = 1"}},
-	{"an error of a call, and one that is handed on", `
+	{"a checked error and a returned error", `
 func f(h func() error) error {
 	if err := h(); err != nil {
 		return err
 	}
 	return nil
 }`, IgnoreError, []string{"if err := h(); false && err != nil {", "return nil"}},
-	{"a function left before its end", `
+	{"an early return", `
 func f() (offset, string, error, pair) {
 	g()
 	g()
 	return 1, "", nil, pair{}
 }`, LeaveEarly, []string{`return 0, "", nil, *new(pair); g()`}},
-	{"a loop left in its first round", `
+	{"an early exit from a loop", `
 func f(list []int) {
 	for range list {
 		g()
 	}
 }`, LeaveEarly, []string{"return; g()", "break; g()", "continue; g()"}},
-	{"a case left at once", `
+	{"an early return from a case", `
 func f(a int) {
 	switch a {
 	case 1:
@@ -135,8 +135,8 @@ func TestKinds(t *testing.T) {
 	}
 }
 
-// TestUnseen has code of which nothing can be seen from outside: there is no mutation.
-func TestUnseen(t *testing.T) {
+// Unobservable code must yield no mutations.
+func TestExcludedCode(t *testing.T) {
 	const imports = `import ("fmt"; "odradek/core/assert")
 `
 	for _, body := range []string{
@@ -158,8 +158,7 @@ func TestUnseen(t *testing.T) {
 	}
 }
 
-// TestDraw: a sample is the same each time, a longer one begins with a shorter one, and
-// all of it compiles.
+// A sample is deterministic, extends any shorter sample, and contains only mutations that compile.
 func TestDraw(t *testing.T) {
 	var all strings.Builder
 	all.WriteString(preamble + `
@@ -192,7 +191,7 @@ func unused(p *pair) bool {
 	}
 }
 
-// mutated are the sources that mutations of a kind make of f.
+// mutated returns the source after each mutation of the given kind in function f.
 func mutated(t *testing.T, source string, kind Kind) (texts []string) {
 	p := check(t, source)
 	for _, m := range p.Mutations() {
@@ -211,7 +210,7 @@ func check(t *testing.T, source string) *Package {
 	return p
 }
 
-// difference is what stands in the lines that differ.
+// difference returns the changed lines of after.
 func difference(before, after string) string {
 	one, other := strings.Split(before, "\n"), strings.Split(after, "\n")
 	var lines []string
@@ -223,7 +222,7 @@ func difference(before, after string) string {
 	return strings.Join(lines, " / ")
 }
 
-// imports has the few packages that the tests import, with what they call.
+// imports is an importer with stubs of the few packages that the test sources use.
 type imports struct{}
 
 func (imports) Import(path string) (*types.Package, error) {
@@ -308,7 +307,7 @@ func pickMutation8[T any](a, b T, first bool) T {
 	check(t, got+"\nvar "+Chosen+" [1000]bool\n")
 }
 
-// Another version of a file shares a build only if all that differs can be switched.
+// A modified file can share a build only if all its changes can be switched at run time.
 func TestCompare(t *testing.T) {
 	const source = `package p
 

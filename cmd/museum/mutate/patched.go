@@ -7,19 +7,19 @@ import (
 	"slices"
 )
 
-// Change is how another version of a file differs from it.
+// Change describes how a modified version of a file differs from the original.
 type Change struct {
-	// bodies each lie in the body of another function.
+	// bodies holds at most one mutation per function body.
 	bodies []*Mutation
-	// imports are those that only the other version has, as they are written.
+	// imports holds the source text of the added imports.
 	imports []string
 }
 
-// Change is the mutation as a change of its file.
+// Change returns the mutation as a Change.
 func (m *Mutation) Change() Change { return Change{bodies: []*Mutation{m}} }
 
-// Compare finds how another version differs from a file of the package. It reports false if that
-// version does not compile, or differs in more than imports and the bodies of functions.
+// Compare returns the difference between a file of the package and a modified version. It returns
+// false if that version does not compile, or changes more than imports and function bodies.
 func (p *Package) Compare(name string, other []byte) (c Change, ok bool) {
 	old := p.walkerOf(name)
 	syntax, err := parser.ParseFile(p.fset, name, other, parser.SkipObjectResolution)
@@ -51,7 +51,7 @@ func (p *Package) Compare(name string, other []byte) (c Change, ok bool) {
 	return c, true
 }
 
-// declarations are those of the file, without its imports.
+// declarations returns the file's declarations other than imports.
 func (w *walker) declarations() []ast.Decl {
 	return slices.DeleteFunc(slices.Clone(w.file.syntax.Decls), func(d ast.Decl) bool {
 		general, ok := d.(*ast.GenDecl)
@@ -60,8 +60,8 @@ func (w *walker) declarations() []ast.Decl {
 }
 
 func (w *walker) imports() (all []string) {
-	for _, one := range w.file.syntax.Imports {
-		all = append(all, w.text(one))
+	for _, spec := range w.file.syntax.Imports {
+		all = append(all, w.text(spec))
 	}
 	return all
 }

@@ -7,25 +7,26 @@ import (
 	"strings"
 )
 
-// statements mutates a list of statements: what is dropped, swapped, or left early.
+// statements mutates a statement list by dropping or swapping statements and by inserting early
+// exits.
 func (w *walker) statements(list []ast.Stmt) {
 	for i, s := range list {
-		if w.unseen(s) {
+		if w.isExcluded(s) {
 			continue
 		}
 		w.drop(s)
-		if i+1 < len(list) && !w.unseen(list[i+1]) && w.orderMatters(s, list[i+1]) {
+		if i+1 < len(list) && !w.isExcluded(list[i+1]) && w.orderMatters(s, list[i+1]) {
 			next := list[i+1]
 			w.replace(SwapNext, s.Pos(), s.Pos(), next.End(),
 				w.text(next)+w.between(s.End(), next.Pos())+w.text(s))
 		}
-		if i > 0 || len(w.above) > 2 {
+		if i > 0 || len(w.stack) > 2 {
 			w.leaveBefore(s)
 		}
 	}
 }
 
-// drop leaves out a statement that gives no name to anything.
+// drop deletes a statement that declares nothing.
 func (w *walker) drop(s ast.Stmt) {
 	switch s := s.(type) {
 	case *ast.ExprStmt, *ast.DeferStmt:
@@ -48,9 +49,9 @@ func isBlank(targets []ast.Expr) bool {
 	return true
 }
 
-// orderMatters reports whether two neighbours, both calls or assignments, may do
-// something else in the other order: one is a call for its effect, both call, or one
-// reads what the other sets.
+// orderMatters reports whether swapping two adjacent calls or assignments may change behaviour.
+// That is the case if one is a call statement, both contain calls, or one reads a value that the
+// other assigns.
 func (w *walker) orderMatters(a, b ast.Stmt) bool {
 	if !isSimple(a) || !isSimple(b) {
 		return false
@@ -70,7 +71,7 @@ func isSimple(s ast.Stmt) bool {
 	return false
 }
 
-// calls reports whether a statement calls a function of the program.
+// calls reports whether a statement contains a call other than a conversion or a builtin.
 func (w *walker) calls(s ast.Stmt) (found bool) {
 	ast.Inspect(s, func(n ast.Node) bool {
 		if call, ok := n.(*ast.CallExpr); ok && !w.info.Types[call.Fun].IsType() {
@@ -82,7 +83,7 @@ func (w *walker) calls(s ast.Stmt) (found bool) {
 	return found
 }
 
-// sets reports whether the text of b mentions what a assigns to.
+// sets reports whether the text of b mentions a target that a assigns.
 func (w *walker) sets(a, b ast.Stmt) bool {
 	var targets []ast.Expr
 	switch a := a.(type) {
@@ -99,7 +100,7 @@ func (w *walker) sets(a, b ast.Stmt) bool {
 	return false
 }
 
-// leaveBefore ends the function, or the round of a loop, before a statement.
+// leaveBefore inserts a return before a statement, and in a loop also a break or a continue.
 func (w *walker) leaveBefore(s ast.Stmt) {
 	switch s.(type) {
 	case *ast.ReturnStmt, *ast.BranchStmt, *ast.LabeledStmt, *ast.CaseClause:
@@ -112,7 +113,8 @@ func (w *walker) leaveBefore(s ast.Stmt) {
 	}
 }
 
-// zeroReturn returns what named results hold, or nothing but zero values.
+// zeroReturn returns a return statement: a bare one for named results, and otherwise one with zero
+// values.
 func (w *walker) zeroReturn() string {
 	results := w.signature().Results
 	if results == nil || len(results.List) == 0 || len(results.List[0].Names) > 0 {
@@ -125,8 +127,8 @@ func (w *walker) zeroReturn() string {
 	return "return " + strings.Join(values, ", ")
 }
 
-func (w *walker) zero(of ast.Expr) string {
-	known := w.info.Types[of].Type
+func (w *walker) zero(typ ast.Expr) string {
+	known := w.info.Types[typ].Type
 	if _, generic := known.(*types.TypeParam); !generic {
 		switch u := known.Underlying().(type) {
 		case *types.Pointer, *types.Slice, *types.Map, *types.Interface, *types.Signature:
@@ -141,5 +143,5 @@ func (w *walker) zero(of ast.Expr) string {
 			return "0"
 		}
 	}
-	return "*new(" + w.text(of) + ")"
+	return "*new(" + w.text(typ) + ")"
 }

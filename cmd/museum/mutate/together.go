@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// Chosen is the variable of each package that says which mutations are in force: an array of bool,
-// by their numbers. Of two in one function only the one with the lower number has an effect.
+// Chosen is the name of the variable that enables a package's mutations: an array of bool, indexed
+// by mutation number. If two mutations in one function are enabled, only the lower number takes
+// effect.
 const Chosen = "MuseumMutation"
 
 // edit replaces the bytes [from, to) of a source.
@@ -20,17 +21,17 @@ type edit struct {
 	text     string
 }
 
-// Together returns the source of a file that has several changes, by their numbers, and
-// obeys Chosen. Each has a copy of the functions that it changes, to which a function
-// goes if it is chosen. So one build does for a whole sample.
+// Together returns a source file that contains all the numbered changes, selected at run time
+// through Chosen. Each change gets its own copy of the functions that it modifies, and the original
+// forwards to the copy when the change is enabled. One build thus serves a whole sample.
 func (p *Package) Together(name string, numbered map[int]Change) []byte {
 	w := p.walkerOf(name)
 	numbers := slices.Sorted(maps.Keys(numbered))
 	var edits []edit
 	for _, number := range numbers {
-		for _, one := range numbered[number].imports {
+		for _, spec := range numbered[number].imports {
 			at := w.offset(w.file.syntax.Name.End())
-			if e := (edit{at, at, "; import " + one}); !slices.Contains(edits, e) {
+			if e := (edit{at, at, "; import " + spec}); !slices.Contains(edits, e) {
 				edits = append(edits, e)
 			}
 		}
@@ -52,10 +53,10 @@ func (p *Package) Together(name string, numbered map[int]Change) []byte {
 			}
 			m := bodies[i]
 			if cases.Len() == 0 {
-				edits = append(edits, w.nameAll(function)...)
+				edits = append(edits, w.nameParameters(function)...)
 			}
-			fmt.Fprintf(&cases, " case %s[%d]: %s;", Chosen, number, w.handOver(function, number))
-			copies.WriteString("\n" + w.copied(function, m, number) + "\n")
+			fmt.Fprintf(&cases, " case %s[%d]: %s;", Chosen, number, w.forwardingCall(function, number))
+			copies.WriteString("\n" + w.mutatedCopy(function, m, number) + "\n")
 		}
 		if cases.Len() > 0 {
 			open := w.offset(function.Body.Lbrace) + 1
@@ -83,8 +84,8 @@ func applyEdits(source []byte, edits []edit) []byte {
 	return append(out, source[done:]...)
 }
 
-// copied is a function with a mutation, under a name of its own.
-func (w *walker) copied(function *ast.FuncDecl, m *Mutation, number int) string {
+// mutatedCopy returns the source of a renamed copy of a function, with the mutation applied.
+func (w *walker) mutatedCopy(function *ast.FuncDecl, m *Mutation, number int) string {
 	from, to := w.offset(function.Pos()), w.offset(function.End())
 	name := w.offset(function.Name.End())
 	return string(applyEdits(w.file.source[:to], []edit{
@@ -96,10 +97,10 @@ func (w *walker) copied(function *ast.FuncDecl, m *Mutation, number int) string 
 
 func suffix(number int) string { return fmt.Sprintf("Mutation%d", number) }
 
-// nameAll gives a name to the receiver and the parameters that have none.
-func (w *walker) nameAll(function *ast.FuncDecl) (edits []edit) {
+// nameParameters returns edits that name a function's unnamed or blank receiver and parameters.
+func (w *walker) nameParameters(function *ast.FuncDecl) (edits []edit) {
 	unnamed := 0
-	for _, field := range w.handed(function) {
+	for _, field := range w.receiverAndParams(function) {
 		if len(field.Names) == 0 {
 			at := w.offset(field.Type.Pos())
 			edits = append(edits, edit{at, at, unnamedParameter(unnamed) + " "})
@@ -118,19 +119,19 @@ func (w *walker) nameAll(function *ast.FuncDecl) (edits []edit) {
 
 func unnamedParameter(i int) string { return fmt.Sprintf("museumParameter%d", i) }
 
-// handed are the receiver and the parameters.
-func (w *walker) handed(function *ast.FuncDecl) []*ast.Field {
+// receiverAndParams returns a function's receiver, if any, followed by its parameters.
+func (w *walker) receiverAndParams(function *ast.FuncDecl) []*ast.Field {
 	if function.Recv == nil {
 		return function.Type.Params.List
 	}
 	return slices.Concat(function.Recv.List, function.Type.Params.List)
 }
 
-// handOver calls the copy of a function with a mutation, and returns what it returns.
-func (w *walker) handOver(function *ast.FuncDecl, number int) string {
+// forwardingCall returns a statement that calls a function's mutated copy and returns its results.
+func (w *walker) forwardingCall(function *ast.FuncDecl, number int) string {
 	var names []string
 	unnamed := 0
-	for _, field := range w.handed(function) {
+	for _, field := range w.receiverAndParams(function) {
 		given := field.Names
 		if len(given) == 0 {
 			given = []*ast.Ident{{Name: "_"}}

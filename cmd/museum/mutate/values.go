@@ -5,19 +5,19 @@ import (
 	"go/types"
 )
 
-// arguments swaps two neighbouring arguments of the same type.
+// arguments swaps adjacent arguments of the same type.
 func (w *walker) arguments(call *ast.CallExpr) {
 	if w.info.Types[call.Fun].IsType() {
 		return
 	}
 	last := len(call.Args)
-	if format := w.takesFormat(call); format >= 0 {
+	if format := w.formatIndex(call); format >= 0 {
 		last = format
 	}
 	for i := 1; i < last; i++ {
 		a, b := call.Args[i-1], call.Args[i]
-		of := w.info.Types[a].Type
-		if of != nil && types.Identical(of, w.info.Types[b].Type) && w.text(a) != w.text(b) &&
+		typ := w.info.Types[a].Type
+		if typ != nil && types.Identical(typ, w.info.Types[b].Type) && w.text(a) != w.text(b) &&
 			!w.commutes(call) {
 			w.replace(SwapSameType, a.Pos(), a.Pos(), b.End(),
 				w.text(b)+w.between(a.End(), b.Pos())+w.text(a))
@@ -25,7 +25,7 @@ func (w *walker) arguments(call *ast.CallExpr) {
 	}
 }
 
-// commutes reports whether a function gives the same for its arguments in any order.
+// commutes reports whether the callee's result is independent of the argument order.
 func (w *walker) commutes(call *ast.CallExpr) bool {
 	switch callee := w.callee(call).(type) {
 	case *types.Builtin:
@@ -36,13 +36,13 @@ func (w *walker) commutes(call *ast.CallExpr) bool {
 	return false
 }
 
-// fields leaves a field of a struct at its zero value.
+// fields drops a field from a struct literal, leaving its zero value.
 func (w *walker) fields(n *ast.CompositeLit) {
-	of := w.info.Types[n].Type
-	if pointer, ok := of.Underlying().(*types.Pointer); ok {
-		of = pointer.Elem() // &T{} written as {} in a list of *T
+	typ := w.info.Types[n].Type
+	if pointer, ok := typ.Underlying().(*types.Pointer); ok {
+		typ = pointer.Elem() // &T{} written as {} in a list of *T
 	}
-	if _, ok := of.Underlying().(*types.Struct); !ok {
+	if _, ok := typ.Underlying().(*types.Struct); !ok {
 		return
 	}
 	for i, e := range n.Elts {
@@ -57,7 +57,7 @@ func (w *walker) fields(n *ast.CompositeLit) {
 	}
 }
 
-// returned forgets an error that is returned, and shifts a number that is.
+// returned replaces a returned error with nil, and adds 1 to a returned integer of a defined type.
 func (w *walker) returned(n *ast.ReturnStmt) {
 	for _, e := range n.Results {
 		_, isName := e.(*ast.Ident)
@@ -70,8 +70,8 @@ func (w *walker) returned(n *ast.ReturnStmt) {
 	}
 }
 
-// isDefined reports whether a type has a name of the program's, as kafka.Offset has.
-func isDefined(of types.Type) bool {
-	named, ok := of.(*types.Named)
+// isDefined reports whether a type is declared in a package, like kafka.Offset.
+func isDefined(typ types.Type) bool {
+	named, ok := typ.(*types.Named)
 	return ok && named.Obj().Pkg() != nil
 }

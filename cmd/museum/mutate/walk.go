@@ -10,13 +10,13 @@ import (
 type walker struct {
 	*Package
 	file *file
-	// above are the nodes from the declaration down to the one that is visited.
-	above []ast.Node
+	// stack holds the nodes from the declaration down to the current one.
+	stack []ast.Node
 	found []*Mutation
 }
 
-// Mutations lists every mutation of a package, in the order of its files' names and of
-// the code. Some of them may not compile.
+// Mutations returns every mutation of a package, ordered by file name and position. Some may not
+// compile.
 func (p *Package) Mutations() []*Mutation {
 	var all []*Mutation
 	for _, f := range p.files {
@@ -37,13 +37,13 @@ func (p *Package) Mutations() []*Mutation {
 // visit is called with each node by ast.Inspect, and with nil after a node's children.
 func (w *walker) visit(n ast.Node) bool {
 	if n == nil {
-		w.above = w.above[:len(w.above)-1]
+		w.stack = w.stack[:len(w.stack)-1]
 		return false
 	}
-	if w.unseen(n) {
+	if w.isExcluded(n) {
 		return false
 	}
-	w.above = append(w.above, n)
+	w.stack = append(w.stack, n)
 	switch n := n.(type) {
 	case *ast.IfStmt:
 		w.guard(n)
@@ -63,10 +63,10 @@ func (w *walker) visit(n ast.Node) bool {
 	return true
 }
 
-// replace adds the mutation that puts text in the place of [from, to); at is the code
-// that is run if the mutation matters.
+// replace adds a mutation that replaces [from, to) with text. at is code that must execute for the
+// mutation to have an effect.
 func (w *walker) replace(kind Kind, at, from, to token.Pos, text string) {
-	declaration := w.above[0].(*ast.FuncDecl)
+	declaration := w.stack[0].(*ast.FuncDecl)
 	w.found = append(w.found, &Mutation{
 		Kind: kind, Package: w.Path, File: w.file.name, Function: functionName(declaration),
 		At:           w.fset.Position(at),
@@ -81,47 +81,46 @@ func (w *walker) replaceNode(kind Kind, n ast.Node, text string) {
 	w.replace(kind, n.Pos(), n.Pos(), n.End(), text)
 }
 
-// text is the source of a node.
+// text returns the source of a node.
 func (w *walker) text(n ast.Node) string { return w.between(n.Pos(), n.End()) }
 
 func (w *walker) between(from, to token.Pos) string {
 	return string(w.file.source[w.fset.Position(from).Offset:w.fset.Position(to).Offset])
 }
 
-// functionName is Name or Type.Name.
+// functionName returns Name for a function and Type.Name for a method.
 func functionName(d *ast.FuncDecl) string {
 	if d.Recv == nil {
 		return d.Name.Name
 	}
-	of := d.Recv.List[0].Type
-	if star, ok := of.(*ast.StarExpr); ok {
-		of = star.X
+	typ := d.Recv.List[0].Type
+	if star, ok := typ.(*ast.StarExpr); ok {
+		typ = star.X
 	}
-	switch generic := of.(type) {
+	switch generic := typ.(type) {
 	case *ast.IndexExpr:
-		of = generic.X
+		typ = generic.X
 	case *ast.IndexListExpr:
-		of = generic.X
+		typ = generic.X
 	}
-	return of.(*ast.Ident).Name + "." + d.Name.Name
+	return typ.(*ast.Ident).Name + "." + d.Name.Name
 }
 
-// signature is the type of the innermost function or function literal around the node
-// that is visited.
+// signature returns the type of the innermost function or function literal around the current node.
 func (w *walker) signature() *ast.FuncType {
-	for i := len(w.above) - 1; i > 0; i-- {
-		if literal, ok := w.above[i].(*ast.FuncLit); ok {
+	for i := len(w.stack) - 1; i > 0; i-- {
+		if literal, ok := w.stack[i].(*ast.FuncLit); ok {
 			return literal.Type
 		}
 	}
-	return w.above[0].(*ast.FuncDecl).Type
+	return w.stack[0].(*ast.FuncDecl).Type
 }
 
-// inLoop reports whether a break would end a loop: the visited block is in one, and
-// neither a switch nor a function literal lies between.
+// inLoop reports whether a break at the current node would exit a loop, with no switch, select or
+// function literal in between.
 func (w *walker) inLoop() bool {
-	for i := len(w.above) - 1; i >= 0; i-- {
-		switch w.above[i].(type) {
+	for i := len(w.stack) - 1; i >= 0; i-- {
+		switch w.stack[i].(type) {
 		case *ast.ForStmt, *ast.RangeStmt:
 			return true
 		case *ast.FuncLit, *ast.SwitchStmt, *ast.TypeSwitchStmt, *ast.SelectStmt:
@@ -131,7 +130,7 @@ func (w *walker) inLoop() bool {
 	return false
 }
 
-// isInteger reports whether an expression is a variable integer, no constant.
+// isInteger reports whether an expression is a non-constant integer.
 func (w *walker) isInteger(e ast.Expr) bool {
 	known := w.info.Types[e]
 	if known.Type == nil || known.Value != nil {

@@ -1,10 +1,9 @@
 package main
 
-// The museum puts another file in the place of this one, for builds that count what they
-// reach, or that have mutations.
+// museum replaces this file in builds with coverage counters or mutations.
 
-// counters are above zero for each block of code that was reached.
+// counters returns the coverage counters. A counter is nonzero if its block was reached.
 func counters() [][]uint32 { return nil }
 
-// choose puts a mutation in force, or ends that; zero stands for none.
+// choose enables or disables a mutation. Zero means none.
 func choose(int, bool) {}

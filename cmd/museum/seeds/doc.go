@@ -1,15 +1,14 @@
-// Command seeds makes the runs that cmd/museum asks for. It links faster than odradek,
-// and it can tell which code a run has reached.
+// Command seeds runs simulations for cmd/museum. It links faster than odradek and can report the
+// code coverage of a run.
 //
-// Standard input has a line for each run: its seed, how many milliseconds of processor
-// time it may take, the numbers of its mutations or 0, how many nodes it has, 0 for as many as
-// the seed says, its workload, and the rules that count or "all". Lists have commas. The answer is
-// a line of JSON; see row.
+// Each line of standard input requests one run and has these fields: the seed, the CPU limit in
+// milliseconds, the mutation numbers or 0, the number of nodes or 0 to let the seed decide, the
+// workload, and the rules that count or "all". Lists are comma-separated. The result is one line of
+// JSON; see row.
 //
-// A run that takes more time, or more memory than any run needs, ends the
-// program, with an answer that says so.
+// If a run exceeds its CPU limit or the heap limit, the program reports that and exits.
 //
-// What it must never do: run a seed otherwise than `odradek sim run --seed` does.
+// It must run each seed exactly as `odradek sim run --seed` does.
 //
-// Read main.go. The page is docs/simulation.md.
+// Read main.go first. See also docs/simulation.md.
 package main

@@ -9,29 +9,28 @@ import (
 )
 
 const (
-	// heapMax is several times what the largest run of a healthy tree needs.
+	// heapMax is several times the heap of the largest healthy run.
 	heapMax = 2 << 30
-	// lookEvery is how often a run is looked at: a loop that only allocates takes
-	// some hundred megabytes in that time.
-	lookEvery = 50 * time.Millisecond
+	// checkInterval is the interval between limit checks. A runaway loop can allocate a few hundred
+	// megabytes in that time.
+	checkInterval = 50 * time.Millisecond
 )
 
-// limit watches one run.
+// limit enforces the CPU and heap limits of one run.
 type limit struct {
 	began time.Duration
-	// ended is set, under the lock, when the run is over or was given up.
+	// lock guards ended, which is set when the run finishes or exceeds a limit.
 	lock  sync.Mutex
 	ended bool
 }
 
-// startLimit calls exceeded, on another goroutine, once more processor time has passed or
-// the heap is larger than any run's.
-func startLimit(most time.Duration, exceeded func(reason string)) *limit {
-	l := &limit{began: processorTime()}
+// startLimit calls exceeded on another goroutine if the run uses more than cpuLimit or heapMax.
+func startLimit(cpuLimit time.Duration, exceeded func(reason string)) *limit {
+	l := &limit{began: cpuTime()}
 	go func() {
 		for {
-			time.Sleep(lookEvery)
-			if !l.look(most, exceeded) {
+			time.Sleep(checkInterval)
+			if !l.check(cpuLimit, exceeded) {
 				return
 			}
 		}
@@ -39,17 +38,17 @@ func startLimit(most time.Duration, exceeded func(reason string)) *limit {
 	return l
 }
 
-// look reports whether the run goes on.
-func (l *limit) look(most time.Duration, exceeded func(reason string)) bool {
+// check enforces the limits and reports whether the run is still in progress.
+func (l *limit) check(cpuLimit time.Duration, exceeded func(reason string)) bool {
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(heap)
 	switch {
 	case l.ended:
-	case processorTime()-l.began > most:
+	case cpuTime()-l.began > cpuLimit:
 		l.ended = true
-		exceeded(fmt.Sprintf("the run does not end: it was given %v of processor time", most))
+		exceeded(fmt.Sprintf("the run does not end: it was given %v of processor time", cpuLimit))
 	case heap[0].Value.Uint64() > heapMax:
 		l.ended = true
 		exceeded(fmt.Sprintf("the run takes more than %d MiB of memory", heapMax>>20))
@@ -57,19 +56,19 @@ func (l *limit) look(most time.Duration, exceeded func(reason string)) bool {
 	return !l.ended
 }
 
-// stop ends the watch and returns the processor time since it began.
+// stop stops checking and returns the run's CPU time.
 func (l *limit) stop() time.Duration {
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	l.ended = true
-	return processorTime() - l.began
+	return cpuTime() - l.began
 }
 
-// processorTime is what this process has used up.
-func processorTime() time.Duration {
+// cpuTime returns the CPU time used by this process.
+func cpuTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
-		panic(err) // it fails for a wrong argument alone
+		panic(err) // fails only for an invalid argument
 	}
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

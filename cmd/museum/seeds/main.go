@@ -13,16 +13,16 @@ import (
 	"odradek/sim/campaign"
 )
 
-// row is the answer about one run.
+// row is the result of one run.
 type row struct {
 	Seed uint64 `json:"seed"`
-	// Verdict is pass, fail or undecided; endless for a run that was ended.
+	// Verdict is pass, fail or undecided, or endless for a run that exceeded a limit.
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
 	Rule    string `json:"rule,omitempty"`
 	Hash    string `json:"hash"`
 	CPUMs   int64  `json:"cpu_ms"`
-	// Reached has a bit for each counter, the lowest first, in a build with coverage.
+	// Reached is a bitmap of the nonzero counters, lowest bit first. Only coverage builds set it.
 	Reached []byte `json:"reached,omitempty"`
 }
 
@@ -34,11 +34,11 @@ func main() {
 		var nodes int
 		var mutations, workload, rules string
 		if n, _ := fmt.Scanln(&seed, &limitMs, &mutations, &nodes, &workload, &rules); n != 6 {
-			return // the input has ended
+			return // end of input
 		}
 		chooseAll(mutations, true)
 		limit := startLimit(time.Duration(limitMs)*time.Millisecond, func(reason string) {
-			// This is the last thing that happens, so there is nobody to tell of an error.
+			// The process exits next, so an error cannot be reported.
 			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
 			os.Exit(0)
 		})
@@ -47,43 +47,43 @@ func main() {
 		if rules != "all" {
 			c.Rules = strings.Split(rules, ",")
 		}
-		answer := run(c)
+		output := run(c)
 		chooseAll(mutations, false)
-		answer.CPUMs = limit.stop().Milliseconds()
-		if err := out.Encode(answer); err != nil {
-			return // nobody listens any more
+		output.CPUMs = limit.stop().Milliseconds()
+		if err := out.Encode(output); err != nil {
+			return // museum has closed the pipe
 		}
 	}
 }
 
-// chooseAll is choose for numbers with commas between them.
+// chooseAll calls choose for each number in a comma-separated list.
 func chooseAll(numbers string, on bool) {
-	for one := range strings.SplitSeq(numbers, ",") {
-		number, err := strconv.Atoi(one)
+	for field := range strings.SplitSeq(numbers, ",") {
+		number, err := strconv.Atoi(field)
 		if err != nil {
-			panic(err) // the museum has written it
+			panic(err) // museum generates the list
 		}
 		choose(number, on)
 	}
 }
 
-// run is the same run as that of `odradek sim run --seed`.
+// run runs a seed exactly as `odradek sim run --seed` does.
 func run(config sim.Config) row {
 	for _, c := range counters() {
 		clear(c)
 	}
 	result := campaign.Do(config)
-	answer := row{Seed: config.Seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
+	output := row{Seed: config.Seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
 		Reached: reached()}
 	if f := result.Report.Failure; f != nil {
-		answer.Reason, answer.Rule = f.Error(), f.Rule
+		output.Reason, output.Rule = f.Error(), f.Rule
 	} else if len(result.Open) > 0 {
-		answer.Reason = result.Open[0]
+		output.Reason = result.Open[0]
 	}
-	return answer
+	return output
 }
 
-// reached is a bit for each counter: whether it is above zero.
+// reached returns a bitmap of the nonzero counters.
 func reached() []byte {
 	var bits []byte
 	n := 0

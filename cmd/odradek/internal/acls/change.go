@@ -121,11 +121,11 @@ func portable(e acl.Entry) acl.Entry {
 }
 
 // reportACLs prints the entries that were changed and returns the distinct errors of the rest.
-func reportACLs(c *console.Console, done string, entries []acl.Entry, errs []error) (failed error) {
+func reportACLs(c *console.Console, verb string, entries []acl.Entry, errs []error) (failed error) {
 	reported := map[string]bool{}
 	for i, err := range errs {
 		if err = explain(err); err == nil {
-			fmt.Fprintln(c.Err, done, entries[i])
+			fmt.Fprintln(c.Err, verb, entries[i])
 		} else if !reported[err.Error()] {
 			reported[err.Error()], failed = true, errors.Join(failed, err)
 		}

@@ -48,8 +48,8 @@ func TestCommitterValidatesResponses(t *testing.T) {
 	if err := c.handleResponse(frame(1)); err == nil {
 		t.Error("accepted a response with the wrong correlation ID")
 	}
-	refused := &good.Topics[0].Partitions[2]
-	refused.Partition, refused.ErrorCode = 2, kerr.NotCoordinator.Code
+	rejected := &good.Topics[0].Partitions[2]
+	rejected.Partition, rejected.ErrorCode = 2, kerr.NotCoordinator.Code
 	if err := c.handleResponse(frame(2)); err == nil || !strings.Contains(err.Error(), "partition 2") {
 		t.Errorf("got %v, want the error of partition 2", err)
 	}

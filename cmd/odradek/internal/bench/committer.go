@@ -39,15 +39,15 @@ const correlationIDPosition = 8
 func newCommitter(request *kmsg.OffsetCommitRequest) *committer {
 	c := &committer{}
 	partitions := request.Topics[0].Partitions
-	mark := func(p int) int64 { return 0x6f64726100000000 + int64(p) }
+	placeholder := func(p int) int64 { return 0x6f64726100000000 + int64(p) }
 	for p := range partitions {
-		partitions[p].Offset = mark(p)
+		partitions[p].Offset = placeholder(p)
 	}
 	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(rawconn.ClientID))
 	c.frame = format.AppendRequest(nil, request, 0)
 	from := 0
 	for p := range partitions {
-		at := bytes.Index(c.frame[from:], binary.BigEndian.AppendUint64(nil, uint64(mark(p))))
+		at := bytes.Index(c.frame[from:], binary.BigEndian.AppendUint64(nil, uint64(placeholder(p))))
 		from += at
 		c.offsetsAt = append(c.offsetsAt, from)
 	}

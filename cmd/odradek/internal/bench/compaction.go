@@ -153,7 +153,7 @@ func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	if records, err = b.readBack(ctx); err != nil {
+	if records, err = b.verifyTopic(ctx); err != nil {
 		return nil, clierr.Wrap("read "+compactionTopic+" back", err)
 	}
 	rows.Add(during.row("compaction", records)...)
@@ -163,7 +163,7 @@ func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
 // compacted reports whether every log is compacted to its end.
 func (b *compactionBench) compacted(time.Duration) (bool, error) {
 	for _, l := range b.logs {
-		if is, err := l.compacted(); err != nil || !is {
+		if done, err := l.compacted(); err != nil || !done {
 			return false, clierr.Wrap("check the compaction progress of "+compactionTopic, err)
 		}
 	}
@@ -214,8 +214,8 @@ func (b *compactionBench) roll(ctx context.Context) error {
 	return nil
 }
 
-// readBack checks that every key has exactly its latest value, and returns the record count.
-func (b *compactionBench) readBack(ctx context.Context) (int64, error) {
+// verifyTopic checks that every key has exactly its latest value, and returns the record count.
+func (b *compactionBench) verifyTopic(ctx context.Context) (int64, error) {
 	from := map[int32]kgo.Offset{}
 	for _, l := range b.logs {
 		from[l.partition] = kgo.NewOffset().AtStart()

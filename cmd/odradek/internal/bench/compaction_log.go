@@ -91,12 +91,12 @@ func (l *keyedLog) fill(bytes int64, valueBytes int, written *atomic.Int64) erro
 		now := kafka.Timestamp(time.Now().UnixMilli())
 		for b.Size()+valueBytes < keyedBatchBytes || b.Count() == 0 {
 			number := l.records + int64(b.Count()) + 1
-			which := number - 1
-			if which >= int64(len(l.newest)) {
-				which = random.Int64N(int64(len(l.newest)))
+			keyIndex := number - 1
+			if keyIndex >= int64(len(l.newest)) {
+				keyIndex = random.Int64N(int64(len(l.newest)))
 			}
-			l.newest[which] = uint32(number)
-			binary.BigEndian.PutUint64(key[:], uint64(which))
+			l.newest[keyIndex] = uint32(number)
+			binary.BigEndian.PutUint64(key[:], uint64(keyIndex))
 			copy(value, l.noise[number*97%int64(len(l.noise)-valueBytes):])
 			binary.BigEndian.PutUint32(value, uint32(number))
 			b.Append(now, key[:], value)

@@ -23,9 +23,9 @@ type phase struct {
 	cpu        time.Duration
 }
 
-// phase produces at a steady rate and samples the broker until over returns true.
+// phase produces at a steady rate and samples the broker until finished returns true.
 func (b *compactionBench) phase(
-	ctx context.Context, over func(elapsed time.Duration) (bool, error),
+	ctx context.Context, finished func(elapsed time.Duration) (bool, error),
 ) (p phase, err error) {
 	p.hasUsage = b.pid != 0
 	var first, now usage
@@ -38,7 +38,7 @@ func (b *compactionBench) phase(
 	load := startSteady(ctx, b.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
 	for done := false; !done && err == nil; {
 		if err = clierr.ErrInterrupted; wait.Sleep(ctx, compactionPoll) {
-			done, err = over(time.Since(begin))
+			done, err = finished(time.Since(begin))
 		}
 		if p.hasUsage && err == nil {
 			now, err = usageOf(b.pid)
@@ -52,21 +52,21 @@ func (b *compactionBench) phase(
 		})
 	}
 	p.elapsed, p.cpu = time.Since(begin), now.cpu-first.cpu
-	var failed error
-	p.latencies, failed = load.stop()
+	var loadErr error
+	p.latencies, loadErr = load.stop()
 	if err == nil {
-		err = failed
+		err = loadErr
 	}
 	return p, err
 }
 
 // row returns the phase as a table row.
 func (p *phase) row(name string, records int64) []any {
-	at := func(share float64) any {
+	at := func(quantile float64) any {
 		if len(p.latencies) == 0 {
 			return nil
 		}
-		return units.QuantileMicros(p.latencies, share)
+		return units.QuantileMicros(p.latencies, quantile)
 	}
 	row := []any{name, float64(p.elapsed.Milliseconds()) / 1000, records, p.size, at(.5), at(.99),
 		at(1)}

@@ -49,8 +49,9 @@ type queueLoad struct {
 // shareConsumer is a worker.
 type shareConsumer struct {
 	*kgo.Client
-	// lockLost is set if the records of the current poll were released before their accept. That
-	// happens to a fetch that completes between phases, if the fill outlasts the lock.
+	// lockLost is set if the acquisition locks of the current poll's records expired before they were
+	// accepted. That happens to a fetch that completes between phases, if filling the backlog takes
+	// longer than the lock duration.
 	lockLost atomic.Bool
 }
 
@@ -209,7 +210,7 @@ func (l *queueLoad) accept(
 	consumer.MarkAcks(kgo.AckAccept)
 	l.fail("acknowledge", consumer.FlushAcks(ctx))
 	if consumer.lockLost.Swap(false) {
-		return // the records count when they are delivered again
+		return // the records are counted when they are redelivered
 	}
 	confirmed := time.Since(l.epoch)
 	l.accepted.Add(int64(fetches.NumRecords()))

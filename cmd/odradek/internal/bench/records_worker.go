@@ -42,21 +42,21 @@ func buildBatch(batchBytes, valueBytes int) (built []byte, records int64) {
 }
 
 // write produces at least the given number of bytes and waits for all acknowledgements.
-func (p *recordsWorker) write(
+func (w *recordsWorker) write(
 	ctx context.Context, inFlight int, bytes int64, done *counters,
 ) error {
-	conn, err := p.dial(ctx, p.leader)
+	conn, err := w.dial(ctx, w.leader)
 	if err != nil {
 		return err
 	}
-	conn.SetClientID(p.clientID)
+	conn.SetClientID(w.clientID)
 	pipeline := rawconn.NewPipeline(conn, inFlight)
-	request := produceRequest(recordsTopic, p.partition, p.records)
-	for size := int64(0); size < bytes && err == nil; size += int64(len(p.records)) {
+	request := produceRequest(recordsTopic, w.partition, w.records)
+	for size := int64(0); size < bytes && err == nil; size += int64(len(w.records)) {
 		err = pipeline.Queue(request, func(frame []byte) error {
 			_, err := decodeProduce(frame)
-			p.written++
-			done.bytes.Add(int64(len(p.records)))
+			w.written++
+			done.bytes.Add(int64(len(w.records)))
 			done.requests.Add(1)
 			return err
 		})
@@ -65,25 +65,25 @@ func (p *recordsWorker) write(
 }
 
 // read fetches for the given duration, restarting from offset 0 at the end of the log.
-func (p *recordsWorker) read(ctx context.Context, duration time.Duration, done *counters) error {
-	conn, err := p.dial(ctx, p.leader)
+func (w *recordsWorker) read(ctx context.Context, duration time.Duration, done *counters) error {
+	conn, err := w.dial(ctx, w.leader)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	conn.SetClientID(p.clientID)
+	conn.SetClientID(w.clientID)
 	next := int64(0)
 	for until := time.Now().Add(duration); time.Now().Before(until); {
-		if err := conn.Send(fetchRequest(recordsTopic, p.partition, next*p.count)); err != nil {
+		if err := conn.Send(fetchRequest(recordsTopic, w.partition, next*w.count)); err != nil {
 			return err
 		}
-		bytes, err := p.skimFetch(conn)
+		bytes, err := w.skimFetch(conn)
 		if err != nil {
 			return err
 		}
 		done.bytes.Add(bytes)
 		done.requests.Add(1)
-		if next += bytes / int64(len(p.records)); next >= p.written {
+		if next += bytes / int64(len(w.records)); next >= w.written {
 			next = 0
 		}
 	}
@@ -92,7 +92,7 @@ func (p *recordsWorker) read(ctx context.Context, duration time.Duration, done *
 
 // skimFetch reads a Fetch response, discards its records, and returns the size of the complete
 // batches in it.
-func (p *recordsWorker) skimFetch(conn *rawconn.Conn) (int64, error) {
+func (w *recordsWorker) skimFetch(conn *rawconn.Conn) (int64, error) {
 	const (
 		errorAt = 4 + 4 // after the correlation ID and throttle time
 		topicAt = errorAt + 2 + 4 +
@@ -111,12 +111,12 @@ func (p *recordsWorker) skimFetch(conn *rawconn.Conn) (int64, error) {
 		return 0, kerr.ErrorForCode(int16(binary.BigEndian.Uint16(head[errorAt:])))
 	}
 	if err := kerr.ErrorForCode(int16(binary.BigEndian.Uint16(head[partitionAt+4:]))); err != nil {
-		return 0, fmt.Errorf("partition %d: %w", p.partition, err)
+		return 0, fmt.Errorf("partition %d: %w", w.partition, err)
 	}
 	bytes := int64(int32(binary.BigEndian.Uint32(head[recordsAt-4:])))
-	if bytes != size-int64(recordsAt) || bytes < int64(len(p.records)) {
+	if bytes != size-int64(recordsAt) || bytes < int64(len(w.records)) {
 		return 0, fmt.Errorf("unexpected Fetch response of %d bytes with %d bytes of records", size,
 			bytes)
 	}
-	return bytes - bytes%int64(len(p.records)), nil
+	return bytes - bytes%int64(len(w.records)), nil
 }

@@ -84,7 +84,7 @@ func currentLeaders(ctx context.Context, adm *kadm.Client, topic string) ([]stri
 	return leaders, errors.Join(err, ends.Error())
 }
 
-// deleteTopics deletes those of the topics that exist.
+// deleteTopics deletes topics, ignoring any that do not exist.
 func deleteTopics(ctx context.Context, adm *kadm.Client, topics ...string) error {
 	for _, topic := range topics {
 		_, err := adm.DeleteTopic(ctx, topic)

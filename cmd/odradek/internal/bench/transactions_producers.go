@@ -89,17 +89,17 @@ type rawProducer struct {
 // newRawProducer uses client only to obtain a producer ID and to find the coordinator.
 func newRawProducer(ctx context.Context, k *connection.Connector, client *kgo.Client, id string,
 	partition int32, leader string) (transactionalProducer, error) {
-	begin := kmsg.NewPtrInitProducerIDRequest()
-	begin.TransactionalID, begin.TransactionTimeoutMillis = &id, 60_000
+	request := kmsg.NewPtrInitProducerIDRequest()
+	request.TransactionalID, request.TransactionTimeoutMillis = &id, 60_000
 	p := &rawProducer{id: id, partition: partition, timeout: k.Timeout,
 		builder: batch.NewBuilder()}
 	err := p.retry(func() error {
-		begun, err := begin.RequestWith(ctx, client)
+		response, err := request.RequestWith(ctx, client)
 		if err != nil {
 			return err
 		}
-		p.producer, p.epoch = begun.ProducerID, begun.ProducerEpoch
-		return kerr.ErrorForCode(begun.ErrorCode)
+		p.producer, p.epoch = response.ProducerID, response.ProducerEpoch
+		return kerr.ErrorForCode(response.ErrorCode)
 	})
 	if err != nil {
 		return nil, err
@@ -152,13 +152,13 @@ func (p *rawProducer) commit(context.Context) error {
 	request := &kmsg.EndTxnRequest{Version: endTxnVersion, TransactionalID: p.id,
 		ProducerID: p.producer, ProducerEpoch: p.epoch, Commit: true}
 	return p.retry(func() error {
-		ended := &kmsg.EndTxnResponse{}
-		err := p.coordinator.RoundTrip(request, ended)
+		response := &kmsg.EndTxnResponse{}
+		err := p.coordinator.RoundTrip(request, response)
 		if err == nil {
-			err = kerr.ErrorForCode(ended.ErrorCode)
+			err = kerr.ErrorForCode(response.ErrorCode)
 		}
 		if err == nil {
-			p.producer, p.epoch = ended.ProducerID, ended.ProducerEpoch
+			p.producer, p.epoch = response.ProducerID, response.ProducerEpoch
 		}
 		return err
 	})

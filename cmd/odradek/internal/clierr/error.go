@@ -23,10 +23,10 @@ type Error struct {
 }
 
 // Error returns the message.
-func (f *Error) Error() string { return f.Message }
+func (e *Error) Error() string { return e.Message }
 
 // Unwrap returns the cause.
-func (f *Error) Unwrap() error { return f.Cause }
+func (e *Error) Unwrap() error { return e.Cause }
 
 // Wrap prefixes cause with an operation, as in "create topic orders: ...". Format derives the hint
 // from cause. Wrap returns nil if cause is nil.

@@ -39,8 +39,9 @@ func Format(err error) string {
 	return message
 }
 
-// splitJoined returns the arguments of errors.Join, or nil for another error. One of fmt.Errorf
-// with several %w has the same method, but also text of its own, such as a remedy.
+// splitJoined returns the arguments of errors.Join, or nil for any other error. An error from
+// fmt.Errorf with several %w verbs has the same Unwrap method, but is not split because it has text
+// of its own, such as a remedy.
 func splitJoined(err error) []error {
 	several, ok := err.(interface{ Unwrap() []error })
 	if !ok || fmt.Sprint(errors.Join(several.Unwrap()...)) != err.Error() {

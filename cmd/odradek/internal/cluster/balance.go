@@ -23,12 +23,12 @@ import (
 type reassignOptions struct {
 	*connection.Connector
 	// drained is the node to drain, or NoBroker when balancing.
-	drained  kafka.BrokerID
-	replicas int
-	atOnce   int
-	limit    units.ByteSize
-	execute  bool
-	asJSON   *bool
+	drained     kafka.BrokerID
+	replicas    int
+	inFlightMax int
+	limit       units.ByteSize
+	execute     bool
+	asJSON      *bool
 	// allowFewer permits a lower replication factor.
 	allowFewer bool
 	// limitGiven distinguishes --limit 0 from no flag.
@@ -98,7 +98,7 @@ Without --execute this is a dry run.
 func (o *reassignOptions) register(command *cobra.Command) {
 	flags := command.Flags()
 	flags.BoolVar(&o.execute, "execute", false, "perform the reassignment")
-	flags.IntVar(&o.atOnce, "at-once", 10, "reassign `N` partitions at a time")
+	flags.IntVar(&o.inFlightMax, "at-once", 10, "reassign `N` partitions at a time")
 	flags.Var(&o.limit, "limit",
 		"replication throttle per node and second, such as 50MiB;\n"+
 			"--limit 0 removes an existing throttle")
@@ -110,7 +110,7 @@ func (o *reassignOptions) register(command *cobra.Command) {
 }
 
 func (o *reassignOptions) run(ctx context.Context) error {
-	if o.atOnce < 1 || o.replicas < 0 {
+	if o.inFlightMax < 1 || o.replicas < 0 {
 		return clierr.Usagef("--at-once must be at least 1, and --replicas must not be negative")
 	}
 	// Cached metadata would hide the progress.

@@ -149,9 +149,9 @@ func partitionSummary(h *admin.Health) string {
 		return count + ": each has a leader and tolerates the failure of one broker."
 	}
 	lines := []string{count + ", of which"}
-	add := func(names []string, what string) {
+	add := func(names []string, label string) {
 		if len(names) > 0 {
-			lines = append(lines, fmt.Sprintf("  %d %s: %s", len(names), what, abbreviate(names)))
+			lines = append(lines, fmt.Sprintf("  %d %s: %s", len(names), label, abbreviate(names)))
 		}
 	}
 	add(h.Offline, "offline (no leader)")

@@ -28,8 +28,8 @@ type movePlan struct {
 	moves []balance.Move
 	// resumed counts the moves that are in flight already.
 	resumed int
-	// reduced names the moves that lower the replication factor. leaderless names the partitions
-	// that should move and cannot, since there is no leader to replicate from.
+	// reduced names the moves that lower the replication factor. leaderless names the partitions that
+	// cannot move because they have no leader to replicate from.
 	reduced, leaderless []string
 }
 

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/base/units"
 )
 
-// sizesInterval is the pause between two requests for replica sizes, and their timeout.
+// sizesInterval is both the interval between requests for replica sizes and their timeout.
 const sizesInterval = 2 * time.Second
 
 // replicaSizes holds sizes in bytes by partition name and broker ID.
@@ -33,20 +33,21 @@ func (s replicaSizes) remaining(moves ...balance.Move) (bytes int64) {
 	return bytes
 }
 
-// refreshSizes keeps the previous sizes after an error: they only serve the progress line.
-func (m *reassignment) refreshSizes(ctx context.Context) {
-	if m.Console.Now().Sub(m.sizedAt) < sizesInterval {
+// refreshSizes updates the replica sizes. After an error it keeps the previous ones, which are used
+// only for the progress line.
+func (r *reassignment) refreshSizes(ctx context.Context) {
+	if r.Console.Now().Sub(r.sizedAt) < sizesInterval {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, sizesInterval)
 	defer cancel()
-	if sizes, err := fetchSizes(ctx, m.admin, m.drained); err == nil {
-		m.sizes = sizes
+	if sizes, err := fetchSizes(ctx, r.admin, r.drained); err == nil {
+		r.sizes = sizes
 	}
-	m.sizedAt = m.Console.Now()
+	r.sizedAt = r.Console.Now()
 }
 
-func (m *reassignment) report(line *console.Status, all int) {
-	line.Set(fmt.Sprintf("%d of %d partitions have moved, %s to copy", m.done, all,
-		units.ByteSize(m.sizes.remaining(m.moves...)+m.sizes.remaining(m.waiting...))))
+func (r *reassignment) report(line *console.Status, all int) {
+	line.Set(fmt.Sprintf("%d of %d partitions have moved, %s to copy", r.done, all,
+		units.ByteSize(r.sizes.remaining(r.moves...)+r.sizes.remaining(r.waiting...))))
 }

@@ -32,50 +32,50 @@ type reassignment struct {
 	sizedAt   time.Time
 }
 
-func (m *reassignment) run(ctx context.Context) error {
-	for _, one := range m.waiting {
-		if !slices.Contains(m.topics, one.Topic) {
-			m.topics = append(m.topics, one.Topic)
+func (r *reassignment) run(ctx context.Context) error {
+	for _, one := range r.waiting {
+		if !slices.Contains(r.topics, one.Topic) {
+			r.topics = append(r.topics, one.Topic)
 		}
 	}
-	if err := m.setThrottle(ctx); err != nil {
+	if err := r.setThrottle(ctx); err != nil {
 		return err
 	}
-	progress := console.NewStatus(m.Console)
+	progress := console.NewStatus(r.Console)
 	defer progress.Clear()
-	all := len(m.waiting)
-	m.sizedAt = m.Console.Now()
-	for m.done < all {
-		if err := m.submit(ctx); err != nil {
-			return m.interrupted(ctx, err)
+	all := len(r.waiting)
+	r.sizedAt = r.Console.Now()
+	for r.done < all {
+		if err := r.submit(ctx); err != nil {
+			return r.interrupted(ctx, err)
 		}
-		topics, err := m.admin.Metadata(ctx)
+		topics, err := r.admin.Metadata(ctx)
 		if err != nil {
-			return m.interrupted(ctx, clierr.Wrap("check reassignment progress", err))
+			return r.interrupted(ctx, clierr.Wrap("check reassignment progress", err))
 		}
-		m.moves = slices.DeleteFunc(m.moves, func(one balance.Move) bool {
+		r.moves = slices.DeleteFunc(r.moves, func(one balance.Move) bool {
 			p := topics.Topics[one.Topic].Partitions[one.Number]
 			complete := joinIDs(one.To) == joinIDs(p.Replicas) && len(p.ISR) == len(p.Replicas)
 			if topics.Topics.Has(one.Topic) && !complete {
 				return false
 			}
-			m.done++
+			r.done++
 			return true
 		})
-		m.refreshSizes(ctx)
-		m.report(progress, all)
+		r.refreshSizes(ctx)
+		r.report(progress, all)
 		wait.Sleep(ctx, console.ProgressInterval)
 	}
 	progress.Clear()
-	fmt.Fprintf(m.Console.Err, "%s moved\n", units.Plural(int64(all), "partition"))
-	return m.removeThrottle(ctx)
+	fmt.Fprintf(r.Console.Err, "%s moved\n", units.Plural(int64(all), "partition"))
+	return r.removeThrottle(ctx)
 }
 
 // interrupted reports the moves that are still in flight and returns the command's error.
-func (m *reassignment) interrupted(ctx context.Context, err error) error {
-	if len(m.moves) > 0 {
-		fmt.Fprintf(m.Console.Err, "the reassignment of %s continues and any throttle remains; rerun "+
-			"the command to finish\n", units.Plural(int64(len(m.moves)), "partition"))
+func (r *reassignment) interrupted(ctx context.Context, err error) error {
+	if len(r.moves) > 0 {
+		fmt.Fprintf(r.Console.Err, "the reassignment of %s continues and any throttle remains; rerun "+
+			"the command to finish\n", units.Plural(int64(len(r.moves)), "partition"))
 	}
 	if ctx.Err() != nil {
 		return clierr.ErrInterrupted
@@ -84,8 +84,8 @@ func (m *reassignment) interrupted(ctx context.Context, err error) error {
 }
 
 // submit starts waiting moves, up to the --at-once limit.
-func (m *reassignment) submit(ctx context.Context) error {
-	next := m.waiting[:min(m.atOnce-len(m.moves), len(m.waiting))]
+func (r *reassignment) submit(ctx context.Context) error {
+	next := r.waiting[:min(r.inFlightMax-len(r.moves), len(r.waiting))]
 	if len(next) == 0 {
 		return nil
 	}
@@ -97,9 +97,9 @@ func (m *reassignment) submit(ctx context.Context) error {
 		}
 		plan = append(plan, admin.Placement{Topic: one.Topic, Partition: one.Number, Replicas: to})
 	}
-	if _, err := plan.Start(ctx, m.client); err != nil {
+	if _, err := plan.Start(ctx, r.client); err != nil {
 		return err
 	}
-	m.moves, m.waiting = append(m.moves, next...), m.waiting[len(next):]
+	r.moves, r.waiting = append(r.moves, next...), r.waiting[len(next):]
 	return nil
 }

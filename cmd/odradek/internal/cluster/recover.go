@@ -81,8 +81,8 @@ type loss struct {
 	// intact, stale and lost count the partitions with a surviving ISR member, with only out-of-sync
 	// survivors, and with no surviving replica.
 	intact, stale, lost int
-	// unverified counts the intact partitions that have been through a fork of the quorum, which
-	// advances their leader epochs.
+	// unverified counts the intact partitions whose leader epochs show that the quorum was forked with
+	// --lost-voters. Their ISRs may be stale.
 	unverified int
 	// elect holds the stale partitions.
 	elect kadm.TopicsSet
@@ -91,16 +91,16 @@ type loss struct {
 func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 	l := &loss{table: &console.Table{Columns: []string{"partition", "left", "lost"}},
 		elect: kadm.TopicsSet{}}
-	others := func(ids []int32) []int32 {
+	survivors := func(ids []int32) []int32 {
 		return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool {
 			return slices.Contains(lostNodes, kafka.BrokerID(id))
 		})
 	}
 	for _, topic := range metadata.Topics.Sorted() {
 		for _, p := range topic.Partitions.Sorted() {
-			left, what := others(p.Replicas), "all"
+			left, extent := survivors(p.Replicas), "all"
 			switch {
-			case len(others(p.ISR)) > 0:
+			case len(survivors(p.ISR)) > 0:
 				if l.intact++; p.LeaderEpoch >= quorum.GenerationGap {
 					l.unverified++
 				}
@@ -108,11 +108,11 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 			case len(left) > 0:
 				l.stale++
 				l.elect.Add(p.Topic, p.Partition)
-				what = "latest"
+				extent = "latest"
 			default:
 				l.lost++
 			}
-			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), joinIDs(left), what)
+			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), joinIDs(left), extent)
 		}
 	}
 	return l

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-func TestLossTrustsNoISRFromBeforeAFork(t *testing.T) {
+func TestLossMarksISRUnverifiedAfterFork(t *testing.T) {
 	forked := int32(quorum.ForkEpoch(0, 0))
 	l := lossOf(&kadm.Metadata{Topics: kadm.TopicDetails{"orders": {Partitions: kadm.PartitionDetails{
 		0: {Partition: 0, Replicas: []int32{1, 2}, ISR: []int32{1, 2}, LeaderEpoch: 7},

@@ -83,66 +83,66 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 	return command
 }
 
-// checkConsole rejects a console that is exposed or has taken a node's port.
-func (s *localCluster) checkConsole() error {
-	for node := range s.nodes {
-		for _, port := range []int{s.port + node, s.port + controllerPortOffset + node} {
-			if strings.HasSuffix(s.web.URL(), fmt.Sprint(":", port)) {
+// checkConsole rejects a web console that is exposed to the network or uses a node's port.
+func (c *localCluster) checkConsole() error {
+	for node := range c.nodes {
+		for _, port := range []int{c.port + node, c.port + controllerPortOffset + node} {
+			if strings.HasSuffix(c.web.URL(), fmt.Sprint(":", port)) {
 				return clierr.Usagef("node %d needs port %d; choose another for --console", node+1, port)
 			}
 		}
 	}
-	return s.web.CheckPlaintext()
+	return c.web.CheckPlaintext()
 }
 
 // member returns the ID and addresses of a node. IDs start at 1.
-func (s *localCluster) member(node int) live.Member {
+func (c *localCluster) member(node int) live.Member {
 	at := func(port int) string { return fmt.Sprint("127.0.0.1:", port+node-1) }
-	return live.Member{ID: node, Clients: at(s.port),
-		Peers: at(s.port + controllerPortOffset)}
+	return live.Member{ID: node, Clients: at(c.port),
+		Peers: at(c.port + controllerPortOffset)}
 }
 
 // arguments returns the command line of a node.
-func (s *localCluster) arguments(node int) []string {
+func (c *localCluster) arguments(node int) []string {
 	var all []live.Member
-	for n := 1; n <= s.nodes; n++ {
-		all = append(all, s.member(n))
+	for n := 1; n <= c.nodes; n++ {
+		all = append(all, c.member(n))
 	}
-	return append([]string{"serve", "--log.dirs", filepath.Join(s.dir, fmt.Sprint("node-", node))},
-		s.member(node).Arguments(all...)...)
+	return append([]string{"serve", "--log.dirs", filepath.Join(c.dir, fmt.Sprint("node-", node))},
+		c.member(node).Arguments(all...)...)
 }
 
 // shellCommand returns the command line of a node, quoted for a shell.
-func (s *localCluster) shellCommand(node int) string {
+func (c *localCluster) shellCommand(node int) string {
 	plain := regexp.MustCompile(`^[\w@:,./=-]+$`)
-	words := s.arguments(node)
+	words := c.arguments(node)
 	for i, word := range words {
 		if !plain.MatchString(word) {
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
-	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", s.cores(), strings.Join(words, " "))
+	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", c.cores(), strings.Join(words, " "))
 }
 
 // cores returns the number of cores per node. If every node ran a shard on every core, the shards
 // would compete for CPU, and each would flush its own journal.
-func (s *localCluster) cores() int { return (runtime.GOMAXPROCS(0) + s.nodes - 1) / s.nodes }
+func (c *localCluster) cores() int { return (runtime.GOMAXPROCS(0) + c.nodes - 1) / c.nodes }
 
 // run starts the nodes, prints their addresses, and waits until all have exited.
-func (s *localCluster) run(ctx context.Context) error {
+func (c *localCluster) run(ctx context.Context) error {
 	self, err := os.Executable()
 	if err != nil {
 		return clierr.Wrap("locate the odradek executable", err)
 	}
-	if err := os.MkdirAll(s.dir, 0o755); err != nil {
+	if err := os.MkdirAll(c.dir, 0o755); err != nil {
 		return clierr.Wrap("create the cluster directory", err)
 	}
 	var all sync.WaitGroup
 	var lock sync.Mutex
 	var exitErrors []error
-	for n := 1; n <= s.nodes; n++ {
-		node := exec.CommandContext(ctx, self, s.arguments(n)...)
-		node.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", s.cores()))
+	for n := 1; n <= c.nodes; n++ {
+		node := exec.CommandContext(ctx, self, c.arguments(n)...)
+		node.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", c.cores()))
 		node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
 		node.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // only the parent receives Ctrl-C
 		out, in := io.Pipe()
@@ -151,12 +151,12 @@ func (s *localCluster) run(ctx context.Context) error {
 			return clierr.Wrap(fmt.Sprintf("start node %d", n), err)
 		}
 		lock.Lock()
-		fmt.Fprintf(s.console.Err, "node %d has PID %d\n", n, node.Process.Pid)
+		fmt.Fprintf(c.console.Err, "node %d has PID %d\n", n, node.Process.Pid)
 		lock.Unlock()
 		all.Add(2)
 		go func() { // exits when the pipe closes
 			defer all.Done()
-			s.relay(out, n, &lock)
+			c.relay(out, n, &lock)
 		}()
 		go func() { // exits with the node
 			defer all.Done()
@@ -165,8 +165,8 @@ func (s *localCluster) run(ctx context.Context) error {
 			lock.Lock()
 			defer lock.Unlock()
 			if ctx.Err() == nil {
-				fmt.Fprintf(s.console.Err, "node %d exited: %v\n", n, err)
-				fmt.Fprintf(s.console.Err, "to restart it, run in this directory:\n  %s\n", s.shellCommand(n))
+				fmt.Fprintf(c.console.Err, "node %d exited: %v\n", n, err)
+				fmt.Fprintf(c.console.Err, "to restart it, run in this directory:\n  %s\n", c.shellCommand(n))
 				exitErrors = append(exitErrors, err)
 			}
 		}()
@@ -177,7 +177,7 @@ func (s *localCluster) run(ctx context.Context) error {
 		all.Wait()
 		stop()
 	}()
-	s.announce(running, &lock)
+	c.announce(running, &lock)
 	all.Wait()
 	if ctx.Err() == nil {
 		return clierr.Wrap("run the cluster", errors.Join(exitErrors...))
@@ -186,25 +186,25 @@ func (s *localCluster) run(ctx context.Context) error {
 }
 
 // relay copies a node's output to stderr, prefixing each line with the node ID.
-func (s *localCluster) relay(out io.Reader, node int, lock *sync.Mutex) {
+func (c *localCluster) relay(out io.Reader, node int, lock *sync.Mutex) {
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		lock.Lock()
-		fmt.Fprintf(s.console.Err, "node %d | %s\n", node, lines.Text())
+		fmt.Fprintf(c.console.Err, "node %d | %s\n", node, lines.Text())
 		lock.Unlock()
 	}
 }
 
 // announce starts the console and explains how to connect, once all nodes accept connections.
-func (s *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
+func (c *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 	var addresses []string
-	for n := 1; n <= s.nodes; n++ {
-		addresses = append(addresses, s.member(n).Clients)
+	for n := 1; n <= c.nodes; n++ {
+		addresses = append(addresses, c.member(n).Clients)
 	}
-	for up := 0; up < s.nodes; time.Sleep(100 * time.Millisecond) {
+	for up := 0; up < c.nodes; time.Sleep(100 * time.Millisecond) {
 		if ctx.Err() != nil {
 			return
 		}
-		for up < s.nodes {
+		for up < c.nodes {
 			conn, err := net.DialTimeout("tcp", addresses[up], time.Second)
 			if err != nil {
 				break
@@ -213,20 +213,20 @@ func (s *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 			up++
 		}
 	}
-	err := s.web.StartPlaintext(ctx, addresses)
+	err := c.web.StartPlaintext(ctx, addresses)
 	lock.Lock()
 	defer lock.Unlock()
-	fmt.Fprintf(s.console.Out, `
+	fmt.Fprintf(c.console.Out, `
 %d nodes are listening. Use any or all of them as bootstrap brokers:
   export ODRADEK_BOOTSTRAP=%s
 Try:
   odradek topics create orders --partitions 3 && odradek topics describe orders
   kill -9 a node (the PIDs are above), then describe the topic again
 
-`, s.nodes, strings.Join(addresses, ","))
+`, c.nodes, strings.Join(addresses, ","))
 	if err != nil {
-		fmt.Fprintln(s.console.Err, "odradek:", clierr.Format(err))
-	} else if url := s.web.URL(); url != "" {
-		fmt.Fprintf(s.console.Out, "Console: %s\n\n", url)
+		fmt.Fprintln(c.console.Err, "odradek:", clierr.Format(err))
+	} else if url := c.web.URL(); url != "" {
+		fmt.Fprintf(c.console.Out, "Console: %s\n\n", url)
 	}
 }

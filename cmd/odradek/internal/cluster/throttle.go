@@ -13,22 +13,23 @@ import (
 )
 
 // inheritThrottle reports an existing replication throttle. A run that resumes moves or has --limit
-// takes it over and removes it at the end. Other runs keep it, because an operator may have set it.
-func (m *reassignment) inheritThrottle(ctx context.Context, topics []string, resumed bool) {
-	limit, throttled := activeThrottle(ctx, m.admin, topics)
+// adopts the throttle and removes it at the end. Other runs keep it, because an operator may have
+// set it.
+func (r *reassignment) inheritThrottle(ctx context.Context, topics []string, resumed bool) {
+	limit, throttled := activeThrottle(ctx, r.admin, topics)
 	if len(throttled) == 0 {
 		return
 	}
 	outcome := "remove it with --execute --limit 0"
-	if m.limitGiven {
+	if r.limitGiven {
 		outcome = "--limit replaces it"
 	} else if resumed {
-		m.limit, outcome = limit, "it is removed after the reassignment; change it with --limit"
+		r.limit, outcome = limit, "it is removed after the reassignment; change it with --limit"
 	}
-	if m.limitGiven || resumed {
-		m.inherited, m.topics = true, throttled
+	if r.limitGiven || resumed {
+		r.inherited, r.topics = true, throttled
 	}
-	fmt.Fprintf(m.Console.Err, "a replication throttle of %s/s is active: %s\n", limit, outcome)
+	fmt.Fprintf(r.Console.Err, "a replication throttle of %s/s is active: %s\n", limit, outcome)
 }
 
 // activeThrottle reads the configs that setThrottle writes. It finds nothing without the
@@ -60,20 +61,20 @@ func activeThrottle(ctx context.Context, adm *kadm.Client, topics []string) (
 
 // setThrottle limits the replication rate of the affected topics on all nodes, using the same
 // configs as kafka-reassign-partitions.sh.
-func (m *reassignment) setThrottle(ctx context.Context) error {
-	if m.limit <= 0 {
-		return m.removeThrottle(ctx)
+func (r *reassignment) setThrottle(ctx context.Context) error {
+	if r.limit <= 0 {
+		return r.removeThrottle(ctx)
 	}
-	return m.throttle().Set(ctx, m.client)
+	return r.throttle().Set(ctx, r.client)
 }
 
-func (m *reassignment) removeThrottle(ctx context.Context) error {
-	if m.limit <= 0 && !m.inherited {
+func (r *reassignment) removeThrottle(ctx context.Context) error {
+	if r.limit <= 0 && !r.inherited {
 		return nil
 	}
-	return m.throttle().Remove(ctx, m.client)
+	return r.throttle().Remove(ctx, r.client)
 }
 
-func (m *reassignment) throttle() admin.Throttle {
-	return admin.Throttle{Brokers: []string{""}, Rate: m.limit, Topics: m.topics}
+func (r *reassignment) throttle() admin.Throttle {
+	return admin.Throttle{Brokers: []string{""}, Rate: r.limit, Topics: r.topics}
 }

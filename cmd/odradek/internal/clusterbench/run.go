@@ -28,7 +28,7 @@ func Commands(c *console.Console) []*cobra.Command {
 	return []*cobra.Command{idleCommand(c), partitionsCommand(c), bulkCommand(c), distanceCommand(c)}
 }
 
-// benchmark is the part of a command that differs from the others.
+// benchmark is the command-specific part of a cluster benchmark.
 type benchmark interface {
 	// check validates the flags.
 	check() error
@@ -36,7 +36,7 @@ type benchmark interface {
 	measure(context.Context, *run) (*console.Table, error)
 }
 
-// run holds the flags that all commands have, and owns the clusters of one invocation.
+// run holds the common flags, and owns the clusters of one invocation.
 type run struct {
 	console    *console.Console
 	binary     string
@@ -147,7 +147,8 @@ func inParallel(n int, f func(i int) error) error {
 	return cmp.Or(errs...)
 }
 
-// rounded returns a table cell with that many decimals, or an empty one after a division by zero.
+// rounded returns a table cell with x rounded to the given decimals. The cell is empty if x is NaN
+// or infinite.
 func rounded(x float64, decimals int) any {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return nil

@@ -114,7 +114,7 @@ func (c *cluster) committed(ctx context.Context, t topic) (records int64, err er
 	return records, err
 }
 
-// promptDeletion is the argument for a cluster that discard is used on.
+// promptDeletion makes brokers delete segment files quickly. Pass it to clusters that use discard.
 const promptDeletion = "--log.segment.delete.delay.ms=500"
 
 // discard deletes a topic and waits for the disk, so that neither writeback nor deletion competes

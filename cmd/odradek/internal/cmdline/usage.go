@@ -87,25 +87,25 @@ func Group(command *cobra.Command, children ...*cobra.Command) *cobra.Command {
 }
 
 // Args returns a validator for the number of positional arguments. The error for missing arguments
-// describes them as what. If most is -1, there is no upper limit.
-func Args(least, most int, what string) cobra.PositionalArgs {
+// includes description. If maxCount is -1, there is no upper limit.
+func Args(minCount, maxCount int, description string) cobra.PositionalArgs {
 	return func(command *cobra.Command, args []string) error {
-		if len(args) < least {
-			return clierr.Usagef("missing argument: specify %s\nusage: %s", what, command.UseLine())
+		if len(args) < minCount {
+			return clierr.Usagef("missing argument: specify %s\nusage: %s", description, command.UseLine())
 		}
-		if most >= 0 && len(args) > most {
-			return clierr.Usagef("unexpected argument %q\nusage: %s", args[most], command.UseLine())
+		if maxCount >= 0 && len(args) > maxCount {
+			return clierr.Usagef("unexpected argument %q\nusage: %s", args[maxCount], command.UseLine())
 		}
 		return nil
 	}
 }
 
-// Suggest returns the known word that given probably misspells or abbreviates, or "".
-func Suggest(given string, known []string) string {
-	best, bestDistance := "", 1+max(1, len(given)/3)
+// Suggest returns the known word that input probably misspells or abbreviates, or "".
+func Suggest(input string, known []string) string {
+	best, bestDistance := "", 1+max(1, len(input)/3)
 	for _, word := range known {
-		d := editdistance.Between(given, word)
-		if len(given) >= 3 && strings.HasPrefix(word, given) {
+		d := editdistance.Between(input, word)
+		if len(input) >= 3 && strings.HasPrefix(word, input) {
 			d = 1
 		}
 		if d < bestDistance {

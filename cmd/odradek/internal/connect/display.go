@@ -16,8 +16,8 @@ import (
 // reportInterval is the minimum time between reports of a connector's counts without a terminal.
 const reportInterval = 5 * time.Second
 
-// display shows the progress of connectors among the lines of their log: as one redrawn line on a
-// terminal, and otherwise as a line for each change. It is safe for concurrent use.
+// display shows the progress of connectors along with their log. It redraws one line on a terminal,
+// and otherwise prints a line for each change. It is safe for concurrent use.
 type display struct {
 	console *console.Console
 	asJSON  bool

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/connectapi"
 )
 
-// definition is a connector as a file describes it.
+// definition is a connector's configuration and the file that it was read from.
 type definition struct {
 	connectapi.CreateRequest
 	file string

@@ -19,7 +19,7 @@ import (
 	"odradek/internal/connectapi"
 )
 
-// remote holds the flags of a command that calls a worker's REST API, and then its client.
+// remote holds the flags and the client of a command that calls a worker's REST API.
 type remote struct {
 	connectapi.Client
 	console *console.Console
@@ -28,7 +28,7 @@ type remote struct {
 	asJSON  *bool
 }
 
-// action is the body of such a command.
+// action is the body of a command that calls the REST API.
 type action func(ctx context.Context, r *remote, args []string) error
 
 // withRemote adds the flags to a command, and makes it run body.
@@ -90,7 +90,8 @@ func hasStatus(err error, status int) bool {
 	return ok && failure.Code == status
 }
 
-// hintOn gives its final hint to an error with an HTTP status.
+// hintOn adds a hint to err if it has the given HTTP status. The result no longer has a status, so
+// later calls cannot replace the hint.
 func hintOn(err error, status int, hint string) error {
 	if hasStatus(err, status) {
 		return &clierr.Error{Message: err.Error(), Hint: hint}

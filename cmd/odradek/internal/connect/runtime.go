@@ -46,7 +46,8 @@ func addRuntimeFlags(
 	return f
 }
 
-// workerConfig returns a configuration that allows only what the flags name.
+// workerConfig returns a configuration that allows access only to the resources in the --allow
+// flags.
 func (f *runtimeFlags) workerConfig() (worker.Config, error) {
 	access, err := connect.NewAccess(f.dirs, f.hosts)
 	if err != nil {
@@ -56,7 +57,7 @@ func (f *runtimeFlags) workerConfig() (worker.Config, error) {
 		SecretDirs: f.dirs, SecretVariables: f.variables}, nil
 }
 
-// clientOptions returns the options of a client that has reached the cluster.
+// clientOptions checks that the cluster is reachable and returns the client options.
 func (f *runtimeFlags) clientOptions(ctx context.Context) ([]kgo.Opt, error) {
 	client, err := f.NewClient(ctx)
 	if err != nil {

@@ -33,17 +33,17 @@ type Monitor struct {
 // NewMonitor returns a monitor and a context that is cancelled when authentication fails. The
 // caller must call Stop.
 func NewMonitor(ctx context.Context) (context.Context, *Monitor) {
-	o := &Monitor{}
-	ctx, o.Stop = context.WithCancel(ctx)
-	return ctx, o
+	m := &Monitor{}
+	ctx, m.Stop = context.WithCancel(ctx)
+	return ctx, m
 }
 
 // AuthErrorOr returns err, or the authentication failure that caused it.
-func (o *Monitor) AuthErrorOr(err error) error {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	if err != nil && o.authError != nil {
-		return o.authError
+func (m *Monitor) AuthErrorOr(err error) error {
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	if err != nil && m.authError != nil {
+		return m.authError
 	}
 	return err
 }
@@ -52,43 +52,43 @@ var _ kgo.HookBrokerConnect = (*Monitor)(nil)
 
 // OnBrokerConnect implements kgo.HookBrokerConnect and is safe for concurrent use. It ignores
 // bootstrap addresses, which have negative IDs, because only one of them has to work.
-func (o *Monitor) OnBrokerConnect(
+func (m *Monitor) OnBrokerConnect(
 	b kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error,
 ) {
 	if b.NodeID < 0 {
 		return
 	}
 	address := net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
 	if errors.Is(err, kerr.SaslAuthenticationFailed) {
-		o.authError = clierr.Wrap("authenticate to "+address, err)
-		o.Stop()
+		m.authError = clierr.Wrap("authenticate to "+address, err)
+		m.Stop()
 	} else if err != nil {
-		o.broker, o.cause = address, err
-	} else if address == o.broker {
-		o.cause = nil
+		m.broker, m.cause = address, err
+	} else if address == m.broker {
+		m.cause = nil
 	}
 }
 
 // statusChange describes the change since the previous call, or returns "".
-func (o *Monitor) statusChange() string {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	if down := o.cause != nil; down == o.reported {
+func (m *Monitor) statusChange() string {
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	if down := m.cause != nil; down == m.reported {
 		return ""
 	}
-	o.reported = !o.reported
-	if o.reported {
+	m.reported = !m.reported
+	if m.reported {
 		return fmt.Sprintf("cannot connect to the broker at %s: %s; retrying",
-			o.broker, clierr.RootCause(o.cause))
+			m.broker, clierr.RootCause(m.cause))
 	}
-	return fmt.Sprintf("reconnected to the broker at %s", o.broker)
+	return fmt.Sprintf("reconnected to the broker at %s", m.broker)
 }
 
 // Report clears the progress line and prints a message if an outage has started or ended.
-func (o *Monitor) Report(c *console.Console, line *console.Progress) {
-	if message := o.statusChange(); message != "" {
+func (m *Monitor) Report(c *console.Console, line *console.Progress) {
+	if message := m.statusChange(); message != "" {
 		line.Clear()
 		fmt.Fprintf(c.Err, "odradek: %s\n", message)
 	}

@@ -42,17 +42,17 @@ type coalescingConn struct {
 	records   []byte
 }
 
-func (g *coalescingConn) Write(record []byte) (int, error) {
-	more := g.remaining.Add(-int64(len(record))) > 0
-	if !more && len(g.records) == 0 {
-		return g.Conn.Write(record)
+func (c *coalescingConn) Write(record []byte) (int, error) {
+	more := c.remaining.Add(-int64(len(record))) > 0
+	if !more && len(c.records) == 0 {
+		return c.Conn.Write(record)
 	}
-	g.records = append(g.records, record...)
-	if more && len(g.records) < coalesceBytes {
+	c.records = append(c.records, record...)
+	if more && len(c.records) < coalesceBytes {
 		return len(record), nil
 	}
-	_, err := g.Conn.Write(g.records)
-	if g.records = g.records[:0]; err != nil {
+	_, err := c.Conn.Write(c.records)
+	if c.records = c.records[:0]; err != nil {
 		return 0, err
 	}
 	return len(record), nil

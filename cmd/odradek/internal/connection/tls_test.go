@@ -29,14 +29,14 @@ func TestTLSWritesAreCoalesced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	here, there := net.Pipe()
-	defer here.Close()
-	defer there.Close()
-	there.SetDeadline(time.Now().Add(time.Minute))
-	server := tls.Server(there, &tls.Config{Certificates: []tls.Certificate{certificate},
+	clientEnd, serverEnd := net.Pipe()
+	defer clientEnd.Close()
+	defer serverEnd.Close()
+	serverEnd.SetDeadline(time.Now().Add(time.Minute))
+	server := tls.Server(serverEnd, &tls.Config{Certificates: []tls.Certificate{certificate},
 		SessionTicketsDisabled: true})
 	go server.Handshake() // returns with the client's handshake
-	counted := &countedWrites{Conn: here}
+	counted := &countedWrites{Conn: clientEnd}
 	client, err := encrypt(t.Context(), counted, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
 		t.Fatal(err)

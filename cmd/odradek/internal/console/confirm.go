@@ -32,7 +32,7 @@ func (c *Console) Confirm(ctx context.Context, yes bool, risks ...string) error 
 	fmt.Fprint(c.Err, "Continue? [y/N] ")
 	typed := make(chan string, 1)
 	go func() { // exits after one line, or with the process
-		line, _ := bufio.NewReader(c.In).ReadString('\n') // no input declines
+		line, _ := bufio.NewReader(c.In).ReadString('\n') // EOF counts as "no"
 		typed <- strings.ToLower(strings.TrimSpace(line))
 	}()
 	select {

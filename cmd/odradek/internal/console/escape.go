@@ -59,8 +59,8 @@ func escapeJSON(encoded string) string {
 type escapeWriter struct{ out io.Writer }
 
 // Write implements io.Writer.
-func (m escapeWriter) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(m.out, escapeExcept(string(p), "\n\t")); err != nil {
+func (w escapeWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.out, escapeExcept(string(p), "\n\t")); err != nil {
 		return 0, err
 	}
 	return len(p), nil

@@ -17,7 +17,7 @@ type Progress struct {
 	out   io.Writer // nil if disabled
 	now   func() time.Time
 	last  time.Time
-	width int // of the line on the screen
+	width int // width of the line currently displayed
 }
 
 // NewProgress returns a progress line, which is disabled unless stderr is a terminal.

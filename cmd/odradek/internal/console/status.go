@@ -12,7 +12,8 @@ const (
 	statusWidthMax = 79
 )
 
-// Status is a progress line for long waits, which is also printed periodically to a pipe.
+// Status is a progress line for long waits. If stderr is not a terminal, it is printed periodically
+// instead.
 type Status struct {
 	*Progress
 	console   *Console

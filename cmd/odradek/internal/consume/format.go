@@ -21,7 +21,7 @@ type sink struct {
 	out     *bufio.Writer
 	write   func(record *kgo.Record)
 	between string // written before each record but the first
-	begun   bool
+	started bool
 }
 
 func (o *consume) sink() (*sink, error) {
@@ -61,10 +61,10 @@ func (o *consume) sink() (*sink, error) {
 }
 
 func (s *sink) record(record *kgo.Record) {
-	if s.begun {
+	if s.started {
 		s.out.WriteString(s.between)
 	}
-	s.begun = true
+	s.started = true
 	s.write(record)
 }
 

@@ -14,7 +14,7 @@ import (
 
 // skipGaps finishes idle partitions that have no records left before their end offset. Compaction
 // can leave empty batches at the end of a log. The client library hides them, so skipGaps inspects
-// the raw batches. It also gives up the partitions that have become unavailable.
+// the raw batches. It also abandons partitions that have become unavailable.
 func (r *reader) skipGaps(ctx context.Context) error {
 	for _, p := range r.ranges {
 		if p.done || r.byID[p.partition] == nil {
@@ -85,7 +85,8 @@ func (r *reader) fetchAt(ctx context.Context, p *partitionRange, offset int64) (
 	return nil, nil
 }
 
-// fetchRequest returns a request that fails whenever the client's own would.
+// fetchRequest returns a Fetch request with the client's isolation level, so that it fails whenever
+// the client's own fetch would.
 func (r *reader) fetchRequest(p *partitionRange, offset int64) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxBytes = consumerPartitionBytesMax

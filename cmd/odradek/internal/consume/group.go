@@ -71,8 +71,9 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	ctx, monitor := connection.NewMonitor(ctx)
 	defer monitor.Stop()
 	member := &membership{topic: o.topic, owned: map[int32]*partitionRange{},
-		begin: func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error) {
-			return o.begin(ctx, plain, from, committed)
+		resolveRanges: func(ctx context.Context,
+			committed map[int32]kgo.Offset) ([]*partitionRange, error) {
+			return o.resolveRanges(ctx, plain, from, committed)
 		}}
 	options := append(o.options(), kgo.WithHooks(monitor), kgo.ConsumeTopics(o.topic),
 		kgo.ConsumerGroup(o.group), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()))
@@ -165,9 +166,9 @@ func (o *consume) protocolOptions() []kgo.Opt {
 		kgo.RoundRobinBalancer())}
 }
 
-// begin returns the ranges of newly assigned partitions. Each starts at its committed offset, or at
-// --offset if it has none.
-func (o *consume) begin(
+// resolveRanges returns the ranges of newly assigned partitions. Each starts at its committed
+// offset, or at --offset if it has none.
+func (o *consume) resolveRanges(
 	ctx context.Context, client *kgo.Client, from position.Position, committed map[int32]kgo.Offset,
 ) ([]*partitionRange, error) {
 	ranges, err := o.ranges(ctx, client, from, slices.Sorted(maps.Keys(committed)))
@@ -249,7 +250,7 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 	before := r.byID
 	r.byID, r.resolved = r.assigned()
 	r.ranges, r.open = nil, 0
-	begun := map[int32]kgo.EpochOffset{}
+	startOffsets := map[int32]kgo.EpochOffset{}
 	for partition, p := range r.byID {
 		if before[partition] != p {
 			r.warnIncomplete(p)
@@ -259,7 +260,7 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 				r.client.ResumeFetchPartitions(map[string][]int32{r.topic: {partition}})
 			}
 			if p.marked < 0 && p.next >= 0 && p.notBefore.IsZero() {
-				begun[partition] = kgo.EpochOffset{Epoch: p.epoch, Offset: p.next}
+				startOffsets[partition] = kgo.EpochOffset{Epoch: p.epoch, Offset: p.next}
 				p.marked = p.next
 			}
 		}
@@ -273,9 +274,9 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 	}
 	// Commit the start offset even if no records arrive, so that the next member does not start at a
 	// later end offset. Marking is not enough: the client considers this offset already committed.
-	if len(begun) > 0 {
-		r.client.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{r.topic: begun},
-			r.committed)
+	if len(startOffsets) > 0 {
+		r.client.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{r.topic: startOffsets},
+			r.onCommit)
 	}
 }
 

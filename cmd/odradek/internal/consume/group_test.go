@@ -21,7 +21,8 @@ import (
 // newMembership starts partition n at offset 10*n+5 unless it has a committed offset.
 func newMembership() *membership {
 	return &membership{topic: "orders", owned: map[int32]*partitionRange{},
-		begin: func(_ context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error) {
+		resolveRanges: func(_ context.Context,
+			committed map[int32]kgo.Offset) ([]*partitionRange, error) {
 			var out []*partitionRange
 			for partition, offset := range committed {
 				p := &partitionRange{partition: partition, next: int64(10*partition + 5), marked: -1, epoch: -1}
@@ -74,7 +75,7 @@ func TestMembership(t *testing.T) {
 
 func TestMembershipOffsetLookupError(t *testing.T) {
 	m := newMembership()
-	m.begin = func(context.Context, map[int32]kgo.Offset) ([]*partitionRange, error) {
+	m.resolveRanges = func(context.Context, map[int32]kgo.Offset) ([]*partitionRange, error) {
 		return nil, kerr.TopicAuthorizationFailed
 	}
 	offsets := map[string]map[int32]kgo.Offset{"orders": {0: kgo.NewOffset().AtStart()}}
@@ -105,7 +106,7 @@ func TestCommitNotice(t *testing.T) {
 		{response(kerr.RebalanceInProgress), nil, ""},
 		{nil, errors.New("no route"), "offset commit failed: no route; retrying"},
 	} {
-		m.committed(nil, nil, step.response, step.err)
+		m.onCommit(nil, nil, step.response, step.err)
 		if got := m.commitNotice(); got != step.want {
 			t.Errorf("step %d: got %q, want %q", i, got, step.want)
 		}

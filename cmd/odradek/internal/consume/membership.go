@@ -35,8 +35,8 @@ const (
 // goroutine, but never between a poll and AllowRebalance.
 type membership struct {
 	topic string
-	// begin resolves committed offsets to the ranges to read.
-	begin func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error)
+	// resolveRanges converts committed offsets to the ranges to read.
+	resolveRanges func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error)
 
 	mutex sync.Mutex
 	// owned holds the assigned partitions. A value is nil until its start offset is known. A partition
@@ -52,7 +52,7 @@ func (m *membership) options() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.AutoCommitMarks(), // only printed records are marked
 		kgo.AutoCommitInterval(commitInterval),
-		kgo.AutoCommitCallback(m.committed),
+		kgo.AutoCommitCallback(m.onCommit),
 		kgo.BlockRebalanceOnPoll(),
 		kgo.RebalanceTimeout(rebalanceTimeout),
 		kgo.OnPartitionsAssigned(m.assign),
@@ -79,7 +79,7 @@ func (m *membership) adjust(
 	if len(committed) == 0 {
 		return offsets, nil
 	}
-	ranges, err := m.begin(ctx, committed)
+	ranges, err := m.resolveRanges(ctx, committed)
 	if err != nil {
 		return nil, err
 	}
@@ -112,8 +112,8 @@ func (m *membership) commit(ctx context.Context, client *kgo.Client) {
 	m.setCommitResult(client.CommitMarkedOffsets(ctx))
 }
 
-// committed is the callback that records the result of a commit.
-func (m *membership) committed(
+// onCommit records the result of a commit.
+func (m *membership) onCommit(
 	_ *kgo.Client, _ *kmsg.OffsetCommitRequest, response *kmsg.OffsetCommitResponse, err error,
 ) {
 	if errors.Is(err, context.Canceled) {

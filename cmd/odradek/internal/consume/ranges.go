@@ -62,7 +62,7 @@ func (o *consume) ranges(
 	return out, ctx.Err()
 }
 
-// locate sets the range to the readable part of a log from a position on.
+// locate sets the range to the readable part of a log, starting at the given position.
 func (p *partitionRange) locate(
 	from position.Position, log admin.Readable, byTime kadm.ListedOffset,
 ) (err error) {
@@ -97,7 +97,7 @@ func (r *reader) warnIncomplete(p *partitionRange) {
 		clierr.Message(p.incomplete))
 }
 
-// incompleteError returns an error if the output may lack records that were asked for.
+// incompleteError returns an error if the output may lack requested records.
 func (r *reader) incompleteError() error {
 	if len(r.incomplete) == 0 || r.follow || r.limitReached() {
 		return nil

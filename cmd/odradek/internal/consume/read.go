@@ -29,9 +29,10 @@ type partitionRange struct {
 	done      bool
 	// unresolved is the start position while next is -1, because the partition was unavailable.
 	unresolved kgo.Offset
-	// notBefore, if not zero, hides the records before the first one at or after that time.
+	// notBefore, if not zero, suppresses output until the first record with that timestamp or a later
+	// one.
 	notBefore time.Time
-	// incomplete is set if the partition may have records that the range lacks.
+	// incomplete is set if the partition may have records that cannot be read.
 	incomplete error
 
 	// Used in a group: epoch is the leader epoch at next, and marked is the last offset marked for
@@ -146,9 +147,9 @@ func (r *reader) poll(ctx context.Context) error {
 }
 
 // fetchError returns the first error of a poll, ignoring the poll timeout.
-func (r *reader) fetchError(p kgo.FetchTopicPartition, before error) error {
-	if before != nil || errors.Is(p.Err, context.DeadlineExceeded) {
-		return before
+func (r *reader) fetchError(p kgo.FetchTopicPartition, previous error) error {
+	if previous != nil || errors.Is(p.Err, context.DeadlineExceeded) {
+		return previous
 	}
 	if isCorruptBatch(p.Err) {
 		return r.corruptBatch(p)

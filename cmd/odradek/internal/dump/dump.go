@@ -71,7 +71,7 @@ type dump struct {
 	file       string // current file
 	headerKind string // row kind of the last printed header
 	problems   int
-	// segments are those of the current argument.
+	// segments lists the segments read for the current argument.
 	segments []logholes.Segment
 	// checkpoints caches the entries of checkpoint files, by path and partition directory.
 	checkpoints map[string]map[string][]kafka.Offset

@@ -10,8 +10,8 @@ import (
 	"odradek/internal/base/logholes"
 )
 
-// checkComplete reports records that are missing from a partition directory whose segments have
-// been read. It needs the checkpoints of the log directory above it.
+// checkComplete reports records that are missing from a partition directory. Call it after reading
+// the segments. It needs the checkpoint files of the parent log directory.
 func (d *dump) checkComplete(dir string, files []string) {
 	path, err := filepath.Abs(dir)
 	if err != nil {
@@ -35,8 +35,8 @@ func (d *dump) checkComplete(dir string, files []string) {
 	}
 }
 
-// checkpointed returns the offset that a checkpoint has for a partition directory, or NoOffset if
-// it is unreadable or does not have exactly one entry for it.
+// checkpointed returns a partition's offset from a checkpoint file. It returns NoOffset if the file
+// is unreadable or does not have exactly one entry for the partition.
 func (d *dump) checkpointed(path, dir string) kafka.Offset {
 	offsets, ok := d.checkpoints[path]
 	if !ok {

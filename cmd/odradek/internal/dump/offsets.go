@@ -127,9 +127,9 @@ func decodeOffsets(r batch.Record) (*groupRecord, error) {
 // showGroupRecord converts a record using the field names of kafka-dump-log. All struct fields
 // except Value and Legacy belong to the key.
 func showGroupRecord(parsed record.Record) *groupRecord {
-	of := reflect.ValueOf(parsed).Elem()
-	out := &groupRecord{kind: of.Type().Name()}
-	for _, f := range fieldsIn(of) {
+	value := reflect.ValueOf(parsed).Elem()
+	out := &groupRecord{kind: value.Type().Name()}
+	for _, f := range fieldsIn(value) {
 		switch f.name {
 		case "value":
 			out.value = f.value
@@ -148,10 +148,10 @@ func showGroupRecord(parsed record.Record) *groupRecord {
 }
 
 // fieldsIn returns the fields of a struct in declaration order.
-func fieldsIn(of reflect.Value) object {
+func fieldsIn(value reflect.Value) object {
 	out := object{}
-	for i := range of.NumField() {
-		out = append(out, field{fieldName(of.Type().Field(i).Name), displayValue(of.Field(i))})
+	for i := range value.NumField() {
+		out = append(out, field{fieldName(value.Type().Field(i).Name), displayValue(value.Field(i))})
 	}
 	return out
 }
@@ -163,8 +163,8 @@ func fieldName(name string) string {
 }
 
 // displayValue converts a value to scalars, slices and objects, preserving field order.
-func displayValue(of reflect.Value) any {
-	switch v := of.Interface().(type) {
+func displayValue(value reflect.Value) any {
+	switch v := value.Interface().(type) {
 	case kafka.TopicID:
 		return v.String()
 	case kafka.Timestamp:
@@ -176,31 +176,31 @@ func displayValue(of reflect.Value) any {
 		}
 		return displayValue(reflect.ValueOf(text))
 	}
-	switch of.Kind() {
+	switch value.Kind() {
 	case reflect.Pointer:
-		if of.IsNil() {
+		if value.IsNil() {
 			return nil
 		}
-		return displayValue(of.Elem())
+		return displayValue(value.Elem())
 	case reflect.Struct:
-		return fieldsIn(of)
+		return fieldsIn(value)
 	case reflect.Slice:
-		if of.IsNil() {
+		if value.IsNil() {
 			return []any{}
 		}
 		out := []any{}
-		for i := range of.Len() {
-			out = append(out, displayValue(of.Index(i)))
+		for i := range value.Len() {
+			out = append(out, displayValue(value.Index(i)))
 		}
 		return out
 	case reflect.String:
-		return of.String()
+		return value.String()
 	case reflect.Bool:
-		return of.Bool()
+		return value.Bool()
 	case reflect.Uint16:
-		return int64(of.Uint())
+		return int64(value.Uint())
 	}
-	return of.Int()
+	return value.Int()
 }
 
 // decodeMembers decodes the member subscriptions and assignments in place if the protocol type is

@@ -23,14 +23,14 @@ const shownTopicID = "AQAAAAAAAAAAAAAAAAAAAA"
 
 func classicRecords() []recordCase {
 	text := "i-1"
-	wants := kmsg.NewConsumerMemberMetadata()
-	wants.Version, wants.Topics = 0, []string{"orders"}
-	has := kmsg.NewConsumerMemberAssignment()
-	has.Topics = []kmsg.ConsumerMemberAssignmentTopic{
+	subscribed := kmsg.NewConsumerMemberMetadata()
+	subscribed.Version, subscribed.Topics = 0, []string{"orders"}
+	assigned := kmsg.NewConsumerMemberAssignment()
+	assigned.Topics = []kmsg.ConsumerMemberAssignmentTopic{
 		{Topic: "orders", Partitions: []int32{0, 1, 2}}}
 	member := record.GroupMember{MemberID: "m", GroupInstanceID: &text, ClientID: "c",
-		ClientHost: "/h", RebalanceTimeout: 1, SessionTimeout: 2, Subscription: wants.AppendTo(nil),
-		Assignment: has.AppendTo(nil)}
+		ClientHost: "/h", RebalanceTimeout: 1, SessionTimeout: 2, Subscription: subscribed.AppendTo(nil),
+		Assignment: assigned.AppendTo(nil)}
 	return []recordCase{
 		{&record.OffsetCommit{Group: "g h", Topic: "orders", Partition: 3, Legacy: true},
 			`LegacyOffsetCommit group="g h" topic=orders partition=3: tombstone`, `null`},

@@ -28,13 +28,13 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 				b.Offset(r), b.BaseOffset())
 		}
 		last = r.OffsetDelta
-		ofGroup := d.groupRecord(w, b, r)
+		decoded := d.groupRecord(w, b, r)
 		switch {
 		case d.verify:
 		case *d.asJSON:
-			d.recordJSON(b, r, ofGroup)
+			d.recordJSON(b, r, decoded)
 		default:
-			d.recordLine(b, r, ofGroup)
+			d.recordLine(b, r, decoded)
 		}
 	}
 	if err := records.Err(); err != nil {
@@ -43,14 +43,14 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 }
 
 // recordJSON prints a record as JSON: decoded if its type is known, otherwise in full.
-func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
+func (d *dump) recordJSON(b batch.Batch, r batch.Record, decoded *groupRecord) {
 	fields := []field{
 		{"offset", int64(b.Offset(r))},
 		{"timestamp", units.Timestamp(b.Timestamp(r))},
 	}
-	if ofGroup != nil {
-		d.json("record", append(fields, field{"record", ofGroup.kind}, field{"key", ofGroup.key},
-			field{"value", ofGroup.value}))
+	if decoded != nil {
+		d.json("record", append(fields, field{"record", decoded.kind}, field{"key", decoded.key},
+			field{"value", decoded.value}))
 		return
 	}
 	if meaning := d.decode(b, r); meaning != "" {
@@ -78,24 +78,24 @@ func (d *dump) recordJSON(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
 	d.json("record", fields)
 }
 
-func (d *dump) recordLine(b batch.Batch, r batch.Record, ofGroup *groupRecord) {
-	what := d.decode(b, r)
-	if ofGroup != nil {
-		what = ofGroup.String()
+func (d *dump) recordLine(b batch.Batch, r batch.Record, decoded *groupRecord) {
+	text := d.decode(b, r)
+	if decoded != nil {
+		text = decoded.String()
 	}
-	if what == "" {
-		what = fmt.Sprintf("key %s value %s", d.quoted(r.Key), d.quoted(r.Value))
+	if text == "" {
+		text = fmt.Sprintf("key %s value %s", d.quoted(r.Key), d.quoted(r.Value))
 		for _, h := range r.Headers {
-			what += fmt.Sprintf(" %s=%s", h.Key, d.quoted(h.Value))
+			text += fmt.Sprintf(" %s=%s", h.Key, d.quoted(h.Value))
 		}
 	}
-	what = console.Escape(what)
+	text = console.Escape(text)
 	when := units.Timestamp(b.Timestamp(r))
 	if !d.isTerminal() {
-		fmt.Fprintf(d.out, "record\t%d\t%d\t%s\n", b.Offset(r), int64(when), what)
+		fmt.Fprintf(d.out, "record\t%d\t%d\t%s\n", b.Offset(r), int64(when), text)
 		return
 	}
-	fmt.Fprintf(d.out, "%15d  %s  %s\n", b.Offset(r), when, what)
+	fmt.Fprintf(d.out, "%15d  %s  %s\n", b.Offset(r), when, text)
 }
 
 // quoted formats a key or value as quoted text, hexadecimal or null.

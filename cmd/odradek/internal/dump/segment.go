@@ -31,7 +31,7 @@ type segmentWalk struct {
 	epoch    kafka.LeaderEpoch
 	newest   kafka.Timestamp
 	buffer   []byte
-	keyless  bool // of the first batch
+	keyless  bool // whether the segment's first record has no key
 }
 
 // segment prints a .log file or a metadata snapshot; both consist of record batches.

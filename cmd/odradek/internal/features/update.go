@@ -26,7 +26,7 @@ func upgradeCommand(k *connection.Connector) *cobra.Command {
 		Long: `Raise feature levels, after confirmation. Every registered node must support them.
 metadata.version also accepts a Kafka release, such as 4.1 or 4.1-IV1.
 
-An upgrade can prevent a return to an older version of Odradek or Apache Kafka.` + updateOutputHelp,
+An upgrade can prevent a downgrade of Odradek or Apache Kafka.` + updateOutputHelp,
 		Example: cmdline.Examples(
 			"odradek features upgrade metadata.version=4.3 --dry-run",
 			"odradek features upgrade share.version=1 streams.version=1 --yes",

@@ -111,7 +111,8 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 	})
 }
 
-// warnUnknownEnds reports the partitions whose lag is missing for want of an end offset.
+// warnUnknownEnds reports the partitions whose lag is unknown because their end offset is
+// unavailable.
 func warnUnknownEnds(c *console.Console, g *admin.Group) {
 	unknown := kadm.TopicsSet{}
 	for _, p := range g.Partitions {

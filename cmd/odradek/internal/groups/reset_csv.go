@@ -76,9 +76,9 @@ func columnsOf(titles []string) []int {
 }
 
 // reader returns a CSV reader for the dialect.
-func (f csvDialect) reader(text string) *csv.Reader {
+func (d csvDialect) reader(text string) *csv.Reader {
 	reader := csv.NewReader(strings.NewReader(text))
-	reader.Comma = f.separator
+	reader.Comma = d.separator
 	reader.FieldsPerRecord = -1
 	reader.Comment = '#'
 	reader.TrimLeadingSpace = true
@@ -87,15 +87,15 @@ func (f csvDialect) reader(text string) *csv.Reader {
 
 // order returns a line's fields in the order of planFields, omitting a missing group column. The
 // result is empty for a blank line.
-func (f csvDialect) order(fields []string) []string {
+func (d csvDialect) order(fields []string) []string {
 	for len(fields) > 0 && strings.TrimSpace(fields[len(fields)-1]) == "" {
 		fields = fields[:len(fields)-1]
 	}
-	if f.columns == nil || len(fields) == 0 {
+	if d.columns == nil || len(fields) == 0 {
 		return fields
 	}
 	var ordered []string
-	for _, column := range f.columns {
+	for _, column := range d.columns {
 		if column >= 0 && column < len(fields) {
 			ordered = append(ordered, fields[column])
 		} else if column >= 0 {

@@ -22,7 +22,7 @@ import (
 type failoverOptions struct {
 	live.Failover
 	console  *console.Console
-	harms    []string
+	faults   []string
 	clients  []string
 	settings []string
 	warmUp   time.Duration
@@ -61,7 +61,7 @@ which are Kafka settings, and must exec the broker.`,
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	flags := command.Flags()
-	flags.StringSliceVar(&o.harms, "harm", nil, "inject these `FAULTS`, each into a new cluster "+
+	flags.StringSliceVar(&o.faults, "harm", nil, "inject these `FAULTS`, each into a new cluster "+
 		"(default: all)")
 	flags.StringSliceVar(&o.clients, "clients", nil, "compare the pauses of these `CLIENTS`")
 	flags.DurationVar(&o.warmUp, "warm-up", clientWarmUp,
@@ -76,36 +76,36 @@ which are Kafka settings, and must exec the broker.`,
 }
 
 // prepare validates the flags and returns the faults to inject.
-func (o *failoverOptions) prepare() (harms []live.Harm, err error) {
+func (o *failoverOptions) prepare() (faults []live.Harm, err error) {
 	if o.Rounds < 1 || o.Nodes < 3 || o.Nodes > cluster.NodesMax {
 		return nil, clierr.Usagef("--rounds must be at least 1, and --nodes between 3 and %d",
 			cluster.NodesMax)
 	}
-	for _, name := range o.harms {
-		if harms = append(harms, live.Harm(name)); !slices.Contains(live.Harms(), live.Harm(name)) {
+	for _, name := range o.faults {
+		if faults = append(faults, live.Harm(name)); !slices.Contains(live.Harms(), live.Harm(name)) {
 			return nil, clierr.Usagef("--harm: unknown fault %q; choose from %v", name, live.Harms())
 		}
 	}
-	if harms == nil {
-		harms = live.Harms()
+	if faults == nil {
+		faults = live.Harms()
 	}
 	if o.Settings, err = settings.ServeArguments(o.settings); err == nil && o.Binary == "" {
 		o.Binary, err = os.Executable()
 	}
-	return harms, err
+	return faults, err
 }
 
 func (o *failoverOptions) run(ctx context.Context) error {
-	harms, err := o.prepare()
+	faults, err := o.prepare()
 	if err != nil {
 		return err
 	}
 	if len(o.clients) > 0 {
-		return o.compareClients(ctx, harms)
+		return o.compareClients(ctx, faults)
 	}
 	rows := &console.Table{Columns: []string{"harm", "rounds", "records p50 ms", "records p99 ms",
 		"records longest ms", "changes p50 ms", "changes p99 ms", "changes longest ms"}}
-	for _, o.Harm = range harms {
+	for _, o.Harm = range faults {
 		var rounds []live.Paused
 		err := o.measure(ctx, func() (err error) {
 			rounds, err = o.Run(ctx)
@@ -131,7 +131,7 @@ func (o *failoverOptions) run(ctx context.Context) error {
 const clientWarmUp = 11 * time.Second
 
 // compareClients prints, for each fault, the time to a new leader and the pause of each client.
-func (o *failoverOptions) compareClients(ctx context.Context, harms []live.Harm) error {
+func (o *failoverOptions) compareClients(ctx context.Context, faults []live.Harm) error {
 	if o.warmUp < 0 {
 		return clierr.Usagef("--warm-up must not be negative")
 	}
@@ -142,12 +142,12 @@ func (o *failoverOptions) compareClients(ctx context.Context, harms []live.Harm)
 		}
 		clients = append(clients, live.Client(name))
 	}
-	if slices.Contains(o.harms, string(live.Restarted)) {
+	if slices.Contains(o.faults, string(live.Restarted)) {
 		return clierr.Usagef("--clients does not support --harm restart")
 	}
 	rows := &console.Table{Columns: []string{"harm", "rounds", "measured", "shortest ms", "p50 ms",
 		"longest ms"}}
-	for _, o.Harm = range harms {
+	for _, o.Harm = range faults {
 		if o.Harm == live.Restarted {
 			continue
 		}

@@ -36,7 +36,8 @@ func faultProgress(c *console.Console, bar *console.Progress,
 	}
 }
 
-// runError deletes the directory of an interrupted run, and names that of a failed one.
+// runError returns the command's error. It deletes the directory of an interrupted run, and adds
+// the directory's path to the error of a failed run.
 func runError(ctx context.Context, err error, dir string) error {
 	if ctx.Err() != nil {
 		_ = os.RemoveAll(dir) // report the interrupt instead

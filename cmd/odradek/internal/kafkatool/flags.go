@@ -199,7 +199,7 @@ func (f *kafkaFlags) consoleConsumer() kafkaToolLine {
 		format = `%k` + separator + format
 	}
 	group, offset := f.one("group"), f.one("offset")
-	ends := f.one("timeout-ms") != "" // exit at the end of the log
+	untilEnd := f.one("timeout-ms") != "" // exit at the end of the log
 	switch {
 	case f.has("from-beginning"):
 		offset = "earliest"
@@ -207,6 +207,6 @@ func (f *kafkaFlags) consoleConsumer() kafkaToolLine {
 		offset = "latest"
 	}
 	return command("consume", f.all("topic"), "--offset", offset, "--partition", f.one("partition"),
-		"--group", group, "--max", f.one("max-messages"), "--format", format).with(!ends, "--follow").
-		with(ends, "--until-end")
+		"--group", group, "--max", f.one("max-messages"), "--format", format).with(!untilEnd, "--follow").
+		with(untilEnd, "--until-end")
 }

@@ -15,14 +15,16 @@ import (
 	"odradek/internal/base/units"
 )
 
-// request selects replicas of one broker, and their target. Empty fields do not restrict either.
+// request selects replicas of one broker and their target directory. An empty field imposes no
+// restriction.
 type request struct {
 	topics   []admin.TopicPartitions
 	from, to string
 	cancel   bool
 }
 
-// move is a current replica and its target. The replica's own directory cancels a running move.
+// move is a current replica and its target directory. Targeting the replica's current directory
+// cancels a running move.
 type move struct {
 	kadm.DescribedLogDirPartition
 	to string
@@ -68,7 +70,8 @@ func (r *request) plan(dirs kadm.DescribedLogDirs) (moves []move, err error) {
 	return moves, nil
 }
 
-// check rejects unknown replicas and directories, and adopts the broker's spelling of the latter.
+// check rejects unknown replicas and directories, and replaces directory paths with the broker's
+// spelling.
 func (r *request) check(dirs kadm.DescribedLogDirs) error {
 	known := slices.Sorted(maps.Keys(dirs))
 	for _, name := range []*string{&r.from, &r.to} {

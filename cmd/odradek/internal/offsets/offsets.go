@@ -128,7 +128,8 @@ func (o *offsets) selected(details []kadm.TopicDetail, named bool) (admin.Assign
 	return selected, nil
 }
 
-// print prints a row for every partition, and then returns the errors of those with unknown values.
+// print prints a row for every partition, and then returns the errors of the partitions whose
+// offsets are unavailable.
 func (o *offsets) print(selected admin.Assignment, first, ends kadm.ListedOffsets) error {
 	rows := &console.Table{Columns: []string{"topic", "partition", "earliest", "latest", "records"},
 		Empty: "no topics; create one with `odradek topics create NAME`"}

@@ -60,48 +60,48 @@ func Parse(text string, now time.Time) (Position, error) {
 
 // Resolve returns the offset of the position in a log that holds [first, end). For Time, byTime is
 // the first offset at or after that time, or negative if there is none.
-func (s Position) Resolve(first, end, byTime int64) (int64, error) {
-	switch s.Kind {
+func (p Position) Resolve(first, end, byTime int64) (int64, error) {
+	switch p.Kind {
 	case Latest:
 		return end, nil
 	case Tail:
-		return max(first, end-s.Value), nil
+		return max(first, end-p.Value), nil
 	case Time:
 		if byTime < 0 {
 			return end, nil
 		}
 		return byTime, nil
 	case Offset:
-		if s.Value < first {
-			return 0, fmt.Errorf("offset %d was deleted; the log start offset is %d", s.Value, first)
+		if p.Value < first {
+			return 0, fmt.Errorf("offset %d was deleted; the log start offset is %d", p.Value, first)
 		}
-		if s.Value > end {
-			return 0, fmt.Errorf("offset %d is past the end offset %d", s.Value, end)
+		if p.Value > end {
+			return 0, fmt.Errorf("offset %d is past the end offset %d", p.Value, end)
 		}
-		return s.Value, nil
+		return p.Value, nil
 	}
 	return first, nil
 }
 
 // ClientOffset returns the position in a form that a consumer resolves when it reaches the leader.
-func (s Position) ClientOffset() kgo.Offset {
-	switch o := kgo.NewOffset(); s.Kind {
+func (p Position) ClientOffset() kgo.Offset {
+	switch o := kgo.NewOffset(); p.Kind {
 	case Latest:
 		return o.AtEnd()
 	case Tail:
-		return o.AtEnd().Relative(-s.Value)
+		return o.AtEnd().Relative(-p.Value)
 	case Time:
-		return o.AfterMilli(max(0, s.Value))
+		return o.AfterMilli(max(0, p.Value))
 	case Offset:
-		return o.At(s.Value)
+		return o.At(p.Value)
 	default:
 		return o.AtStart()
 	}
 }
 
 // ResetRule returns the rule that resets an offset to the position.
-func (s Position) ResetRule() admin.ResetRule {
+func (p Position) ResetRule() admin.ResetRule {
 	kinds := map[Kind]admin.ResetKind{Earliest: admin.ResetToEarliest, Latest: admin.ResetToLatest,
 		Offset: admin.ResetToOffset, Tail: admin.ResetToTail, Time: admin.ResetToTime}
-	return admin.ResetRule{Kind: kinds[s.Kind], Value: s.Value}
+	return admin.ResetRule{Kind: kinds[p.Kind], Value: p.Value}
 }

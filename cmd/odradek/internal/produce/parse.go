@@ -20,47 +20,47 @@ type lineParser struct {
 }
 
 func (o *produce) newParser() (*lineParser, error) {
-	c := &lineParser{}
+	p := &lineParser{}
 	separator, err := cmdline.Unescape(o.separator)
 	if err != nil {
 		return nil, clierr.Usagef("--key-separator: %v", err)
 	}
-	c.separator = []byte(separator)
-	c.delimiter, err = cmdline.Unescape(o.delimiter)
-	if err != nil || c.delimiter == "" {
+	p.separator = []byte(separator)
+	p.delimiter, err = cmdline.Unescape(o.delimiter)
+	if err != nil || p.delimiter == "" {
 		return nil, clierr.Usagef("--delimiter must be non-empty text with valid escapes, such as \\n " +
 			"or \\0")
 	}
 	if o.null != "" {
-		c.null = []byte(o.null)
+		p.null = []byte(o.null)
 	}
 	headers, err := settings.ParsePairs(o.headers)
 	if err != nil {
 		return nil, clierr.Usagef("--header must have the form NAME=VALUE")
 	}
 	for _, h := range headers {
-		c.headers = append(c.headers, kgo.RecordHeader{Key: h[0], Value: []byte(h[1])})
+		p.headers = append(p.headers, kgo.RecordHeader{Key: h[0], Value: []byte(h[1])})
 	}
-	return c, nil
+	return p, nil
 }
 
 // parse fills in record from a line. The key and value alias line.
-func (c *lineParser) parse(line []byte, record *kgo.Record) error {
-	record.Headers = c.headers
+func (p *lineParser) parse(line []byte, record *kgo.Record) error {
+	record.Headers = p.headers
 	record.Value = line
-	if len(c.separator) > 0 {
-		key, value, ok := bytes.Cut(line, c.separator)
+	if len(p.separator) > 0 {
+		key, value, ok := bytes.Cut(line, p.separator)
 		if !ok {
-			return fmt.Errorf("key separator %q not found in %s", c.separator, excerpt(line))
+			return fmt.Errorf("key separator %q not found in %s", p.separator, excerpt(line))
 		}
-		record.Key, record.Value = c.maybeNull(key), value
+		record.Key, record.Value = p.maybeNull(key), value
 	}
-	record.Value = c.maybeNull(record.Value)
+	record.Value = p.maybeNull(record.Value)
 	return nil
 }
 
-func (c *lineParser) maybeNull(field []byte) []byte {
-	if c.null != nil && bytes.Equal(field, c.null) {
+func (p *lineParser) maybeNull(field []byte) []byte {
+	if p.null != nil && bytes.Equal(field, p.null) {
 		return nil
 	}
 	if field == nil {

@@ -192,7 +192,7 @@ func (w *writer) drain(ctx context.Context, err error) error {
 		defer context.AfterFunc(ctx, cancel)() // a signal while flushing
 		flush = limited
 	}
-	if flushed := w.flush(flush); flushed != nil && err == nil {
+	if flushErr := w.flush(flush); flushErr != nil && err == nil {
 		err = clierr.ErrInterrupted
 	}
 	return err
@@ -227,7 +227,7 @@ func (w *writer) line() string {
 	text := fmt.Sprintf("%s, %s, %s", units.Plural(w.records, "record"), units.ByteSize(w.bytes),
 		units.Rate(w.bytes, w.now().Sub(w.started)))
 	if w.size > 0 {
-		// Newlines are in the file and not in the records.
+		// Add one byte per record for the newline, which is in the file but not in the record.
 		text += fmt.Sprintf(", %d%%", min(100, (w.bytes+w.records)*100/w.size))
 	}
 	return text

@@ -75,7 +75,7 @@ running, except when you add a topic. A topic that you add must already exist.`,
 	})
 	command.Flags().StringArrayVar(&o.settings.Unset, "unset", nil,
 		"restore the default of the group config `NAME`; may be repeated")
-	command.Flags().Lookup("partitions").Hidden = true // parse explains why it does not apply
+	command.Flags().Lookup("partitions").Hidden = true // parse rejects it with an explanation
 	return command
 }
 
@@ -222,7 +222,7 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 	})
 }
 
-// failureNote returns what the creator of a queue should know about its failed jobs, or "".
+// failureNote returns a note on how a new queue handles failed jobs, or "".
 func (o *configureOptions) failureNote(ctx context.Context, c clients) string {
 	if o.spec.MustExist {
 		return ""

@@ -81,8 +81,8 @@ func (l *jobLog) done(job worker.Job, outcome worker.Outcome, ackErr error) {
 	if outcome.Err != nil {
 		event.Error = outcome.Err.Error()
 		text := event.Error
-		if fate := l.fate(job, outcome); fate != "" && ackErr == nil {
-			text += "; " + fate
+		if consequence := l.disposition(job, outcome); consequence != "" && ackErr == nil {
+			text += "; " + consequence
 		}
 		l.printf("%s: %s", name, text)
 	}
@@ -97,21 +97,21 @@ func (l *jobLog) done(job worker.Job, outcome worker.Outcome, ackErr error) {
 	l.emit(job, event)
 }
 
-// fate describes what happens to a failed job, or returns "" if it may be retried.
-func (l *jobLog) fate(job worker.Job, outcome worker.Outcome) string {
+// disposition describes what happens to a failed job, or returns "" if it may be retried.
+func (l *jobLog) disposition(job worker.Job, outcome worker.Outcome) string {
 	policy := l.policy.Load()
 	if policy == nil {
 		return ""
 	}
-	fate := "the job is discarded"
+	consequence := "the job is discarded"
 	if policy.DeadLetterTopic != "" {
-		fate = "the job is dead-lettered to " + policy.DeadLetterTopic
+		consequence = "the job is dead-lettered to " + policy.DeadLetterTopic
 	}
 	switch {
 	case outcome.Status == kgo.AckReject:
-		return fate
+		return consequence
 	case policy.MaxDeliveries > 0 && int(job.Delivery) >= policy.MaxDeliveries:
-		return "no deliveries remain, so " + fate
+		return "no deliveries remain, so " + consequence
 	}
 	return ""
 }

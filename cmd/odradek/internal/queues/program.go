@@ -35,7 +35,7 @@ const (
 	shebangBytes = 256
 )
 
-// errCannotRun marks a failure that is not the job's fault.
+// errCannotRun marks a failure that is caused by the worker's environment rather than by the job.
 var errCannotRun = errors.New("cannot run the command")
 
 // program is the command that processes jobs.

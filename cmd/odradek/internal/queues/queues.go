@@ -43,7 +43,7 @@ and any share consumer can be a worker.`,
 		describeCommand(k), redriveCommand(k), alterCommand(k), resetCommand(k), deleteCommand(k))
 }
 
-// clients are the views of one connection to the cluster.
+// clients holds a queue client and the underlying Kafka client.
 type clients struct {
 	*queue.Client
 	kafka *kgo.Client

@@ -28,8 +28,8 @@ type redriveOptions struct {
 	// warned has the topics for which the warning has been printed.
 	warned               map[string]bool
 	republished, skipped int64
-	// passed has the skipped dead letters.
-	passed queue.Selection
+	// skippedLetters holds the locations of the skipped dead letters, for the --retry hint.
+	skippedLetters queue.Selection
 }
 
 func redriveCommand(k *connection.Connector) *cobra.Command {
@@ -96,7 +96,7 @@ func (o *redriveOptions) run(ctx context.Context, request queue.RedriveRequest) 
 			Message: units.Plural(o.skipped, "dead letter") + " cannot be republished"}
 		if !o.dryRun {
 			skipped.Hint = fmt.Sprintf("after removing the cause, run `odradek queues redrive %s "+
-				"--retry %s`", name, o.passed)
+				"--retry %s`", name, o.skippedLetters)
 		}
 		return errors.Join(skipped, err)
 	})
@@ -127,7 +127,7 @@ func (o *redriveOptions) report(results []queue.Redriven) error {
 		rows.Add(r.Source.Topic, r.Source.Partition, r.Source.Offset, console.NonNegative(r.Deliveries),
 			r.Reason, console.NonNegative(r.NewOffset), r.Skipped, at)
 		if r.Skipped != "" {
-			o.skipped, o.passed = o.skipped+1, o.passed.With(r.At)
+			o.skipped, o.skippedLetters = o.skipped+1, o.skippedLetters.With(r.At)
 			fmt.Fprintf(o.Console.Err, "skipped %s (dead letter %s): %s\n", r.Source, at, r.Skipped)
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// watchInterval is how often a worker rereads the failure policy and looks for stalled dead
+	// watchInterval is how often a worker rereads the failure policy and checks for stalled dead
 	// letters.
 	watchInterval = time.Second
 	// stalledChecks is the number of checks without progress after which a stall is reported even

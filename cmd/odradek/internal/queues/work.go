@@ -149,7 +149,7 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 		log.started(job)
 		outcome := o.program.run(jobs, job)
 		if errors.Is(outcome.Err, errCannotRun) {
-			stop(outcome.Err) // or the worker would use up the deliveries of every job
+			stop(outcome.Err) // otherwise the worker would exhaust every job's delivery limit
 		}
 		return outcome
 	}

@@ -81,11 +81,11 @@ func Topics(
 var ErrUnknownTopic = errors.New("topic does not exist")
 
 // UnknownTopic returns the error for a missing topic. Its hint suggests a similar topic name, if
-// there is one, followed by otherwise.
-func UnknownTopic(ctx context.Context, adm *kadm.Client, name, otherwise string) error {
+// there is one, and then gives remedy.
+func UnknownTopic(ctx context.Context, adm *kadm.Client, name, remedy string) error {
 	f := &clierr.Error{
 		Message: fmt.Sprintf("topic %q does not exist", name),
-		Hint:    otherwise,
+		Hint:    remedy,
 		Cause:   ErrUnknownTopic,
 	}
 	if all, err := adm.ListTopics(ctx); err == nil {

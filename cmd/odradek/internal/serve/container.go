@@ -29,8 +29,8 @@ const containerReady = "[BrokerLifecycleManager id=%d] The broker has been unfen
 	"Transitioning from RECOVERY to RUNNING.\n" +
 	"[KafkaRaftServer nodeId=%d] Kafka Server started\n"
 
-// containerSources returns the settings of a node in a container. Without a mounted file, the
-// image's defaults take its place, at the lowest precedence.
+// containerSources returns the settings of a node in a container. If no file is mounted, the
+// image's defaults apply, at the lowest precedence.
 func containerSources(environment []string, file string) (config.Sources, error) {
 	sources := config.Sources{Environment: environment, FileName: file}
 	text, _, err := textfile.Read(nil, file, textfile.ConfigBytesMax)

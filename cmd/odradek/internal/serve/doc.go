@@ -2,8 +2,8 @@
 // files, tunes the process, and runs package node until a signal arrives. It also implements
 // `odradek init`, which prepares a log directory for it.
 //
-// What it must never do: assemble a broker. Behaviour that an embedded node also needs belongs in
-// package node.
+// The package must never assemble a broker itself. Behaviour that an embedded node also needs
+// belongs in package node.
 //
 // Read command.go first, then run.go. The page is docs/operations.md.
 package serve

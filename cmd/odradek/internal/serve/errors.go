@@ -14,7 +14,8 @@ import (
 	"odradek/node"
 )
 
-// commandError gives an error of package node its exit status and hint, and prints its warnings.
+// commandError maps an error from package node to an exit status and a hint, and prints its
+// warnings.
 func commandError(c *console.Console, err error) error {
 	detailed, ok := errors.AsType[*nodeopts.Error](err)
 	if !ok {
@@ -24,7 +25,7 @@ func commandError(c *console.Console, err error) error {
 		fmt.Fprintf(c.Err, "odradek: note: %s\n", warning)
 	}
 	if errors.Is(err, broker.ErrMetaProperties) {
-		return detailed.Err // the directory of another node is a failure, not a usage error
+		return detailed.Err // using another node's directory is a runtime failure, not a usage error
 	}
 	if errors.Is(err, node.ErrConfig) {
 		return settingsError(detailed.Err)

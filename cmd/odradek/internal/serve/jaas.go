@@ -14,15 +14,16 @@ import (
 // jaasProperty is the Java system property that names a JAAS file.
 const jaasProperty = "java.security.auth.login.config"
 
-// javaOptionVariables hold options for Kafka's start script and the JVM, in rising precedence.
+// javaOptionVariables hold options for Kafka's start script and the JVM, in order of increasing
+// precedence.
 var javaOptionVariables = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS",
 	"KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS", "EXTRA_ARGS",
 	"_JAVA_OPTIONS"}
 
-// readJAASFile reads the file that the Java options in the environment name, if any.
+// readJAASFile reads the JAAS file named by the Java options in the environment, if any.
 func readJAASFile(environment []string) config.JAASFile {
 	file := config.JAASFile{Properties: javaProperties(environment)}
-	// A second equals sign tells Java to read no other file.
+	// Strip the second equals sign of -Dname==path, which makes Java use only that file.
 	name := strings.TrimPrefix(file.Properties[jaasProperty], "=")
 	if file.Name, file.Err = config.ExpandProperties(name, file.Properties); file.Name == "" {
 		return file
@@ -34,7 +35,8 @@ func readJAASFile(environment []string) config.JAASFile {
 	return file
 }
 
-// javaProperties are the system properties that a JVM would have: -Dname=value, the last one wins.
+// javaProperties returns the system properties that a JVM would have. If -Dname=value repeats a
+// name, the last value wins.
 func javaProperties(environment []string) map[string]string {
 	properties := map[string]string{"file.separator": "/"}
 	if home, err := os.UserHomeDir(); err == nil {

@@ -31,7 +31,7 @@ type stderrLog struct {
 	served bool
 }
 
-// open is nodeopts.Options.OpenLog.
+// open creates the log handler. It implements nodeopts.Options.OpenLog.
 func (l *stderrLog) open(layers config.Layers) *logging.Handler {
 	format, _, _ := layers.BrokerValue(config.LoggerFormat)
 	l.json = format == "json"
@@ -39,7 +39,7 @@ func (l *stderrLog) open(layers config.Layers) *logging.Handler {
 		l.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
 	})
 	l.Handler = logging.New(l.queue, logging.Options{JSON: l.json, Now: l.console.Now})
-	// By default, a Go program exits when the reader of its stderr does.
+	// Handle SIGPIPE. By default, a Go program exits if it writes to stderr after the reader has gone.
 	l.brokenPipe = make(chan os.Signal, 1)
 	signal.Notify(l.brokenPipe, syscall.SIGPIPE)
 	return l.Handler

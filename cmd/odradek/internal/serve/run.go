@@ -52,7 +52,8 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 			tuneProcess(stopped, log.Log, final.Shards)
 		},
 	}), nodeConfig)
-	if errors.Is(errors.Unwrap(err), context.Canceled) { // a signal, and no other failure
+	// interrupted by a signal, with no other failure
+	if errors.Is(errors.Unwrap(err), context.Canceled) {
 		if settings == nil {
 			return clierr.ErrInterrupted
 		}
@@ -90,7 +91,8 @@ func tuneProcess(stopped <-chan struct{}, log env.Log, shards int) {
 	}
 }
 
-// diagnose is nodeopts.Options.Diagnose.
+// diagnose checks a failed connection for mismatched security settings. It implements
+// nodeopts.Options.Diagnose.
 func diagnose(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error {
 	connector := &connection.Connector{Timeout: 10 * time.Second,
 		Security: &connection.Security{TLS: tls, SASL: auth}}

@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-func TestAContainerTakesItsUsersFromTheJAASFile(t *testing.T) {
+func TestContainerReadsUsersFromJAASFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "jaas.conf")
 	if err := os.WriteFile(file, []byte(`// KafkaServer { PlainLoginModule required user_old="x"; };
 		KafkaServer{ a.PlainLoginModule required user_ann="}\";"; };
@@ -34,7 +34,7 @@ func TestAContainerTakesItsUsersFromTheJAASFile(t *testing.T) {
 	}
 }
 
-func TestTheImagesSecretVariables(t *testing.T) {
+func TestResolveSecrets(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/creds", []byte("secret\n"), 0o600); err != nil {
 		t.Fatal(err)

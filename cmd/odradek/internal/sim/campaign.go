@@ -76,7 +76,7 @@ func (r *simRun) runCampaign(ctx context.Context) error {
 		working.Wait()
 		close(rows)
 	}()
-	s := r.gather(rows)
+	s := r.collectResults(rows)
 	if ctx.Err() != nil {
 		fmt.Fprintf(r.console.Err, "interrupted after %d of %d seeds\n", s.runs, r.last-r.first+1)
 	}
@@ -104,8 +104,8 @@ type summary struct {
 	places            []disk.Reached
 }
 
-// gather prints and aggregates results as runs complete.
-func (r *simRun) gather(rows <-chan *runResult) *summary {
+// collectResults prints and aggregates results as runs complete.
+func (r *simRun) collectResults(rows <-chan *runResult) *summary {
 	s := &summary{began: r.console.Now(), fired: map[string]int64{}}
 	total := r.last - r.first + 1
 	bar := console.NewProgress(r.console)
@@ -167,7 +167,7 @@ func (s *summary) print(c *console.Console) {
 	fmt.Fprintf(c.Err, "The linearizability search confirmed %d operations in %d windows; %d "+
 		"windows were too wide and %d were skipped\n", s.searched.Operations, s.searched.Windows,
 		s.searched.Wide, s.searched.Left)
-	printPlaces(c, campaign.CountPlaces(s.places))
+	printCrashPoints(c, campaign.CountPlaces(s.places))
 }
 
 // jsonRow is the --json form of a run.

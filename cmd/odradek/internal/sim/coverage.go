@@ -119,7 +119,8 @@ const (
 	mainPackage = "cmd/odradek"
 )
 
-// goCommand runs the go command in the checkout, once that is known.
+// goCommand returns a go command that runs in the checkout, or in the working directory until the
+// checkout has been found.
 func (r *coverageRun) goCommand(ctx context.Context, arguments ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, "go", arguments...)
 	command.Dir = r.root

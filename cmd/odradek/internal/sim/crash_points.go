@@ -27,26 +27,26 @@ func jsonPlaces(reached []disk.Reached) map[string]jsonPlace {
 	return all
 }
 
-// placesShownMax limits the missed crash points listed in a summary.
-const placesShownMax = 12
+// crashPointsShownMax limits the missed crash points listed in a summary.
+const crashPointsShownMax = 12
 
-// printPlaces prints the crash point coverage of a campaign.
-func printPlaces(c *console.Console, h campaign.PlacesHit) {
+// printCrashPoints prints the crash point coverage of a campaign.
+func printCrashPoints(c *console.Console, h campaign.PlacesHit) {
 	fmt.Fprintf(c.Err, "Crashes hit %d of %d crash points (write, sync, rename, remove) and %d of "+
 		"their %d phases (before, during, after)\n",
 		h.Hit, h.Places, h.MomentsHit, h.Moments)
-	printSome(c, "Never hit", h.Never)
+	printTruncated(c, "Never hit", h.Never)
 	if len(h.Never) == 0 {
-		printSome(c, "Never hit", h.NeverAt)
+		printTruncated(c, "Never hit", h.NeverAt)
 	}
 }
 
-func printSome(c *console.Console, what string, names []string) {
+func printTruncated(c *console.Console, label string, names []string) {
 	more := ""
-	if left := len(names) - placesShownMax; left > 0 {
-		names, more = names[:placesShownMax], fmt.Sprintf(", and %d more", left)
+	if left := len(names) - crashPointsShownMax; left > 0 {
+		names, more = names[:crashPointsShownMax], fmt.Sprintf(", and %d more", left)
 	}
 	if len(names) > 0 {
-		fmt.Fprintf(c.Err, "%s: %s%s\n", what, strings.Join(names, ", "), more)
+		fmt.Fprintf(c.Err, "%s: %s%s\n", label, strings.Join(names, ", "), more)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"odradek/internal/logging"
 )
 
-// diagnoseTimeout is how long unresponsive brokers delay the check of the connection flags.
+// diagnoseTimeout limits the check of the connection flags against a broker.
 const diagnoseTimeout = 2 * time.Second
 
 // Command returns `odradek console`.
@@ -80,8 +80,8 @@ func run(ctx context.Context, o *options, k *connection.Connector) error {
 	return nil
 }
 
-// warnOfMismatch reports connection flags that do not fit a broker. This is not fatal, because a
-// broker that is starting can look the same.
+// warnOfMismatch warns if the connection flags do not match the broker's security settings. This is
+// not fatal, because a broker that is starting can cause the same errors.
 func warnOfMismatch(ctx context.Context, k *connection.Connector, address string) {
 	ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()

@@ -57,7 +57,7 @@ func (e *Embedded) URL() string {
 	return e.server.URL()
 }
 
-// CheckNode selects the listener for StartForNode. It is nodeopts.Options.Check.
+// CheckNode selects the listener for StartForNode. It implements nodeopts.Options.Check.
 func (e *Embedded) CheckNode(node config.Node, layers config.Layers) (err error) {
 	if e.server == nil {
 		return nil

@@ -28,13 +28,13 @@ type nodeListener struct {
 	// secured reports that the node has an authorizer or any listener with TLS.
 	secured bool
 	tls     config.TLS
-	// profile caches the files that tls names.
+	// profile caches the certificates loaded from the files in tls.
 	profile atomic.Pointer[certs.Profile]
 }
 
 // selectListener chooses a listener that gives visitors no more access than other clients have. If
-// any listener requires authentication, only SASL listeners qualify: an unauthenticated one beside
-// it is typically protected by a firewall, and its anonymous principal is a super user.
+// any listener requires authentication, only SASL listeners qualify. An unauthenticated listener on
+// such a node is typically protected by a firewall, and its anonymous principal is a super user.
 func selectListener(node *config.Node, tlsOf func(string) config.TLS) (*nodeListener, error) {
 	mutualTLS := func(l config.Listener) bool {
 		return l.Protocol.TLS() && strings.EqualFold(tlsOf(l.Name).ClientAuth, "required")
@@ -98,7 +98,7 @@ func (l *nodeListener) localAddress(advertised string) string {
 		host = "localhost"
 	}
 	if l.Port == 0 {
-		_, port, _ = net.SplitHostPort(advertised) // the node formatted it
+		_, port, _ = net.SplitHostPort(advertised) // cannot fail: the node formatted the address
 	}
 	return net.JoinHostPort(host, port)
 }

@@ -41,7 +41,7 @@ type generator struct {
 	letters string
 }
 
-// source returns the next record, which has the given offset.
+// source generates the record at the given offset.
 type source func(g *generator, offset int64) *kgo.Record
 
 // Input returns a function that generates the query's next input record.

@@ -8,27 +8,25 @@ import (
 	"strings"
 )
 
-// What nobody outside of the program can see is not mutated. These are all the rules:
-//
-//   - packages that only tests use, and the assertions' own (unseenPackages);
-//   - methods that make text for people (textMethods);
-//   - calls that assert, make an error's text, or tell the story of a run, with all of
-//     their arguments (unseenCalls), and panics;
-//   - what is put into a text for people: the arguments of other functions that take a
-//     format, from the format on (takesFormat);
-//   - an if whose whole body consists of such calls: it is an assertion by hand;
+// Code whose effect cannot be observed from outside the program is not mutated:
+//   - test support packages and core/assert (excludedPackages);
+//   - methods that format human-readable text (textMethods);
+//   - panics, and calls that assert, build an error or trace a run, including their arguments
+//     (excludedCalls);
+//   - the format string and subsequent arguments of other printf-like functions (formatIndex);
+//   - an if statement whose body consists only of such calls, since it is a hand-written assertion;
 //   - capacities: the third argument of make, and slices.Grow;
-//   - generated files (see Load).
+//   - generated files (see Package.Mutations).
 
-// unseenPackages matches the import paths of packages that are left out.
-var unseenPackages = regexp.MustCompile(`/core/assert(/|$)|test$|/golden$`)
+// excludedPackages matches the import paths of packages that are not mutated.
+var excludedPackages = regexp.MustCompile(`/core/assert(/|$)|test$|/golden$`)
 
-// textMethods make text for people.
+// textMethods are the methods that format human-readable text.
 var textMethods = map[string]bool{"String": true, "Error": true, "GoString": true, "Format": true}
 
-// unseenCalls are functions and methods by the name that types.Func.FullName gives them,
-// without parentheses and stars; an entry that ends in a dot stands for a whole package.
-var unseenCalls = []string{
+// excludedCalls lists functions and methods by types.Func.FullName, without parentheses and
+// asterisks. An entry that ends in a dot matches a whole package or type.
+var excludedCalls = []string{
 	"odradek/core/assert.",
 	"odradek/core/env.Trace.",
 	"errors.Join",
@@ -37,11 +35,11 @@ var unseenCalls = []string{
 	"slices.Grow",
 }
 
-// unseen reports whether nothing below a node is mutated.
-func (w *walker) unseen(n ast.Node) bool {
-	if len(w.above) > 0 {
-		if call, ok := w.above[len(w.above)-1].(*ast.CallExpr); ok {
-			format := w.takesFormat(call)
+// isExcluded reports whether a node and its children are excluded from mutation.
+func (w *walker) isExcluded(n ast.Node) bool {
+	if len(w.stack) > 0 {
+		if call, ok := w.stack[len(w.stack)-1].(*ast.CallExpr); ok {
+			format := w.formatIndex(call)
 			if format >= 0 && slices.Index(call.Args, n.(ast.Expr)) >= format {
 				return true
 			}
@@ -51,15 +49,15 @@ func (w *walker) unseen(n ast.Node) bool {
 	case *ast.FuncDecl:
 		return n.Recv != nil && textMethods[n.Name.Name]
 	case *ast.ExprStmt:
-		return w.unseen(n.X)
+		return w.isExcluded(n.X)
 	case *ast.CallExpr:
-		return w.unseenCall(n)
+		return w.isExcludedCall(n)
 	case *ast.IfStmt:
 		if n.Else != nil || len(n.Body.List) == 0 {
 			return false
 		}
 		for _, s := range n.Body.List {
-			if call, ok := s.(*ast.ExprStmt); !ok || !w.unseen(call) {
+			if call, ok := s.(*ast.ExprStmt); !ok || !w.isExcluded(call) {
 				return false
 			}
 		}
@@ -68,13 +66,13 @@ func (w *walker) unseen(n ast.Node) bool {
 	return false
 }
 
-func (w *walker) unseenCall(call *ast.CallExpr) bool {
+func (w *walker) isExcludedCall(call *ast.CallExpr) bool {
 	switch callee := w.callee(call).(type) {
 	case *types.Builtin:
 		return callee.Name() == "panic" || callee.Name() == "make" && len(call.Args) == 3
 	case *types.Func:
 		name := strings.NewReplacer("(", "", ")", "", "*", "").Replace(callee.FullName())
-		for _, entry := range unseenCalls {
+		for _, entry := range excludedCalls {
 			if name == entry || strings.HasSuffix(entry, ".") && strings.HasPrefix(name, entry) {
 				return true
 			}
@@ -83,16 +81,15 @@ func (w *walker) unseenCall(call *ast.CallExpr) bool {
 	return false
 }
 
-// takesFormat returns which argument of a call is the format of a text, followed by what
-// is put into it, or -1.
-func (w *walker) takesFormat(call *ast.CallExpr) int {
+// formatIndex returns the index of the format argument of a printf-like call, or -1.
+func (w *walker) formatIndex(call *ast.CallExpr) int {
 	signature, ok := w.info.Types[call.Fun].Type.(*types.Signature)
 	if !ok || !signature.Variadic() || signature.Params().Len() < 2 {
 		return -1
 	}
 	last := signature.Params().Len() - 1
 	before := signature.Params().At(last - 1).Type()
-	// The builtin append may take a string in the place of a list.
+	// The builtin append may take a string instead of a slice.
 	rest, ok := signature.Params().At(last).Type().(*types.Slice)
 	if !ok || !types.Identical(before, types.Typ[types.String]) ||
 		!types.Identical(rest.Elem(), types.Universe.Lookup("any").Type()) {
@@ -101,7 +98,7 @@ func (w *walker) takesFormat(call *ast.CallExpr) int {
 	return last - 1
 }
 
-// callee is the function, method or builtin that a call names, or nil.
+// callee returns the function, method or builtin that a call names, or nil.
 func (w *walker) callee(call *ast.CallExpr) types.Object {
 	switch f := ast.Unparen(call.Fun).(type) {
 	case *ast.Ident:
