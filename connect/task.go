@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Task is what a source or sink is opened with.
+// Task holds the identity, settings and callbacks with which a source or sink is opened.
 type Task struct {
 	Connector string
 	// Index is from 0 to Count-1. The tasks of a source divide its partitions by these two.

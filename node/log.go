@@ -110,7 +110,7 @@ func (r *runner) logDiskSpace(path string, space diskio.Room) {
 	}
 }
 
-// descriptorShortageMemory is for how long a lack of descriptors makes the node unhealthy.
+// descriptorShortageMemory is how long the node stays unhealthy after running out of descriptors.
 const descriptorShortageMemory = 5 * time.Second
 
 // outOfDescriptors is broker.Config.OutOfDescriptors.
@@ -119,7 +119,8 @@ func (r *runner) outOfDescriptors() bool {
 	return last != nil && time.Since(*last) < descriptorShortageMemory
 }
 
-// noteNoDescriptors omits the file's name, so that the log shows repeats only once per interval.
+// noteNoDescriptors records and logs a lack of file descriptors. It omits the file's name, so that
+// repeats are logged only once per interval.
 func (r *runner) noteNoDescriptors(cause error) {
 	r.lackedDescriptors.Store(new(time.Now()))
 	r.events().Error("cannot open a file; closing idle files and retrying", "error", cause,

@@ -50,7 +50,7 @@ type runner struct {
 	certificates *certs.Store
 	directories  *logdir.Set
 	broker       broker.Config
-	// lackedDescriptors is when a file last could not be opened for lack of them, or nil.
+	// lackedDescriptors is when an open last failed for lack of file descriptors, or nil.
 	lackedDescriptors atomic.Pointer[time.Time]
 }
 

@@ -59,7 +59,7 @@ const (
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func (c *Config) setDefaults() {
-	host, _ := os.Hostname() // without one, check asks for an ID
+	host, _ := os.Hostname() // without one, check requires an explicit ID
 	c.ID = cmp.Or(c.ID, host)
 	c.Group = cmp.Or(c.Group, groupDefault)
 	c.ConfigTopic = cmp.Or(c.ConfigTopic, c.Group+"-configs")

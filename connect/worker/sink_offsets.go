@@ -125,7 +125,8 @@ func (c *cluster) commitSinkOffsets(
 	return groupError("delete offsets", group, err, deleted.Error())
 }
 
-// groupError returns the first error. A sink that has never run has no group, which is not one.
+// groupError returns the first error. It ignores a missing group, because a sink that has never run
+// has none.
 func groupError(operation, group string, errs ...error) error {
 	if err := cmp.Or(errs...); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return fmt.Errorf("%s of group %q: %w", operation, group, err)

@@ -38,7 +38,7 @@ type Store struct {
 
 type clientKey struct{ user, instance string }
 
-// latest is a push as lines of text.
+// latest is a client's most recent push, formatted as lines of text.
 type latest struct {
 	lines   []string
 	bytes   int
@@ -138,11 +138,11 @@ func EscapeLabel(value string) string {
 
 var labelEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// series is the point's name and labels.
+// series returns the point's name and labels.
 func (p *point) series() string {
 	labels := map[string]string{}
 	for _, a := range p.attributes {
-		// A label begins with a letter: those with two underscores are Prometheus' own.
+		// A label must begin with a letter. Prometheus reserves the prefix "__".
 		if key := strings.TrimLeft(identifier(a[0]), "_0123456789"); key != "" {
 			labels[key] = key + `="` + EscapeLabel(a[1]) + `"`
 		}

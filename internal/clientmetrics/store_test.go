@@ -13,7 +13,7 @@ import (
 	"github.com/VictoriaMetrics/easyproto"
 )
 
-// gauge is a MetricsData with one point. Several in a row are one MetricsData too.
+// gauge encodes a MetricsData with one point. Concatenated results are also a valid MetricsData.
 func gauge(name string, value float64, attributes ...string) []byte {
 	var m easyproto.Marshaler
 	metric := m.MessageMarshaler().AppendMessage(1).AppendMessage(2).AppendMessage(2)

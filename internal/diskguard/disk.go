@@ -78,7 +78,7 @@ func (d *Disk) List(dir string) ([]env.Entry, error) {
 // Space implements env.Disk. A hung disk returns its last result.
 func (d *Disk) Space() (free, total int64) {
 	var now struct{ free, total int64 }
-	if d.refusal() == nil && d.run(func() { now.free, now.total = d.Disk.Space() }) {
+	if d.unavailable() == nil && d.run(func() { now.free, now.total = d.Disk.Space() }) {
 		d.free, d.total = now.free, now.total
 	}
 	return d.free, d.total

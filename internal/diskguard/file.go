@@ -9,23 +9,24 @@ import (
 	"odradek/core/task"
 )
 
-// writeBytesMax is the most that one call writes, so that the copy stays in the processor's cache
-// and a throttled device has time to accept it.
+// writeBytesMax limits one write call, so that the copy stays in the CPU cache and a throttled
+// device has time to accept it.
 const writeBytesMax = 256 << 10
 
 // file is an open file of a Disk. The methods that other shards may call are those of env.File.
 type file struct {
 	env.File
 	disk *Disk
-	// behind counts the abandoned and queued calls that change the file. Meanwhile size is its size,
-	// and truncated is set if the last of them is a truncation.
-	behind    int
+	// pending counts the abandoned and queued calls that change the file. While it is positive, size
+	// is the size that callers see, and truncated is set if the last such call is a truncation.
+	pending   int
 	size      int64
 	truncated bool
 	closed    bool
 }
 
-// Unwrap returns the file that f guards, or f itself, for a connection to send from.
+// Unwrap returns the underlying file of a guarded file, or else f, so that a connection can send
+// from it.
 func Unwrap(f env.File) env.File {
 	if guarded, ok := f.(*file); ok {
 		return guarded.File
@@ -35,13 +36,13 @@ func Unwrap(f env.File) env.File {
 
 // Size implements env.File.
 func (f *file) Size() int64 {
-	if f.behind > 0 {
+	if f.pending > 0 {
 		return f.size
 	}
 	return f.File.Size()
 }
 
-// Unlinked reports whether the file is known to have no name left.
+// Unlinked reports whether the file is known to have been deleted.
 func (f *file) Unlinked() bool {
 	inner, ok := f.File.(interface{ Unlinked() bool })
 	if !ok || f.closed {
@@ -55,10 +56,10 @@ func (f *file) Unlinked() bool {
 	return f.disk.try("stat", f.Name(), stat, nil) == nil && unlinked
 }
 
-// fallBehind records the size that the file has for its user until the queued calls are complete.
-func (f *file) fallBehind(size int64, truncated bool) {
-	f.behind, f.size, f.truncated = f.behind+1, size, truncated
-	f.disk.steps = append(f.disk.steps, func(*task.Task) { f.behind-- })
+// addPending counts a pending call, and records the size that Size returns until it completes.
+func (f *file) addPending(size int64, truncated bool) {
+	f.pending, f.size, f.truncated = f.pending+1, size, truncated
+	f.disk.steps = append(f.disk.steps, func(*task.Task) { f.pending-- })
 }
 
 // write is the state of a Disk's current write.
@@ -81,7 +82,7 @@ func (f *file) WriteAt(p []byte, position kafka.Position) error {
 // WriteVector implements env.File. It writes a copy, because the caller reuses its buffers while an
 // abandoned write may still read them.
 func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
-	if err := f.disk.refusal(); err != nil {
+	if err := f.disk.unavailable(); err != nil {
 		return f.describe("write", err)
 	}
 	w := &f.disk.write
@@ -106,7 +107,7 @@ func (f *file) writeCopy() error {
 	if f.disk.run(f.disk.write.call) {
 		return f.disk.write.err
 	}
-	f.fallBehind(size, false)
+	f.addPending(size, false)
 	return f.describe("write", env.ErrHung)
 }
 
@@ -124,7 +125,7 @@ func (f *file) allocate(verb string, call func() error) error {
 	size, hung := f.Size(), f.disk.hung
 	err := f.disk.try(verb, f.Name(), call, nil)
 	if !hung && errors.Is(err, env.ErrHung) {
-		f.fallBehind(size, false)
+		f.addPending(size, false)
 	}
 	return err
 }
@@ -134,12 +135,12 @@ func (f *file) Truncate(size int64) error {
 	if f.closed {
 		return f.describe("truncate", env.ErrClosed)
 	}
-	if f.behind > 0 && f.truncated && f.size == size {
+	if f.pending > 0 && f.truncated && f.size == size {
 		return f.disk.failed // retries must not grow the queue
 	}
 	err := f.disk.complete(func() error { return f.File.Truncate(size) }, nil)
 	if err == nil && f.disk.hung {
-		f.fallBehind(size, true)
+		f.addPending(size, true)
 	}
 	return err
 }
@@ -159,7 +160,7 @@ func (f *file) Close() error {
 
 // ReadAt implements env.File.
 func (f *file) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, error) {
-	if f.behind > 0 {
+	if f.pending > 0 {
 		if err := f.disk.await(t); err != nil {
 			return 0, f.describe("read", err)
 		}

@@ -22,13 +22,14 @@ type queue struct {
 	runner Runner
 	// onReturn is the method returned, bound once so that a write does not allocate.
 	onReturn func()
-	// abandoned is set until the call returns, and hung until the steps have run, too.
+	// abandoned is set until the abandoned call returns. hung stays set until the queued steps have
+	// also run.
 	abandoned, hung bool
 	changed         task.Signal
 	steps           []func(t *task.Task)
 	// removed has the names whose removal is queued, so that retries do not grow the queue.
 	removed map[string]bool
-	// failed is set when a call fails that was reported as a success.
+	// failed is set when a call fails after its caller was given a success.
 	failed error
 }
 
@@ -64,34 +65,34 @@ func (q *queue) drain(t *task.Task) {
 	q.hung, q.steps, q.removed = false, nil, nil
 }
 
-// refusal returns the error of a call that cannot be made now, or nil.
-func (q *queue) refusal() error {
+// unavailable returns the reason why no call can be made now, or nil.
+func (q *queue) unavailable() error {
 	if q.failed == nil && q.hung {
 		return env.ErrHung
 	}
 	return q.failed
 }
 
-// try makes a call that the caller can retry. If it is abandoned and then succeeds, undo follows,
-// unless that is nil.
+// try makes a call that the caller can retry. If the call is abandoned and later succeeds, try
+// reverses it with undo, which may be nil.
 func (q *queue) try(verb, name string, call, undo func() error) error {
 	var err error
-	refused := q.refusal()
-	if refused == nil && q.run(func() { err = call() }) {
+	rejected := q.unavailable()
+	if rejected == nil && q.run(func() { err = call() }) {
 		return err
 	}
-	if refused == nil && undo != nil {
+	if rejected == nil && undo != nil {
 		q.steps = append(q.steps, func(t *task.Task) {
 			if err == nil {
 				q.finish(t, undo, nil)
 			}
 		})
 	}
-	return fmt.Errorf("%s %s: %w", verb, name, q.refusal())
+	return fmt.Errorf("%s %s: %w", verb, name, q.unavailable())
 }
 
 // complete makes a call now or, on a hung disk, later. harmless, if set, selects the errors that
-// are ignored in the second case.
+// are ignored if the call completes later.
 func (q *queue) complete(call func() error, harmless func(error) bool) error {
 	var err error
 	switch {
@@ -118,7 +119,8 @@ func (q *queue) finish(t *task.Task, call func() error, harmless func(error) boo
 	q.check(err, harmless)
 }
 
-// check fails the disk for the error of a call whose caller has gone on.
+// check marks the disk as failed if a call that was already reported as successful returns an
+// error.
 func (q *queue) check(err error, harmless func(error) bool) {
 	if err != nil && (harmless == nil || !harmless(err)) {
 		q.failed = cmp.Or(q.failed,

@@ -63,7 +63,7 @@ func (f *formatter) line(r slog.Record) []byte {
 	return f.buffer
 }
 
-// fingerprint hashes everything of a record but its time.
+// fingerprint hashes a record, excluding its time.
 func (f *formatter) fingerprint(r slog.Record) uint64 {
 	r.Time = time.Time{}
 	hash := fnv.New64a()

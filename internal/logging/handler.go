@@ -72,8 +72,8 @@ func (h *Handler) Always(level env.Level, message string, attrs ...any) {
 	h.write(h.record(level, message, attrs))
 }
 
-// Notice logs a free-form warning, as broker.Config.Tell delivers. Notices that begin with the
-// same word share a rate limit. The audit log limits itself and cannot be silenced.
+// Notice logs a free-form warning from broker.Config.Tell. Notices that begin with the same word
+// share a rate limit. The audit log has its own limit and cannot be silenced.
 func (h *Handler) Notice(notice error) {
 	text := notice.Error()
 	word, _, _ := strings.Cut(text, " ")

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// queueBytesMax is how much waits for a blocked writer: about 20,000 lines.
+// queueBytesMax bounds the output that is buffered for a blocked writer: about 20,000 lines.
 const queueBytesMax = 4 << 20
 
-// Queue is a writer that never blocks. A goroutine passes its lines on; those that exceed
-// queueBytesMax meanwhile are dropped.
+// Queue is a writer that never blocks. A goroutine forwards its lines. Lines that would exceed
+// queueBytesMax are dropped.
 type Queue struct {
 	wake, done chan struct{}
 
@@ -22,7 +22,7 @@ type Queue struct {
 }
 
 // NewQueue starts a queue in front of w. After lines were dropped, the queue's goroutine calls
-// onDropped with their number as soon as there is room again.
+// onDropped with their number as soon as the queue has capacity again.
 func NewQueue(w io.Writer, onDropped func(lines int)) *Queue {
 	q := &Queue{wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go q.drain(w, onDropped) // until Close

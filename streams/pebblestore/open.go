@@ -64,8 +64,8 @@ func (b *backend) openDatabase(root string, replace bool, logger *slog.Logger) (
 	return d, nil
 }
 
-// isSystemFailure tells a full disk, a denied permission and the like from
-// missing or malformed files, not all of which Pebble marks as corruption.
+// isSystemFailure distinguishes a full disk, a denied permission and the like from missing or
+// malformed files, not all of which Pebble marks as corruption.
 func isSystemFailure(err error) bool {
 	var errno syscall.Errno
 	return errors.As(err, &errno) && !errors.Is(errno, fs.ErrNotExist)

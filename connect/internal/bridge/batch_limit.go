@@ -23,7 +23,7 @@ type batchLimits struct {
 	configured int32
 
 	mutex sync.Mutex
-	// kgo asks for all partitions of a topic in a row, so one entry is enough.
+	// kgo looks up all partitions of a topic in a row, so one entry is enough.
 	topic string
 	limit int32
 }

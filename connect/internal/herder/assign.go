@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// load is what assign has given to a member.
+// load is the work that assign has given to a member.
 type load struct {
 	member
 	tasks        []taskRef

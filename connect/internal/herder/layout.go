@@ -17,7 +17,7 @@ const (
 	segmentBytes = 4 << 20
 )
 
-// Layout names what the workers of a group share.
+// Layout names the group and the topics that workers share.
 type Layout struct {
 	Group                                 string
 	ConfigTopic, OffsetTopic, StatusTopic string

@@ -43,7 +43,8 @@ type run struct {
 	stop     func()
 	stopping bool
 	since    time.Time
-	// Of the calls of Confirm, marked preceded the marker that ends at markerEnd.
+	// confirms counts the calls of Confirm, and marked counts those that preceded the marker that ends
+	// at markerEnd.
 	confirms, marked int
 	markerEnd        int64
 }
@@ -114,7 +115,7 @@ func (h *Herder) supervise(o *ownedTask) {
 }
 
 // handedOff reports whether the revoked tasks of live workers have exited or run out of time.
-// Fencing does not depend on it; it spares an at-least-once sink duplicates.
+// Fencing does not depend on it; waiting avoids duplicates in an at-least-once sink.
 func (h *Herder) handedOff(name string, since time.Time) bool {
 	if h.gateway.Now().Sub(since) > handoffTimeout {
 		return true

@@ -29,7 +29,7 @@ type Task struct {
 	confirmed int
 }
 
-// report is what a task has told the herder.
+// report is the status that a task passes to the herder.
 type report struct {
 	started, exited bool
 	err             error
@@ -41,8 +41,9 @@ type report struct {
 }
 
 // Confirm returns nil if the task was still assigned at some time during the call. A source calls
-// it before it creates a producer, to spare its successor, and again afterwards: any later change
-// then fences that producer. If the task was revoked, its clock stops with gateway.ErrStopped.
+// it before it creates a producer, to avoid fencing its successor, and again afterwards: any later
+// change then fences that producer. If the task was revoked, its clock stops with
+// gateway.ErrStopped.
 func (t *Task) Confirm(clock gateway.Clock) error {
 	var request, confirmed int
 	t.locked(func() { t.report.confirms++; request = t.report.confirms })

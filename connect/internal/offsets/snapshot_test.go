@@ -46,7 +46,7 @@ func TestAMalformedOffsetFailsOnlyItsConnector(t *testing.T) {
 	}
 }
 
-// Whatever is stored can be overwritten in place.
+// Any stored offset can be overwritten in place.
 func FuzzSnapshot(f *testing.F) {
 	f.Add(`["c",{"a":1.5,"b":[1e3]}]`, `{"n":1e999}`)
 	f.Add(`["c",null]`, `null`)

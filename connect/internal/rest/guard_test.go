@@ -11,7 +11,7 @@ import (
 	"odradek/connect/internal/control"
 )
 
-// joining is a worker that only answers health checks. Any other operation panics.
+// joining is a worker that only serves health checks. Any other operation panics.
 type joining struct{ control.Operations }
 
 func (joining) Health() error { return errors.New("joining") }

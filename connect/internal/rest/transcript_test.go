@@ -12,8 +12,8 @@ import (
 	"odradek/connect/file"
 )
 
-// TestKafkaTranscript replays the requests that Apache Kafka's worker answered in
-// testdata/kafka.txt. The file describes its format and lists every difference.
+// TestKafkaTranscript replays the requests in testdata/kafka.txt, which records the responses of
+// Apache Kafka's worker. The file describes its format and lists every difference.
 func TestKafkaTranscript(t *testing.T) {
 	t.Parallel()
 	f := startWorker(t, file.Sink(), file.Source())

@@ -104,8 +104,8 @@ func (r *run) fail(rule, format string, args ...any) {
 
 func (r *run) below(n int) int { return int(r.random.Below(uint64(n))) }
 
-// strikes decides whether a fault of a connector happens now.
-func (r *run) strikes(event string, oneIn uint64) bool {
+// injectFault decides at random whether a connector fault happens now.
+func (r *run) injectFault(event string, oneIn uint64) bool {
 	if r.calm || !r.random.OneIn(oneIn) {
 		return false
 	}

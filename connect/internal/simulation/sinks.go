@@ -77,11 +77,11 @@ func (s *appendingSink) Write(_ context.Context, records []connect.SinkRecord) e
 // request changes the target atomically. The request or its response may be delayed or lost.
 func (s *appendingSink) request(change func() error) error {
 	const oneIn = 40
-	if s.host.Reach("before-write", oneIn); s.strikes("sink.request-lost", oneIn) {
+	if s.host.Reach("before-write", oneIn); s.injectFault("sink.request-lost", oneIn) {
 		return errExternal
 	}
 	err := change()
-	if s.host.Reach("after-write", oneIn); s.strikes("sink.response-lost", oneIn) {
+	if s.host.Reach("after-write", oneIn); s.injectFault("sink.response-lost", oneIn) {
 		return errExternal
 	}
 	return err

@@ -35,7 +35,7 @@ type item struct {
 	position int64
 }
 
-// acknowledgement is what the source was told about a committed record.
+// acknowledgement is the commit notification that the source received for a record.
 type acknowledgement struct {
 	item
 	target int64
@@ -121,7 +121,7 @@ func (s *source) Poll(context.Context) (b connect.Batch, err error) {
 	for ; next.position < end; next.position++ {
 		b.Records = append(b.Records, next.record(s.revision))
 	}
-	if b.Offsets = append(b.Offsets, next.offset()); s.strikes("source.error", 150) {
+	if b.Offsets = append(b.Offsets, next.offset()); s.injectFault("source.error", 150) {
 		return b, errExternal
 	}
 	return b, nil

@@ -42,7 +42,7 @@ func (r *run) spawn(p *testbed.Process, t *herder.Task) (stop func()) {
 	// Safety must not depend on how soon a revoked task stops. A zombie continues after the herder
 	// has stopped waiting for it.
 	return func() {
-		if o.revoked = true; !o.stalled && !r.strikes("task.zombie", 3) {
+		if o.revoked = true; !o.stalled && !r.injectFault("task.zombie", 3) {
 			stopNow()
 			return
 		}
@@ -85,7 +85,7 @@ type owner struct {
 func (o *owner) Confirm(clock gateway.Clock) error {
 	err := o.Task.Confirm(clock)
 	o.host.Reach("after-confirm", 30)
-	if o.stalled = err == nil && o.Source && o.strikes("task.stall", 8); o.stalled {
+	if o.stalled = err == nil && o.Source && o.injectFault("task.stall", 8); o.stalled {
 		for waited := time.Duration(0); !o.revoked && waited < actionGapMax; waited += retryInterval {
 			o.host.Sleep(retryInterval)
 		}
@@ -106,7 +106,7 @@ type thread struct {
 
 func (t *thread) Start(call task.Call) {
 	latency := t.random.Between(time.Millisecond, 10*time.Millisecond)
-	if t.strikes("connector.hang", 1000) {
+	if t.injectFault("connector.hang", 1000) {
 		latency = t.random.Between(0, 2*testbed.TransactionTimeout)
 	}
 	t.call, t.due = call, t.host.Gateway.Now().Add(latency)

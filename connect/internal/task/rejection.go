@@ -20,7 +20,7 @@ type rejection struct {
 func (c *Config) sourceRejection(position string, r *connect.Record, cause error) rejection {
 	rejected := rejection{position: position, cause: cause}
 	if c.Spec.Common.Bool("errors.log.include.messages") {
-		// What cannot be encoded is left out.
+		// A key or value that cannot be encoded is omitted.
 		key, _ := data.AppendJSON(nil, r.Key)
 		value, _ := data.AppendJSON(nil, r.Value)
 		rejected.contents = fmt.Sprintf(contentsFormat, key, value)

@@ -24,7 +24,7 @@ const (
 type runner struct {
 	Config
 	gateway gateway.Gateway
-	// The runs of failures since the last commit.
+	// Consecutive failures since the last commit.
 	clusterFailures, connectorFailures failures
 	loggedRejection                    bool
 }

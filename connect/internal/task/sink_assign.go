@@ -13,7 +13,7 @@ import (
 
 // A subscription and an assignment are in the consumer protocol's format, so that tools show the
 // group's lag. A subscription's user data is the partition count of each topic, then a nonce. An
-// assignment's user data is the subscription that it answers, with a nonce of 0.
+// assignment's user data is the member's subscription, with a nonce of 0.
 const (
 	assignorName = "odradek-connect"
 	// partitionsMax bounds the partition count that the leader accepts from a member.

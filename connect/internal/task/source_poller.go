@@ -198,7 +198,8 @@ func (p *poller) useTopic(b *sourceBatch, to gateway.TopicPartition) error {
 	return nil
 }
 
-// copy keeps null and empty apart. When b.bytes grows, earlier records keep the old array.
+// copy copies data into b.bytes, preserving the difference between null and empty. When b.bytes
+// grows, earlier records keep the old array.
 func (b *sourceBatch) copy(data []byte) []byte {
 	if len(data) == 0 {
 		return data

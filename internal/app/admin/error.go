@@ -10,7 +10,7 @@ import (
 // ErrMissingResult means that a response omits a resource that the request named.
 var ErrMissingResult = errors.New("missing from the broker's response")
 
-// Error is a failed request. Its parts are separate so that each front end can word the cause.
+// Error is a failed request. Its parts are separate so that each front end can format the cause.
 type Error struct {
 	// Op names the operation and its object, such as "describe group payments".
 	Op  string

@@ -83,7 +83,7 @@ func OpenTransactions(
 }
 
 // TransactionsByProducer returns the coordinators' state of the given producers by producer ID.
-// Each transaction lists the partitions that are still due a transaction marker.
+// Each transaction lists the partitions that still need a transaction marker.
 func TransactionsByProducer(
 	ctx context.Context, adm *kadm.Client, open []kadm.DescribedProducer,
 ) (map[int64]kadm.DescribedTransaction, error) {

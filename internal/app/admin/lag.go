@@ -19,7 +19,7 @@ type GroupPartition struct {
 	LeaderEpoch int32
 	Metadata    string
 	End         int64   // -1 if unavailable
-	Lag         int64   // -1 if Committed or End is
+	Lag         int64   // -1 if Committed or End is -1
 	Member      *Member // nil if unassigned
 	// Err is set if the state of a share partition is unavailable.
 	Err error

@@ -13,14 +13,14 @@ const (
 // Limit is a shard's positive limit on buffered bytes.
 type Limit int64
 
-// ReserveFrameBytes returns the size of the largest frame that a shard with so many buffered bytes
-// admits from a connection that has no unreleased frames.
+// ReserveFrameBytes returns the size of the largest frame that a shard admits from a connection
+// without unreleased frames, given the shard's buffered bytes.
 func (l Limit) ReserveFrameBytes(buffered int64) int64 {
 	reserve := min(int64(l), reserveBytesMax)
 	left := int64(l) + reserve - buffered
 	return max(left/reserveFraction, min(smallFrameBytes, reserve/reserveFraction))
 }
 
-// AdmitsOversized reports whether one frame of any size is admitted while complete frames hold so
-// many bytes. Waiting for zero would starve it, because some long poll is always outstanding.
+// AdmitsOversized reports whether one frame of any size is admitted, given the bytes that complete
+// frames hold. Waiting for zero would starve it, because some long poll is always outstanding.
 func (l Limit) AdmitsOversized(held int64) bool { return held <= int64(l)/2 }

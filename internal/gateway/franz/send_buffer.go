@@ -152,7 +152,8 @@ func (b *sendBuffer) addPending(c *chunk, delta int32) {
 	}
 }
 
-// copy keeps null and empty apart. When data grows, earlier records keep the old array.
+// copy copies bytes into the chunk, preserving the difference between null and empty. When data
+// grows, earlier records keep the old array.
 func (c *chunk) copy(bytes []byte) []byte {
 	if bytes == nil {
 		return nil

@@ -16,7 +16,7 @@ const (
 	upstreamSampleAgeMax = 4
 )
 
-// backlog is whether records may be on their way to a task.
+// backlog indicates whether more records may be in transit to a task.
 type backlog int
 
 const (

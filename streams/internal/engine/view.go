@@ -10,7 +10,8 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// View is what other goroutines may see of an engine while they exclude Config.Lock's holder.
+// View is the engine state that other goroutines may read, provided that they lock out the holder
+// of Config.Lock.
 type View struct {
 	Totals
 	// Assigned means that the engine has an assignment and is not rebalancing.

@@ -40,7 +40,7 @@ type Coder[T any] struct {
 	buffer []byte
 }
 
-// NewCoder returns a coder. What names the data in errors, such as "key".
+// NewCoder returns a coder. The argument what names the data in errors, such as "key".
 func NewCoder[T any](op *task.Operator, what string, codec Codec[T]) *Coder[T] {
 	return &Coder[T]{op: op, codec: codec, what: what, buffer: []byte{}}
 }

@@ -55,8 +55,8 @@ type Store struct {
 	Global bool
 	// TTLMillis, if positive, expires entries by stream time.
 	TTLMillis int64
-	// Schema tells typed queries the store's layout. It is a flow.Codecs for a key-value store,
-	// and nil for a store that cannot be queried.
+	// Schema describes the store's layout for typed queries. It is a flow.Codecs for a key-value
+	// store, and nil for a store that cannot be queried.
 	Schema any
 	site   string
 }

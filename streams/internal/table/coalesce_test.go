@@ -26,7 +26,7 @@ func TestCoalesceEmitsLastUpdateAtCommit(t *testing.T) {
 	s.expect("c=3@9")
 }
 
-func TestCoalesceForgetsShortLivedRows(t *testing.T) {
+func TestCoalesceDropsShortLivedRows(t *testing.T) {
 	topology := streams.NewTopology("app")
 	s := start(t, topology, burstTable(topology, "in").Coalesce().ToStream(),
 		streamstest.DriverConfig{ManualCommit: true})

@@ -44,7 +44,8 @@ func Outer[L, R, Out any](kind string, f func(*L, *R) Out) *Joiner[L, R, Out] {
 // IsInner reports whether a result requires both sides.
 func (j *Joiner[L, R, Out]) IsInner() bool { return !j.rightOptional }
 
-// join returns the result for two rows, with the latest of their times and earliest.
+// join returns the result for two rows. Its time is the latest of their times, and at least
+// earliest.
 func (j *Joiner[L, R, Out]) join(l Row[L], r Row[R], earliest int64) Row[Out] {
 	timestamp := l.latest(r.latest(earliest))
 	if l.Present && (r.Present || j.rightOptional) || r.Present && j.leftOptional {

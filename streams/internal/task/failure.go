@@ -55,8 +55,8 @@ func (f *Failure) Unwrap() error { return f.Err }
 type stopping struct{ *Failure }
 
 // Isolate runs work that the current record only triggers: a timer, a closed window, a flushed
-// update. If the work fails and the policy continues, it alone is rolled back, and its dead
-// letter has the given key, value and timestamp. What names the work, such as "timer".
+// update. If the work fails and the policy continues, it alone is rolled back, and its dead letter
+// has the given key, value and timestamp. The argument what names the work, such as "timer".
 //
 // Remove the work from its queue outside of run, or it would fail again with every later record.
 func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run func()) {
@@ -138,7 +138,7 @@ func (t *Task) stepFailure(err error) *Failure {
 	return &Failure{t.step.Topic, t.config.Partition, t.step.Record.Offset, err}
 }
 
-// taskFailure is a failure that no input record is responsible for.
+// taskFailure returns a failure that is not attributed to an input record.
 func (t *Task) taskFailure(err error) *Failure {
 	return &Failure{t.inputs[0].Topic, t.config.Partition, gateway.NoOffset, err}
 }

@@ -61,8 +61,8 @@ func (p *progress) load(from reader, key *keyBuffer, kind Kind) error {
 	return nil
 }
 
-// operator is what aggregations and joins share. Between steps it holds only
-// reusable buffers.
+// operator is the state common to aggregations and joins. Between steps it holds only reusable
+// buffers.
 type operator struct {
 	progress
 	previous progress // at the start of the step

@@ -13,7 +13,7 @@ type Query struct {
 	Spec     Spec
 	Key      []byte // nil selects all keys
 	Interval Window // selects the windows that overlap it; includes its End
-	// A page ends once it has inspected so many entries, or holds so many bytes.
+	// A page ends once it has inspected PageEntriesMax entries, or holds PageBytesMax bytes.
 	PageEntriesMax, PageBytesMax int
 
 	Page   []Result // copies

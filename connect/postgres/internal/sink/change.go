@@ -38,7 +38,7 @@ type cell struct {
 	omitted bool
 }
 
-// change is what a record asks for. Its slices are reused for the next record.
+// change is the table change that a record describes. Its slices are reused for the next record.
 type change struct {
 	action      action
 	table       tableName

@@ -60,7 +60,7 @@ func parseURL(text, user, password string) (o connection.Options, err error) {
 	if schema := take("currentSchema"); schema != "" {
 		o.Parameters["search_path"] = schema
 	}
-	// The sink always behaves as these ask the JDBC driver to.
+	// These JDBC driver options select behaviour that the sink always has.
 	for _, name := range []string{"stringtype", "reWriteBatchedInserts", "tcpKeepAlive"} {
 		query.Del(name)
 	}

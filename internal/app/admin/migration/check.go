@@ -45,7 +45,7 @@ type Options struct {
 	Sources *config.Sources
 	// Timeout limits each step.
 	Timeout time.Duration
-	// Progress receives the name of each step, and Explain words the error of a request.
+	// Progress receives the name of each step, and Explain formats the error of a request.
 	Progress func(step string)
 	Explain  func(error) string
 }

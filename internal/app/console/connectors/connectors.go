@@ -70,7 +70,7 @@ func statusOf(err error) int {
 	return 0
 }
 
-// explain words a failed call to the worker, whose message can quote the connector's settings.
+// explain describes a failed call to the worker, whose message can quote the connector's settings.
 func (s settings) explain(op string, err error) error {
 	if err == nil {
 		return nil

@@ -68,7 +68,8 @@ func applyReset(r *web.Request, s subject) error {
 	return r.Done(s.Path(), "Reset %s of %s.", units.Plural(int64(len(plan)), "offset"), s)
 }
 
-// commit commits a plan. Its error tells how much was applied, because partitions fail separately.
+// commit commits a plan. Its error reports how much was applied, because partitions fail
+// separately.
 func commit(r *web.Request, s subject, plan []admin.OffsetReset) error {
 	responses, err := admin.CommitReset(r.Context(), r.Admin(), s.Group.Name, plan)
 	if err != nil {

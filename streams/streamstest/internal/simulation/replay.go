@@ -27,8 +27,8 @@ type replay struct {
 	output    testbed.Records // of the current step
 }
 
-// checkReplay replays the run. After a difference, a second replay tells state that the topology
-// owns from state that outlives it.
+// checkReplay replays the run. After a difference, a second replay distinguishes state that the
+// topology owns from state that outlives it.
 func (r *run) checkReplay() (*replay, *Failure) {
 	first := &replay{run: r}
 	f := first.check()
