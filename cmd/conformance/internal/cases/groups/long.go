@@ -97,6 +97,9 @@ func largeGroup(
 	connections := make([]*rawConnection, largeGroupSize)
 	var members sync.WaitGroup
 	defer func() {
+		if err != nil { // a member's failure explains any other error
+			err = errors.Join(context.Cause(ctx), err)
+		}
 		cancel(nil)
 		for _, c := range connections {
 			if c != nil {
@@ -118,7 +121,7 @@ func largeGroup(
 	}
 	fmt.Fprintf(s.Out, "      %d connections after %v\n", largeGroupSize, since(begin))
 	if err := wait.For(ctx, suite.PollInterval, largeGroupTimeout, g.checkStable); err != nil {
-		return errors.Join(context.Cause(ctx), err)
+		return err
 	}
 	fmt.Fprintf(s.Out, "      %d members own %d partitions after %v\n", largeGroupSize,
 		g.partitions, since(begin))
