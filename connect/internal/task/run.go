@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
 
@@ -93,22 +94,22 @@ func (r *runner) stopping() bool { return r.gateway.Sleep(0) != nil }
 // failures is a run of consecutive failures.
 type failures struct {
 	since time.Time
-	delay time.Duration
+	count int
 }
 
 // next counts a failure and returns its exponential backoff. A negative timeout never expires.
 func (f *failures) next(now time.Time, timeout, first, limit time.Duration) (
 	delay time.Duration, retry bool,
 ) {
-	if f.delay == 0 {
+	if f.count++; f.count == 1 {
 		f.since = now
 	}
-	f.delay = max(min(max(2*f.delay, first), limit), time.Millisecond)
+	delay = max(wait.Backoff(f.count, first, limit), time.Millisecond)
 	if timeout < 0 {
-		return f.delay, true
+		return delay, true
 	}
 	remaining := timeout - now.Sub(f.since)
-	return min(f.delay, remaining), remaining > 0
+	return min(delay, remaining), remaining > 0
 }
 
 // call runs a call that must end in bounded time. While it waits, an error from check abandons it.

@@ -12,6 +12,7 @@ import (
 
 	"odradek/diskio"
 	"odradek/internal/app/nodeopts"
+	"odradek/internal/base/wait"
 )
 
 // ErrLocked is node.ErrDirectoryLocked.
@@ -25,15 +26,16 @@ const (
 
 // Open creates the log directory if necessary, and locks it.
 func Open(ctx context.Context, path string, o diskio.Options) (*diskio.Directory, error) {
-	for deadline := time.Now().Add(lockTimeout); ; time.Sleep(lockBackoff) {
-		directory, err := diskio.Open(path, o)
-		if _, locked := errors.AsType[*diskio.InUseError](err); !locked {
-			return directory, withHint(path, err)
-		}
-		if ctx.Err() != nil || time.Now().After(deadline) {
-			return nil, &nodeopts.Error{Kind: ErrLocked, Err: err}
-		}
+	var directory *diskio.Directory
+	locked := func(err error) bool { return errors.As(err, new(*diskio.InUseError)) }
+	err := wait.Retry(ctx, lockBackoff, lockTimeout, locked, func() (err error) {
+		directory, err = diskio.Open(path, o)
+		return err
+	})
+	if locked(err) {
+		return nil, &nodeopts.Error{Kind: ErrLocked, Err: err}
 	}
+	return directory, withHint(path, err)
 }
 
 // withHint adds the likely cause to an error from opening the directory.

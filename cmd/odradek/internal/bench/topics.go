@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/wait"
 )
 
 // leaderPoll is the interval between checks for the leaders of a new topic.
@@ -52,15 +53,12 @@ func createTopic(ctx context.Context, adm *kadm.Client, topic string, partitions
 
 // awaitLeaders waits until every partition of a topic has a leader, and returns their addresses.
 func awaitLeaders(ctx context.Context, adm *kadm.Client, topic string, timeout time.Duration) (
-	[]string, error) {
-	deadline := time.Now().Add(timeout)
-	for {
-		leaders, err := currentLeaders(ctx, adm, topic)
-		if err == nil || time.Now().After(deadline) || ctx.Err() != nil {
-			return leaders, clierr.Wrap("find the leaders of "+topic, err)
-		}
-		time.Sleep(leaderPoll)
-	}
+	leaders []string, err error) {
+	err = wait.Retry(ctx, leaderPoll, timeout, func(error) bool { return true }, func() error {
+		leaders, err = currentLeaders(ctx, adm, topic)
+		return err
+	})
+	return leaders, clierr.Wrap("find the leaders of "+topic, err)
 }
 
 func currentLeaders(ctx context.Context, adm *kadm.Client, topic string) ([]string, error) {
