@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"odradek/core/env"
-	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -41,7 +40,7 @@ func (n *testNode) restart(change func(disk *disktest.Disk)) (*testNode, Report)
 		Disk: &ringDisk{Disk: disk}, Shards: next, Trace: next,
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { n.t.Errorf("halted: %v", reason) },
-	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
+	}, Config{Static: static, Journal: journalOptions(n.t),
 		Ready: func(_ []config.Listener, r Report) { serves, report = true, r }})
 	for i := 0; !serves && i < 1000; i++ {
 		next.turn()

@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
+	"odradek/internal/base/suite"
 )
 
 // The load models many small producers, each with several requests in flight.
@@ -92,6 +93,7 @@ func (l *load) totals() (responses int, spliced int64) {
 
 // After warm-up, Produce, Fetch and long polls allocate nothing between request and response.
 func TestRequestsAllocateNothing(t *testing.T) {
+	suite.LongOnly(t) // rotating the small journal files of the quick suite allocates
 	const rounds = 20
 	for _, version := range []int16{9, 13} {
 		for _, policy := range []string{config.FlushBackground, config.FlushDurable} {

@@ -16,6 +16,7 @@ import (
 	"odradek/core/task"
 	"odradek/core/telemetry"
 	"odradek/core/wire"
+	"odradek/internal/base/suite"
 )
 
 // testNode is a single-shard node in a minimal environment. Tests pass request frames directly to
@@ -43,6 +44,14 @@ type testNode struct {
 // testTopic is the topic that every test node starts with.
 const testTopic = "orders"
 
+// journalOptions gives the quick suite small journal files, whose creation dominates most tests.
+func journalOptions(t testing.TB) journal.Options {
+	if _, benchmark := t.(*testing.B); benchmark || suite.Long() {
+		return journal.Options{FileBytes: 16 << 20}
+	}
+	return journal.Options{FileBytes: 1 << 20}
+}
+
 // newTestNode boots a node and creates testTopic.
 func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNode {
 	t.Helper()
@@ -60,7 +69,7 @@ func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNo
 		Disk: &ringDisk{Disk: disktest.New()}, Shards: n, Trace: n,
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { t.Errorf("halted: %v", reason) },
-	}, Config{Static: static, Journal: journal.Options{FileBytes: 16 << 20},
+	}, Config{Static: static, Journal: journalOptions(t),
 		Telemetry: func(p *telemetry.Push) error { n.telemetry(p); return nil },
 		Ready:     func([]config.Listener, Report) { serves = true }})
 	for i := 0; !serves && i < 1000; i++ {
