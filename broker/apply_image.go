@@ -92,7 +92,7 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 		return
 	}
 	s.ctx.Node = &node
-	if s.certificates != nil && s.ctx.Index() == 0 { //sim:unreached it has no TLS
+	if s.certificates != nil && s.ctx.Index() == 0 { //sim:unreached the simulator has no TLS
 		s.certificates.Configure(s.ctx.View(next).Layers())
 	}
 	s.replication.SetThrottles(next)

@@ -96,7 +96,7 @@ func (a *quotaAlteration) alter(e quotaEntity, ops []kmsg.AlterClientQuotasReque
 	for _, op := range ops {
 		r := &record.ClientQuotaRecord{Entity: e, Name: op.Key, Remove: op.Remove}
 		if !op.Remove {
-			//tidy:allow float the protocol has one, and only its bits are used
+			//tidy:allow float a protocol field, of which only the bits are used
 			r.Value = int64(math.Float64bits(op.Value))
 			if problem := checkQuota(r); problem != nil {
 				return problem

@@ -33,7 +33,7 @@ func CreateACLs(v View, _ *kafka.Caller,
 		if faults[i] = checkACL(&e); faults[i] != nil || created[e] || v.hasACL(e) {
 			continue
 		}
-		if v.Image.ACLs().Len()+len(records) >= aclsMax { //sim:unreached it takes a million ACLs
+		if v.Image.ACLs().Len()+len(records) >= aclsMax { //sim:unreached requires a million ACLs
 			faults[i] = faultf(kafka.ErrPolicyViolation, "The limit of %d ACLs has been reached.", aclsMax)
 			continue
 		}

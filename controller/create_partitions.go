@@ -72,10 +72,10 @@ func (c *partitionCreation) grow(request *kmsg.CreatePartitionsRequestTopic) *fa
 	case len(c.records)+additional > partitionsPerRequestMax:
 		return faultf(kafka.ErrPolicyViolation,
 			"Excessively large number of partitions per request.")
-	case int(request.Count) > partitionsPerTopicMax: //sim:unreached it takes 90,000 partitions
+	case int(request.Count) > partitionsPerTopicMax: //sim:unreached requires 90,000 partitions
 		return faultf(kafka.ErrPolicyViolation, "A topic cannot have more than %d partitions.",
 			partitionsPerTopicMax)
-	//sim:unreached it takes 190,000 partitions
+	//sim:unreached requires 190,000 partitions
 	case c.view.Image.PartitionCount()+len(c.records)+additional > partitionsMax:
 		return faultf(kafka.ErrPolicyViolation, "The cluster has %d partitions; adding %d would exceed"+
 			" the limit of %d.", c.view.Image.PartitionCount()+len(c.records), additional,

@@ -126,7 +126,7 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 		return problem
 	}
 	existing := c.view.Image.PartitionCount() + c.partitions
-	if existing+len(assignments) > partitionsMax { //sim:unreached it takes 190,000 partitions
+	if existing+len(assignments) > partitionsMax { //sim:unreached requires 190,000 partitions
 		return faultf(kafka.ErrPolicyViolation, "The cluster has %d partitions; adding %d would exceed"+
 			" the limit of %d.", existing, len(assignments), partitionsMax)
 	}

@@ -46,7 +46,7 @@ func DeleteTopics(v View, _ *kafka.Caller,
 		}
 	}
 	response.Topics = append(response.Topics, d.duplicateResults()...)
-	if problem := checkRecords(d.records); problem != nil { //sim:unreached it takes 10,000 topics
+	if problem := checkRecords(d.records); problem != nil { //sim:unreached requires 10,000 topics
 		for i, topic := range response.Topics {
 			response.Topics[i] = deletionResult(topic.Topic, topic.TopicID, problem)
 		}

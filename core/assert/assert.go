@@ -8,24 +8,24 @@ type Violation struct {
 }
 
 // Error implements the error interface.
-func (v *Violation) Error() string { //sim:unreached a run that gets here has found a fault
+func (v *Violation) Error() string { //sim:unreached only a failing run gets here
 	return "assertion failed: " + v.Sentence
 }
 
 // That panics with a Violation if condition is false, in production too. sentence states what must
 // hold. It should be a constant, so that a passing assertion formats and allocates nothing.
 func That(condition bool, sentence string) {
-	if !condition { //sim:unreached a run that gets here has found a fault
+	if !condition { //sim:unreached only a failing run gets here
 		fail(sentence)
 	}
 }
 
 // Unreachable panics with a Violation. Call it in code that the program's logic rules out.
-func Unreachable(sentence string) { //sim:unreached a run that gets here has found a fault
+func Unreachable(sentence string) { //sim:unreached only a failing run gets here
 	fail(sentence)
 }
 
 //go:noinline
-func fail(sentence string) { //sim:unreached a run that gets here has found a fault
+func fail(sentence string) { //sim:unreached only a failing run gets here
 	panic(&Violation{Sentence: sentence})
 }

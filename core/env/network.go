@@ -178,14 +178,14 @@ func (f *Frame) Renew(payload []byte) {
 }
 
 // Retain adds a reference.
-func (f *Frame) Retain() { //sim:unreached it is for other programs
+func (f *Frame) Retain() { //sim:unreached only other programs call it
 	f.refs++
 }
 
 // Release drops a reference. The last Release returns the buffer to its pool.
 func (f *Frame) Release() {
 	f.refs--
-	if f.refs < 0 { //sim:unreached a run that gets here has found a fault
+	if f.refs < 0 { //sim:unreached only a failing run gets here
 		panic("a frame was released more often than it was retained")
 	}
 	if f.refs == 0 && f.pool != nil {

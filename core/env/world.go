@@ -44,7 +44,7 @@ func (w *World) Precise() kafka.Instant {
 	if w.ReadClock == nil {
 		return w.Loop.Now()
 	}
-	return w.ReadClock() //sim:unreached it is for the real world
+	return w.ReadClock() //sim:unreached only real nodes call it
 }
 
 // Clock provides two clocks. Now is the loop's monotonic time, used for timeouts; it is constant
@@ -82,7 +82,7 @@ type Trace interface {
 	// Event records an event of a given kind for subject. The meaning of a and b
 	// depends on the kind.
 	//
-	//tidy:allow bare-int64 the numbers of a story have as many meanings as kinds
+	//tidy:allow bare-int64 the meaning of the numbers depends on the kind
 	Event(kind, subject string, a, b int64)
 	// Sometimes records that a site was reached, and whether its rare condition was true. A simulation
 	// campaign must observe both outcomes at every site.

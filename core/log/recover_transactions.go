@@ -37,7 +37,7 @@ func (r *recovery) retraceTransactions(l *RecoveredLog) error {
 	return r.retrace(l)
 }
 
-//sim:unreached only an older version of this program has passed over transactions
+//sim:unreached only version 0.1 ignored transactions
 func (r *recovery) retrace(l *RecoveredLog) error {
 	c, err := r.open(l)
 	if err != nil {

@@ -1,7 +1,7 @@
 package sasl
 
 import (
-	"context" //tidy:allow banned-import the library's signature wants one; nothing waits on it
+	"context" //tidy:allow banned-import the library requires a context, which is never waited on
 	"errors"
 	"fmt"
 

@@ -15,7 +15,7 @@ func (q *Queue[T]) Put(value T) {
 }
 
 // Len returns the number of queued values.
-func (q *Queue[T]) Len() int { //sim:unreached it is for other programs
+func (q *Queue[T]) Len() int { //sim:unreached only other programs call it
 	return q.items.len()
 }
 

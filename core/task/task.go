@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	//tidy:allow banned-import the story of a panic needs the task's own stack
+	//tidy:allow banned-import a panic report needs the stack of the task
 	"runtime/debug"
 	"time"
 
@@ -108,7 +108,7 @@ func (h Handle) Alive() bool {
 func (t *Task) Name() string { return t.name }
 
 // Loop returns the task's loop.
-func (t *Task) Loop() *Loop { //sim:unreached it is for other programs
+func (t *Task) Loop() *Loop { //sim:unreached only other programs call it
 	return t.loop
 }
 
@@ -231,7 +231,7 @@ func (l *Loop) resume(t *Task) {
 	l.running = t
 	t.next()
 	l.running = nil
-	if t.failure != nil { //sim:unreached a run that gets here has found a fault
+	if t.failure != nil { //sim:unreached only a failing run gets here
 		t.state = finished
 		l.unlist(t) // its coroutine has exited, so Close must not resume it
 		panic(t.failure)
@@ -300,7 +300,7 @@ func (t *Task) run() {
 		if _, ok := r.(unwind); r == nil || ok {
 			return
 		}
-		//sim:unreached a run that gets here has found a fault
+		//sim:unreached only a failing run gets here
 		t.failure = &Failure{Task: t.name, Since: t.since, Now: t.loop.now, Value: r,
 			Stack: debug.Stack()}
 	}()
@@ -321,13 +321,13 @@ type Failure struct {
 }
 
 // Error returns the task's name, age, panic value and stack trace.
-func (f *Failure) Error() string { //sim:unreached a run that gets here has found a fault
+func (f *Failure) Error() string { //sim:unreached only a failing run gets here
 	return fmt.Sprintf("task %q, started %v ago, panicked: %v\n%s",
 		f.Task, f.Now.Since(f.Since), f.Value, f.Stack)
 }
 
 // Unwrap returns the panic value if it is an error.
-func (f *Failure) Unwrap() error { //sim:unreached a run that gets here has found a fault
+func (f *Failure) Unwrap() error { //sim:unreached only a failing run gets here
 	err, _ := f.Value.(error)
 	return err
 }

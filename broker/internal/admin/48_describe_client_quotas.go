@@ -44,7 +44,7 @@ func (h *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 			entries, last = append(entries, item), quota.Entity
 		}
 		value := kmsg.DescribeClientQuotasResponseEntryValue{Key: quota.Name}
-		//tidy:allow float the protocol has one, and nothing is computed with it
+		//tidy:allow float a protocol field that is only copied
 		value.Value = math.Float64frombits(uint64(quota.Value))
 		values := &entries[len(entries)-1].Values
 		*values = append(*values, value)

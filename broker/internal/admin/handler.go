@@ -68,7 +68,7 @@ func (h *Handler) AddRoutes(routes session.Routes) {
 
 // forward sends a client's request to the active controller and returns the response.
 func (h *Handler) forward(t *task.Task, q *session.Request) kmsg.Response {
-	if h.keystores != nil && h.Node.TLSListeners() != nil { //sim:unreached it has no TLS
+	if h.keystores != nil && h.Node.TLSListeners() != nil { //sim:unreached the simulator has no TLS
 		return h.forwardWithTLS(t, q)
 	}
 	return h.cluster.SendToController(t, q.Caller, q.Body)

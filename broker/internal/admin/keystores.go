@@ -23,7 +23,7 @@ import (
 // forwardWithTLS is forward for a node with TLS listeners. A resource with an invalid key store is
 // removed from the request and fails with INVALID_REQUEST.
 //
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (h *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response {
 	switch body := q.Body.(type) {
 	case *kmsg.AlterConfigsRequest:
@@ -34,7 +34,7 @@ func (h *Handler) forwardWithTLS(t *task.Task, q *session.Request) kmsg.Response
 	return h.cluster.SendToController(t, q.Caller, q.Body)
 }
 
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (h *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 	body *kmsg.AlterConfigsRequest) kmsg.Response {
 	var rejected []kmsg.AlterConfigsResponseResource
@@ -61,7 +61,7 @@ func (h *Handler) alterWithTLS(t *task.Task, caller *kafka.Caller,
 	return response
 }
 
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (h *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
 	var rejected []kmsg.IncrementalAlterConfigsResponseResource
@@ -88,7 +88,7 @@ func (h *Handler) alterIncrementallyWithTLS(t *task.Task, caller *kafka.Caller,
 	return response
 }
 
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (h *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool {
 	return kind == kmsg.ConfigResourceTypeBroker && name == strconv.Itoa(int(h.Node.NodeID))
 }
@@ -97,7 +97,7 @@ func (h *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool 
 // if not. On entry these hold the controller's validation result, so no file is opened for an
 // unauthorized caller.
 //
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (h *Handler) checkKeystores(t *task.Task, records []record.Record, code *int16,
 	message **string) bool {
 	if *code != 0 {
@@ -130,7 +130,7 @@ type alteredSettings struct {
 
 // Get implements config.Overrides.
 //
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (a alteredSettings) Get(name string) (string, bool) {
 	for _, r := range a.records {
 		if change, ok := r.(*record.ConfigRecord); ok && change.Name == name {
@@ -143,7 +143,7 @@ func (a alteredSettings) Get(name string) (string, bool) {
 	return a.before.Get(name)
 }
 
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (a alteredSettings) touches(prefix string) bool {
 	return slices.ContainsFunc(a.records, func(r record.Record) bool {
 		change, ok := r.(*record.ConfigRecord)

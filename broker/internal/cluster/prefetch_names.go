@@ -13,7 +13,7 @@ const prefetchInterval = time.Second
 // PrefetchNames keeps the names of all voters and brokers resolved, on shard 0. A failover connects
 // nodes that had no connection before, and must not wait for the name service.
 //
-//sim:unreached the simulated network caches no names
+//sim:unreached the simulator has no DNS cache
 func (m *Manager) PrefetchNames(t *task.Task) {
 	names := m.World.Network.(env.Resolver)
 	for ; !m.Stopping; t.Sleep(prefetchInterval) {

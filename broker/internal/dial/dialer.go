@@ -72,7 +72,7 @@ func (d *Dialer) NewBrokerPeer(address env.Address, clientID string) *peer.Peer 
 // name may lead to other nodes even if it has led to this one.
 func (d *Dialer) ResolvesToSeveralHosts(at env.Address) bool {
 	var ipv4, ipv6 int
-	if names, ok := d.World.Network.(env.Resolver); ok { //sim:unreached it caches no names
+	if names, ok := d.World.Network.(env.Resolver); ok { //sim:unreached the simulator has no DNS cache
 		for _, address := range names.Addresses(at) {
 			if strings.HasPrefix(string(address), "[") {
 				ipv6++

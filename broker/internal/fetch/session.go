@@ -42,7 +42,7 @@ func (f *fetch) openSession() kafka.ErrorCode {
 		f.leaveSession()
 		return kafka.None
 	}
-	if session.Len() > sessionPartitionsMax { //sim:unreached its sessions are small
+	if session.Len() > sessionPartitionsMax { //sim:unreached simulated sessions are small
 		cache.Remove(session.ID())
 		return kafka.ErrFetchSessionIDNotFound // the client starts over with a full fetch
 	}

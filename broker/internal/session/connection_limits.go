@@ -15,7 +15,7 @@ func (s *Server) OverrideConnectionLimits(layers config.Layers) {
 	}
 	overrides := env.ConnectionOverrides{ListenerMax: map[string]int{}}
 	var err error
-	if overrides.HostMax, err = layers.HostLimits(); err != nil { //sim:unreached Kafka stored it
+	if overrides.HostMax, err = layers.HostLimits(); err != nil { //sim:unreached only Kafka sets it
 		s.World.Log.Warn("ignoring "+config.MaxConnectionsOverrides, "error", err)
 	}
 	for _, l := range s.Node.AllListeners() {

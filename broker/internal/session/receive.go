@@ -28,7 +28,7 @@ type acceptor struct {
 // Opened implements env.Door.
 func (a *acceptor) Opened(c env.Conn) {
 	principal, ok := a.principalOf(c)
-	if !ok { //sim:unreached it has no TLS
+	if !ok { //sim:unreached the simulator has no TLS
 		c.Close()
 		return
 	}

@@ -32,7 +32,7 @@ func (s *Server) newSubjectMapper(listener string) (*subjectMapper, error) {
 
 // principalOf returns a new connection's principal before SASL. ok is false if it must be closed.
 func (a *acceptor) principalOf(c env.Conn) (principal kafka.Principal, ok bool) {
-	if encrypted, ok := c.(env.TLSConn); ok && a.subjects != nil { //sim:unreached it has no TLS
+	if encrypted, ok := c.(env.TLSConn); ok && a.subjects != nil { //sim:unreached requires TLS
 		if subject, shown := encrypted.PeerSubject(); shown {
 			return a.mapSubject(subject, c.Remote())
 		}
@@ -40,7 +40,7 @@ func (a *acceptor) principalOf(c env.Conn) (principal kafka.Principal, ok bool) 
 	return kafka.Anonymous(), true
 }
 
-//sim:unreached it has no TLS
+//sim:unreached the simulator has no TLS
 func (a *acceptor) mapSubject(subject string, from env.Address) (kafka.Principal, bool) {
 	name, ok := a.subjects.rules.Name(subject)
 	if now := a.server.World.Loop.Now(); !ok && now >= a.subjects.quietUntil {

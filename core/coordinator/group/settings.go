@@ -14,7 +14,7 @@ type Settings struct {
 }
 
 // DefaultSettings returns Kafka's defaults.
-func DefaultSettings() Settings { //sim:unreached tests alone take these
+func DefaultSettings() Settings { //sim:unreached only tests use the defaults
 	return Settings{Classic: classic.DefaultSettings(), Consumer: consumer.DefaultSettings(),
 		Offsets: offset.DefaultSettings()}
 }

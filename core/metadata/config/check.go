@@ -55,7 +55,7 @@ func someOf(allowed ...string) check { return check{kind: itemsOneOfNotEmpty, al
 
 // Valid describes a setting's valid values for the reference pages. It returns "" if any value of
 // the type is valid.
-func (d *Definition) Valid() string { //sim:unreached it is for the reference pages
+func (d *Definition) Valid() string { //sim:unreached only cmd/docs calls it
 	switch c := d.check; c.kind {
 	case atLeast:
 		return fmt.Sprintf("%d or more", c.low)

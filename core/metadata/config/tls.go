@@ -124,7 +124,7 @@ type TLS struct {
 }
 
 // ReadTLS collects the settings by calling value, which must also supply the defaults.
-func ReadTLS(value func(name string) string) TLS { //sim:unreached it has no certificates
+func ReadTLS(value func(name string) string) TLS { //sim:unreached the simulator has no TLS
 	return TLS{
 		Keystore: value(SSLKeystoreLocation), KeystorePassword: value(SSLKeystorePassword),
 		KeyFile: value(SSLKeyLocation), KeyPassword: value(SSLKeyPassword),
@@ -139,7 +139,7 @@ func ReadTLS(value func(name string) string) TLS { //sim:unreached it has no cer
 }
 
 // TLS returns the settings of a listener.
-func (l Layers) TLS(listener string) TLS { //sim:unreached it has no certificates
+func (l Layers) TLS(listener string) TLS { //sim:unreached the simulator has no TLS
 	t := ReadTLS(func(name string) string { return l.ListenerValue(listener, name) })
 	if protocol, _ := l.protocolOf(listener); protocol == SASLSSL { // KIP-684
 		t.ClientAuth, _, _ = l.BrokerValue(ListenerSetting(listener, SSLClientAuth))

@@ -14,7 +14,7 @@ type Settings struct {
 }
 
 // DefaultSettings returns Kafka's defaults.
-func DefaultSettings() Settings { //sim:unreached tests alone take these
+func DefaultSettings() Settings { //sim:unreached only tests use the defaults
 	return Settings{
 		GroupMinSessionTimeoutMs:     6000,
 		GroupMaxSessionTimeoutMs:     1800000,

@@ -55,7 +55,7 @@ func (p MigrationPolicy) Downgrade() bool {
 }
 
 // DefaultSettings returns the defaults of Kafka 4.3.
-func DefaultSettings() Settings { //sim:unreached tests alone take these
+func DefaultSettings() Settings { //sim:unreached only tests use the defaults
 	const sizeMax = 1<<31 - 1
 	return Settings{
 		SessionTimeout: 45 * time.Second, MinSessionTimeout: 45 * time.Second,

@@ -13,7 +13,7 @@ type Settings struct {
 }
 
 // DefaultSettings returns Kafka's defaults.
-func DefaultSettings() Settings { //sim:unreached tests alone take these
+func DefaultSettings() Settings { //sim:unreached only tests use the defaults
 	return Settings{OffsetMetadataMaxBytes: 4096, OffsetsRetentionMinutes: 7 * 24 * 60}
 }
 

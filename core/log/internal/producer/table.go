@@ -337,7 +337,7 @@ func (tb *Table) Clone() Table {
 
 // Replace overwrites the entries of the producers in known, and all transactions.
 //
-//sim:unreached only an older version of this program leaves a State that calls for it
+//sim:unreached only a State written by version 0.1 needs it
 func (tb *Table) Replace(known *Table) {
 	for p := known.oldest; p != nil; p = p.next {
 		mine := tb.get(p.id)
