@@ -93,8 +93,8 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 	}
 	allowed := body.Version < 4 || body.AllowAutoTopicCreation
 	for i, code := range s.createAutomatically(t, q, missing, allowed) {
-		// Kafka responds before the topic is created; here it already exists. Reporting it as missing
-		// would mislead a client that watches for later changes.
+		// Describe a topic that was just created. Kafka creates it asynchronously and reports it as
+		// missing, but here it already exists, and a client that waits for it to appear would be misled.
 		if topic := s.ctx.Image.Topic(missing[i]); topic != nil {
 			results[indexes[i]] = d.describe(topic)
 			continue
@@ -181,7 +181,8 @@ func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic
 			Replicas: brokerIDs(p.Replicas), ISR: brokerIDs(p.ISR),
 			OfflineReplicas: brokerIDs(controller.OfflineReplicas(d.shard.ctx.Image, p)),
 		}
-		// A standalone node remains the leader of the partitions on a failed disk.
+		// Report no leader if the leader is unreachable or its replica is offline. The latter happens on
+		// a standalone node, which stays leader of the partitions on a failed disk.
 		if !d.isReachable(p.Leader) ||
 			len(d.shard.store.Dirs) > 1 && slices.Contains(partition.OfflineReplicas, partition.Leader) {
 			partition.Leader = int32(kafka.NoBroker)
@@ -219,7 +220,7 @@ func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []st
 	allowed bool) []kafka.ErrorCode {
 	creation := controller.NewAutoCreation(s.ctx.View(s.ctx.Image), names, allowed)
 	if creation.Request == nil {
-		s.cluster.AwaitMetadataApplied(t) // another shard may already have reported these topics
+		s.cluster.AwaitMetadataApplied(t) // another shard may have told a client that these topics exist
 		return creation.Codes
 	}
 	response := s.cluster.SendToController(t, q.Caller, creation.Request)

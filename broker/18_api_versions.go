@@ -70,8 +70,8 @@ func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 	return keys
 }
 
-// addFeatures adds the supported and finalized features. Clients before version 4 reject a range
-// that starts at 0 (KIP-1022).
+// addFeatures adds the supported and finalized features. Before version 4 it omits features with
+// minimum level 0, which those clients reject (KIP-1022).
 func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	response.FinalizedFeaturesEpoch = int64(s.ctx.Image.Provenance().LastOffset)
 	var supported []record.Feature

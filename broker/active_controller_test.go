@@ -37,8 +37,8 @@ func (c *testConn) createTopicsCode() kafka.ErrorCode {
 	return kafka.ErrorCode(r.Topics[0].ErrorCode)
 }
 
-// The controller keeps processing requests while a shard opens partitions, and each decision sees
-// the earlier ones. Responses are delayed until the shard has applied the change.
+// The controller keeps processing requests while a shard opens partitions, and each request sees
+// the changes of earlier ones. Responses are delayed until the shard has applied the change.
 func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 	n := newTestNode(t, 1)
 	var opening *task.Task
@@ -80,7 +80,7 @@ func TestDecisionsDoNotWaitForPartitions(t *testing.T) {
 	}
 }
 
-// A decision whose records cannot be written has no effect.
+// A controller change whose records cannot be written has no effect.
 func TestDecisionIsRolledBackOnFullDisk(t *testing.T) {
 	n := newTestNode(t, 1)
 	disk := n.shard.ctx.World.Disk.(*ringDisk)

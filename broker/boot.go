@@ -22,8 +22,8 @@ func Boot(w *env.World, c Config) *Shard {
 	s := newShard(ctx, &c)
 	if ctx.Index() == 0 {
 		w.Loop.Spawn(startTask, func(t *task.Task) {
-			// A shutdown makes an unfinished startup fail. That is not an error, because the shutdown ends
-			// the process.
+			// Startup fails if a shutdown interrupts it. Ignore that error, because the shutdown ends the
+			// process.
 			if err := s.start(t, &c); err != nil && !ctx.Stopping {
 				s.abort(err)
 			}
@@ -49,8 +49,8 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		return err
 	}
 	recovered := t.Now()
-	// Bind the listeners before creating journals. Until then Kafka can still start on the directory,
-	// so startup should fail as early as possible.
+	// Bind the listeners before creating the journals. Apache Kafka can start on the directory only
+	// while it has no journals, so a bind failure should come first.
 	if _, caches := s.ctx.World.Network.(env.Resolver); caches && s.ctx.Node.Cluster != nil {
 		s.ctx.World.Loop.Spawn("resolve the names of peers", s.cluster.PrefetchNames)
 	}
@@ -119,7 +119,8 @@ func (s *Shard) serve() {
 	}
 }
 
-// openJournals opens each shard's journals for the new run and passes it the recovered logs.
+// openJournals opens each shard's journals for this run of the process, and passes each shard its
+// recovered logs.
 func (s *Shard) openJournals(t *task.Task, identity membership.MetaProperties) error {
 	if err := s.member.FormatNewDirs(t, s.store); err != nil {
 		return err
@@ -137,8 +138,8 @@ func (s *Shard) openJournals(t *task.Task, identity membership.MetaProperties) e
 			errs[other.ctx.Index()] = err
 			return
 		}
-		// This must run after the logs' end-of-turn hook, which may advance high watermarks and wake
-		// fetches. Otherwise those fetches would wait for the next turn of the loop.
+		// Register RetryWoken after the logs' end-of-turn hook, which may advance high watermarks and
+		// wake fetches. Otherwise those fetches would wait for the next turn of the event loop.
 		other.ctx.World.Loop.AtTurnEnd(other.fetch.RetryWoken)
 		errs[other.ctx.Index()] = other.store.AwaitJournals(t)
 	})

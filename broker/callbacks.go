@@ -9,8 +9,8 @@ import (
 	"odradek/core/task"
 )
 
-// callbacks carries every call from a component to one that is built after it. It is a separate
-// type so that these methods stay out of the API of Shard.
+// callbacks lets a component call the components that are constructed after it, which it cannot
+// reference directly. It is a separate type so that these methods are not part of Shard's API.
 type callbacks struct{ shard *Shard }
 
 // ControllerImage implements access.Cluster.

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// conditions collects the node's faults for DescribeLogDirs, from the shards that respond.
+// conditions collects the node's faults for DescribeLogDirs. It skips blocked shards.
 func (s *Shard) conditions(t *task.Task) (all dirstate.Conditions) {
 	var responding []int
 	found := make([]dirstate.Conditions, s.ctx.World.Shards.Count())

@@ -19,8 +19,8 @@ type Config struct {
 	Static *config.Static
 	// ClusterID is the cluster ID for a new log directory. If empty, one is generated.
 	ClusterID string
-	// Lost lists permanently lost voters. A quorum that has lost its majority cannot remove them, so a
-	// surviving node is started once with this list.
+	// Lost lists permanently lost voters. A quorum without a majority cannot remove voters, so the
+	// operator starts a surviving node once with this list to remove them.
 	Lost []kafka.BrokerID
 	// FirstUsers are the initial SCRAM credentials, used if this node bootstraps the metadata.
 	FirstUsers []*record.UserScramCredentialRecord
@@ -30,14 +30,14 @@ type Config struct {
 	Certificates Certificates
 	// Journal configures the journal sizes. The zero value selects the defaults.
 	Journal journal.Options
-	// SegmentsOpen is the number of log files that a shard keeps open, or 0 for no limit. It may
-	// briefly have a quarter more.
+	// SegmentsOpen is the number of log files that a shard keeps open, or 0 for no limit. A shard may
+	// briefly exceed the limit by 25%.
 	SegmentsOpen int
-	// OutOfDescriptors, when set, reports whether the process has recently lacked a file descriptor.
-	// It is called on shard 0.
+	// OutOfDescriptors, when set, reports whether the process has recently run out of file
+	// descriptors. It is called on shard 0.
 	OutOfDescriptors func() bool
-	// MemoryBytes is the memory available to the node, which lowers its buffer limits; 0 means no
-	// limit.
+	// MemoryBytes is the memory available to the node, or 0 for no limit. The node reduces its buffer
+	// limits to fit.
 	MemoryBytes int64
 	// Telemetry receives the metrics that clients push if telemetry.enable is set. It may be called on
 	// any thread, and returns an error for a malformed payload.
@@ -47,7 +47,7 @@ type Config struct {
 	Ready func(listeners []config.Listener, report Report)
 	// Tell, when set, is called on any shard with a non-fatal problem for the operator, such as a
 	// partition that can no longer be compacted.
-	Tell func(news error)
+	Tell func(err error)
 	// SetLogLevel, when set, is called on shard 0 when an operator changes the level of World.Log.
 	SetLogLevel func(env.Level)
 }

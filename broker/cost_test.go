@@ -112,7 +112,8 @@ func TestRequestsAllocateNothing(t *testing.T) {
 					c.round()
 				}
 				responses, spliced := l.totals()
-				// AllocsPerRun rounds down, so measure whole rounds to detect one allocation per round.
+				// AllocsPerRun rounds its average down. Measuring whole rounds instead of single requests
+				// detects even one allocation per round.
 				if got := testing.AllocsPerRun(rounds, c.round); got > 0 {
 					t.Errorf("%s, v%d, %s: %v allocations in %d requests", c.name, version,
 						policy, got, c.responses)

@@ -19,8 +19,8 @@ import (
 	"odradek/core/task"
 )
 
-// writeDeadLetters appends three compressed records to a new topic, deletes the first, and
-// dead-letters all three. It returns the target's records.
+// writeDeadLetters appends three compressed records to a new topic, deletes the first, and writes
+// dead letters for all three. It returns the records of the dead-letter topic.
 func (n *testNode) writeDeadLetters(topic string) (letters []string, end kafka.Offset, err error) {
 	n.createConfiguredTopic("emails", "")
 	source := n.firstPartitionOf("emails")
@@ -103,7 +103,8 @@ func TestDeadLetterFailureLogsItsRemedy(t *testing.T) {
 		{"dlq.missing", "", "create the topic", 0},
 		{"dlq.private", "retention.ms=-1", "set " + deadLetterOptIn, 0},
 		{"dlq.compacted", deadLetterOptIn + "cleanup.policy=compact", "set cleanup.policy=delete", 0},
-		// Only the last dead letter, whose message is longer, exceeds the limit without its copy.
+		// The last dead letter has a longer error message, so it alone exceeds max.message.bytes even
+		// without a copy of the original record.
 		{"dlq.small", deadLetterOptIn + "max.message.bytes=250 compression.type=uncompressed",
 			"raise max.message.bytes", 2},
 	} {

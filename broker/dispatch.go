@@ -7,7 +7,7 @@ import (
 	"odradek/core/wire"
 )
 
-// addRoutes registers the handlers of the APIs that are served in a task.
+// addRoutes registers the handlers of the APIs whose requests each run in their own task.
 func (s *Shard) addRoutes(administration *admin.Handler) {
 	s.handlers = session.Routes{}
 	session.Route(s.handlers, s.metadata)

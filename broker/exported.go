@@ -16,17 +16,17 @@ import (
 
 // Names of trace events. Simulations use them to time faults.
 const (
-	// Appends: a leader has appended a producer's batch.
+	// Appends is traced when a leader appends a producer's batch.
 	Appends = produce.AppendEvent
-	// EndsTransaction: a leader has appended a transaction marker.
+	// EndsTransaction is traced when a leader appends a transaction marker.
 	EndsTransaction = transactions.MarkerEvent
-	// LogIsCut: a follower has truncated its log.
+	// LogIsCut is traced when a follower truncates its log.
 	LogIsCut = replication.TruncationEvent
-	// ISRChanges: a leader proposes ISR changes to the controller.
+	// ISRChanges is traced when a leader proposes ISR changes to the controller.
 	ISRChanges = replication.ISRChangeEvent
-	// SnapshotInstalled: a node has stored a metadata snapshot from the quorum leader.
+	// SnapshotInstalled is traced when a node stores a metadata snapshot from the quorum leader.
 	SnapshotInstalled = cluster.SnapshotInstalledEvent
-	// VotersChange: the quorum leader has appended a new voter set.
+	// VotersChange is traced when the quorum leader appends a new voter set.
 	VotersChange = cluster.VotersChangeEvent
 )
 
@@ -38,15 +38,15 @@ const OriginProperty = membership.OriginProperty
 
 // Reasons for which a node halts.
 var (
-	// ErrLogDirectory: the disk has failed.
+	// ErrLogDirectory means that a disk has failed.
 	ErrLogDirectory = shard.ErrLogDirectory
-	// ErrMembership: the cluster settings contradict the log directory.
+	// ErrMembership means that the cluster settings contradict the log directory.
 	ErrMembership = membership.ErrMembership
-	// ErrMetadataHistory: the quorum's metadata history differs from that in the log directory.
+	// ErrMetadataHistory means that the quorum's metadata history differs from the node's own.
 	ErrMetadataHistory = lineage.ErrMetadataHistory
-	// ErrMetaProperties: meta.properties is missing, invalid or belongs to another node.
+	// ErrMetaProperties means that meta.properties is missing, is invalid or belongs to another node.
 	ErrMetaProperties = membership.ErrMetaProperties
-	// ErrMetadataLog: the metadata log is missing or corrupt.
+	// ErrMetadataLog means that the metadata log is missing or corrupt.
 	ErrMetadataLog = snapshot.ErrMetadataLog
 )
 

@@ -10,8 +10,8 @@ import (
 	"odradek/replica"
 )
 
-// Retention has deleted the records that would reveal a follower's divergence. The follower must
-// not receive a high watermark until the leader can send it the new log start offset.
+// The leader has deleted the records that would reveal a follower's divergence. It must not send
+// the follower a high watermark until the new log start offset is flushed and can be sent too.
 func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	n := newTestNode(t, 1)
 	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID
@@ -39,7 +39,8 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	}
 }
 
-// A Kafka follower needs the log end offset to resume, even while the high watermark waits for it.
+// ListOffsets returns the log end offset to a follower, even while the high watermark is lower. An
+// Apache Kafka follower needs that offset to resume fetching.
 func TestListOffsetsGivesAFollowerTheLogEndOffset(t *testing.T) {
 	n := newTestNode(t, 1)
 	n.send(0, smallBatch(7, 0)).expect("the first record", kafka.None, 0)

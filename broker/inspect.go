@@ -37,8 +37,8 @@ func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	return nil
 }
 
-// CheckIdle returns an error if a fetch session or a sweep skips a partition that it must
-// visit. Call it between turns.
+// CheckIdle returns an error if a partition has pending work but is treated as idle by a fetch
+// session or a periodic sweep. Call it between turns of the event loop.
 func (s *Shard) CheckIdle(id kafka.TopicPartition) error {
 	hosted := s.partitions.Get(id)
 	if hosted == nil || hosted.Retired || hosted.Dir.Journal.Failed() != nil {
@@ -54,8 +54,8 @@ func (s *Shard) CheckIdle(id kafka.TopicPartition) error {
 // change unless this value does.
 func (s *Shard) LastTurn() kafka.Instant { return s.ctx.World.Loop.Now() }
 
-// Moves counts changes to the shard's partitions and their roles. The result of Replicas changes
-// only when Moves or Metadata does.
+// Moves returns a counter that increases when the shard's partitions or their roles change. The
+// result of Replicas changes only if this counter or the metadata image does.
 func (s *Shard) Moves() int { return s.partitions.Version() }
 
 // Replicas iterates over the shard's replicas.

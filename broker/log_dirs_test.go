@@ -112,7 +112,7 @@ func (n *diskNode) must(err error) {
 }
 
 func (n *diskNode) write(disk, name string, data []byte) {
-	_ = n.disks[disk].Remove(name) // it may be new
+	_ = n.disks[disk].Remove(name) // the file may not exist
 	file, err := n.disks[disk].Create(name)
 	n.must(err)
 	n.must(file.WriteAt(data, 0))
@@ -249,7 +249,8 @@ func TestPartitionsAreCopiedBetweenDisks(t *testing.T) {
 	}
 }
 
-// moveUnreported moves the partitions of disk a to b. The metadata does not show that yet.
+// moveUnreported moves the partitions on disk a to disk b, and returns before the metadata records
+// the move.
 func (n *diskNode) moveUnreported() {
 	topic := kmsg.AlterReplicaLogDirsRequestDirTopic{Topic: testTopic}
 	for p, home := range n.home {
@@ -266,8 +267,9 @@ func (n *diskNode) moveUnreported() {
 	}
 }
 
-// The target disk of a move returns while the source disk, which the metadata still lists, is
-// absent.
+// After a move, the node restarts with the target disk but without the source disk, which the
+// metadata still lists. The moved logs stay offline until the source returns or its loss is
+// accepted.
 func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 	for name, resolve := range map[string]func(n *diskNode){
 		"the source returns": func(n *diskNode) { n.boot("m", "a", "b", "c") },

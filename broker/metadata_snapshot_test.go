@@ -78,7 +78,8 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 }
 
-// The process that renamed the snapshot may have been killed before it synced the directory.
+// FinishInstall syncs the snapshot's directory before it changes the log, because the process that
+// renamed the snapshot may have been killed before it synced the directory.
 func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
 	n := newTestNode(t, 1)
 	disk, l := n.shard.ctx.World.Disk.(*ringDisk), n.shard.cluster.MetadataLog()

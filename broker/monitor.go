@@ -34,7 +34,7 @@ type Monitor struct {
 	shard *Shard
 	// checked is the time of the previous Check.
 	checked kafka.Instant
-	// requests has the names of the tasks that handle requests.
+	// requests is the set of API names. A task that handles a request is named after its API.
 	requests map[string]bool
 
 	lifecycle, quorum, fenced      wait
@@ -204,7 +204,8 @@ func (w *journalWaits) check(s *Shard, d *storage.Dir) {
 	}
 }
 
-// blockedOn describes a wait for an operator. Requests and startup sleep between retries.
+// blockedOn describes to an operator what a task is waiting for. Request and startup tasks sleep
+// only between retries, so a sleeping task is reported as waiting for a retry.
 func blockedOn(w task.Wait) string {
 	if w.Reason != task.Sleeping {
 		return w.Reason
@@ -237,7 +238,8 @@ type wait struct {
 	position int64
 }
 
-// due takes a sample and reports whether to call log. It logs the end of a wait that was logged.
+// due records whether the condition currently holds, and reports whether the caller should call log
+// now. When a wait that was logged ends, due logs that itself.
 func (w *wait) due(world *env.World, waiting bool) bool {
 	now := world.Loop.Now()
 	if !waiting {
@@ -251,7 +253,8 @@ func (w *wait) due(world *env.World, waiting bool) bool {
 	return w.active && now >= w.next
 }
 
-// stalled is like due for a queue that may never be empty: any progress ends the wait.
+// stalled is like due, for a queue that may never be empty. A change of position counts as progress
+// and ends the wait.
 func (w *wait) stalled(world *env.World, pending bool, position int64) bool {
 	if position != w.position {
 		w.position = position

@@ -17,7 +17,8 @@ type partitionWaits struct {
 	tracked map[*partitions.Hosted]bool
 }
 
-// partitionWait lasts until the coordinator is loaded and the high watermark has reached offset.
+// partitionWait tracks one partition until its high watermark reaches offset and its coordinator,
+// if it has one, is loaded.
 type partitionWait struct {
 	wait
 	hosted *partitions.Hosted

@@ -31,7 +31,8 @@ type Shard struct {
 	ctx    *shard.Context
 	shards shard.Siblings[*Shard]
 
-	// The components. Each calls those above it directly, and those below it through callbacks.
+	// The components, in construction order. Each calls those listed before it directly, and those
+	// listed after it through callbacks.
 	store        *storage.Store
 	scrubber     *scrub.Scrubber
 	access       *access.Control
@@ -59,7 +60,7 @@ type Shard struct {
 	outOfDescriptors func() bool
 	// updates are the metadata images that wait to be applied, in order.
 	updates []cluster.ImageUpdate
-	// identified is set on shard 0 once meta.properties is read, and stopRequested by Stop.
+	// identified is set on shard 0 once meta.properties has been read. stopRequested is set by Stop.
 	identified, stopRequested bool
 	// startupAborted is set while a failed startup closes the log directories.
 	startupAborted bool

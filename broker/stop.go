@@ -43,9 +43,9 @@ func (s *Shard) abort(reason error) {
 	}
 }
 
-// stopAll stops all shards. If all close cleanly, the Kafka-format files hold all data: the
-// journals are removed, and Apache Kafka can start on the directory. After any failure the next
-// startup runs crash recovery, which loses nothing. All this also holds for an unfinished startup.
+// stopAll stops all shards, even if startup has not finished. If they all close cleanly, the
+// Kafka-format files hold all data, so the journals are removed and Apache Kafka can start on the
+// directory. Otherwise the next startup runs crash recovery, which loses no data.
 func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	s.cluster.Leave(t)
 	s.shards.OnAll(t, "stop serving", func(_ *task.Task, other *Shard) {
@@ -71,8 +71,8 @@ func (s *Shard) stopServing() {
 	s.sessions.CloseListeners()
 }
 
-// stop closes the shard's logs and journals. It returns nil if a log could not be opened, because
-// only the journal has the state of that log.
+// stop closes the shard's logs and journals. It returns nil if one of the shard's logs could not be
+// opened. The journal must then be kept, because it alone has the state of that log.
 func (s *Shard) stop(t *task.Task) []storage.Closed {
 	// Wait until no task opens or writes a log.
 	s.store.AwaitChanges(t)

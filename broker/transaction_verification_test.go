@@ -38,8 +38,10 @@ func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 	}
 }
 
-// Kafka 4.0 sends markers without a transaction version. With version 2, one at the epoch under
-// verification ends the previous transaction. With older versions it ends this one.
+// Kafka 4.0 sends transaction markers without a transaction version. Suppose one arrives during
+// verification with the epoch being verified. Under transaction version 2 it belongs to the
+// previous transaction, so verification succeeds. Under older versions it ends the current
+// transaction, so verification fails.
 func TestUnversionedMarkerDuringVerification(t *testing.T) {
 	for _, version2 := range []bool{true, false} {
 		n := newTestNode(t, 1)

@@ -19,7 +19,8 @@ const (
 	quotasMax = 100_000
 	// quotaNamesBytesMax limits the total size of entity names, each of which may be 32 KB.
 	quotaNamesBytesMax = 32 << 20
-	// The bits of 2^63 and of 2^31 - 1 as doubles. Positive doubles are ordered as their bits are.
+	// These are the bit patterns of 2^63 and 2^31 - 1 as doubles. Positive doubles compare in the same
+	// order as their bit patterns.
 	longMaxDouble, intMaxDouble = 0x43e0000000000000, 0x41dfffffffc00000
 )
 
@@ -27,8 +28,8 @@ const (
 //
 // Each entity is altered atomically. An invalid entity gets INVALID_REQUEST with Kafka's message,
 // and one that exceeds the quota limit gets POLICY_VIOLATION. A duplicate entity is rejected and
-// appears once in the response. An ip must be an address: host names are not resolved. With
-// validate_only the response is the same, but there are no records.
+// appears once in the response. An "ip" entity must be an IP address: host names are not resolved.
+// With validate_only the response is the same, but there are no records.
 func AlterClientQuotas(v View, _ *kafka.Caller, request *kmsg.AlterClientQuotasRequest) (
 	[]record.Record, *kmsg.AlterClientQuotasResponse) {
 	response := request.ResponseKind().(*kmsg.AlterClientQuotasResponse)
@@ -122,7 +123,7 @@ func (a *quotaAlteration) alter(e quotaEntity, ops []kmsg.AlterClientQuotasReque
 }
 
 // checkQuota validates a record that sets a quota. Removals are not validated, so a host name that
-// Kafka accepted as an ip can still be removed.
+// Kafka accepted as an "ip" entity can still be removed.
 func checkQuota(r *record.ClientQuotaRecord) *fault {
 	const code = kafka.ErrInvalidRequest
 	byAddress := r.Entity[0].Type == quota.IP
@@ -152,7 +153,8 @@ func checkQuota(r *record.ClientQuotaRecord) *fault {
 // quotaEntity is a list of entity parts, sorted by type and with each type at most once.
 type quotaEntity []record.QuotaEntity
 
-// newQuotaEntity keeps the last name of a type that is given twice, as Kafka does.
+// newQuotaEntity builds an entity from a request. If a type is given twice, the last name wins, as
+// in Kafka.
 func newQuotaEntity(parts []kmsg.AlterClientQuotasRequestEntryEntity) (e quotaEntity) {
 	byType := order.NewMap[string, *string](strings.Compare)
 	for _, part := range parts {

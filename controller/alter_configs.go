@@ -261,8 +261,8 @@ func (v View) checkBrokerName(name, what, unexpected string) *fault {
 }
 
 // put adds the record that sets a key, or removes it if value is nil. It omits a record that
-// changes nothing, except for brokers: as in Kafka, that record makes the broker reload the file
-// that the setting names (KAFKA-14136).
+// changes nothing, except for brokers: as in Kafka, rewriting an unchanged setting makes the broker
+// reload the file that it names (KAFKA-14136).
 func (a *alteration) put(name string, value *string) {
 	current, isSet := a.view.Image.Config(a.resource).Get(name)
 	same := value == nil && !isSet || value != nil && isSet && *value == current

@@ -17,13 +17,14 @@ import (
 //   - NOT_CONTROLLER: the leader has newer epochs than this controller (KAFKA-14154);
 //   - FENCED_LEADER_EPOCH, INVALID_REQUEST if the sender is not the leader, INVALID_UPDATE_VERSION;
 //   - INVALID_REQUEST for an invalid ISR;
-//   - INELIGIBLE_REPLICA for a member that is fenced, shutting down, impaired or restarted;
+//   - INELIGIBLE_REPLICA for a member that is fenced, shutting down, restarted, or in a full or
+//     stalled log directory;
 //   - NEW_LEADER_ELECTED: the change succeeded and moved the leadership.
 //
-// A leader that cannot read its log gives up leadership by omitting itself from the ISR. A replica
-// for which MayDisqualify holds disqualifies itself by sending an empty ISR. Apache Kafka has
-// neither request: its brokers report whole log directories. An entry with a LogReport is for
-// unclean recovery.
+// A leader that cannot read its log gives up leadership by omitting itself from the ISR. A
+// non-leader that has lost records sends an empty ISR to stop being a candidate for leader (see
+// MayDisqualify). Both are Odradek extensions: Kafka brokers report only whole log directories as
+// failed. An entry with a LogReport is for unclean recovery.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,

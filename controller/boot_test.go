@@ -31,7 +31,8 @@ func TestBootstrapIsWrittenOnce(t *testing.T) {
 	}
 }
 
-// Only the upgrade of an older Odradek node enables group.version and transaction.version.
+// In an existing log, only an upgrade from Odradek 0.1 enables group.version and
+// transaction.version.
 func TestBootstrapOfAnExistingLog(t *testing.T) {
 	older := &record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 9}
 	for name, c := range map[string]struct {

@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// The features that are finalized here. Other features would make clients use protocols that this
-// broker does not support. Source: KIP-584, KIP-778, KIP-1022.
+// The features that this controller finalizes. Other features would make clients use protocols that
+// this broker does not support. Source: KIP-584, KIP-778, KIP-1022.
 const (
 	// MetadataVersionFeature determines the format of metadata records.
 	MetadataVersionFeature = "metadata.version"
@@ -25,7 +25,8 @@ const (
 	// producer epoch for each transaction (KIP-890). Levels 0 and 1 use the original protocol.
 	TransactionVersionFeature = "transaction.version"
 	TransactionVersionMax     = 2
-	// transactionVersionFrom is the first metadata.version that supports it, 4.0-IV2.
+	// transactionVersionFrom is the first metadata.version that supports transaction.version 2,
+	// 4.0-IV2.
 	transactionVersionFrom = 24
 )
 
@@ -41,8 +42,8 @@ func Features() []record.Feature {
 }
 
 // Bootstrap returns the bootstrap records that the metadata log still lacks. An existing log gets
-// group.version and transaction.version only if this node last ran an Odradek version without them,
-// and gets share.version and streams.version from completeUpgrade. The levels of a cluster that
+// group.version and transaction.version only if this node last ran Odradek 0.1, which lacked them.
+// It gets share.version and streams.version from completeUpgrade. The levels of a cluster that
 // Apache Kafka created are never raised. Only a new log gets firstUsers, so that a deleted user
 // does not reappear.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
@@ -75,7 +76,8 @@ func Bootstrap(img *image.Image, self kafka.BrokerID,
 	return append(records, &record.EndTransactionRecord{})
 }
 
-// predates reports whether a feature is off because an older Odradek broker did not have it.
+// predates reports whether a feature is off only because the broker's last registration is from an
+// Odradek release without that feature.
 func predates(img *image.Image, id kafka.BrokerID, feature string) bool {
 	_, on := img.Feature(feature)
 	b := img.Broker(id)
@@ -96,11 +98,11 @@ func othersSupport(img *image.Image, self kafka.BrokerID, feature string) bool {
 // Registration describes a starting broker.
 type Registration struct {
 	BrokerID kafka.BrokerID
-	// LogDir is its log directory's ID.
+	// LogDir is the ID of the broker's log directory.
 	LogDir record.UUID
 	// LogDirs replaces LogDir on a broker with several log directories. It lists the online ones.
 	LogDirs []record.UUID
-	// Listeners are its listeners, with the ports that are actually bound.
+	// Listeners are the broker's listeners, with the ports that are actually bound.
 	Listeners []config.Listener
 	Rack      *string
 	// Missing lists the partitions that should be in LogDir but are not.
@@ -171,9 +173,9 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 	return records
 }
 
-// directories returns the partition's corrected directory assignment if it was moved or linked into
-// the broker's log directory, and otherwise nil. Without the correction, Kafka would consider the
-// partition lost with its old directory. Metadata without directories is left unchanged.
+// directories returns a corrected directory assignment for a partition that was moved or linked
+// into the broker's log directory, and otherwise nil. Without the correction, Kafka would treat the
+// replica as lost along with its old directory. Metadata without directories is left unchanged.
 func (r *Registration) directories(topic kafka.TopicID, p kafka.Partition,
 	partition *image.Partition) []record.UUID {
 	if r.LogDirs != nil {

@@ -10,8 +10,8 @@ import (
 // registrationBytesMax bounds a registration, whose record has to fit into one metadata batch.
 const registrationBytesMax = 1 << 20
 
-// checkingPeers wraps decisions so that they reject requests that no correct node sends.
-func checkingPeers(decisions []Decision) []Decision {
+// withPeerValidation wraps decisions so that they reject requests that no correct node sends.
+func withPeerValidation(decisions []Decision) []Decision {
 	for i, d := range decisions {
 		decisions[i].Decide = func(v View, caller *kafka.Caller, q kmsg.Request) (
 			[]record.Record, kmsg.Response) {
@@ -31,7 +31,8 @@ func isWellFormed(request kmsg.Request) bool {
 	case *kmsg.ControllerRegistrationRequest:
 		return q.ControllerID >= 0 && len(q.AppendTo(nil)) <= registrationBytesMax
 	case *kmsg.AlterPartitionRequest:
-		// Two changes based on the same state could leave the leader outside the ISR.
+		// Reject duplicate partitions. Two changes based on the same state could leave the leader outside
+		// the ISR.
 		seen := map[kafka.TopicPartition]bool{}
 		for _, topic := range q.Topics {
 			for i := range topic.Partitions {

@@ -10,7 +10,7 @@ import (
 // Decisions lists the APIs that cluster nodes send to the active controller, in addition to those
 // of the package-level Decisions. now returns the current time.
 func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
-	return checkingPeers([]Decision{
+	return withPeerValidation([]Decision{
 		newDecision(AlterPartition, func(r *kmsg.AlterPartitionResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),

@@ -16,8 +16,8 @@ const aclsExaminedMax = 4 * aclsMax
 // DeleteACLs handles a DeleteAcls request, versions 1 to 3.
 //
 // Each filter's result lists the entries that it deletes. A filter fails with INVALID_REQUEST and
-// deletes nothing if it has an unknown value, or takes the request beyond 10,000 matches or
-// aclsExaminedMax. Without an authorizer every filter gets SECURITY_DISABLED.
+// deletes nothing if it has an unknown value, or if the request would then exceed 10,000 matches or
+// aclsExaminedMax scanned entries. Without an authorizer every filter gets SECURITY_DISABLED.
 func DeleteACLs(v View, _ *kafka.Caller,
 	request *kmsg.DeleteACLsRequest) (records []record.Record, response *kmsg.DeleteACLsResponse) {
 	response = request.ResponseKind().(*kmsg.DeleteACLsResponse)

@@ -44,7 +44,8 @@ func DescribeACLs(v View, _ *kafka.Caller,
 	return response
 }
 
-// candidateACLs yields the entries of the filter's pattern if it is exact, and otherwise all.
+// candidateACLs yields the entries that may match a filter: those of its resource pattern if it
+// names exactly one, and otherwise all entries.
 func (v View) candidateACLs(f *acl.Filter) iter.Seq[*image.ACL] {
 	if f.Resource == acl.AnyResource || f.Type < acl.Literal || f.Name == nil {
 		return v.Image.ACLs().From(acl.Entry{})

@@ -37,7 +37,8 @@ func DescribeCluster(v View, caller *kafka.Caller,
 	}
 	response.EndpointType = brokerEndpoints
 	response.ClusterID = v.ClusterID
-	// Every broker forwards to the active controller, which clients may be unable to reach.
+	// Report this node as the controller. Every broker forwards requests to the active controller,
+	// which clients may be unable to reach.
 	response.ControllerID = int32(v.NodeID)
 	if request.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = ClusterOperations

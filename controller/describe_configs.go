@@ -21,8 +21,8 @@ const repeatedConfigBytesMax = 16 << 20
 // DescribeConfigs handles a DescribeConfigs request, versions 0 to 4.
 //
 // For a topic, a group (even a missing one) or this broker it lists all settings, sorted by name.
-// For the broker resource "" it lists the cluster-wide overrides. The broker adds its log level.
-// Client metrics have settings only with telemetry.enable.
+// For the broker resource "" it lists the cluster-wide overrides. For a logger resource, the caller
+// adds the log level. Client metrics have settings only with telemetry.enable.
 //
 // Errors are per resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST
 // for another broker. An unknown resource type fails the whole request with INVALID_REQUEST. As in
@@ -276,8 +276,9 @@ func (d *description) describeExtra(allBrokers bool) {
 	})
 }
 
-// synonyms returns the sources that set any of names, starting at the first that sets name itself.
-// Kafka does not show a value that only a synonym sets.
+// synonyms returns the values set for any of names, in order of precedence, starting at the first
+// value for name itself. It returns nil if only a synonym is set, because Kafka shows nothing in
+// that case.
 func (d *description) synonyms(name string, names []string) []config.Set {
 	sets := d.layers.Find(names...)
 	at := slices.IndexFunc(sets, func(s config.Set) bool { return s.Name == name })

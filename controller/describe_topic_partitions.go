@@ -82,7 +82,7 @@ type topicPage struct {
 	firstPartition kafka.Partition
 	// remaining is how many partitions still fit.
 	remaining int
-	// visible reports whether the caller may describe a topic. Others are skipped.
+	// visible reports whether the caller may describe a topic. Other topics are skipped.
 	visible func(name string) bool
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // A partition whose ISR is smaller than min.insync.replicas rejects writes with acks=all. A replica
-// that leaves the ISR then has every acknowledged record, and may lead if the others are lost. It
-// joins the eligible leader replicas (ELR).
+// that leaves the ISR at that point therefore has every acknowledged record, and may lead if the
+// others are lost. It joins the eligible leader replicas (ELR).
 //
 //	                      leader   ISR       ELR           replicas 1,2,3, min.insync.replicas 2
 //	2 falls behind        1        1,3
@@ -25,7 +25,7 @@ import (
 const (
 	// EligibleFeature at level 1 makes the controller maintain the ELR.
 	EligibleFeature = "eligible.leader.replicas.version"
-	// eligibleFrom is the first metadata.version that supports it, 4.0-IV1.
+	// eligibleFrom is the first metadata.version that supports the ELR, 4.0-IV1.
 	eligibleFrom = 23
 	// DurableFeature is registered by a broker that flushes records before acknowledging them, and so
 	// stays in the ELR after a crash. It is never finalized.
@@ -37,15 +37,16 @@ func ClusterFeatures() []record.Feature {
 	return append([]record.Feature{{Name: EligibleFeature, Min: 0, Max: 1}}, Features()...)
 }
 
-// BootstrapCluster enables the ELR, after Bootstrap, in a new cluster and in one that grows from a
-// standalone node. Once a broker has registered the feature, an operator may have turned it off.
+// BootstrapCluster returns the record that enables the ELR in a new cluster, or in a cluster that
+// grows from a standalone node. Call it after Bootstrap. It returns nil if any broker has already
+// registered the feature, because an operator may then have disabled it on purpose.
 func BootstrapCluster(img *image.Image) []record.Record {
 	level, known := img.Feature(MetadataVersionFeature)
 	if _, on := img.Feature(EligibleFeature); on || known && level < ownMetadataFrom {
 		return nil
 	}
 	for range img.Controllers() {
-		return nil // it has been a cluster before, possibly of Apache Kafka
+		return nil // an existing cluster, possibly created by Apache Kafka
 	}
 	for b := range img.Brokers() {
 		if (View{Image: img}).hasFeature(b.ID, EligibleFeature) {
@@ -136,8 +137,8 @@ func MayDisqualify(p *image.Partition, id kafka.BrokerID) bool {
 		(slices.Contains(p.ELR, id) || slices.Equal(p.ISR, []kafka.BrokerID{id}))
 }
 
-// SettleEligible returns the records that remove unneeded ELR members, for which leaders would
-// otherwise keep waiting. It is needed after min.insync.replicas or the feature changes, or a
+// SettleEligible returns the records that remove unneeded ELR members, which would otherwise hold
+// back the high watermark. Call it after min.insync.replicas or the ELR feature changes, or after a
 // broker is unregistered.
 func (v View) SettleEligible() (records []record.Record) {
 	for topic := range v.Image.Topics() {

@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Without an error response, a controller change would close the client's connection.
+// Every API needs an error response. Otherwise a controller failover would close the client's
+// connection.
 func TestEveryDecisionHasAnErrorResponse(t *testing.T) {
 	for _, decision := range controller.Decisions() {
 		request := kmsg.RequestForKey(decision.Key)

@@ -21,8 +21,8 @@ func (a *alteration) checkGroupConfig(result *image.Config) *fault {
 		return faultf(kafka.ErrInvalidRequest, "The group name must be valid UTF-8 of at most %d bytes.",
 			configValueBytesMax)
 	}
-	// Only the keys that the request sets must be known: a directory from Kafka may hold settings of a
-	// newer version.
+	// Check only the keys that the request sets. A log directory from a newer Kafka version may hold
+	// settings that are unknown here.
 	for _, entry := range a.records {
 		change := entry.(*record.ConfigRecord)
 		if change.Value == nil {

@@ -45,11 +45,12 @@ func isGroupFeature(name string) bool {
 	return name == ShareVersionFeature || name == StreamsVersionFeature
 }
 
-// completeUpgrade enables the share and streams features if a registration replaces the last one
-// that lacked them. previous holds the features of the replaced registration.
+// completeUpgrade returns the records that enable the share and streams features when the last node
+// without support for them registers again with it. previous holds the features of that node's old
+// registration.
 //
-// Snapshots do not distinguish a disabled feature from one that was never enabled. Acting only on
-// this transition therefore keeps a feature off that an operator has disabled.
+// Snapshots do not distinguish a disabled feature from one that was never enabled. Enabling
+// features only at this transition ensures that a feature disabled by an operator stays off.
 func (v View) completeUpgrade(previous []record.Feature,
 	registration record.Record) (records []record.Record) {
 	for _, name := range []string{ShareVersionFeature, StreamsVersionFeature} {
@@ -64,8 +65,9 @@ func (v View) completeUpgrade(previous []record.Feature,
 	return records
 }
 
-// comesFromKafka reports whether the metadata shows that Apache Kafka has run the cluster: by an
-// older metadata.version, or by a node that registered both as a broker and as a controller.
+// comesFromKafka reports whether Apache Kafka has run the cluster. The evidence is a
+// metadata.version below ownMetadataFrom, or a node that registered both as a broker and as a
+// controller.
 func comesFromKafka(img *image.Image) bool {
 	for c := range img.Controllers() {
 		if img.Broker(c.ControllerID) != nil {

@@ -22,7 +22,8 @@ func alter(kind kmsg.ConfigResourceType, resource, name, value string,
 	return request
 }
 
-// Each spelling of the node ID would be a separate resource, with its own settings in the metadata.
+// The node ID must be in canonical form. Otherwise each spelling would be a separate resource, with
+// its own settings in the metadata.
 func TestBrokerResourceNameIsCanonical(t *testing.T) {
 	n := newNode(t)
 	for name, want := range map[string]kafka.ErrorCode{
@@ -120,7 +121,8 @@ func TestListsAreChangedItemByItem(t *testing.T) {
 	}
 }
 
-// The directory of partition 100000 might be impossible to create, on every startup.
+// A topic is limited to 100,000 partitions. The directory name of partition 100000 might be too
+// long to create, which would fail every startup.
 func TestPartitionsPerTopicLimit(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "t", 1)

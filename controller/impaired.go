@@ -11,12 +11,14 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// A broker reports its full and stalled directories in its heartbeats, and a replica in one of them
-// is impaired. Its partition gets a healthy leader, and it leaves the ISR so that writes do not
-// wait for it. Nothing changes unless the ISR has a healthy member: the impaired replica may still
-// serve reads and deletions. A broker that cannot apply metadata requests to be fenced.
+// A broker reports its full and stalled log directories in its heartbeats. A replica in such a
+// directory is called impaired. Its partition gets a healthy leader, and the replica leaves the ISR
+// so that writes do not wait for it. Nothing changes unless the ISR has a healthy member, because
+// the impaired replica may still serve reads and deletions. A broker that cannot apply metadata
+// requests to be fenced.
 
-// diskFullTag is an empty tagged field of BrokerHeartbeat. Older versions have no dirstate.Report.
+// diskFullTag is an empty tagged field of BrokerHeartbeat that reports a full disk. Odradek 0.3
+// uses it because it has no dirstate.Report.
 const diskFullTag = 10_000
 
 // ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
@@ -52,13 +54,13 @@ func (s *Sessions) IsFull(id kafka.BrokerID) bool {
 	return s.Impaired(id).Of(dirstate.AllDirs)&dirstate.Full != 0
 }
 
-// brokerState returns the impairment of all replicas of a broker. s may be nil.
+// brokerState returns the state that affects all replicas of a broker. s may be nil.
 func (s *Sessions) brokerState(id kafka.BrokerID) dirstate.State {
 	report := s.Impaired(id)
 	return report.Of(dirstate.AllDirs) | report.Of(dirstate.Node)
 }
 
-// stateOf returns the impairment of a replica. s may be nil.
+// stateOf returns the directory state of a replica, which is 0 if it is healthy. s may be nil.
 func (s *Sessions) stateOf(p *image.Partition, id kafka.BrokerID) dirstate.State {
 	report := s.Impaired(id)
 	if report == nil {
@@ -74,9 +76,9 @@ func (s *Sessions) hasReported(id kafka.BrokerID) bool {
 	return known
 }
 
-// isLastResort reports whether a broker cannot apply metadata, and neither can any other active
-// one. Fencing it would move nothing.
-func (s *Sessions) isLastResort(img *image.Image, id kafka.BrokerID) bool {
+// noBrokerAppliesMetadata reports whether a broker cannot apply metadata and no other active broker
+// can either. Fencing it would not help, because no healthy broker could take over its partitions.
+func (s *Sessions) noBrokerAppliesMetadata(img *image.Image, id kafka.BrokerID) bool {
 	for b := range img.Brokers() {
 		if b.Active() && s.Impaired(b.ID).Of(dirstate.Node) == 0 {
 			return false
@@ -115,9 +117,9 @@ func (c *partitionChange) isImpaired(id kafka.BrokerID) bool {
 	return c.view.Sessions.stateOf(c.old, id) != 0
 }
 
-// dropImpaired removes impaired replicas from the ISR, except for those to keep. Records of an
-// internal topic may use the reserved space, so a replica that is only full stays if
-// min.insync.replicas needs it.
+// dropImpaired removes impaired replicas from the ISR, except those in keep. An internal topic can
+// still write to the reserved space of a full disk, so its full (but not stalled) replicas stay if
+// min.insync.replicas needs them.
 func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 	drop := func(reason dirstate.State, needed func() bool) {
 		for _, id := range c.isr {
@@ -149,7 +151,7 @@ func (c *partitionChange) rejectsImpairedJoiners() bool {
 		len(c.isr) < requested && len(c.isr) == len(c.old.ISR) && !slices.ContainsFunc(c.isr, joins)
 }
 
-// avoidsImpaired reports whether a replica's directory keeps this change from electing it.
+// avoidsImpaired reports whether this change must not elect a replica because it is impaired.
 func (c *partitionChange) avoidsImpaired(id kafka.BrokerID) bool {
 	replacesLeader := c.preferred && c.old.Leader != kafka.NoBroker && id != c.old.Leader
 	return (c.needsHealthy || replacesLeader) && c.isImpaired(id)

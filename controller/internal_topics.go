@@ -70,9 +70,10 @@ func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.UncleanLeaderElection, "false"})
 }
 
-// coordinatorReplicas returns the replication factor of a coordinator's topic, whose creation the
-// first client triggers. Configured voters count even before they register, and clients retry until
-// they have. Otherwise the topic would permanently have too few replicas.
+// coordinatorReplicas returns the replication factor of a coordinator's topic. The first client
+// triggers its creation, possibly before all nodes have registered. Configured voters therefore
+// count as brokers, and clients retry until they have registered. Otherwise the topic would
+// permanently have too few replicas.
 func (v View) coordinatorReplicas(setting string) int16 {
 	return v.replicationFactor(setting, v.Layers().StaticVoterCount())
 }

@@ -33,8 +33,9 @@ func RunsKafka(img *image.Image, id kafka.BrokerID) bool {
 	return c != nil && registeredByKafka(c.Features)
 }
 
-// registeredByKafka recognizes Apache Kafka by its features. An Odradek node without a feature of
-// its own is standalone and lacks kraft.version, or is older and lacks share.version.
+// registeredByKafka reports whether a registration's features are those of Apache Kafka. Most
+// Odradek nodes register a feature with OwnFeaturePrefix. The exceptions also differ from Kafka: a
+// standalone node lacks kraft.version, and Odradek 0.2 and earlier lack share.version.
 func registeredByKafka(features []record.Feature) bool {
 	newest := rangeOf(features, MetadataVersionFeature).Max
 	if newest == 0 || slices.ContainsFunc(features,

@@ -49,7 +49,8 @@ func TestSessionTimeoutDependsOnTheBroker(t *testing.T) {
 	}
 }
 
-// The log is idle after the failover, and Kafka waits five minutes for permission to shut down.
+// A new controller completes a controlled shutdown even if the log is idle after the failover.
+// Otherwise the Kafka broker would wait five minutes for permission to exit.
 func TestANewControllerCompletesTheShutdownOfAKafkaBroker(t *testing.T) {
 	v := View{Image: image.Empty(), Next: 10}.with([]record.Record{
 		&record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1},

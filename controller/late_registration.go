@@ -9,8 +9,10 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A request that a process sent before it died can arrive after its successor has registered. It
-// has the same log directories, so it would replace that registration and halt the running broker.
+// A broker process can crash after sending its registration, and the request can arrive after the
+// restarted process has registered. The late request has the same log directories, so it would
+// replace the new registration and halt the running broker. The controller therefore rejects
+// incarnation IDs that were already replaced.
 
 // replacedMax is how many replaced incarnations of a broker the controller remembers.
 const replacedMax = 16
@@ -26,7 +28,8 @@ func (s *Sessions) register(now kafka.Instant, v View, q *kmsg.BrokerRegistratio
 	[]record.Record, *kmsg.BrokerRegistrationResponse) {
 	id := kafka.BrokerID(q.BrokerID)
 	before, replaced := v.Image.Broker(id), s.replaced[id]
-	// The rejection ends with the session, because an old copy of a disk may repeat an incarnation.
+	// Reject a replaced incarnation only until the session expires, because a broker restored from an
+	// old copy of its disk may reuse an incarnation ID.
 	if before != nil && before.IncarnationID != q.IncarnationID &&
 		slices.Contains(replaced.ids, q.IncarnationID) &&
 		(s.Live(now, id) || now.Since(replaced.at) < s.timeout) {

@@ -28,9 +28,10 @@ const (
 	configuredGroupsMax = 100_000
 	// configuredNamesBytesMax limits the total size of their names, each of which may be 32 KB.
 	configuredNamesBytesMax = 32 << 20
-	// settingsMax exceeds the number of known settings of any resource. A topic or group with that
-	// many must have an unknown one and is rejected, so further settings need no check. A broker may
-	// have unknown settings, and is rejected when it reaches this number.
+	// settingsMax limits the settings of one resource, and exceeds the number of known settings of any
+	// type. A topic or group that reaches it must have an unknown setting, so it is rejected without
+	// collecting the rest. A broker may have unknown settings, and is rejected when it reaches the
+	// limit.
 	settingsMax = 1000
 	// configValueBytesMax is the longest value that the metadata log can store. A request cannot
 	// contain a longer one, but can build one by appending to a list.

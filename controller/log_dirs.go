@@ -11,9 +11,9 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// The metadata has each broker's online log directories and each replica's directory. A replica in
-// any other directory is offline: it is never elected, and is in neither the ISR nor the ELR unless
-// it is the last one with all committed records. Source: KIP-858, KIP-1066.
+// The metadata records each broker's online log directories and each replica's directory. A replica
+// whose directory is not online is offline. It is never elected, and it leaves the ISR and the ELR
+// unless it is the last replica with all committed records. Source: KIP-858, KIP-1066.
 const (
 	// LogDirsFeature is registered by a broker with several log directories. It is never finalized.
 	LogDirsFeature = OwnFeaturePrefix + "log.dirs"
@@ -44,8 +44,8 @@ func isCordoned(b *image.Broker) bool {
 		func(dir record.UUID) bool { return !slices.Contains(b.CordonedLogDirs, dir) })
 }
 
-// isSingleDir reports whether features are those of an Odradek broker with one log directory. It
-// has no offline replicas, and may be too old to send AssignReplicasToDirs.
+// isSingleDir reports whether features are those of an Odradek broker with one log directory. Such
+// a broker has no offline replicas, and before 0.3 it cannot send AssignReplicasToDirs.
 func isSingleDir(features []record.Feature) bool {
 	return rangeOf(features, LogDirsFeature).Max == 0 && slices.ContainsFunc(features,
 		func(f record.Feature) bool { return strings.HasPrefix(f.Name, OwnFeaturePrefix) })
@@ -65,9 +65,10 @@ func hasAnyDir(b *image.Broker, dirs []record.UUID) bool {
 		func(dir record.UUID) bool { return slices.Contains(b.LogDirs, dir) })
 }
 
-// registerDirs returns the partition changes for a broker that registers without directories that
-// held replicas. A broker that may have other, failed directories chooses their new directories
-// itself: recreating the replicas of a failed disk could fill the remaining ones.
+// registerDirs returns the partition changes for a registering broker that no longer has some
+// directories that held replicas. If its only disk was replaced, the replicas move to the new
+// directory. Otherwise they go offline until the broker assigns them, because recreating the
+// replicas of a failed disk could fill the remaining disks.
 func (v View) registerDirs(r *record.RegisterBrokerRecord) []record.Record {
 	replaced := !hasAnyDir(v.Image.Broker(r.BrokerID), r.LogDirs)
 	if len(r.LogDirs) == 1 && (replaced || isSingleDir(r.Features)) {
@@ -76,7 +77,8 @@ func (v View) registerDirs(r *record.RegisterBrokerRecord) []record.Record {
 	return v.excludeOffline(&image.Broker{ID: r.BrokerID, LogDirs: r.LogDirs})
 }
 
-// excludeOffline returns the changes for the replicas that are outside a broker's directories.
+// excludeOffline returns the changes that remove a broker's offline replicas from leadership, the
+// ISR and the ELR.
 func (v View) excludeOffline(b *image.Broker) (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {
@@ -129,12 +131,13 @@ func (v View) heartbeatWithDirs(s *Sessions, now kafka.Instant, q *kmsg.BrokerHe
 	if change == nil {
 		return v.Heartbeat(s, now, q)
 	}
-	if change.LogDirs != nil && len(change.LogDirs) == 0 { // a record cannot express this
+	if change.LogDirs != nil && len(change.LogDirs) == 0 { // a record cannot remove the last directory
 		fenced := *q
 		fenced.WantFence = true
 		return v.Heartbeat(s, now, &fenced)
 	}
-	// The broker's record comes last: if only some are committed, the next heartbeat adds the rest.
+	// The broker's record comes last. If only some records are committed, the next heartbeat then
+	// produces the rest.
 	records := append(v.excludeOffline(&image.Broker{ID: change.BrokerID, LogDirs: change.LogDirs}),
 		change)
 	next := v.with(records)

@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// withTwoDirs gives broker N the directories 10N, which has its replica, and 11N.
+// withTwoDirs gives broker N two log directories: 100+N, which holds its replica, and 110+N.
 func withTwoDirs(t *testing.T) *threeBrokers {
 	c := withEligible(t)
 	c.apply(&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax})
@@ -35,7 +35,8 @@ func numberedDirs(numbers ...byte) [][16]byte {
 	return dirs
 }
 
-// reportDirs sends an ordinary heartbeat, and then one that must not take the fast path.
+// reportDirs sends an ordinary heartbeat, and then a heartbeat with offline and cordoned
+// directories. Sessions.Renew must not handle the second if it changes anything.
 func (c *threeBrokers) reportDirs(id byte, offline, cordoned [][16]byte) {
 	s := NewSessions(0, time.Second, c.view.Image)
 	q := &kmsg.BrokerHeartbeatRequest{BrokerID: int32(id), BrokerEpoch: int64(id)}

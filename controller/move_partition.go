@@ -22,7 +22,7 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 	c := v.changeOf(topic, id, p)
 	c.adding, c.removing = nil, nil
 	original := originalReplicas(p)
-	original = append(original, lastHolders(p, slices.Concat(replicas, original))...)
+	original = append(original, lastCompleteReplicas(p, slices.Concat(replicas, original))...)
 	for _, next := range replicas {
 		if !slices.Contains(original, next) {
 			c.adding = append(c.adding, next)
@@ -46,10 +46,10 @@ func originalReplicas(p *image.Partition) []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
 }
 
-// lastHolders returns the replicas that have all committed records, unless one of them is in stay.
-// That happens if an earlier reassignment added them and the others fell behind. They are removed
-// only after another replica has joined the ISR.
-func lastHolders(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
+// lastCompleteReplicas returns the replicas that have all committed records, or nil if one of them
+// is in stay. It is non-nil if an earlier reassignment added them and the other replicas then fell
+// behind. They must not be removed until another replica has joined the ISR.
+func lastCompleteReplicas(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
 	holders := p.ISR
 	if len(holders) == 0 { // Apache Kafka can leave the ISR empty
 		holders = slices.Concat(p.ELR, p.LastKnownELR)

@@ -21,7 +21,8 @@ type MutationQuota struct {
 	Throttle time.Duration
 }
 
-// NewMutationQuota charges the partitions that a request creates or deletes to a bucket.
+// NewMutationQuota returns a quota that charges b for the partitions that a request creates or
+// deletes.
 func NewMutationQuota(b *quota.Bucket, now kafka.Instant, request kmsg.Request) *MutationQuota {
 	m := &MutationQuota{bucket: b, now: now}
 	switch q := request.(type) {

@@ -14,8 +14,8 @@ import (
 //	complete the reassignment if possible -> leader -> leader epoch -> ISR -> ELR
 //
 // Every record that names a leader bumps the leader epoch, even if the leader is the same. The last
-// ISR member stays in the ISR, even without a leader, because only ELR members also have all
-// committed records. Source: Kafka, PartitionChangeBuilder.
+// ISR member stays in the ISR, even without a leader, because replicas outside the ISR and the ELR
+// may lack committed records. Source: Kafka, PartitionChangeBuilder.
 type partitionChange struct {
 	view  View
 	topic kafka.TopicID
@@ -23,7 +23,7 @@ type partitionChange struct {
 	old   *image.Partition
 	// isr and replicas are the target ISR and replica set.
 	isr, replicas []kafka.BrokerID
-	// gone is a broker that must not lead although the image does not show that yet, or NoBroker.
+	// gone is a broker that must not lead, although the image still shows it as active, or NoBroker.
 	gone kafka.BrokerID
 	// disqualified is a broker that has lost records and must not be in the ELR, or NoBroker.
 	disqualified kafka.BrokerID
@@ -162,7 +162,7 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 		inSync = c.old.ELR
 		if len(inSync) == 0 && len(c.old.LastKnownELR) == 1 &&
 			!c.view.hasFeature(c.old.LastKnownELR[0], RecoveryFeature) {
-			inSync = c.old.LastKnownELR // it cannot take part in unclean recovery
+			inSync = c.old.LastKnownELR // this broker does not support unclean recovery
 		}
 	}
 	can := func(id kafka.BrokerID) bool { return slices.Contains(inSync, id) && c.mayLead(id) }

@@ -93,7 +93,7 @@ func (c *threeBrokers) state() string {
 
 // The test follows a partition as its brokers are fenced and unfenced. As in Kafka, every change
 // bumps the partition epoch, and a record that names a leader bumps the leader epoch.
-func TestPartitionOutlivesItsBrokers(t *testing.T) {
+func TestFencingAndUnfencingBumpEpochs(t *testing.T) {
 	c := newThreeBrokers(t)
 	fence := func(id kafka.BrokerID) func() { return func() { c.apply(c.view.Fence(id)...) } }
 	unfence := func(id kafka.BrokerID) func() {

@@ -32,7 +32,8 @@ type rack struct {
 	nextFenced int
 }
 
-// newPlacer treats a broker without a healthy directory like a fenced one.
+// newPlacer returns a placer for the current brokers. It treats a broker without a healthy log
+// directory as fenced.
 func newPlacer(v View) *placer {
 	p, random, placeable := &placer{}, v.Random, v.placeable()
 	for broker := range v.Image.Brokers() {

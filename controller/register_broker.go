@@ -14,9 +14,9 @@ import (
 // cluster sends at startup. The broker stays fenced until its heartbeats show that it has caught up
 // with the metadata. live is set if its previous incarnation may still be running.
 //   - INCONSISTENT_CLUSTER_ID;
-//   - DUPLICATE_BROKER_REGISTRATION: another process with the same ID has a live session. A process
-//     that shares a log directory with it is its successor, because only one can open the
-//     directory;
+//   - DUPLICATE_BROKER_REGISTRATION: another process with the same ID has a live session. This does
+//     not apply if both have a log directory in common: only one process can open a directory, so
+//     the earlier one must have exited;
 //   - INVALID_REGISTRATION: the log directories are invalid or belong to another broker;
 //   - UNSUPPORTED_VERSION: the broker does not support a finalized feature level.
 //
@@ -89,8 +89,9 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 				return f.Name == feature.Name && f.MinSupportedVersion <= level &&
 					level <= f.MaxSupportedVersion
 			})
-		// A broker without share and streams groups preserves their records. Admitting it allows a
-		// downgrade, and a restart during the upgrade of a cluster in which Kafka enabled them.
+		// Admit a broker without share and streams groups, since it preserves their records. This allows
+		// a downgrade, and lets such a broker restart during the upgrade of a cluster in which Kafka
+		// enabled those features.
 		if finalized && !known && !isGroupFeature(feature.Name) {
 			return kafka.ErrUnsupportedVersion
 		}
@@ -99,9 +100,9 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 }
 
 // moveDirectories returns the changes for a broker that registers with a new log directory because
-// its disk was replaced. Its replicas are empty, and leave the ISR until they catch up. If it is
-// the last ISR member and the ELR is empty, it stays in the ISR with the lost directory, so it
-// cannot lead.
+// its disk was replaced. Its replicas are empty, and leave the ISR until they catch up. If a
+// replica is the last ISR member and the ELR is empty, it stays in the ISR but keeps the lost
+// directory's ID, so it cannot lead.
 func (v View) moveDirectories(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {

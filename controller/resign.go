@@ -10,8 +10,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// resigns reports whether a follower announces that it will delete its corrupt log: it sends an
-// empty ISR with the recovery state RECOVERING. Another broker must be the leader.
+// resigns reports whether a request announces that a follower will delete its corrupt log. Such a
+// request has an empty ISR and the recovery state RECOVERING. Another broker must be the leader.
 func resigns(from kafka.BrokerID, p *image.Partition,
 	proposed *kmsg.AlterPartitionRequestTopicPartition) bool {
 	return len(proposed.NewISR)+len(proposed.NewEpochISR) == 0 &&

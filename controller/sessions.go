@@ -19,7 +19,7 @@ type Sessions struct {
 	// slowTimeout replaces timeout for brokers with a long heartbeat interval.
 	slowTimeout time.Duration
 	brokers     []session
-	// These change only within a decision, so another decision may read them on a worker thread.
+	// These maps change only within a decision, so another decision may read them on a worker thread.
 	reports    map[kafka.BrokerID]dirstate.Report
 	recoveries map[kafka.TopicPartition]*recovery
 	replaced   map[kafka.BrokerID]replacedIncarnations
@@ -42,10 +42,11 @@ type session struct {
 	shutdownOffset kafka.Offset
 }
 
-// NewSessions gives each unfenced broker half a session timeout. Without a session, a broker that
-// died while there was no controller would lead forever (KAFKA-18138). Half is enough: live brokers
-// contact a new controller at once, and a silent one may be the previous controller, whose timeout
-// the cluster has already waited for. A broker with slow heartbeats gets a full session timeout.
+// NewSessions returns the sessions of a new active controller. Each unfenced broker starts with
+// half a session timeout, or a full one if its heartbeats are slow. Without a session, a broker
+// that crashed while there was no controller would lead forever (KAFKA-18138). Half is enough,
+// because live brokers contact a new controller at once. A silent broker may be the previous
+// controller, and the cluster has then already waited for it to time out.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
 	s := &Sessions{timeout: timeout, slowTimeout: timeout,
 		reports:    map[kafka.BrokerID]dirstate.Report{},
@@ -151,7 +152,7 @@ func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
 		return other.silent && b != nil && b.Epoch == other.epoch && !b.Fenced
 	})
 	if defers {
-		own.lastContact = now // the silent broker must expire first
+		own.lastContact = now // so that the silent broker expires before this one
 	}
 	return defers
 }
@@ -194,7 +195,7 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 	case b.Fenced && !request.WantFence && response.IsCaughtUp:
 		response.IsFenced = false
 		return v.unfence(b), response
-	case !b.Fenced && request.WantFence && !s.isLastResort(v.Image, b.ID):
+	case !b.Fenced && request.WantFence && !s.noBrokerAppliesMetadata(v.Image, b.ID):
 		response.IsFenced = true
 		return v.Fence(b.ID), response
 	case !b.Fenced && request.WantShutdown && !b.InControlledShutdown:
@@ -203,11 +204,13 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 			BrokerEpoch: b.Epoch, InControlledShutdown: record.Set}), response
 	case b.InControlledShutdown:
 		if session.shutdownOffset == kafka.NoOffset {
-			// the previous controller started the shutdown, and the log may be idle
+			// The previous controller started the shutdown. Use the last offset, because the log may be
+			// idle.
 			session.shutdownOffset = v.Next - 1
 		}
 		response.ShouldShutdown = !v.leads(b.ID) && s.allApplied(v.Image, session.shutdownOffset)
-		// The probe misses a JVM that is slow to exit, and a Kafka controller has no probe.
+		// Fence the broker now, because its exit may go undetected. Odradek's check for exited brokers
+		// misses a JVM that is slow to exit, and a Kafka controller has no such check.
 		if response.ShouldShutdown && (RunsKafka(v.Image, b.ID) || v.hasKafkaVoter()) {
 			response.IsFenced = true
 			return v.Fence(b.ID), response

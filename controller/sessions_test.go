@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/image"
 )
 
-func TestOnlyAHeartbeatThatChangesNothingIsRenewed(t *testing.T) {
+func TestRenewHandlesOnlyUnchangedHeartbeats(t *testing.T) {
 	type request = kmsg.BrokerHeartbeatRequest
 	view := newThreeBrokers(t).view
 	active, fenced := view.Image, view.with(view.Fence(1)).Image

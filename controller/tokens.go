@@ -26,7 +26,7 @@ const (
 	// can create tokens, and a lookup by HMAC scans them all.
 	tokensMax             = 20_000
 	tokensPerRequesterMax = 5_000
-	// tokenNamesBytesMax bounds the names in one token, for the same reason.
+	// tokenNamesBytesMax limits the total size of the principal names in one token.
 	tokenNamesBytesMax = 8 << 10
 	// expiredPerRequestMax limits the expired tokens that each token creation removes.
 	expiredPerRequestMax = 100

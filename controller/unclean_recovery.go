@@ -14,12 +14,13 @@ import (
 )
 
 // When the last member of the ISR and the ELR restarts uncleanly, no replica is known to have all
-// committed records. LastKnownELR names that last candidate. Every replica then reports its log
-// until there is a leader, and the controller elects the most complete one. It always waits for
-// the last candidate, and for the other replicas up to RecoveryTimeout.
+// committed records. That member is called the last candidate, and LastKnownELR names it. Every
+// replica then keeps reporting its log until there is a leader, and the controller elects the
+// replica with the most complete log. It always waits for the last candidate, and for the other
+// replicas up to RecoveryTimeout.
 //
-// Replicas outside the ISR and the ELR also report for any other partition without a leader, so
-// that an unclean election does not prefer an empty log to a complete one.
+// Whenever a partition has no leader, replicas outside the ISR and the ELR report their logs too,
+// so that an unclean election does not prefer an empty log to a complete one.
 //
 // Source: KIP-966, "Unclean Recovery". Apache Kafka 4.3 elects the last candidate instead.
 
@@ -78,8 +79,8 @@ type recovery struct {
 
 type replicaReport struct {
 	LogReport
-	broker  kafka.BrokerID
-	process kafka.BrokerEpoch
+	broker      kafka.BrokerID
+	brokerEpoch kafka.BrokerEpoch
 }
 
 // recoverPartition stores a report, and returns the election once enough replicas have reported.
@@ -103,9 +104,9 @@ func (c *partitionChange) recoverPartition(from kafka.BrokerID,
 	for _, replica := range c.replicas {
 		got, reported := c.reportOf(replica)
 		if slices.Contains(c.old.LastKnownELR, replica) && (!reported || got.End < 0) {
-			return nil // it may have the only copy of some records
+			return nil // the last candidate may have the only copy of some records
 		}
-		// A broker of an older version never reports.
+		// A broker without RecoveryFeature (Kafka, or Odradek before 0.3) never reports.
 		expected := v.Image.Broker(replica) == nil || v.hasFeature(replica, RecoveryFeature)
 		if !reported && expected && v.Now < r.deadline {
 			return nil
@@ -127,11 +128,11 @@ func (c *partitionChange) reportOf(id kafka.BrokerID) (replicaReport, bool) {
 		return replicaReport{}, false
 	}
 	report, found := r.reports[id]
-	return report, found && report.process == c.view.Image.Broker(id).Epoch
+	return report, found && report.brokerEpoch == c.view.Image.Broker(id).Epoch
 }
 
-// bestUnclean returns the replica for an unclean election, or NoBroker. One that has not reported
-// may have records, so it ranks above an empty or missing log.
+// bestUnclean returns the replica for an unclean election, or NoBroker. A replica that has not
+// reported may have records, so it ranks above a replica with an empty or missing log.
 func (c *partitionChange) bestUnclean() kafka.BrokerID {
 	best := c.mostComplete()
 	if r, ok := c.reportOf(best); ok && (r.Start < r.End || NeedsRecovery(c.old)) {
@@ -161,16 +162,17 @@ func (c *partitionChange) mostComplete() kafka.BrokerID {
 	if len(reports) == 0 {
 		return kafka.NoBroker
 	}
-	// A crash only shortens the last candidate's log, so records that conflict with it were never
-	// committed, even if their epoch is higher. That does not hold for an old copy of a disk, which
-	// is what an unclean restart of a durable broker means.
+	// A crash only shortens the last candidate's log, so records that conflict with that log were
+	// never committed, even if their epoch is higher. This does not apply to a broker with
+	// DurableFeature. Its unclean restart means that it runs on an old copy of its disk.
 	if last := reports[0]; slices.Contains(c.old.LastKnownELR, last.broker) &&
 		last.Start < last.End && !c.view.hasFeature(last.broker, DurableFeature) {
 		reports = slices.DeleteFunc(reports, func(r replicaReport) bool {
 			return r.LastEpoch > last.LastEpoch && r.EpochStart < last.End
 		})
 	}
-	// An empty log has no epoch, and is no worse than one that has only deleted records.
+	// Ignore the epoch of a log whose records have all been deleted elsewhere, so that it does not
+	// outrank an empty log, which has no epoch.
 	epoch := func(r replicaReport) kafka.LeaderEpoch {
 		if r.End <= deleted {
 			return kafka.NoLeaderEpoch

@@ -15,7 +15,7 @@ import (
 // leaves every ISR and ELR. Source: KIP-966.
 const (
 	// UncleanEpoch is the PreviousBrokerEpoch of a broker that knows it may have lost records. No
-	// registration has it: the first record of the metadata log is a leader change.
+	// registration has epoch 0, because the first record of the metadata log is a leader change.
 	UncleanEpoch kafka.BrokerEpoch = 0
 	// RecoveryFeature is registered by a broker that sends PreviousBrokerEpoch and takes part in
 	// unclean recovery. It is never finalized.
@@ -30,11 +30,13 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 	case before == nil:
 		return previous == UncleanEpoch
 	case previous < 0:
-		// Older versions neither store nor send the epoch. The flush policy that counts is that of
-		// the previous process, but Apache Kafka does not replay its journal.
+		// The broker sent no epoch, as Odradek before 0.3 never does. The restart is clean if the
+		// previous process had DurableFeature, unless the new process is Apache Kafka, which does not
+		// replay Odradek's journal.
 		return !v.hasFeature(id, DurableFeature) || registeredByKafka(featuresOf(request))
 	}
-	// The directory is newer than the metadata after the loss of a majority of the voters.
+	// A higher epoch is clean too. The log directory can be newer than the metadata after a majority
+	// of the voters was lost.
 	return previous < before.Epoch
 }
 

@@ -21,7 +21,7 @@ func (c *threeBrokers) registerWith(id kafka.BrokerID, features ...string) {
 	c.apply(r)
 }
 
-func TestWhichRestartsAreUnclean(t *testing.T) {
+func TestRestartsUncleanly(t *testing.T) {
 	const durable, background, unregistered = 2, 3, 9
 	c := withEligible(t, durable)
 	for name, test := range map[string]struct {
@@ -53,7 +53,7 @@ func inRecovery(t *testing.T, features ...string) *threeBrokers {
 	c.apply(&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax})
 	c.view.Sessions = NewSessions(0, 0, c.view.Image)
 	c.registerWith(1, features...)
-	c.registerWith(2, RecoveryFeature) // broker 3 is of an older version
+	c.registerWith(2, RecoveryFeature) // broker 3 lacks RecoveryFeature
 	c.setISR(1)
 	c.do("ends", 1)
 	c.apply(c.view.excludeUnclean(1, c.view.Image.Broker(1).LogDirs)...)
@@ -95,7 +95,7 @@ func TestUncleanRecoveryComparesLogs(t *testing.T) {
 	}
 }
 
-func TestLastCandidateOfAnOlderVersionIsElected(t *testing.T) {
+func TestLastCandidateWithoutRecoveryFeatureIsElected(t *testing.T) {
 	if c := inRecovery(t); c.partition().Leader != 1 {
 		t.Error(c.state())
 	}
@@ -111,7 +111,7 @@ func TestClusterGrownFromOneNodeGetsTheELR(t *testing.T) {
 	}
 }
 
-func TestFullCoordinatorHandsOverAndKeepsMinISR(t *testing.T) {
+func TestFullDiskMovesCoordinatorAndKeepsMinISR(t *testing.T) {
 	c, id, all := newThreeBrokers(t), kafka.TopicID{2}, []kafka.BrokerID{1, 2, 3}
 	c.apply(&record.TopicRecord{Name: kafka.TransactionStateTopic, TopicID: id},
 		&record.PartitionRecord{TopicID: id, Replicas: all, ISR: all, Leader: 1,

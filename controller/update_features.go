@@ -95,7 +95,7 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type" +
 			" to either safe or unsafe downgrade.")
 	case name == TransactionVersionFeature && level == 0:
-		// A controller of an older version would raise level 0 when it becomes active.
+		// An Odradek 0.2 controller would raise level 0 again when it becomes active.
 		return invalid("Use level 1: clients behave the same, and it persists across controller" +
 			" restarts.")
 	case name == TransactionVersionFeature:

@@ -150,7 +150,7 @@ func TestRingResubmitsShortWrite(t *testing.T) {
 		w := r.writes[r.free[len(r.free)-1]]
 		r.free = r.free[:len(r.free)-1]
 		r.busy++
-		w.file, w.p, w.position, w.done, w.left = f, p, 0, false, true
+		w.file, w.p, w.position, w.done, w.waiterGone = f, p, 0, false, true
 		f.hold()
 		r.end(w, env.BlockSize)
 		for r.busy > 0 {

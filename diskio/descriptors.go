@@ -9,7 +9,8 @@ import (
 
 // Descriptors describes a directory's use of file descriptors.
 type Descriptors struct {
-	// Open is the number of open files in all directories that share the limit, Options.FilesMax.
+	// Open is the number of open files in all directories that share the limit. Limit is
+	// Options.FilesMax.
 	Open, Limit int64
 	// Exhaustions counts this directory's calls that have failed with env.ErrNoDescriptors.
 	Exhaustions int64
@@ -44,7 +45,7 @@ func (d *Directory) openError(err error) error {
 const deletedDivisor = 32
 
 // mayHoldDeleted reports whether another deleted file may stay open until a worker has freed its
-// blocks. Otherwise the caller has to free them itself.
+// blocks. If not, the blocks are freed on the caller's thread.
 func (d *Directory) mayHoldDeleted() bool {
 	limit := d.options.FilesMax
 	return limit == 0 || d.reclaimer.open.Load() <= limit/deletedDivisor

@@ -78,7 +78,8 @@ type Directory struct {
 	root    int
 	lock    int
 	workers *workers
-	// closers close the files of a guarded directory, without waiting behind its syncs.
+	// closers is a separate pool that closes the files of a guarded directory, so that a close does
+	// not queue behind syncs.
 	closers *workers
 	// reclaimer frees the blocks of large deleted files.
 	reclaimer *reclaimer
@@ -175,8 +176,8 @@ func (d *Directory) Path() string { return d.path }
 // Close waits for the workers and releases the lock. Every Disk must already be closed.
 func (d *Directory) Close() error { return d.closeAndRemove(nil) }
 
-// Abandon is Close after a failed startup. If Open created the lock file, the reserve files or a
-// directory that is still empty, it removes them.
+// Abandon is like Close, for use after a failed startup. It also removes whatever Open created: the
+// lock file, the reserve files and any directory that is still empty.
 func (d *Directory) Abandon() error { return d.closeAndRemove(d.created) }
 
 func (d *Directory) closeAndRemove(paths []string) error {
@@ -208,7 +209,8 @@ func (d *Directory) setHeld(f *File, held bool) {
 	}
 }
 
-// reactorOf returns the reactor of a task's shard, which may be sending another shard's file.
+// reactorOf returns the reactor of a task's shard. That need not be the shard that opened the file,
+// because a shard may send another shard's file.
 func (d *Directory) reactorOf(t *task.Task) Reactor {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()

@@ -244,7 +244,7 @@ func TestFilesMax(t *testing.T) {
 	}
 }
 
-// The test holds on case-sensitive and case-insensitive file systems.
+// The test passes on both case-sensitive and case-insensitive file systems.
 func TestCaseConflictIsNotErrExist(t *testing.T) {
 	dir := t.TempDir()
 	onDisk(t, dir, WayBest, func(_ *task.Task, d *Disk) {

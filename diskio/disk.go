@@ -27,8 +27,8 @@ type Disk struct {
 	backend
 	// runner is nil unless the directory is guarded.
 	runner *runner
-	// commits is set by the first WriteThrough, and disables readahead.
-	commits bool
+	// hasCommitted is set by the first WriteThrough, and disables readahead.
+	hasCommitted bool
 	// files are the open handles, so that Close can close them.
 	files []*File
 }
@@ -194,9 +194,9 @@ func (d *Disk) MakeDir(name string) error {
 	return nil
 }
 
-// List returns the entries of a directory sorted by name, without the lock and reserve files. Links
-// to directories and dangling links are listed as directories, so that opening a missing target
-// fails.
+// List returns the entries of a directory sorted by name, without the lock and reserve files.
+// Symbolic links to directories are listed as directories. So are dangling links, so that a missing
+// target causes an error later instead of being skipped.
 func (d *Disk) List(dir string) ([]env.Entry, error) {
 	fd, err := d.openDir(dir)
 	if err != nil {
@@ -261,8 +261,9 @@ func (d *Disk) openDir(dir string) (int, error) {
 	return fd, nil
 }
 
-// SyncDir makes the entries of a directory durable. It has a fallback for when descriptors run out,
-// so that too many client connections do not look like a disk failure.
+// SyncDir makes the entries of a directory durable. It has a fallback that needs no new descriptor,
+// so that running out of descriptors, for example because of many client connections, does not look
+// like a disk failure.
 func (d *Disk) SyncDir(t *task.Task, dir string) error {
 	var fd int
 	var err error

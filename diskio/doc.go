@@ -11,8 +11,9 @@
 // makes the write, and without O_DIRECT the worker writes to the page cache and syncs.
 //
 // A shard itself only writes to the page cache and reads from it (RWF_NOWAIT). It can still block
-// when the kernel throttles writers because too many pages are dirty. File.StartWriteback keeps
-// their number low. Logs with flush.policy=background do not use it, as in Apache Kafka.
+// when the kernel throttles writers because too many pages are dirty. File.StartWriteback keeps the
+// number of dirty pages low. As in Apache Kafka, logs with flush.policy=background leave writeback
+// to the kernel.
 //
 // A device may serve requests in order, so background I/O is kept small to protect commit latency:
 // deleted files are freed in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and
@@ -31,8 +32,8 @@
 //
 // # Invariants
 //
-// The package must never import netio or broker, retry a failed sync, or follow a name out of the
-// log directory.
+// The package must never import netio or broker, retry a failed sync, or resolve a path to a file
+// outside the log directory.
 //
 //   - A descriptor stays open until its handle is closed and its last pin is released.
 //   - Background zeroing never overwrites a position that was passed to WriteThrough.

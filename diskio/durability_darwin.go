@@ -7,7 +7,8 @@ import (
 )
 
 // syncFile makes a file or directory durable with the same calls as os.File.Sync. On macOS, fsync
-// does not flush the drive's cache. It is used only where F_FULLFSYNC is unsupported, as on SMB.
+// does not flush the drive's cache, so syncFile uses F_FULLFSYNC. It falls back to fsync only where
+// F_FULLFSYNC is unsupported, as on SMB.
 func syncFile(fd int) error {
 	_, err := unix.FcntlInt(uintptr(fd), unix.F_FULLFSYNC, 0)
 	if errors.Is(err, unix.ENOTSUP) {
@@ -32,6 +33,6 @@ func allocate(fd int, current, size int64) error {
 	return unix.Ftruncate(fd, size)
 }
 
-// excludeRecordLocks does nothing. On macOS flock already conflicts with record locks, including
-// one that this process would take.
+// excludeRecordLocks does nothing. On macOS, flock already conflicts with fcntl record locks, even
+// with this process's own.
 func excludeRecordLocks(int) error { return nil }

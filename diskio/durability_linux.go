@@ -17,7 +17,8 @@ func syncData(fd int) error { return unix.Fdatasync(fd) }
 // allocate grows a file to size bytes and allocates their blocks.
 func allocate(fd int, _, size int64) error { return unix.Fallocate(fd, 0, 0, size) }
 
-// excludeRecordLocks takes a record lock, because Linux keeps those independent of flock.
+// excludeRecordLocks takes an fcntl record lock, because on Linux flock does not conflict with
+// record locks.
 func excludeRecordLocks(fd int) error {
 	err := unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOLCK) {

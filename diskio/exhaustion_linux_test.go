@@ -20,8 +20,9 @@ import (
 	"odradek/core/task"
 )
 
-// smallFileSystem mounts a tmpfs with few inodes. It returns "" after it has run the test in a
-// child process, which has its own mounts and limits.
+// smallFileSystem reruns the test in a child process with its own mounts and limits. In the child,
+// it mounts a tmpfs with few inodes and returns its path. In the parent, it returns "" after the
+// child has finished.
 func smallFileSystem(t *testing.T) string {
 	const inChild = "ODRADEK_TEST_NAMESPACE"
 	if os.Getenv(inChild) != "" {

@@ -22,7 +22,8 @@ type File struct {
 	// index is the file's position in disk.files.
 	index int
 	size  atomic.Int64
-	// holds is the descriptor's reference count: the handle, each pin and each in-flight operation.
+	// holds is the descriptor's reference count. The handle, each pin and each in-flight operation
+	// hold one reference.
 	holds atomic.Int64
 	pins
 	closed bool
@@ -67,7 +68,8 @@ func (f *File) release() {
 	}
 }
 
-// closeDescriptors may block on a hung file system: XFS frees speculative allocations on close.
+// closeDescriptors closes the file's descriptors. It may block on a hung file system, because XFS
+// frees speculative allocations on close.
 func (f *File) closeDescriptors() {
 	if f.direct > 0 {
 		_ = unix.Close(f.direct) // direct I/O buffers nothing
@@ -211,8 +213,8 @@ func (f *File) Preallocate(size int64) error {
 		return nil // already allocated or written
 	}
 	if before == 0 && f.disk.directory.copiesOnWrite {
-		// With copy-on-write, overwriting needs free space and fails on a full disk. Disabling it also
-		// disables data checksums, but the journal has its own.
+		// With copy-on-write, overwriting needs free space and fails on a full disk. Disabling
+		// copy-on-write also disables data checksums, but the journal has its own checksums.
 		disableCopyOnWrite(f.fd)
 	}
 	err := retry(func() error { return allocate(f.fd, before, size) })

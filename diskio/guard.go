@@ -9,7 +9,7 @@ import (
 	"odradek/internal/diskguard"
 )
 
-// guardedDisk adds the optional methods of a Disk to its guard.
+// guardedDisk wraps a diskguard.Disk and adds the optional methods of the underlying Disk.
 type guardedDisk struct {
 	*diskguard.Disk
 	inner *Disk
@@ -44,8 +44,8 @@ func (d *Disk) runOrWait(t *task.Task, call func()) {
 	}
 }
 
-// MayBlock reports whether sending a range could block on a modification of the file, which may
-// hang while it holds the inode lock. Any shard may call it.
+// MayBlock reports whether sending a range could block behind a modification of the file. A
+// modification holds the inode lock, and may hang. Any shard may call it.
 func (f *File) MayBlock(position kafka.Position, length int64) bool {
 	return f.changing.Load() && !f.Resident(position, length)
 }

@@ -11,7 +11,7 @@ import (
 	"odradek/internal/diskguard/guardtest"
 )
 
-// gate makes the next call of a runner wait until open is closed.
+// gate makes the next call of a runner hang until the open channel is closed.
 type gate struct {
 	*runner
 	shut bool
@@ -22,7 +22,7 @@ func (g *gate) Run(call, returned func()) bool {
 	if !g.shut {
 		return g.runner.Run(call, returned)
 	}
-	// Only this call gets the short timeout, so that a slow machine abandons no other.
+	// Only this call gets the short timeout, so that no other call is abandoned on a slow machine.
 	hasty, open := &runner{reactor: g.reactor, enabled: g.enabled, tick: time.Millisecond}, g.open
 	g.shut = false
 	return hasty.Run(func() { <-open; call() }, returned)
@@ -48,7 +48,8 @@ func TestGuardContract(t *testing.T) {
 	})
 }
 
-// Calls that end at about their timeout resume the shard once, and report each abandoned call once.
+// A call that returns at about its timeout resumes the shard exactly once. If it is abandoned, its
+// return is reported exactly once.
 func TestRunnerRacesWithItsTimer(t *testing.T) {
 	onDiskWith(t, t.TempDir(), guardedOptions(), func(tk *task.Task, d *Disk) {
 		d.runner.tick = time.Microsecond

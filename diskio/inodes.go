@@ -12,9 +12,9 @@ import (
 	"odradek/core/env"
 )
 
-// Inodes have a reserve too (see reserve.go), made of empty, numbered files in the log directory.
-// Apache Kafka would reject a subdirectory for them. A call that needs an inode takes just one
-// file, so that other programs cannot claim the rest.
+// Like disk space (reserve.go), inodes have a reserve. It consists of empty, numbered files
+// directly in the log directory, because Apache Kafka would reject an unknown subdirectory. A call
+// that needs an inode consumes just one file, so that other programs cannot claim the rest.
 const (
 	// inodePrefix contains a character that is illegal in topic names.
 	inodePrefix = ".odradek.inode+"
@@ -30,7 +30,8 @@ type inodeReserve struct {
 	// mutex serializes updates of held.
 	mutex sync.Mutex
 	held  atomic.Int64
-	// out is set from a shortage until the reserve is complete and twice as many inodes are free.
+	// out is set when inodes run short. It is cleared once the reserve is complete and the number of
+	// free inodes is twice its size.
 	out atomic.Bool
 }
 
@@ -58,8 +59,8 @@ func (r *inodeReserve) grow() bool {
 	return true
 }
 
-// spend passes the name of the last file to use, which renames or removes it. It reports whether
-// there was one and use succeeded.
+// spend consumes the last reserve file: it passes the file's name to a callback that renames or
+// removes it. It reports whether a file was available and the callback succeeded.
 func (r *inodeReserve) spend(use func(name string) error) bool {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -68,7 +69,7 @@ func (r *inodeReserve) spend(use func(name string) error) bool {
 		if err == nil {
 			r.held.Add(-1)
 		}
-		if !errors.Is(err, unix.ENOENT) { // an operator has deleted it
+		if !errors.Is(err, unix.ENOENT) { // ENOENT: an operator deleted the file; try the next
 			return err == nil
 		}
 	}
@@ -122,7 +123,7 @@ func (s *spaceReserve) create(name string, flags int) (int, error) {
 		return -1, errNoInodes
 	}
 	if fd, err = openBeneath(s.root, name, flags&^(unix.O_CREAT|unix.O_EXCL)); err != nil {
-		_ = unix.Unlinkat(s.root, name, 0) // a failed call has no effect
+		_ = unix.Unlinkat(s.root, name, 0) // a failed create must leave no file
 	}
 	return fd, err
 }

@@ -12,8 +12,9 @@ import (
 // inspectedBytesMax limits the size of the file that Inspect reads.
 const inspectedBytesMax = 256
 
-// Inspect lists several directories and reads one small file in each, on a worker. The entries are
-// nil for a directory in which either failed or the file is too large; List and Open report why.
+// Inspect lists several directories and reads one small file in each, on a worker. A directory's
+// entries are nil if the listing or the read failed, or if the file is too large. Call List and
+// Open to get the error.
 func (d *Disk) Inspect(t *task.Task, dirs []string, file string) ([][]env.Entry, [][]byte) {
 	entries, contents := make([][]env.Entry, len(dirs)), make([][]byte, len(dirs))
 	if checkName(file) != nil {

@@ -14,7 +14,8 @@ import (
 const lockName = ".lock"
 
 // takeLock locks the directory or returns *InUseError. flock excludes other Odradek nodes, even in
-// the same process. Apache Kafka uses only record locks, so those are excluded too.
+// the same process. Apache Kafka uses only fcntl record locks, so takeLock also excludes holders of
+// those.
 func takeLock(root int, path string) (int, error) {
 	fd, err := openBeneath(root, lockName, unix.O_RDWR|unix.O_CREAT)
 	if err != nil {

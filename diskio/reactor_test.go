@@ -110,7 +110,7 @@ func onDiskWith(t testing.TB, dir string, o Options, body func(tk *task.Task, d 
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { // also after Skip, or the reserve is filled while TempDir is removed
+	defer func() { // runs after Skip too, so that the reserve monitor stops before cleanup
 		if err := directory.Close(); err != nil {
 			t.Error(err)
 		}

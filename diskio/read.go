@@ -14,7 +14,8 @@ const (
 	// prefetchesMax is the number of prefetches after which ReadAt reads on a worker instead. This
 	// happens when memory is so scarce that pages are evicted before use.
 	prefetchesMax = 4
-	// probeStep is the sampling distance on kernels without cachestat (before Linux 6.5).
+	// probeStep is the distance between the bytes that probe samples on kernels without cachestat
+	// (before Linux 6.5).
 	probeStep = 64 << 10
 	pageBytes = 4096
 	// readaheadBytesMin and readaheadBytesMax bound the readahead of sequential reads, such as journal
@@ -96,7 +97,7 @@ func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, err
 			return n, err
 		}
 		length := int64(len(p))
-		if !f.disk.commits {
+		if !f.disk.hasCommitted {
 			length = f.readaheadLength(int64(position), length)
 		}
 		if err := f.warm(t, position, length); err != nil {

@@ -11,7 +11,7 @@ import (
 // Closing the last descriptor of a deleted file frees its blocks. With the mount option discard,
 // that occupies the device and delays commits: closing a 1 GiB segment took 0.8 s and stalled 4 KiB
 // writes for 0.4 s. A large file is therefore truncated in steps, each followed by an equally long
-// pause. That took 2.2 s, with a longest stall of 12 ms.
+// pause. Freeing the same segment in steps took 2.2 s, with a longest stall of 12 ms.
 const (
 	// reclaimStepBytes is the size of a step. Files are truncated only to multiples of it, because the
 	// kernel zeroes the rest of a partly truncated page, which a socket may still be sending. With 4

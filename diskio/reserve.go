@@ -35,8 +35,8 @@ const (
 	checkIntervalMin   = 50 * time.Millisecond
 	checkIntervalMax   = time.Second
 	fillBytesPerSecond = 4 << 30
-	// releaseGrace is how long after a release a failed call is still retried, since it may have
-	// started before the release.
+	// releaseGrace is how long after the reserve file was deleted a failed call is still retried,
+	// since the call may have started before the deletion.
 	releaseGrace = time.Second
 )
 
@@ -45,7 +45,8 @@ type Room struct {
 	// Free is the number of bytes available to this process, excluding the reserve. Total is the size
 	// of the file system.
 	Free, Total int64
-	// Aside is the current size of the reserve in bytes. It is 0 after a release.
+	// Aside is the current size of the reserve in bytes. It is 0 after the reserve file was deleted to
+	// free space.
 	Aside int64
 	// Full is set while new records are rejected for lack of bytes or inodes.
 	Full bool
@@ -142,8 +143,8 @@ func (r Room) reserveBytes() int64 {
 	return min(r.Total/reserveDivisor, reserveBytesMax) &^ (env.BlockSize - 1)
 }
 
-// checkBytes reallocates the reserve if there is enough space, and updates full. The disk becomes
-// full when less than the reserve's size is free, and recovers at twice that size.
+// checkBytes reallocates the reserve if there is enough space, and updates s.full. The disk becomes
+// full when the free space falls below the reserve's size, and recovers at twice that size.
 func (s *spaceReserve) checkBytes(r Room) {
 	wanted := r.reserveBytes()
 	if r.Aside < wanted/2 && r.Free >= 2*wanted && s.allocateFile(wanted) == nil {
@@ -157,7 +158,7 @@ func (s *spaceReserve) checkBytes(r Room) {
 	}
 }
 
-// setFull updates full and reports a change to onChange.
+// setFull updates s.full and reports a change to onChange.
 func (s *spaceReserve) setFull(full bool) {
 	if s.full.Swap(full) != full {
 		s.report()

@@ -109,10 +109,10 @@ type ringWrite struct {
 	p        []byte
 	position int64
 	ended    task.Signal
-	// done is set on completion, and left when the task stops waiting. The slot is freed once both are
-	// set.
-	done, left bool
-	err        error
+	// done is set when the write completes, and waiterGone when the task stops waiting. The slot is
+	// freed once both are set.
+	done, waiterGone bool
+	err              error
 }
 
 // newRing creates a ring. It fails if io_uring is unavailable.
@@ -201,7 +201,7 @@ func (r *ring) write(t *task.Task, f *File, p []byte, position int64) error {
 	r.busy++
 	w := r.writes[slot]
 	w.file, w.p, w.position = f, p, position
-	w.done, w.left, w.err = false, false, nil
+	w.done, w.waiterGone, w.err = false, false, nil
 	f.hold()
 	r.submit(w)
 	defer r.leave(w)
@@ -213,7 +213,7 @@ func (r *ring) write(t *task.Task, f *File, p []byte, position int64) error {
 
 // leave records that the task has stopped waiting, and frees the slot if the write has completed.
 func (r *ring) leave(w *ringWrite) {
-	w.left = true
+	w.waiterGone = true
 	if w.done {
 		r.free = append(r.free, w.slot)
 		r.slotFreed.Notify()
@@ -281,7 +281,7 @@ func (r *ring) end(w *ringWrite, result int32) {
 	w.file.release()
 	w.file, w.p = nil, nil
 	r.busy--
-	if w.left {
+	if w.waiterGone {
 		r.leave(w)
 		return
 	}
@@ -303,10 +303,10 @@ func (r *ring) close() {
 
 func (r *ring) release() {
 	if r.queues != nil {
-		_ = unix.Munmap(r.queues) // valid
+		_ = unix.Munmap(r.queues) // cannot fail
 	}
 	if r.entries != nil {
-		_ = unix.Munmap(r.entries) // valid
+		_ = unix.Munmap(r.entries) // cannot fail
 	}
 	if r.eventfd >= 0 {
 		_ = unix.Close(r.eventfd) // holds no data

@@ -8,8 +8,8 @@ import (
 )
 
 // Handing each write to another thread would cost more than the write. A runner instead makes the
-// call in a coroutine on the shard's own thread. If the call hangs, a timer's goroutine yields in
-// the coroutine's place, so the shard continues on another thread:
+// call in a coroutine on the shard's own thread. If the call hangs, the goroutine of a timer calls
+// the coroutine's yield function, which resumes the shard on another thread:
 //
 //	shard      next ........................ continues
 //	coroutine       call ---------------------------------- returns, posts, exits
@@ -23,8 +23,9 @@ const (
 	watchTick = 100 * time.Millisecond
 	// hangTicks is the timeout of a call. It is below the default timeouts of fetches and elections.
 	hangTicks = 10
-	// slowTicks replaces hangTicks for slowPeriod after a slow call: one that took at least half of
-	// hangTicks but returned within slowTicks. It is below the default broker session timeout.
+	// slowTicks is a longer timeout that replaces hangTicks for slowPeriod after a slow call. A call
+	// is slow if it took at least half of hangTicks but returned within slowTicks. slowTicks is below
+	// the default broker session timeout.
 	slowTicks  = 50
 	slowPeriod = time.Minute
 )
@@ -49,8 +50,8 @@ type coroutine struct {
 	next           func() (inTime, ok bool)
 	stop           func()
 	yield          func(inTime bool) bool
-	// ticks is the age of the running call plus one, or 0. The goroutine that resets it to 0 resumes
-	// the shard.
+	// ticks is the age of the running call in ticks plus one, or 0 if no call is running. The
+	// coroutine and the timer race to reset it to 0, and the winner resumes the shard.
 	ticks atomic.Int64
 	// watched is set while the timer is pending.
 	watched atomic.Bool
@@ -81,7 +82,7 @@ func (r *runner) Run(call, returned func()) bool {
 
 func (r *runner) newCoroutine() *coroutine {
 	c := &coroutine{runner: r, resumed: make(chan struct{})}
-	c.timer = time.AfterFunc(time.Hour, c.watch) // serve sets it
+	c.timer = time.AfterFunc(time.Hour, c.watch) // serve resets the timer
 	c.next, c.stop = iter.Pull(c.serve)
 	return c
 }

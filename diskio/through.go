@@ -15,8 +15,8 @@ import (
 type through struct {
 	// way is the write method. It is WayBest until the first WriteThrough chooses one.
 	way Way
-	// direct is a second descriptor with O_DIRECT, and with O_DSYNC unless synced is set. It is 0 if
-	// there is none.
+	// direct is a second descriptor, opened with O_DIRECT, or 0 if there is none. It also has O_DSYNC
+	// unless synced is set.
 	direct int
 	// synced is set if fdatasync follows each write. On Btrfs, an O_DSYNC write to a file without
 	// copy-on-write costs 4 device flushes instead of 2.
@@ -42,7 +42,7 @@ func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	if f.way == WayBest {
 		f.chooseWay()
 	}
-	f.disk.commits = true
+	f.disk.hasCommitted = true
 	f.claim(t, start, end)
 	if f.closed {
 		return f.opError("write through", position, env.ErrClosed)

@@ -11,15 +11,17 @@ import (
 const (
 	// zeroStepBytes is the size of one background write. It is small because commits queue behind it.
 	zeroStepBytes = 64 << 10
-	// smallWriteBytesMax is the largest write that benefits from zeroing. For a larger one, both the
-	// write and its zeroing take longer than the metadata update that zeroing avoids.
+	// smallWriteBytesMax is the largest write that benefits from zeroing. A larger write, and the
+	// zeroing of its blocks, each take longer than the metadata update that zeroing avoids.
 	smallWriteBytesMax = 32 << 10
 )
 
-// zeroing writes the blocks of a preallocated file ahead of WriteThrough. The first write to an
-// allocated block requires a durable file system metadata update, so a small commit to blocks
-// already written takes half the time. Each zeroing step slows a concurrent commit just as much, so
-// the steps run back to back until the end of the file, and later commits pay nothing.
+// zeroing is the state of the background writes that fill a preallocated file with zeros ahead of
+// WriteThrough. The first write to an allocated block requires a durable update of file system
+// metadata. A small commit to zeroed blocks avoids that update and takes half the time.
+//
+// A zeroing step delays a concurrent commit as much as the update would. The steps therefore run
+// back to back until the end of the file, so that later commits are not delayed at all.
 //
 //	0            frontier        frontier+step            end
 //	| written or zeroed | being zeroed | allocated, not written |

@@ -30,9 +30,9 @@ func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
 	all.overrides = overrides
 }
 
-// isOwnLimit reports whether a connection exceeds the limit of its host or listener. Evicting an
-// arbitrary other connection would not help it.
-func isOwnLimit(err error) bool {
+// isHostOrListenerLimit reports whether err is the limit of the connection's host or listener, as
+// opposed to a node-wide limit. Evicting an arbitrary other connection would then not free a slot.
+func isHostOrListenerLimit(err error) bool {
 	return errors.Is(err, ErrTooManyOfHost) || errors.Is(err, errListenerFull)
 }
 

@@ -45,7 +45,8 @@ type conn struct {
 	state   connState
 	// cause is the error for Door.Closed.
 	cause error
-	// closeAfterSend stops the delivery of frames and the queueing of chunks.
+	// closeAfterSend is set by CloseAfterSend. No more frames are then delivered, and no more chunks
+	// queued.
 	closeAfterSend bool
 	// index is the connection's position in shard.conns.
 	index int

@@ -13,8 +13,8 @@ import (
 	"odradek/core/task"
 )
 
-// attemptDelay is how long an address may stay silent before the next address of the same name is
-// tried in parallel. Source: RFC 8305.
+// attemptDelay is how long a connection attempt may go without a response before the host's next
+// address is tried in parallel. Source: RFC 8305.
 const attemptDelay = 150 * time.Millisecond
 
 // Dial connects to the first address of a host that accepts the connection. Host names are resolved
@@ -42,8 +42,8 @@ func (s *Shard) Dial(
 	return c, nil
 }
 
-// runOnNode holds the connection attempts of one Dial.
-type runOnNode struct {
+// dialState holds the connection attempts of one Dial.
+type dialState struct {
 	shard    *Shard
 	attempts []*attempt
 	// pending counts the attempts in flight; changed is notified when one ends.
@@ -55,13 +55,13 @@ type runOnNode struct {
 
 // attempt is a socket that is being connected to one address.
 type attempt struct {
-	dial *runOnNode
+	dial *dialState
 	at   netip.AddrPort
 	fd   socket
 	connector
 }
 
-// connect waits until a socket is connected. All other sockets are closed, also when the task is
+// connect waits until one socket is connected. It closes all other sockets, even if the task is
 // cancelled.
 func (s *Shard) connect(
 	t *task.Task, to env.Address, options *env.Options, deadline kafka.Instant,
@@ -70,7 +70,7 @@ func (s *Shard) connect(
 	if err != nil {
 		return nil, err
 	}
-	d := &runOnNode{shard: s}
+	d := &dialState{shard: s}
 	defer func() {
 		for _, a := range d.attempts {
 			if a != winner {
@@ -99,16 +99,16 @@ func (s *Shard) connect(
 	return d.winner, nil
 }
 
-// failed records an attempt's error. A refusal takes precedence: it comes from the peer, while
-// another address may only be of a family that this machine cannot route.
-func (d *runOnNode) failed(err error) {
+// failed records an attempt's error. ErrRefused takes precedence because it comes from the peer.
+// Other errors may only mean that this machine cannot route the address family.
+func (d *dialState) failed(err error) {
 	if d.err == nil || errors.Is(err, env.ErrRefused) {
 		d.err = err
 	}
 }
 
 // start begins an attempt.
-func (d *runOnNode) start(at netip.AddrPort, options *env.Options) error {
+func (d *dialState) start(at netip.AddrPort, options *env.Options) error {
 	a := &attempt{dial: d, at: at}
 	d.attempts = append(d.attempts, a)
 	if err := a.connect(options); err != nil {

@@ -1,9 +1,9 @@
 // Package netio runs the shards of a node on the real network. Each shard is an event loop that
 // reads sockets, splits the streams into frames, runs a task.Loop and sends the responses.
 //
-// In one turn a shard polls for events, delivers each complete frame to its env.Door, runs the
-// tasks, wakes the shards it has sent messages to, and flushes each connection once. An idle shard
-// sleeps until its next deadline and uses no CPU.
+// In one turn a shard polls for events, delivers each complete frame to the connection's handler
+// (an env.Door), runs the tasks, wakes the shards it has sent messages to, and flushes each
+// connection once. An idle shard sleeps until its next deadline and uses no CPU.
 //
 // The package must never parse more of a frame than its length, import broker or diskio, or block a
 // shard outside the poller. Only a shard's own thread accesses its state. Shards communicate
@@ -40,17 +40,17 @@
 //
 // # Load balancing
 //
-// Shards that listen on the same address share one socket. One shard accepts, and assigns each
-// connection to the shard with the fewest on that listener. SO_REUSEPORT would hash a few
-// connections unevenly, and EPOLLEXCLUSIVE favors one shard. With many partitions per connection,
-// balance matters more than the one message that a hand-off costs.
+// Shards that listen on the same address share one socket. One shard accepts, and assigns each new
+// connection to the shard that has the fewest connections on that listener. SO_REUSEPORT would hash
+// a few connections unevenly, and EPOLLEXCLUSIVE favors one shard. With many partitions per
+// connection, balance matters more than the one message that a hand-off costs.
 //
 // # Invariants
 //
 //   - A connection's frames are delivered in stream order.
 //   - Door.Closed is called exactly once, and is the last call for a connection.
 //   - UnsentBytesMax and BufferedBytesMax are exceeded by at most one read.
-//   - A buffer belongs to exactly one frame, piece or connection.
+//   - A buffer belongs to exactly one frame, send queue entry or connection.
 //
 // Read shard.go first, then conn.go, receive.go and send.go. See also docs/architecture.md.
 package netio

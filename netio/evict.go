@@ -9,12 +9,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// evictionAgeMin is the age from which a full node may evict an unauthenticated connection.
+// evictionAgeMin is how old an unauthenticated connection must be before a node at its connection
+// limit may evict it.
 const evictionAgeMin = 250 * time.Millisecond
 
-// evictable is a connection that a full node may close to admit a new one. Either its TLS handshake
-// has not started, or it is under the initial frame limit. Without eviction, an attacker could lock
-// out all clients with idle connections.
+// evictable is a connection that a node at its connection limit may close to admit a new one.
+// Either its TLS handshake has not started, or Options.InitialFrameBytesMax still applies to it.
+// Without eviction, an attacker could lock out all clients with idle connections.
 type evictable struct {
 	since kafka.Instant
 	// end closes the connection and removes it from Shard.evictable.
@@ -41,7 +42,7 @@ func (s *Shard) evictOldest() bool {
 }
 
 // pendingEvictionsMax bounds a listener's new connections that wait for an eviction on another
-// shard. No limit counts their descriptors yet.
+// shard. They hold descriptors, but do not yet count towards any connection limit.
 const pendingEvictionsMax = 32
 
 // pendingEvictionsLimit returns pendingEvictionsMax, or less on a node with few descriptors.
@@ -59,7 +60,8 @@ func (l *listener) handleAccepted(fd socket, peer netip.AddrPort) {
 	switch {
 	case limitErr == nil:
 		l.assign(fd, peer)
-	case isOwnLimit(limitErr) || int(g.pendingEvictions.Load()) >= g.owner.pendingEvictionsLimit():
+	case isHostOrListenerLimit(limitErr) ||
+		int(g.pendingEvictions.Load()) >= g.owner.pendingEvictionsLimit():
 		l.reject(fd, limitErr)
 	default:
 		g.owner.mutex.Lock()
@@ -95,7 +97,7 @@ func (l *listener) evictOnOtherShards(others []*listener, fd socket, peer netip.
 // connections and retries. The error names the exceeded limit.
 func (l *listener) admitOrEvict(peer netip.AddrPort) error {
 	limitErr := l.group.owner.admit(l.options.Listener, peer.Addr())
-	if limitErr != nil && !isOwnLimit(limitErr) && l.shard.evictOldest() {
+	if limitErr != nil && !isHostOrListenerLimit(limitErr) && l.shard.evictOldest() {
 		return l.group.owner.admit(l.options.Listener, peer.Addr())
 	}
 	return limitErr

@@ -12,7 +12,7 @@ type pooledFrame struct {
 	frame  *env.Frame
 	buffer buffer
 	size   int64
-	// conn received the frame. It may have been closed since.
+	// conn is the connection that received the frame. It may have been closed since.
 	conn *conn
 }
 

@@ -8,12 +8,13 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// A thread keeps its P for the first 10 ms of a regular system call, and the runtime's monitor
-// thread polls about 60 times until it takes the P back. On an idle node, that polling costs more
-// than the broker's own work. A shard that is mostly asleep therefore releases its P at once. A
-// busy shard does not, because reacquiring the P also wakes the monitor.
+// A thread keeps its P (the Go scheduler's processor) for the first 10 ms of a regular system call,
+// and the runtime's monitor thread polls about 60 times before it takes the P back. On an idle
+// node, that polling costs more than the broker's own work. A shard that is mostly asleep therefore
+// releases its P at once. A busy shard does not, because reacquiring the P also wakes the monitor.
 const (
-	// A shard counts as idle for idleSleeps sleeps after two that began idleGap or more apart.
+	// If two consecutive sleeps begin at least idleGap apart, the shard counts as idle for the next
+	// idleSleeps sleeps.
 	idleGap    = 10 * time.Millisecond
 	idleSleeps = 16
 )

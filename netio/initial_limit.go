@@ -7,7 +7,8 @@ import (
 	"odradek/core/env"
 )
 
-// limitedCopiedBytesMax is copiedBytesMax for a connection under the initial frame limit.
+// limitedCopiedBytesMax replaces copiedBytesMax while a connection is under the initial frame limit
+// (Options.InitialFrameBytesMax), which applies until it has authenticated.
 const limitedCopiedBytesMax = pieceBytesMin
 
 var _ env.FrameLimiter = (*conn)(nil)

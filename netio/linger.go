@@ -26,8 +26,8 @@ type linger struct {
 	timer *task.Timer
 }
 
-// lingerLimit returns the shard's limit on lingering sockets. They no longer count as connections,
-// so together they may use only about an eighth of the node's connection limit.
+// lingerLimit returns the shard's limit on lingering sockets. They hold descriptors but no longer
+// count as connections, so the node's total is capped at about an eighth of its connection limit.
 func (s *Shard) lingerLimit() int {
 	if nodeMax := s.node.listeners.nodeMax; nodeMax > 0 {
 		return min(lingersMax, nodeMax/8/len(s.node.shards)+1)

@@ -85,7 +85,8 @@ type listener struct {
 	door    env.Door
 	// count is the number of connections assigned to this shard, for load balancing.
 	count atomic.Int32
-	// token is set while this is the acceptor and watches the socket.
+	// token is the poller registration. It is valid while this shard is the acceptor and watches the
+	// socket.
 	token    token
 	watching bool
 	closed   bool
@@ -172,8 +173,8 @@ func (g *group) join(l *listener) {
 	l.shard.listening = append(l.shard.listening, l)
 }
 
-// choose assigns a connection to the member with the fewest, breaking ties round-robin. It returns
-// nil if all members have left.
+// choose assigns a connection to the member with the fewest connections, breaking ties round-robin.
+// It returns nil if all members have left.
 func (g *group) choose() *listener {
 	g.owner.mutex.Lock()
 	defer g.owner.mutex.Unlock()
@@ -191,8 +192,8 @@ func (g *group) choose() *listener {
 	return best
 }
 
-// leave removes a member. It closes the socket after the last one, and replaces a departing
-// acceptor.
+// leave removes a member. It closes the socket if no member remains. If the acceptor leaves,
+// another member takes over.
 func (g *group) leave(l *listener) {
 	all := g.owner
 	all.mutex.Lock()
@@ -213,7 +214,7 @@ func (g *group) leave(l *listener) {
 // Address returns the bound address, with the actual port.
 func (l *listener) Address() env.Address { return l.group.address }
 
-// Close stops accepting; open connections stay.
+// Close stops accepting. Established connections stay open.
 func (l *listener) Close() {
 	if l.closed {
 		return

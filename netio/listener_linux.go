@@ -19,8 +19,9 @@ type listenSocket struct {
 	fd int
 	// algorithm is the congestion control for remote peers, or "" if local peers use the same.
 	algorithm string
-	// spare is closed when the process runs out of descriptors, in order to accept and reject a
-	// connection that would otherwise stay queued. It is -1 if it could not be opened.
+	// spare is a reserved descriptor, or -1 if it could not be opened. When the process runs out of
+	// descriptors, the listener closes it in order to accept and reject a connection that would
+	// otherwise stay queued.
 	spare int
 }
 
@@ -52,7 +53,7 @@ func (s *listenSocket) listen(at netip.AddrPort, options *env.Options) (netip.Ad
 		sa, err = unix.Getsockname(fd)
 	}
 	if err != nil {
-		_ = unix.Close(fd) // never used
+		_ = unix.Close(fd) // the socket was never used
 		if errors.Is(err, unix.EADDRINUSE) {
 			err = env.ErrAddressInUse
 		}
@@ -70,7 +71,7 @@ func openSpare() int {
 func (s *listenSocket) close() {
 	closeSocket(s.fd)
 	if s.spare >= 0 {
-		_ = unix.Close(s.spare) // /dev/null
+		_ = unix.Close(s.spare) // closing /dev/null loses no data
 	}
 }
 
@@ -112,10 +113,10 @@ func (l *listener) refuseOne() bool {
 	if g.spare < 0 {
 		return false
 	}
-	_ = unix.Close(g.spare) // /dev/null
+	_ = unix.Close(g.spare) // closing /dev/null loses no data
 	fd, _, err := unix.Accept4(g.fd, unix.SOCK_CLOEXEC)
 	if err == nil {
-		_ = unix.Close(fd) // rejected
+		_ = unix.Close(fd) // this rejects the connection
 	}
 	g.spare = openSpare()
 	return err == nil

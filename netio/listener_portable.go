@@ -16,8 +16,8 @@ import (
 	"odradek/core/env"
 )
 
-// acceptedMax bounds the accepted connections that wait for the shard. No limit counts their
-// descriptors yet.
+// acceptedMax bounds the accepted connections that wait for the shard. They hold descriptors, but
+// do not yet count towards any connection limit.
 const acceptedMax = 8
 
 // listenSocket is a net.Listener with a goroutine that accepts from it.
@@ -94,7 +94,7 @@ func (s *listenSocket) readiness(uint32) uint32 {
 // tune does nothing: the portable backend keeps the system's congestion control.
 func (s *listenSocket) tune(socket, netip.AddrPort) {}
 
-// ready admits the queued connections. A Door may close the listener in between.
+// ready admits the queued connections. A Door callback may close the listener during the loop.
 func (l *listener) ready(uint32) {
 	for i := 0; i < acceptsPerTurnMax && !l.closed && len(l.group.accepted) > 0; i++ {
 		conn := <-l.group.accepted

@@ -13,10 +13,12 @@ import (
 // machineLookupTimeout bounds each of the two steps in which MachineHost uses the name service.
 const machineLookupTimeout = 3 * time.Second
 
-// MachineHost returns the host by which other machines most likely reach this one. That is its
-// canonical name, as in Apache Kafka, if the name resolves to one of its network interfaces or if
-// needsName is set, as certificates require. Otherwise it is the local address on the route to one
-// of the peers (host:port), or that of the first interface. It blocks, and is meant for startup.
+// MachineHost returns the host by which other machines most likely reach this machine. Like Apache
+// Kafka, it prefers the canonical host name, provided that the name resolves to a local interface.
+// If needsName is set, as certificates require, it always returns the name.
+//
+// Otherwise it returns the local address on the route to one of the peers (host:port), or the
+// address of the first interface. It blocks, and is meant for startup.
 func MachineHost(ctx context.Context, peers []string, needsName bool) string {
 	name, resolved := machineName(ctx)
 	if needsName {

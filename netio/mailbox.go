@@ -90,7 +90,7 @@ func (l *lane) empty() bool {
 	return l.next >= int(l.head.filled.Load())
 }
 
-// waker wakes a sleeping shard. Only the first caller interrupts the poller, and none does while
+// waker wakes a sleeping shard. It interrupts the poller at most once per sleep, and never while
 // the shard is awake.
 type waker struct {
 	asleep atomic.Bool
@@ -109,7 +109,7 @@ type posts struct {
 	mutex   sync.Mutex
 	waiting []func()
 	taken   []func()
-	// pending is set while waiting is not empty. It can be read without the mutex.
+	// pending is set while the waiting slice is not empty. It can be read without the mutex.
 	pending atomic.Bool
 	closed  bool
 }

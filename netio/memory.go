@@ -40,8 +40,8 @@ func (b buffer) order() int { return bits.TrailingZeros(uint(len(b.bytes))) }
 // unwritten pages cost only address space.
 type memory struct {
 	chunks []*chunk
-	// freeChunks is the number of empty chunks. idleChunks is its minimum since the last trim, and
-	// thus the number of chunks that were not needed.
+	// freeChunks is the number of empty chunks. idleChunks is the minimum of freeChunks since the last
+	// trim, and thus the number of chunks that were not needed.
 	freeChunks int
 	idleChunks int
 	cached     [orderMax + 1][]buffer
@@ -212,8 +212,8 @@ func (m *memory) freeLarge(b buffer) {
 	m.largeBytes += len(b.bytes)
 }
 
-// close unmaps all memory, unless a buffer is still in use. Its owner may read it even after the
-// shard has stopped.
+// close unmaps all memory, unless a buffer is still in use: the buffer's owner may read it even
+// after the shard has stopped.
 func (m *memory) close() {
 	if m.inUse > 0 {
 		return

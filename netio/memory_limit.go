@@ -21,9 +21,10 @@ func (c *conn) overLimit() bool {
 	return c.options.BufferedBytesMax > 0 && c.shard.bufferedBytes >= c.options.BufferedBytesMax
 }
 
-// admits reports whether a connection may be read. Over the limit, the read must need no new memory
-// or fit in the reserve. If the buffers are mostly partial frames, which are never released, one
-// connection is exempt. If that does not help either, growBody closes connections.
+// admits reports whether a connection may be read. Above BufferedBytesMax, the read must need no
+// new memory or fit in the reserve for small frames. If most of the memory holds partial frames,
+// which cannot be released until they are complete, one connection may exceed the limit to finish
+// its frame. If that does not help either, onMemoryTimeout closes connections.
 func (s *Shard) admits(c *conn) bool {
 	if !c.overLimit() || c.readsInPlace() || c.takeReserve() {
 		return true
@@ -53,7 +54,7 @@ func (c *conn) takeReserve() bool {
 	}
 	sizeMax := admission.Limit(c.options.BufferedBytesMax).ReserveFrameBytes(c.shard.bufferedBytes)
 	if c.body.bytes == nil {
-		// With TLS the size is unknown before a read, so the previous frame is the estimate.
+		// With TLS the frame's size is unknown before a read, so use the previous frame's size.
 		return int64(min(cmp.Or(c.latest, scratchBytes), scratchBytes)) <= sizeMax
 	}
 	return int64(c.size) <= sizeMax && c.resizeBody(c.size)
@@ -109,9 +110,10 @@ func (s *Shard) startMemoryTimer() {
 	s.memoryTimer.Set(s.loop.Now().Plus(memoryWaitTimeout))
 }
 
-// onMemoryTimeout handles a queue that has not advanced. It closes the connections that hold the
-// most memory, until usage would fall to half of the limit. Otherwise long-polling or incomplete
-// requests could lock out all other clients. Delivered frames are released only after Door.Closed.
+// onMemoryTimeout runs when memoryTimer fires. If the queue of throttled connections has not
+// advanced, it closes the connections that hold the most memory, until usage would fall to half of
+// the limit. Otherwise long-polling or incomplete requests could lock out all other clients.
+// Delivered frames are released only after Door.Closed.
 func (s *Shard) onMemoryTimeout() {
 	s.memoryTimerSet = false
 	if len(s.waitingForMemory) == 0 || s.closing {

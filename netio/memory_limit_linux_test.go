@@ -99,7 +99,8 @@ func TestLongPollDoesNotBlockAnOversizedFrame(t *testing.T) {
 	}
 }
 
-// The largest holder is closed if the queue does not advance, even while small requests pass.
+// The connection that holds the most memory is closed if the queue of throttled connections does
+// not advance, even while small requests are served.
 func TestStuckQueueClosesTheLargestHolder(t *testing.T) {
 	s := newLimitedShard(t)
 	holder := s.receive(2048)

@@ -34,7 +34,7 @@ func mapMemory(size, align int) []byte {
 }
 
 func unmapMemory(memory []byte) {
-	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // valid
+	_ = unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(memory)), uintptr(len(memory))) // cannot fail
 }
 
 // offset returns the position of a buffer in the chunk.

@@ -117,9 +117,9 @@ func Start(c Config) (*Node, error) {
 }
 
 // RaiseGOMAXPROCS raises GOMAXPROCS to the value at which a node with the given number of shards is
-// fastest. A shard holds its P during short system calls, so its background computation needs a
-// second one, and the garbage collector, the disk workers and signal handling share one more.
-// With the portable backend it does nothing.
+// fastest. A shard holds its P (the Go scheduler's processor) during short system calls, so each
+// shard needs a second P for background computation. The garbage collector, the disk workers and
+// signal handling share one more. With the portable backend, RaiseGOMAXPROCS does nothing.
 func RaiseGOMAXPROCS(shards int) {
 	if wanted := 2*shards + 1; rawSystemCalls && runtime.GOMAXPROCS(0) < wanted {
 		runtime.GOMAXPROCS(wanted)
@@ -155,8 +155,8 @@ func (n *Node) Wait() error {
 	return n.cause
 }
 
-// Release unmaps the buffers of frames that were never released, which Wait leaves readable. Call
-// it after Wait has returned. No frame of the node may be used afterwards.
+// Release unmaps the buffers of frames that were never released. Wait leaves those buffers mapped.
+// Call Release after Wait has returned. No frame of the node may be used afterwards.
 func (n *Node) Release() {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()

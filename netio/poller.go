@@ -7,8 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// dispatchStep is how far the first event of a dispatch advances each turn. It is prime, so every
-// position comes first at some point for almost any number of events.
+// dispatchStep is how far the starting index of dispatch advances each turn. It is prime, so that
+// for almost any number of events, every event is eventually dispatched first.
 const dispatchStep = 61
 
 // forever is the duration of a sleep without a deadline.

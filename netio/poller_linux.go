@@ -92,9 +92,9 @@ func (p *poller) poll() int {
 }
 
 // sleep waits for events for at most the given duration. It uses a regular system call, which
-// releases the P to the garbage collector and other goroutines. A raw call is no faster and would
-// need runtime.Gosched after each interruption. Since io_uring interrupts at every completion, that
-// would double the cost of a commit.
+// releases the P to the garbage collector and other goroutines. A raw call is no faster, and would
+// need runtime.Gosched after each interruption. io_uring interrupts the sleep at every completion,
+// so that would double the cost of a commit.
 func (p *poller) sleep(timeout time.Duration) int {
 	n, errno := p.wait(timeout)
 	if !p.millisOnly && (errno == unix.ENOSYS || errno == unix.EPERM) {

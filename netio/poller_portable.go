@@ -24,7 +24,7 @@ const (
 
 // poller builds level-triggered events on the Go runtime's network poller. Goroutines only signal
 // that a source may have changed. The shard then checks the source, and checks it again in every
-// turn until it is no longer ready. Idle sources cost a turn nothing.
+// turn until it is no longer ready. Idle sources add no work to a turn.
 type poller struct {
 	registry
 	events []event
@@ -60,7 +60,7 @@ type registration struct {
 	queued    atomic.Bool
 }
 
-// signal schedules a check of the source. Any goroutine may call it, also on a nil registration.
+// signal schedules a check of the source. Any goroutine may call it, and r may be nil.
 func (r *registration) signal() {
 	if r == nil || r.queued.Swap(true) {
 		return

@@ -36,12 +36,12 @@ const (
 	// bulk transfers have used up the turn. Sends of that size are never deferred.
 	smallFrameBytes  = 1 << 10
 	smallWorkReserve = workPerTurnMax / 8
-	// initialBodyBytesMax bounds the buffer of a frame of which little has arrived. The buffer grows
-	// by growthFactor as data arrives.
+	// initialBodyBytesMax bounds the initial buffer of an incomplete frame. The buffer grows by
+	// growthFactor as data arrives.
 	initialBodyBytesMax = 32 << 10
 	growthFactor        = 4
-	// preallocatedBytesMax bounds the buffer that is allocated up front for a connection that has
-	// already sent a complete frame of that size.
+	// preallocatedBytesMax bounds the buffer that is allocated up front for a frame. A connection gets
+	// at most the size of its largest complete frame so far.
 	preallocatedBytesMax = 4 << 20
 )
 
@@ -52,12 +52,13 @@ const (
 type receiving struct {
 	lengthBytes    [4]byte
 	lengthReceived int
-	// body buffers the current frame, of which received out of size bytes have arrived. Its bytes are
-	// nil between frames. A complete frame stays here until delivery resumes.
+	// body buffers the current frame, whose length is size. received is the number of bytes that have
+	// arrived. body.bytes is nil between frames. A complete frame stays in body until delivery
+	// resumes.
 	body     buffer
 	size     int
 	received int
-	// lender is set if body belongs to the door and not to the shard's pool.
+	// lender is the door that provided body, or nil if body comes from the shard's pool.
 	lender env.StreamingDoor
 	// stash.bytes[stashFrom:stashTo] holds data that was read but could not be delivered. The socket
 	// is not read until the stash is empty.
@@ -187,8 +188,8 @@ func (c *conn) mayDeliver() bool {
 			c.listener == nil)
 }
 
-// parseFrames splits in into frames and delivers them. If delivery stops, it returns the unconsumed
-// bytes.
+// parseFrames splits the input into frames and delivers them. If delivery stops, it returns the
+// unconsumed bytes.
 func (c *conn) parseFrames(in []byte) (rest []byte) {
 	for c.state == connOpen {
 		if c.body.bytes != nil && c.received == c.size {
@@ -283,9 +284,9 @@ func (c *conn) parseLength(in []byte) (size int, rest []byte, ok bool) {
 	return int(int32(binary.BigEndian.Uint32(c.lengthBytes[:]))), in[n:], true
 }
 
-// bodyCapacity returns the buffer size for a frame of which received bytes have arrived. The length
-// prefix is not trusted: a peer gets a large buffer only by sending that much data, in this frame
-// or an earlier one.
+// bodyCapacity returns the buffer size for a frame, given the number of bytes received so far. The
+// length prefix is not trusted: a peer gets a large buffer only by sending that much data, in this
+// frame or an earlier one.
 func (c *conn) bodyCapacity(received int) int {
 	preallocated := min(c.largest, preallocatedBytesMax)
 	return min(c.size, max(initialBodyBytesMax, growthFactor*received, preallocated))

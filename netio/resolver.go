@@ -126,7 +126,7 @@ func systemLookup(ctx context.Context, host string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
-// demote moves an address of a name to the end.
+// demote moves an address to the end of its host's dial order.
 func (r *resolver) demote(to env.Address, at netip.AddrPort) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()

@@ -20,7 +20,7 @@ func (d *localsDoor) Opened(c env.Conn)               { d.locals.Put(c.Local()) 
 func (*localsDoor) Received(_ env.Conn, f *env.Frame) { f.Release() }
 func (*localsDoor) Closed(env.Conn, error)            {}
 
-// withNames runs a body on a node whose name service is lookup.
+// withNames runs body on a node that resolves host names with the lookup function.
 func withNames(t *testing.T, lookup func() ([]netip.Addr, error), body func(*task.Task, *Shard)) {
 	n, err := Start(Config{Shards: 1, Boot: func(w *env.World) {
 		s := w.Network.(*Shard)

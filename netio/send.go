@@ -69,8 +69,8 @@ type sending struct {
 	bufferFixed bool
 	// warming is set while a task prefetches the next range.
 	warming bool
-	// lagged is set when the socket fills up and cleared when the queue is empty. In between, queued
-	// ranges may have been evicted from the page cache.
+	// lagged is set when the socket fills up and cleared when the queue is empty. While it is set,
+	// queued ranges may have been evicted from the page cache.
 	lagged bool
 }
 

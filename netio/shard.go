@@ -28,8 +28,11 @@ type Shard struct {
 
 	listening []*listener
 	conns     []*conn
-	// These lists are processed once per turn: dirty connections need a flush, resumed ones restart
-	// delivery, ending ones have read EOF, and ended ones need Door.Closed.
+	// These lists of connections are processed once per turn:
+	//   - dirty: data is queued and needs a flush.
+	//   - resumed: delivery of frames restarts.
+	//   - ending: the peer has sent EOF.
+	//   - ended: the socket is closed, and Door.Closed is pending.
 	dirty, dirtyNow     []*conn
 	resumed, resumedNow []*conn
 	ending              []*conn
@@ -40,7 +43,8 @@ type Shard struct {
 	evictable list.List
 	// exempt is the one connection that may read beyond BufferedBytesMax; see admits.
 	exempt *conn
-	// memoryTimer runs, and memoryTimerSet is set, while connections are throttled; see growBody.
+	// memoryTimer calls onMemoryTimeout. It is pending, and memoryTimerSet is set, while connections
+	// are throttled.
 	memoryTimer    *task.Timer
 	memoryTimerSet bool
 	// queueAdvanced is set if the head of waitingForMemory was resumed since memoryTimer was set.

@@ -97,7 +97,8 @@ func (b *sendBuffers) setVector(i int, bytes []byte) {
 	b.vectors[i].SetLen(len(bytes))
 }
 
-// sendVectors sends the first count vectors. With more, the next call may share their last segment.
+// sendVectors sends the first count vectors. If more is set, it passes MSG_MORE, so that the next
+// send can share a TCP segment with this one.
 func (b *sendBuffers) sendVectors(fd socket, count int, more bool) (int, unix.Errno) {
 	flags := unix.MSG_NOSIGNAL | unix.MSG_DONTWAIT
 	if more {

@@ -49,7 +49,7 @@ func newSocket(conn pollable) socket {
 	s := &netSocket{conn: conn, raw: raw}
 	// The runtime repeats a callback that returns false after each event, until conn is closed.
 	s.waiters.Go(func() {
-		_ = raw.Read(func(uintptr) bool { // the check that follows finds any error
+		_ = raw.Read(func(uintptr) bool { // the readiness check finds any error
 			s.registration.Load().signal()
 			return false
 		})
@@ -74,13 +74,15 @@ func closeSocket(s socket) {
 
 func (s *netSocket) attach(r *registration) { s.registration.Store(r) }
 
-// readiness avoids poll(2), whose POLLHUP differs between systems for a half-closed connection.
+// readiness returns the socket's current events. It avoids poll(2), whose POLLHUP differs between
+// systems for a half-closed connection.
 func (s *netSocket) readiness(requested uint32) (events uint32) {
 	if !s.full.Load() {
 		events = eventWrite
 	}
 	if requested&eventRead == 0 {
-		// Unread data may hide a reset from a peek, but a reset socket has no peer address.
+		// A peek can miss a reset if data is unread. Getpeername detects it, because a reset socket has
+		// no peer address.
 		if _, errno := s.call(checkConnected); errno != 0 {
 			return requested | eventFailed
 		}

@@ -23,7 +23,8 @@ func (d *lendingDoor) FrameBuffer(size int) []byte { return d.buffer[:size] }
 
 func (d *lendingDoor) FrameProgress(prefix []byte) { d.progress(prefix) }
 
-// The sender continues only after the door has seen the first part. It abandons a second frame.
+// The sender sends the rest of a frame only after the door has seen its first part. The sender then
+// closes the connection in the middle of a second frame.
 func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
 	const firstPart = 100_000
 	payload := bytes.Repeat([]byte("0123456"), 50_000)

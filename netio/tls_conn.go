@@ -11,7 +11,8 @@ import (
 	"odradek/core/env"
 )
 
-// Sizes of records, and of the steps in which they are read and written.
+// Sizes of TLS records and of steps. A step is the group of records that one system call reads or
+// writes.
 const (
 	// recordBytesMax is the maximum plaintext size of a record. recordOverheadMax is the most that any
 	// crypto/tls cipher adds to it.
@@ -49,7 +50,8 @@ type encryption struct {
 	in []byte
 	// controlBytes counts the ciphertext that tls has consumed since it last returned plaintext.
 	controlBytes int
-	// out.bytes[outFrom:outTo] is unsent ciphertext. It accounts for outPlain bytes of conn.unsent.
+	// out.bytes[outFrom:outTo] is unsent ciphertext. outPlain is the size of its plaintext, which
+	// still counts in conn.unsent.
 	out            buffer
 	outFrom, outTo int
 	outPlain       int64

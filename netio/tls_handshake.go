@@ -80,7 +80,8 @@ func (h *handshake) ready(events uint32) {
 	}
 }
 
-// start launches the handshake goroutine. Handshakes that share cpu compute one at a time.
+// start launches the handshake goroutine. Handshakes that share the cpu semaphore compute one at a
+// time.
 func (h *handshake) start(config *tls.Config, cpu chan struct{}) {
 	c := h.conn
 	h.wake, h.cancel, h.cpu = make(chan struct{}, 1), make(chan struct{}), cpu

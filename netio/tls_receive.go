@@ -75,7 +75,7 @@ func (e *encryption) decrypt(ciphertext []byte) {
 			c.endOfStream()
 		}
 	default:
-		if c.listener == nil && c.largest == 0 { // TLS 1.3 reports a rejected client only now
+		if c.listener == nil && c.largest == 0 { // TLS 1.3 reports a rejected certificate only now
 			c.shard.node.handshakeFailed(c, err)
 		}
 		c.end(fmt.Errorf("%w: %w", env.ErrReset, err))

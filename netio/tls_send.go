@@ -10,11 +10,13 @@ import (
 // encryptionWork is the weight of an encrypted byte in a turn's send budget.
 const encryptionWork = 4
 
-// sealedBytesMax returns the maximum ciphertext size of plain bytes sent in full records.
+// sealedBytesMax returns the maximum ciphertext size for a plaintext length, if it is sent in full
+// records.
 func sealedBytesMax(plain int) int { return plain + (plain/recordBytesMax+1)*recordOverheadMax }
 
-// flush is conn.flush for TLS. It encrypts the next step only after the previous one has been sent,
-// so a slow reader holds one buffer however many file ranges are queued.
+// flush is the TLS version of conn.flush. It encrypts the next group of records only after the
+// previous group has been sent, so a slow reader holds one buffer however many file ranges are
+// queued.
 func (e *encryption) flush() {
 	c := e.conn
 	budget := int64(sendBytesPerTurnMax)
@@ -44,7 +46,7 @@ func (e *encryption) flush() {
 	c.maybeResume()
 }
 
-// encrypt encrypts the next step of the send queue. Small responses share a record.
+// encrypt encrypts up to stepBytesMax bytes of the send queue. Small responses share a record.
 func (e *encryption) encrypt() error {
 	c := e.conn
 	step, filled := c.shard.plaintext[:stepBytesMax], 0
@@ -109,7 +111,7 @@ func (e *encryption) send() {
 	e.dropOut()
 }
 
-// reserve grows out to hold more additional bytes.
+// reserve grows the out buffer to hold the given number of additional bytes.
 func (e *encryption) reserve(more int) error {
 	if e.outTo+more <= len(e.out.bytes) {
 		return nil

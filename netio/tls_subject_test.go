@@ -29,7 +29,7 @@ func TestSubjectNameMatchesJava(t *testing.T) {
 	}
 }
 
-// A NUL would truncate the name in other programs.
+// A subject name never contains a NUL, which would truncate it in other programs.
 func FuzzSubjectName(f *testing.F) {
 	for _, c := range subjects {
 		der, _ := hex.DecodeString(c[0])

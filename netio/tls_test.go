@@ -79,7 +79,7 @@ func TestNetworkConformanceWithTLS(t *testing.T) {
 	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	for _, c := range envtest.NetworkCases() {
 		if strings.HasPrefix(c.Name, "a connection limit") {
-			continue // they expect Dial to succeed for a connection that is then closed
+			continue // these cases expect Dial to succeed before the connection is closed
 		}
 		t.Run(c.Name, func(t *testing.T) { envtest.Run(t, world, c) })
 	}

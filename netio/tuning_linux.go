@@ -21,17 +21,18 @@ const (
 	pacedAlgorithm   = "bbr"
 	unpacedAlgorithm = "reno"
 	// segmentsPerBuffer is the number of TCP segments that a send buffer should hold. A receiver
-	// acknowledges every second segment immediately but delays the ACK of a single one by 40 ms, which
-	// throttles a buffer that holds only one. Loopback has the largest segments.
+	// acknowledges every second segment immediately, but delays the ACK of a single segment by 40 ms.
+	// That throttles a sender whose buffer holds only one segment. Loopback has the largest segments.
 	segmentsPerBuffer    = 4
 	loopbackSegmentBytes = 64 << 10
 	// segmentBytesMin and segmentBytesMax bound TCP_MAXSEG. A value below Ethernet's would slow real
 	// networks, and the kernel rejects larger ones.
 	segmentBytesMin = 1460
 	segmentBytesMax = 32767
-	// sendBufferLimits holds the minimum, initial and maximum size of autotuned send buffers.
+	// sendBufferLimits is the sysctl with the minimum, initial and maximum size of autotuned send
+	// buffers.
 	sendBufferLimits = "/proc/sys/net/ipv4/tcp_wmem"
-	// explicitBufferLimit holds the largest SO_SNDBUF, which the kernel doubles.
+	// explicitBufferLimit is the sysctl with the largest SO_SNDBUF, which the kernel doubles.
 	explicitBufferLimit = "/proc/sys/net/core/wmem_max"
 	// autotunedBufferBytes is the kernel's default maximum for autotuned send buffers.
 	autotunedBufferBytes = 4 << 20
@@ -68,9 +69,10 @@ func sendBufferMax(fd int, options *env.Options) int {
 	return lastNumber(sendBufferLimits, autotunedBufferBytes)
 }
 
-// growSendBuffer enlarges the full send buffer of a distant connection once autotuning has reached
-// its default maximum, if the system allows a larger explicit size. A connection sends at most one
-// buffer per round trip. It reports whether later calls would have no effect.
+// growSendBuffer enlarges the full send buffer of a high-latency connection, because a connection
+// sends at most one buffer per round trip. It acts once autotuning has reached its default maximum,
+// and only if the system allows a larger explicit size. It reports whether later calls would have
+// no effect.
 func growSendBuffer(fd socket) (final bool) {
 	size, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF)
 	if err != nil || size < autotunedBufferBytes {

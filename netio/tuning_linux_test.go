@@ -72,7 +72,7 @@ func TestAcceptedSocketsInheritBufferSizes(t *testing.T) {
 	}
 }
 
-// If the buffer held only one segment, the peer would delay every ACK.
+// A send buffer holds several segments. If it held only one, the peer would delay every ACK.
 func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 	for _, size := range []int{1, 4096, 20000, 32768, 60000, 65536, 102400, 200000} {
 		p := newSocketPair(t, env.Options{SendBufferBytes: size})
@@ -96,7 +96,8 @@ func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 	}
 }
 
-// Connections from other machines must keep the algorithm that the administrator chose.
+// Local connections are not paced. Connections from other machines keep the congestion control that
+// the administrator chose.
 func TestLocalConnectionsAreNotPaced(t *testing.T) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	must(t, err)

@@ -6,10 +6,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// WatchChange notifies w's owner once, at the next append by a leader or change of the high
-// watermark, the role, the leader epoch, the assignment or a follower's position. A leader also
-// reports a new flushed log start offset and the failure of its log. The change may still be in
-// progress, so the owner must only schedule its work, and not watch again from the callback.
+// WatchChange notifies w's owner once, at the next change. A change is an append by a leader, or a
+// new high watermark, role, leader epoch, assignment or follower position. On a leader, a new
+// flushed log start offset and a log failure count too. The change may still be in progress during
+// the callback, so the owner must only schedule its work, and must not watch again from there.
 func (r *Replica) WatchChange(w *Watch) { r.changeWatches.add(w) }
 
 func (r *Replica) notifyChange() { r.changeWatches.end() }
@@ -23,7 +23,7 @@ func (r *Replica) CaughtUpAt(id kafka.BrokerID, at kafka.Instant) {
 }
 
 // MayShrinkISR reports whether this is a leader with an ISR member that is not at the log end
-// offset. Otherwise Propose removes no follower until after a change; see WatchChange.
+// offset. If not, Propose cannot shrink the ISR until the next change (see WatchChange).
 func (r *Replica) MayShrinkISR() bool {
 	return r.role == Leader && slices.ContainsFunc(r.followers, func(f follower) bool {
 		return f.end != r.Log.LogEndOffset() && slices.Contains(r.isr, f.id)

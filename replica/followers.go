@@ -25,7 +25,7 @@ type follower struct {
 	// end is the follower's flushed log end offset, or NoOffset before its first fetch in this leader
 	// epoch. start is its log start offset.
 	end, start kafka.Offset
-	// sentStart is the last log start offset for which its fetch was completed early.
+	// sentStart is the last leader log start offset that OwesLogStart reported for this follower.
 	sentStart kafka.Offset
 	// caughtUp is the last time the follower had the leader's whole log. fetched is the time of its
 	// last fetch, and leaderEnd the leader's log end offset at that time. If the next fetch reaches
@@ -134,8 +134,9 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, brokerEpoch ka
 	r.advance()
 }
 
-// hasOnlyUnchecked reports whether the follower has records, and all are below the leader's log
-// start offset. No epochs remain to compare them, so they may never have been committed.
+// hasOnlyUnchecked reports whether the follower has records and all of them are below the leader's
+// log start offset. The leader has no epochs left to check them for divergence, so they may never
+// have been committed.
 func (f *follower) hasOnlyUnchecked(leaderStart kafka.Offset) bool {
 	return f.start >= 0 && f.start < f.end && f.end <= leaderStart
 }
@@ -201,8 +202,8 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 }
 
 // HandOver returns a proposal that removes a leader with a corrupt log from the ISR. It returns nil
-// if the ISR has no other member, or while another proposal is pending: that one may have added a
-// follower, for which the leader must keep waiting.
+// if the ISR has no other member, or while another proposal is pending. The pending proposal may
+// have added a follower, for which the leader must keep waiting.
 func (r *Replica) HandOver() *Proposal {
 	if r.role != Leader || r.proposal != nil {
 		return nil

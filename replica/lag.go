@@ -69,7 +69,7 @@ func (f *follower) lags(now kafka.Instant, lag time.Duration) bool {
 		now.Since(f.caughtUp)/backlogLagFactor >= lag
 }
 
-// Replicating reports whether the highWatermark waits for followers to reach an offset, and all of
+// Replicating reports whether the high watermark waits for followers to reach an offset, and all of
 // them are healthy: in the ISR, fetching and advancing. Only then does it help to slow producers.
 func (r *Replica) Replicating(now kafka.Instant, offset kafka.Offset, lag time.Duration) bool {
 	waits := false

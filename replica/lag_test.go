@@ -8,11 +8,11 @@ import (
 )
 
 // A follower fetches once a second from a leader whose log grows by 100 records a second.
-func TestWhenAFollowerLags(t *testing.T) {
+func TestFollowerLagDetection(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		sent int64
-		// appended is how many records it appends per fetch.
+		// appended is how many records the follower appends per fetch.
 		appended  kafka.Offset
 		lagsAfter int
 	}{

@@ -7,8 +7,8 @@ import (
 	"odradek/sim"
 )
 
-// BenchmarkToy runs the toy with every fault. One iteration is ten simulated
-// seconds of 8 clients.
+// BenchmarkToy runs the toy service without faults and with all faults. One iteration simulates 8
+// clients for 10 seconds.
 func BenchmarkToy(b *testing.B) {
 	o := toy{clients: 8, think: 5 * time.Millisecond, lasts: 10 * time.Second}
 	for _, c := range []struct {

@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// chasedWithin bounds the delay from HasNews to the crash. By then all, some or none of the peers
-	// have the new data.
+	// chasedWithin bounds the delay from HasNews to the crash. Within that time, the new data may
+	// reach all, some or none of the peers.
 	chasedWithin = 2 * time.Millisecond
-	// chasedNewsMax bounds the HasNews calls skipped before the crash, because followers learn their
-	// peers' progress late.
+	// chasedNewsMax bounds the number of HasNews calls that are skipped before the crash. Skipping
+	// some gives followers time to learn of their peers' progress.
 	chasedNewsMax = 6
-	// chaseTimeout schedules the crash if too few HasNews calls occur.
+	// chaseTimeout is how long to wait for those HasNews calls before crashing the leader anyway.
 	chaseTimeout = 300 * time.Millisecond
 )
 
-// chase crashes the busiest leader when it has unreplicated data, and then does the same to its
-// successor, so that leadership changes quickly and old leaders return. It reports whether it found
-// a leader.
+// chase crashes the node with the most leaderships when it has unreplicated data, and then does the
+// same to its successor, for a total of times crashes. Leadership therefore changes quickly, and
+// old leaders return. chase reports whether it found a leader.
 func (m *nemesis) chase(times int, pick chance.Stream) bool {
 	first := m.leader()
 	if first == nil || len(m.targets) < 2 {
@@ -42,19 +42,19 @@ func (m *nemesis) chase(times int, pick chance.Stream) bool {
 			m.resumeChase(next, times-1, pick)
 		}
 	}
-	news, waits := int(pick.Below(chasedNewsMax)), true
-	doom := func() {
-		if waits {
-			waits, first.hasNews = false, nil
+	skip, waiting := int(pick.Below(chasedNewsMax)), true
+	scheduleCrash := func() {
+		if waiting {
+			waiting, first.hasNews = false, nil
 			m.world.later(soon, schedule.Fault, crash)
 		}
 	}
 	first.hasNews = func() {
-		if news--; news < 0 {
-			doom()
+		if skip--; skip < 0 {
+			scheduleCrash()
 		}
 	}
-	m.world.later(chaseTimeout, schedule.Fault, doom)
+	m.world.later(chaseTimeout, schedule.Fault, scheduleCrash)
 	return true
 }
 

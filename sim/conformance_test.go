@@ -17,7 +17,7 @@ type harness struct {
 	faults fault.Set
 }
 
-// simulated is a harness's directory: a world with one node.
+// simulated implements envtest.Directory as a world with one node.
 type simulated struct {
 	world *World
 	node  *Node

@@ -11,10 +11,11 @@ import (
 	"odradek/sim/schedule"
 )
 
-// aim is a pending crash, usually waiting for a disk operation.
-type aim struct {
+// pendingCrash is a crash that has been planned but has not happened yet. Most wait for a disk
+// operation.
+type pendingCrash struct {
 	kind fault.Kind
-	// where describes the targeted place, if any.
+	// where describes the trigger for the event log, such as the disk place. It may be empty.
 	where string
 	over  bool
 }
@@ -22,38 +23,40 @@ type aim struct {
 // A crash targets one of the first few disk operations after a delay. Selecting mainly by time lets
 // the crash hit the same operation after shrinking has removed much of the run.
 const (
-	aimedWithinOperations = 8
-	aimedWithinTime       = 20 * time.Millisecond
+	crashWithinOperations = 8
+	crashWithinTime       = 20 * time.Millisecond
 )
 
-// aim schedules a crash at one of the node's next disk operations.
-func (n *Node) aim(k fault.Kind, value uint64) {
+// scheduleCrash schedules a crash at one of the node's next disk operations.
+func (n *Node) scheduleCrash(k fault.Kind, value uint64) {
 	w := n.world
 	if n.diskOf(value).Aimed() || !n.Up() && k != fault.NodeCrashInRecovery {
 		w.plan.Void(k)
 		return
 	}
 	pick := chance.New(value, "aim")
-	a := &aim{kind: k}
+	a := &pendingCrash{kind: k}
 	power := pick.OneIn(2)
-	w.aims = append(w.aims, a)
-	after := w.Now().Plus(pick.Tail(aimedWithinTime))
-	count := 1 + int(pick.Below(aimedWithinOperations))
+	w.pendingCrashes = append(w.pendingCrashes, a)
+	after := w.Now().Plus(pick.Tail(crashWithinTime))
+	count := 1 + int(pick.Below(crashWithinOperations))
 	n.crashInIO(n.diskOf(value), a, after, count, power)
 }
 
 // crashInIO crashes the node at its count-th disk operation after an instant.
-func (n *Node) crashInIO(d *disk.Disk, a *aim, after kafka.Instant, count int, power bool) {
+func (n *Node) crashInIO(d *disk.Disk, a *pendingCrash, after kafka.Instant, count int,
+	power bool) {
 	d.AimCrash(after, count, func(in time.Duration) {
 		if in == 0 {
-			n.hit(a, power)
+			n.fireCrash(a, power)
 			return
 		}
-		n.world.later(in, schedule.Fault, func() { n.hit(a, power) })
+		n.world.later(in, schedule.Fault, func() { n.fireCrash(a, power) })
 	})
 }
 
-// aimAtPlace schedules a crash for the next time the node reaches a random place.
+// aimAtPlace schedules a crash at a random disk.Place, which is an operation on a kind of file. The
+// crash happens when the node next performs that operation.
 func (n *Node) aimAtPlace(value uint64) {
 	n.aimAtOneOf(n.places(), value)
 }
@@ -75,7 +78,7 @@ func (w *World) DropAims() {
 	for _, n := range w.nodes {
 		n.eachDisk((*disk.Disk).DropAims)
 	}
-	w.void()
+	w.voidPendingFaults()
 }
 
 func (n *Node) aimAtOneOf(places []disk.Place, value uint64) {
@@ -93,13 +96,13 @@ func (n *Node) aimAtOneOf(places []disk.Place, value uint64) {
 	if place.Verb.Lasts() && pick.OneIn(3) {
 		moment = disk.Amid
 	}
-	a := &aim{kind: fault.NodeCrashAtPlace, where: fmt.Sprintf(" %s %s", moment, place)}
+	a := &pendingCrash{kind: fault.NodeCrashAtPlace, where: fmt.Sprintf(" %s %s", moment, place)}
 	power := pick.OneIn(2)
-	w.aims = append(w.aims, a)
-	n.diskOf(value).AimAt(place, moment, func() { n.hit(a, power) })
+	w.pendingCrashes = append(w.pendingCrashes, a)
+	n.diskOf(value).AimAt(place, moment, func() { n.fireCrash(a, power) })
 }
 
-// failAtPlace schedules a disk error for the next time the node reaches a random place.
+// failAtPlace schedules a disk error at a random disk.Place.
 func (n *Node) failAtPlace(value uint64) {
 	place, ok := drawPlace(n.places(), value)
 	if !ok {
@@ -139,13 +142,13 @@ func (n *Node) FailNextStart() bool {
 	return n.failsStart
 }
 
-// aimsAtFirstStart limits the crashes scheduled for the first startup, which creates many files
+// firstStartCrashesMax limits the crashes scheduled for the first startup, which creates many files
 // that later startups do not.
-const aimsAtFirstStart = 5
+const firstStartCrashesMax = 5
 
 // aimAtFirstStart schedules random crashes for the node's first startup.
 func (n *Node) aimAtFirstStart() {
-	for range aimsAtFirstStart {
+	for range firstStartCrashesMax {
 		if v, aims := n.world.plan.Draw(fault.NodeCrashAtPlace, n.index); aims {
 			n.aimAtPlace(v)
 		}
@@ -165,20 +168,20 @@ func (n *Node) places() []disk.Place {
 	return places
 }
 
-// drawPlace picks a place uniformly, however often each is reached. It uses rendezvous hashing, so
-// adding places changes the result only if a new place wins.
+// drawPlace picks a place uniformly, regardless of how often each is reached. It uses rendezvous
+// hashing, so adding places changes the result only if a new place has the highest hash.
 func drawPlace(places []disk.Place, value uint64) (picked disk.Place, ok bool) {
-	most := uint64(0)
+	highest := uint64(0)
 	for _, p := range places {
-		if lot := chance.Combine(value, chance.Text(p.String())); lot >= most {
-			most, picked, ok = lot, p, true
+		if hash := chance.Combine(value, chance.Text(p.String())); hash >= highest {
+			highest, picked, ok = hash, p, true
 		}
 	}
 	return picked, ok
 }
 
-// hit carries out a pending crash.
-func (n *Node) hit(a *aim, power bool) {
+// fireCrash carries out a pending crash.
+func (n *Node) fireCrash(a *pendingCrash, power bool) {
 	w := n.world
 	if a.over {
 		return
@@ -200,7 +203,7 @@ func (n *Node) hit(a *aim, power bool) {
 // aimAtRecovery decides whether a crash or a disk error interrupts the startup that begins now.
 func (n *Node) aimAtRecovery() {
 	if v, aims := n.world.plan.Draw(fault.NodeCrashInRecovery, n.index); aims {
-		n.aim(fault.NodeCrashInRecovery, v)
+		n.scheduleCrash(fault.NodeCrashInRecovery, v)
 	}
 	n.dropFailing(fault.DiskStartError)
 	fail := func() {
@@ -216,14 +219,14 @@ func (n *Node) aimAtRecovery() {
 	fail()
 }
 
-// void cancels the pending faults and records them as void.
-func (w *World) void() {
+// voidPendingFaults cancels the pending faults and records that they had no effect.
+func (w *World) voidPendingFaults() {
 	for _, n := range w.nodes {
 		n.dropFailing(fault.DiskStartError)
 		n.dropFailing(fault.DiskErrorAtPlace)
 		n.dropFailing(fault.NodeAfterTransition)
 	}
-	for _, a := range w.aims {
+	for _, a := range w.pendingCrashes {
 		if !a.over {
 			a.over = true
 			w.plan.Void(a.kind)

@@ -44,13 +44,14 @@ func (n *Node) drawDisk(pick *chance.Stream) *disk.Disk {
 	return n.disks[pick.Below(uint64(len(n.disks)))]
 }
 
-// diskOf is drawDisk for the value of a decision.
+// diskOf is like drawDisk, but derives the choice from the value of a fault decision.
 func (n *Node) diskOf(value uint64) *disk.Disk {
 	pick := chance.New(value, "disk")
 	return n.drawDisk(&pick)
 }
 
-// mount returns a shard's view of a disk, which is guarded if the node has several.
+// mount returns a shard's view of a disk. If LogDirs includes a disk other than the first, the view
+// is wrapped by diskguard, which detects hung calls.
 func (n *Node) mount(d *disk.Disk, lane *schedule.Lane) env.Disk {
 	m := d.Mount(lane)
 	if !slices.ContainsFunc(n.LogDirs, func(dir LogDir) bool { return dir.Disk != n.disk }) {

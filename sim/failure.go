@@ -35,7 +35,7 @@ type Call struct {
 	Operation int
 	Process   int
 	Client    string
-	// Called is the stamp of its first request; see trace.Recording.
+	// Called is the sequence number of the operation's first request; see trace.Recording.
 	Called int64
 }
 

@@ -13,14 +13,15 @@ func (m *nemesis) limitDescriptors(n *Node, pick *chance.Stream, d time.Duration
 	table := n.disk.Descriptors()
 	most := max(table.Open()+int(pick.Below(9))-4, 0)
 	if pick.OneIn(4) {
-		most = 0 // the system-wide table is full
+		most = 0 // simulates a full system-wide file table
 	}
 	table.Limit(most)
 	m.world.faultEnds(d, table.Unlimit)
 	return fmt.Sprintf("at most %d open files for %v", most, d)
 }
 
-// limitInodes leaves a disk only a few free inodes, and usually its reserve.
+// limitInodes leaves a disk with only a few free inodes for d. One time in four it also removes the
+// reserved inodes.
 func (m *nemesis) limitInodes(n *Node, pick *chance.Stream, d time.Duration) string {
 	target, free, aside := n.drawDisk(pick), int(pick.Below(8)), disk.InodesAside
 	if pick.OneIn(4) {

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/trace"
 )
 
-// log is the shard's env.Log. It is set in every run, so that the code that logs is simulated too,
-// but formats only under Config.Log.
+// log is the shard's env.Log. It is set in every run, so that logging code is exercised too, but it
+// formats messages only if Config.Log is set.
 func (s *shard) log(level env.Level, message string, attrs ...any) {
 	if h := s.node.Logger(); h != nil && !s.lane.Gone() {
 		h.Log(level, message, attrs...)
@@ -30,7 +30,7 @@ func (n *Node) Logger() *logging.Handler {
 	return n.process.logger
 }
 
-// storyWriter adds a node's log lines to the story.
+// storyWriter adds a node's log lines to the run's event log, Report.Story.
 type storyWriter struct{ node *Node }
 
 // Write implements io.Writer.

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// lostWithin bounds the delay from a write to the loss of the node. Half of the time
+	// lostWithin bounds the delay from a write to the node's crash or isolation. Half of the time
 	// lostSoonWithin applies instead, so that the write is not yet durable.
 	lostWithin     = 3 * time.Millisecond
 	lostSoonWithin = 100 * time.Microsecond
-	// unreplicatedFor is how long a node of a cluster may be cut off from its peers before it is lost:
-	// long enough to respond to clients about a write that no follower will ever have.
+	// unreplicatedFor is how long a node may be isolated from its peers before that fault. It is long
+	// enough for the node to acknowledge a write that no follower will ever receive.
 	unreplicatedFor = 10 * time.Millisecond
 )
 
 // HasWritten is called by the node's program after a write that peers act on as soon as they
-// receive it. A fault at this point may leave only some of them aware of the write.
+// receive it. A fault at this point may leave only some peers aware of the write.
 func (n *Node) HasWritten() {
 	w := n.world
 	if w.nemesis == nil {
@@ -34,8 +34,8 @@ func (n *Node) HasWritten() {
 	if pick.OneIn(2) {
 		within = lostSoonWithin
 	}
-	a := &aim{kind: fault.NodeLostAtWrite}
-	w.aims = append(w.aims, a)
+	a := &pendingCrash{kind: fault.NodeLostAtWrite}
+	w.pendingCrashes = append(w.pendingCrashes, a)
 	delay := time.Duration(pick.Below(uint64(within)))
 	if len(w.nemesis.targets) > 2 && pick.OneIn(2) {
 		delay = unreplicatedFor

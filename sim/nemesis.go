@@ -29,8 +29,9 @@ type nemesis struct {
 // period is the typical interval between the ticks of one kind.
 const period = 2 * time.Second
 
-// interval returns the tick interval of a kind. It is shorter for faults that target a place,
-// because many never fire, and for clean shutdowns, which some of those faults wait for.
+// interval returns the tick interval of a fault kind. It is shorter for faults that target a
+// disk.Place, because many of those never fire. It is also shorter for clean shutdowns, because
+// some places are reached only during a shutdown.
 func interval(k fault.Kind) time.Duration {
 	switch k {
 	case fault.NodeCrashAtPlace:
@@ -69,7 +70,7 @@ type timeline struct {
 }
 
 // NextFault returns the next instant at which a scheduled fault may fire, or kafka.Never. It
-// ignores faults that wait for a place on the disk.
+// ignores faults that wait for a specific disk operation.
 func (w *World) NextFault() kafka.Instant {
 	next := kafka.Never
 	if w.nemesis == nil || w.nemesis.stopped {
@@ -107,7 +108,7 @@ func (m *nemesis) inject(k fault.Kind, value uint64) {
 	n := m.targets[pick.Below(uint64(len(m.targets)))]
 	switch k {
 	case fault.NodeCrashInIO:
-		n.aim(k, value)
+		n.scheduleCrash(k, value)
 		return
 	case fault.NodeCrashAtPlace:
 		n.aimAtPlace(value)
@@ -139,15 +140,15 @@ func (m *nemesis) inject(k fault.Kind, value uint64) {
 }
 
 // aimOutage cuts the power to all targets. Half of the time it first stalls one node's disk, so
-// that data that the peers believe to be on it is not.
+// that the node loses data that its peers believe it has.
 func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	w := m.world
 	if len(m.targets) < 2 || pick.OneIn(2) {
 		w.plan.Settle(fault.NodeOutage, m.outage())
 		return
 	}
-	a, d := &aim{kind: fault.NodeOutage}, 10*time.Millisecond+pick.Tail(100*time.Millisecond)
-	w.aims = append(w.aims, a)
+	a, d := &pendingCrash{kind: fault.NodeOutage}, 10*time.Millisecond+pick.Tail(100*time.Millisecond)
+	w.pendingCrashes = append(w.pendingCrashes, a)
 	slow.drawDisk(pick).StallUntil(w.Now().Plus(d))
 	w.alarm(slow.name, fault.NodeOutage.String(), "preceded by a disk stall for "+d.String(), 0, 0)
 	w.later(d, schedule.Fault, func() {
@@ -158,8 +159,8 @@ func (m *nemesis) aimOutage(slow *Node, pick *chance.Stream) {
 	})
 }
 
-// outage cuts the power to all targets. It does nothing to a single node, which NodePowerLoss
-// covers.
+// outage cuts the power to all targets. It does nothing if there is only one target, because
+// NodePowerLoss covers that case.
 func (m *nemesis) outage() (fired bool) {
 	if len(m.targets) < 2 {
 		return false
@@ -330,7 +331,7 @@ func (w *World) Calm() {
 	w.calm = true
 	w.plan.Calm()
 	w.alarm("", "calm", "faults end, everything heals", 0, 0)
-	w.void()
+	w.voidPendingFaults()
 	if w.nemesis != nil {
 		w.nemesis.stopped = true
 		for _, s := range w.nemesis.stalls {

@@ -173,8 +173,8 @@ func (n *Node) Stories() []string {
 	return lines
 }
 
-// Buffered returns the bytes of received frames that the node has not released. A nonzero result
-// for an idle program indicates a leak.
+// Buffered returns the total size of the received frames that the node has not released. A nonzero
+// result for an idle program indicates a leak.
 func (n *Node) Buffered() (bytes int64) {
 	if n.process != nil {
 		for _, s := range n.process.shards {
@@ -187,8 +187,8 @@ func (n *Node) Buffered() (bytes int64) {
 // Connections returns the number of connections that the program has open.
 func (n *Node) Connections() int { return n.host.Connections() }
 
-// Spawn starts a task on a shard of the node's program from outside, as if the program had done it
-// itself. It returns false when the node is down.
+// Spawn starts a task on a shard of the node's program, as if the program had spawned the task
+// itself. It returns false if the node is down.
 func (n *Node) Spawn(shard int, name string, fn func(t *task.Task, w *env.World)) bool {
 	if n.process == nil {
 		return false
@@ -274,8 +274,8 @@ func (n *Node) newShard(index int) *shard {
 	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
 	another := life.Fork("beside")
 	s.world.Beside = func(t *task.Task, work func()) {
-		// Run the work after the delay, so that it sees any illegal changes that other tasks have made to
-		// its memory.
+		// Run the work after the delay. If another task wrongly modifies the work's memory in the
+		// meantime, the work then observes the change.
 		t.Sleep(another.Tail(workerTime))
 		work()
 	}
@@ -297,7 +297,7 @@ func (n *Node) PowerLoss() {
 	n.end(n.host.PowerLoss, (*disk.Disk).PowerLoss)
 }
 
-// end unwinds the program and then applies the crash to the node's network host and disks.
+// end stops the program's tasks and then applies the crash to the node's network host and disks.
 func (n *Node) end(host func(), disks func(*disk.Disk)) {
 	p := n.process
 	if p == nil {

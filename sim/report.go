@@ -25,9 +25,9 @@ type Report struct {
 	Checkpoints []uint64
 	Events      uint64
 	Simulated   time.Duration
-	// Faults are the kinds that were planned, in the catalogue's order.
+	// Faults counts the planned faults by kind, in the order of fault.All.
 	Faults []FaultCount
-	// Decisions replay the run.
+	// Decisions reproduce the run when passed as Config.Replay.
 	Decisions []fault.Decision
 	// Sites are the Trace.Sometimes counters, sorted by name.
 	Sites []Site
@@ -43,16 +43,17 @@ type Report struct {
 	flags string
 }
 
-// FaultCount is a line of the fault ledger.
+// FaultCount holds the counters of one fault kind.
 type FaultCount struct {
 	Kind fault.Kind
 	fault.Tally
 }
 
-// storyNotes is the number of most recent notes kept in a report's story, in addition to alarms.
+// storyNotes is the number of most recent program events that Report.Story keeps. Faults and other
+// world events (alarms) are kept separately.
 const storyNotes = 40
 
-// Close ends the run and unwinds every program. A file or connection left open fails the run. The
+// Close ends the run and stops every program. A file or connection left open fails the run. The
 // world cannot be used afterwards.
 func (w *World) Close() *Report {
 	if !w.closed {
@@ -118,7 +119,7 @@ func (w *World) endAll() {
 
 // settleFaults checks that every planned fault either fired or was voided.
 func (w *World) settleFaults() {
-	w.void()
+	w.voidPendingFaults()
 	for _, k := range fault.All() {
 		if t := w.plan.Tally(k); t.Open() != 0 {
 			w.Fail("world", fmt.Sprintf("%s: planned %d, fired %d, void %d", k,
@@ -135,7 +136,7 @@ func (r *Report) Verdict() string {
 	return "pass"
 }
 
-// String summarises the run, and includes the story if it failed.
+// String summarises the run. For a failed run it includes the event log.
 func (r *Report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d: %s after %v simulated, %d events, hash %s\n",
@@ -190,8 +191,8 @@ func (s *sites) sorted() []Site {
 	return list
 }
 
-// faultEnds schedules fn to end a fault after d. fn is skipped after Calm, which has already ended
-// the fault; it could only undo an unrelated later change.
+// faultEnds schedules fn to end a fault after d. fn is skipped after Calm, because Calm has already
+// ended the fault and fn might undo an unrelated later change.
 func (w *World) faultEnds(d time.Duration, fn func()) {
 	w.later(d, schedule.FaultEnds, func() {
 		if !w.calm {

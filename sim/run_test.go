@@ -18,7 +18,7 @@ func everything(seed uint64) sim.Config {
 	return sim.Config{Seed: seed, Faults: fault.Everything(), Swarm: true}
 }
 
-// bugSeeds is how many seeds a planted bug may take to be found.
+// bugSeeds is the number of seeds within which each planted bug must be found.
 const bugSeeds = 300
 
 // Each planted bug is found, and its failure shrinks to a few decisions that
@@ -155,7 +155,7 @@ func TestSameSeedInAnotherProcess(t *testing.T) {
 	}
 }
 
-// A program that ranges over a map is caught, and the event is named.
+// RunTwice detects a program that depends on map order, and reports the first differing event.
 func TestPlantedNondeterminismIsNamed(t *testing.T) {
 	o := usual()
 	o.bugs.mapOrder, o.clients, o.think = true, 8, time.Millisecond

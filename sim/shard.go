@@ -53,7 +53,7 @@ func (s *shard) halt(reason error) {
 	s.lane.Doom(s.node.Kill)
 }
 
-// observe adds every task switch to the hash.
+// observe adds a task switch to the run's hash.
 func (s *shard) observe(t *task.Task) {
 	tr := s.node.world.scheduler.Trace
 	tr.Text(t.Name())
@@ -62,7 +62,7 @@ func (s *shard) observe(t *task.Task) {
 	}
 }
 
-// Event adds a program's event to the story and the hash.
+// Event adds a program's event to the run's event log and hash.
 func (s *shard) Event(kind, subject string, a, b int64) {
 	s.node.world.scheduler.Trace.Note(trace.Note{
 		At: s.node.world.scheduler.Now(), Who: s.lane.Name, Kind: kind, Subject: subject, A: a, B: b,

@@ -14,13 +14,13 @@ import (
 type Shrunk struct {
 	// Report is the smallest failing run.
 	Report *Report
-	// Decisions replay it: faults, then operations, each in the run's order.
+	// Decisions reproduce that run. They list the faults and then the operations, each in run order.
 	Decisions []fault.Decision
 	// Tries is the number of runs used.
 	Tries int
 }
 
-// String lists the decisions and the story.
+// String lists the decisions and the event log.
 func (s *Shrunk) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "shrunk to %d decisions in %d runs\n", len(s.Decisions), s.Tries)
@@ -35,11 +35,11 @@ func (s *Shrunk) String() string {
 
 // Shrink searches for a short decision list that fails in the same way as the given report. It
 // tries the largest removals first: all faults, whole clients, time ranges and whole fault kinds.
-// Then it removes single faults and operations until none can go.
+// Then it removes single faults and operations until no more can be removed.
 //
 // During the search decisions are replayed by time, so that removing some does not shift the
 // others. The returned list replays at exact positions. Shrink stops after triesMax runs, or when
-// proceed, called before each run, returns false. The result always fails.
+// proceed, called before each run, returns false. The returned run is always a failing run.
 func Shrink(run Runner, c Config, failed *Report, triesMax int, proceed func() bool) *Shrunk {
 	s := &shrinker{run: run, config: c, reason: signature(failed.Failure), tries: triesMax,
 		proceed: proceed}
@@ -66,7 +66,7 @@ type shrinker struct {
 	reason  string
 	tries   int
 	proceed func() bool
-	// best is the smallest failing run so far, and its decisions in two lists.
+	// best is the smallest failing run so far. faults and operations hold its decisions.
 	best               *Report
 	faults, operations []fault.Decision
 }

@@ -15,9 +15,9 @@ import (
 	"odradek/sim/fault"
 )
 
-// The toy is a small durable service with clients, written against core/env like the broker, in
-// which bugs can be planted. A client appends numbers, and the service acknowledges each once it is
-// synced. At the end every acknowledged number must still be there.
+// The toy is a small durable service in which tests can plant bugs. Like the broker, it is written
+// against core/env. A client appends numbers, and the service acknowledges each number once it is
+// synced. At the end of a run, every acknowledged number must still be stored.
 
 // bugs selects the planted bugs.
 type bugs struct {
@@ -31,7 +31,7 @@ type bugs struct {
 	trustCache bool
 	// mapOrder responds in map iteration order.
 	mapOrder bool
-	// asserts panics when a certain number comes in.
+	// asserts panics when the number 7 arrives.
 	asserts bool
 }
 
@@ -46,24 +46,25 @@ func appendRecord(p []byte, client, number uint64) []byte {
 	return append(p, make([]byte, recordSize-24)...)
 }
 
-// service is the toy's shard 0.
+// service is the toy's storage logic, which runs on shard 0.
 type service struct {
 	bugs  bugs
 	world *env.World
 	file  env.File
 	end   int64
-	// marks is a two-block file. The synced end is written through to its blocks alternately.
+	// marks is a two-block checkpoint file. After each sync, the data file's end position is written
+	// to one of the blocks, alternating between them.
 	marks   env.File
 	block   []byte
 	marked  int64
-	last    map[uint64]uint64 // appended, by client
-	waiting []reply
-	spare   []reply
+	last    map[uint64]uint64 // the last appended number of each client
+	waiting []pendingRequest
+	spare   []pendingRequest
 	work    task.Signal
 }
 
-// reply is a request that awaits a sync.
-type reply struct {
+// pendingRequest is a request that awaits a sync.
+type pendingRequest struct {
 	shard          int
 	conn           env.Conn
 	client, number uint64
@@ -75,14 +76,14 @@ type response struct {
 	last uint64
 }
 
-// listenerDoor is a shard's door: it hands requests to shard 0.
+// listenerDoor is a shard's connection handler. It forwards requests to shard 0.
 type listenerDoor struct{ world *env.World }
 
 func (d *listenerDoor) Opened(env.Conn) {}
 
 func (d *listenerDoor) Received(c env.Conn, f *env.Frame) {
 	if len(f.Payload) == 16 {
-		d.world.Shards.Send(0, &reply{
+		d.world.Shards.Send(0, &pendingRequest{
 			shard: d.world.Shards.Self(), conn: c,
 			client: binary.BigEndian.Uint64(f.Payload), number: binary.BigEndian.Uint64(f.Payload[8:]),
 		})
@@ -102,7 +103,7 @@ func toyBoot(b bugs) sim.Boot {
 		s := &service{bugs: b, world: w, last: map[uint64]uint64{}}
 		w.Shards.Receive(func(_ int, message any) {
 			switch m := message.(type) {
-			case *reply:
+			case *pendingRequest:
 				s.request(m)
 			case response:
 				m.conn.Send([]env.Chunk{{Bytes: frame(m.last)}})
@@ -127,7 +128,7 @@ func frame(number uint64) []byte {
 }
 
 // request appends a number. Number 0 queries the client's last number.
-func (s *service) request(r *reply) {
+func (s *service) request(r *pendingRequest) {
 	if s.file == nil {
 		return // not recovered yet; the client retries
 	}
@@ -151,7 +152,7 @@ func (s *service) request(r *reply) {
 	s.work.Notify()
 }
 
-func (s *service) respond(r reply) {
+func (s *service) respond(r pendingRequest) {
 	s.world.Shards.Send(r.shard, response{r.conn, s.last[r.client]})
 }
 
@@ -164,12 +165,12 @@ func (s *service) run(t *task.Task) {
 	listen(s.world)
 	for {
 		for len(s.waiting) == 0 {
-			_ = s.work.Wait(t, kafka.Never, "requests") // no deadline, no error
+			_ = s.work.Wait(t, kafka.Never, "requests") // cannot fail without a deadline
 		}
 		batch := s.waiting
 		s.waiting = s.spare[:0]
 		end := s.end
-		if err := s.lookBack(t); err != nil {
+		if err := s.writeBackAndRead(t); err != nil {
 			s.world.Halt(err)
 			return
 		}
@@ -191,9 +192,9 @@ func (s *service) run(t *task.Task) {
 	}
 }
 
-func (s *service) respondAll(batch []reply) {
+func (s *service) respondAll(batch []pendingRequest) {
 	if s.bugs.mapOrder {
-		byClient := map[uint64]reply{}
+		byClient := map[uint64]pendingRequest{}
 		for _, r := range batch {
 			byClient[r.client] = r
 		}
@@ -207,8 +208,9 @@ func (s *service) respondAll(batch []reply) {
 	}
 }
 
-// lookBack starts writeback of the last pages and reads an old record.
-func (s *service) lookBack(t *task.Task) error {
+// writeBackAndRead starts writeback of the last pages and reads an old record, to exercise both
+// paths.
+func (s *service) writeBackAndRead(t *task.Task) error {
 	if s.end/recordSize%8 == 0 {
 		s.file.StartWriteback(kafka.Position(max(0, s.end-8192)), 8192)
 	}

@@ -14,16 +14,16 @@ import (
 // So a program reports its transitions by name, each run targets a few of the names, and a fault
 // follows the transition at once, a few disk operations later, or within a network round trip.
 const (
-	// targetedOneIn is the share of names that a run targets.
+	// A run targets one in targetedOneIn transition names.
 	targetedOneIn = 3
-	// eagerTransitions is how many occurrences of a name are all candidates. Later ones become
-	// rarer, so that frequent transitions do not crowd out the others.
+	// The first eagerTransitions occurrences of a name are all candidates for a fault. Later
+	// occurrences are increasingly unlikely to be, so that frequent transitions do not dominate.
 	eagerTransitions = 3
 	// A fault follows within up to 1<<transitionStepBits disk operations, or within up to
 	// 1<<transitionDelayBits microseconds. Every order of magnitude is equally likely.
 	transitionStepBits  = 4
 	transitionDelayBits = 14
-	// peerOneIn is how often the fault hits a random node instead of the one that made the transition.
+	// One in peerOneIn faults hits a random node instead of the node that made the transition.
 	peerOneIn = 5
 )
 
@@ -53,10 +53,10 @@ func (n *Node) Transition(name string) {
 	victim.harmAfter(" after \""+name+"\" on "+n.name, &pick)
 }
 
-// isCandidate counts a transition and reports whether the plan decides on a fault for it.
+// isCandidate counts a transition and reports whether this occurrence is eligible for a fault.
 func (m *nemesis) isCandidate(name string) bool {
-	lot := chance.Combine(m.world.config.Seed, chance.Text(name))
-	if lot%targetedOneIn != 0 {
+	hash := chance.Combine(m.world.config.Seed, chance.Text(name))
+	if hash%targetedOneIn != 0 {
 		return false
 	}
 	seen := m.transitions[name]
@@ -65,11 +65,12 @@ func (m *nemesis) isCandidate(name string) bool {
 	}
 	seen = occurrences{seen.count + 1, m.world.Now()}
 	m.transitions[name] = seen
-	lot = chance.Combine(lot, seen.count)
-	return lot%(seen.count*seen.count) < eagerTransitions*eagerTransitions
+	hash = chance.Combine(hash, seen.count)
+	return hash%(seen.count*seen.count) < eagerTransitions*eagerTransitions
 }
 
-// harmAfter injects the fault. It imitates another kind, and only one that the run allows.
+// harmAfter injects the fault that follows a transition. It picks the effect of another fault kind
+// at random, and does nothing if the run does not allow that kind.
 func (n *Node) harmAfter(where string, pick *chance.Stream) {
 	w, allowed := n.world, n.world.config.Faults
 	effects := [...]fault.Kind{fault.NodeCrashInIO, fault.NodeCrashInIO, fault.NodeCrashInIO,
@@ -86,8 +87,8 @@ func (n *Node) harmAfter(where string, pick *chance.Stream) {
 		d.FailSoon(fault.NodeAfterTransition, pick.Uint64())
 		return
 	}
-	a := &aim{kind: fault.NodeAfterTransition, where: where}
-	w.aims = append(w.aims, a)
+	a := &pendingCrash{kind: fault.NodeAfterTransition, where: where}
+	w.pendingCrashes = append(w.pendingCrashes, a)
 	if effect == fault.NodeCrashInIO {
 		steps := 1 + pick.Below(1<<pick.Below(transitionStepBits+1))
 		n.crashInIO(d, a, w.Now(), int(steps), allowed.Has(fault.NodePowerLoss) && !pick.OneIn(3))

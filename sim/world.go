@@ -46,7 +46,7 @@ type Config struct {
 	WatchFrom, WatchTo uint64
 }
 
-// World is one run.
+// World is one simulation run: its nodes, network, clock and fault plan.
 type World struct {
 	config    Config
 	scheduler *schedule.Scheduler
@@ -55,16 +55,15 @@ type World struct {
 	noise     chance.Stream
 	nodes     []*Node
 	nemesis   *nemesis
-	// aims are the pending crashes. They are not in nemesis because a startup can schedule one before
-	// Unleash.
-	aims     []*aim
-	reached  []disk.Reached
-	sites    sites
-	failure  *Failure
-	turnCost time.Duration
-	epoch    kafka.Timestamp
-	calm     bool
-	closed   bool
+	// pendingCrashes is not part of nemesis, because a startup can schedule a crash before Unleash.
+	pendingCrashes []*pendingCrash
+	reached        []disk.Reached
+	sites          sites
+	failure        *Failure
+	turnCost       time.Duration
+	epoch          kafka.Timestamp
+	calm           bool
+	closed         bool
 }
 
 // epochStart is the earliest wall-clock start of a run: 2026-01-01.
@@ -165,7 +164,7 @@ func (w *World) steps(until kafka.Instant, cond func() bool) {
 	}
 }
 
-// alarm adds a world event to the story.
+// alarm adds a world event, such as a fault, to the run's event log.
 func (w *World) alarm(who, kind, subject string, a, b int64) {
 	w.scheduler.Trace.Alarm(trace.Note{
 		At: w.Now(), Who: who, Kind: kind, Subject: subject, A: a, B: b,

@@ -15,7 +15,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// pass closes a world that should have passed.
+// pass closes the world and fails the test if the run failed.
 func pass(t *testing.T, w *sim.World) *sim.Report {
 	t.Helper()
 	r := w.Close()
@@ -120,15 +120,15 @@ func TestPanicWhileUnwindingFailsTheRun(t *testing.T) {
 	}
 }
 
-// Regression test for seed 96678 of replication on 3 nodes, where a stale scheduled restart ended
-// an election that needed the node down.
+// A restart scheduled before KeepDown must not start the node. In seed 96678 of the replication
+// workload on 3 nodes, such a restart disrupted an election that needed the node to stay down.
 func TestStaleRestartLeavesNodeDown(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	n := w.AddNode("n", 1, func(*env.World) {})
 	w.RunFor(time.Second)
 	w.RunAt(w.Now(), func() {
 		n.Kill()
-		n.Start() // sooner than its supervisor
+		n.Start() // before the automatic restart
 		n.KeepDown()
 		n.Kill()
 	})
@@ -139,7 +139,7 @@ func TestStaleRestartLeavesNodeDown(t *testing.T) {
 }
 
 // After a crash in the middle of a turn, the program's actions and panics are ignored.
-func TestNothingCountsAfterTheCrash(t *testing.T) {
+func TestActionsAfterCrashAreIgnored(t *testing.T) {
 	for ops := 1; ops <= 6; ops++ {
 		w := sim.New(sim.Config{Seed: 1})
 		var names []string
@@ -213,7 +213,7 @@ func TestProcessesDifferInClockAndRandomness(t *testing.T) {
 	pass(t, w)
 }
 
-func TestOutageTakesAllNodes(t *testing.T) {
+func TestOutageCrashesAllNodes(t *testing.T) {
 	for seed := range uint64(20) {
 		outages := fault.Set(0).With(fault.NodeOutage)
 		w := sim.New(sim.Config{Seed: seed, Intensity: 10, Faults: outages})
@@ -279,7 +279,7 @@ func TestWallClockJumps(t *testing.T) {
 	}
 }
 
-func TestUnreleasedFramesShow(t *testing.T) {
+func TestUnreleasedFramesAreReported(t *testing.T) {
 	w := sim.New(sim.Config{Seed: 1})
 	keeper := &keepsFrames{}
 	n := w.AddNode("n", 1, func(w *env.World) {
@@ -307,7 +307,7 @@ func TestUnreleasedFramesShow(t *testing.T) {
 	pass(t, w)
 }
 
-// keepsFrames is a door that releases nothing.
+// keepsFrames is an env.Door that never releases its frames.
 type keepsFrames struct{ frames []*env.Frame }
 
 func (k *keepsFrames) Opened(env.Conn) {}

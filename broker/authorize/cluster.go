@@ -55,7 +55,8 @@ func (g *Guard) denyCluster(q kmsg.Request) kmsg.Response {
 	return response
 }
 
-// denyEntries continues denyCluster for controller APIs and for responses with an error per entry.
+// denyEntries handles the remaining cases of denyCluster: controller APIs, and responses with an
+// error code per entry.
 func (g *Guard) denyEntries(request kmsg.Request, message *string) kmsg.Response {
 	switch q := request.(type) {
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:

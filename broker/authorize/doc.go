@@ -3,8 +3,9 @@
 // errors. Produce, Fetch and OffsetCommit have no such handler and check each resource with a
 // Connection.
 //
-// It never waits, except in the wrapped handler. It never passes on a topic ID that it could not
-// resolve, because the handler may have newer metadata and find the topic.
+// A Guard blocks only in the wrapped handler. It never passes the handler a topic ID that it could
+// not resolve, because the handler may have newer metadata and serve the topic without
+// authorization.
 //
 // Invariants: a handler never sees a denied resource. A caller without Describe permission gets the
 // same response for a name whether or not the resource exists. An API without a table entry or a

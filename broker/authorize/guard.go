@@ -95,15 +95,15 @@ func (g *Guard) require(operation acl.Operation, resource acl.ResourceType, name
 	return decision.Allowed
 }
 
-// may authorizes an action without logging it. It is for resources that the request does not name,
-// which are omitted silently.
+// may authorizes an action without logging it. It is used for resources that the request does not
+// name; a denied one is silently omitted from the response.
 func (g *Guard) may(operation acl.Operation, resource acl.ResourceType, name string) bool {
 	action := acl.Action{Operation: operation, Resource: resource, Name: name}
 	return g.Authorizer.Authorize(&g.subject, action).Allowed
 }
 
-// notLoaded reports whether the caller has no permissions because the node is still starting.
-// Handlers that check the view's ACLs themselves cannot detect this.
+// notLoaded reports whether the caller must be denied because the node has not loaded the ACLs yet.
+// A handler that reads ACLs from the metadata image cannot detect this state.
 func (g *Guard) notLoaded() bool {
 	return g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.subject)
 }

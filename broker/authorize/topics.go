@@ -71,7 +71,7 @@ func (g *Guard) deleteTopics(q *kmsg.DeleteTopicsRequest) kmsg.Response {
 	denied := removeDenied(&q.Topics, func(t deletedTopic) bool {
 		switch {
 		case (t.Topic == nil) == kafka.TopicID(t.TopicID).IsZero():
-			return true // the handler rejects both name and ID, or neither
+			return true // the handler rejects an entry with both a name and an ID, or with neither
 		case t.Topic != nil:
 			return mayDelete(*t.Topic)
 		}

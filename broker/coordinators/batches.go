@@ -6,7 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// keptBytesMax limits the builder memory kept for reuse. It is enough for a thousand records.
+// keptBytesMax is the size above which the batch builder is discarded instead of reused. It is
+// enough for a thousand records.
 const keptBytesMax = 1 << 20
 
 // Batches encodes coordinator records into batches. Each shard has one and reuses its buffers,

@@ -18,7 +18,7 @@ import (
 //
 //	add NAME N [BYTES]  writes the new count, with BYTES of padding, and returns it
 //	read NAME           returns the count
-//	meet NAME           waits for a second meet of NAME; the wait is not stored in a record
+//	meet NAME           a rendezvous: waits in memory for a second meet of NAME, then adds 1
 //	drop                deletes all counts, one per batch, and then responds
 //
 // A count is reset to 0 after idleTime without an add.

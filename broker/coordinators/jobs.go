@@ -12,8 +12,9 @@ type job struct {
 	done task.Future[kafka.ErrorCode]
 }
 
-// Between runs fn between two steps and waits for it to finish. Any other append to the partition
-// must run this way. An error code, as in Caller.Refused, means that fn did not run.
+// Between runs fn on the coordinator's task between two steps, and waits for it to finish. Code
+// outside the coordinator must use it to append to the partition. An error code, as in
+// Caller.Refused, means that fn did not run.
 func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCode {
 	if c.rejectCode != kafka.None {
 		return c.rejectCode
@@ -26,9 +27,9 @@ func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCo
 	return code
 }
 
-// Ask runs a step that belongs to no request, and waits until its records are appended. It repeats
-// while the decision has More set, letting requests run in between. An error code means that the
-// work was interrupted or that the last records could not be written.
+// Ask runs a step that is not triggered by a request, and waits until its records are appended. It
+// repeats the step while the decision has More set, letting requests run in between. An error code
+// means that the work was interrupted or that the last records could not be written.
 func (c *Coordinator) Ask(t *task.Task,
 	decide func(coordinator.Machine, coordinator.Moment) coordinator.Decision) (code kafka.ErrorCode) {
 	for more := true; more; t.Yield() {

@@ -31,8 +31,8 @@ type Log interface {
 	BatchBytesMax() int
 	// AwaitRoom waits until an append of the given size is likely to find space.
 	AwaitRoom(t *task.Task, bytes int)
-	// Append appends a batch without waiting. It appends nothing if it returns an error code, or
-	// congested because there is no space yet.
+	// Append appends a batch without waiting. Nothing is appended if code is an error, or if congested
+	// is true, which means that there is no space yet.
 	Append(b batch.Batch) (code kafka.ErrorCode, congested bool)
 	// EachBatch calls fn for each batch currently in the log, until fn returns an error.
 	EachBatch(t *task.Task, fn func(batch.Batch) error) error

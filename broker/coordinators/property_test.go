@@ -13,8 +13,9 @@ import (
 )
 
 // TestRandomOperations interleaves requests, flushes, failures and leader changes at random. The
-// world detects responses that are early, duplicated or based on the wrong log state. This test
-// also checks that every request completes, and that the state equals a replay of the log.
+// test harness (world) detects responses that are early, duplicated or based on the wrong log
+// state. This test also checks that every request completes, and that the state equals a replay of
+// the log.
 func TestRandomOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t)

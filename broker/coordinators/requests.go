@@ -45,8 +45,8 @@ func (c *Coordinator) handleRequests(t *task.Task) {
 	c.current.clear()
 }
 
-// failOrDefer disposes of the current requests in [from, end) that their step did not complete.
-// They fail if code is an error, and otherwise wait for a later step.
+// failOrDefer handles the current requests in [from, end) that got no response in their step. If
+// code is an error they fail with it. Otherwise they wait for a response from a later step.
 func (c *Coordinator) failOrDefer(from, end int, code kafka.ErrorCode) {
 	for i := from; i < end; i++ {
 		caller := c.current.callers[i]

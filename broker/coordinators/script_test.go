@@ -13,14 +13,14 @@ import (
 // TestScripts runs the scripts in testdata. A command is either a list of requests to the counter
 // that arrive in one loop iteration, separated by |, or one of:
 //
-//	begin, end              the partition is led here from now on, or is not
-//	lose                    end, and what is not flushed is lost
-//	flush, flush-one        all that was written becomes durable, or the next batch alone
-//	full, room              the log refuses what is to be appended, and takes it again
-//	congested, flowing      appends have to wait, and go on
-//	unreadable, readable    the log can't be read, and can
-//	pass DURATION           time passes
-//	forget                  the broker has the counter forget all counts, one after the other
+//	begin, end              this broker gains or loses leadership of the partition
+//	lose                    like end, but the unflushed records are discarded
+//	flush, flush-one        all batches, or only the next one, become durable
+//	full, room              appends fail with a storage error, or succeed again
+//	congested, flowing      appends block, or resume
+//	unreadable, readable    reads of the log fail, or succeed again
+//	pass DURATION           the clock advances
+//	forget                  a background job deletes all counts, one per step
 func TestScripts(t *testing.T) {
 	format := script.Format{
 		Prefixes: []string{"log:", "answer:", "loaded:", "forget:", "coordinator "}}

@@ -32,7 +32,7 @@ func (c *Coordinator) execute(t *task.Task,
 		return kafka.None
 	}
 	for _, a := range d.Answers {
-		if caller := c.takeCaller(a.Ticket); caller != nil { // End has already failed it otherwise
+		if caller := c.takeCaller(a.Ticket); caller != nil { // nil if End has already failed the request
 			caller.Refused(code)
 		}
 	}

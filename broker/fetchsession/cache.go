@@ -104,8 +104,9 @@ func (c *Cache) RemoveFunc(remove func(*Session) bool) {
 	}
 }
 
-// ensureSlot reports whether a new session fits, evicting one if the cache is full. It prefers a
-// session unused for evictAfter, and otherwise takes a smaller session that is at least that old.
+// ensureSlot reports whether a new session fits, evicting one if the cache is full. It evicts a
+// session that has been unused for evictAfter, or else one that has fewer partitions than the new
+// session and was created at least evictAfter ago.
 func (c *Cache) ensureSlot(now kafka.Instant, size int) bool {
 	if len(c.sessions) < c.max {
 		return true

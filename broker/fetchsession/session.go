@@ -53,7 +53,7 @@ type Partition struct {
 
 // Session is one client's cached list of partitions, in serving order.
 type Session struct {
-	// State is reserved for the cache's user.
+	// State is opaque data that the caller attaches to the session.
 	State any
 
 	id       int32
@@ -64,7 +64,8 @@ type Session struct {
 	last     *Partition
 	created  kafka.Instant
 	lastUsed kafka.Instant
-	// active holds the active partitions, and those that were active at the last call of Active.
+	// active holds the active partitions. It may also hold partitions that have since become idle or
+	// left the session, until Active removes them.
 	active   []*Partition
 	lastRank uint64
 	removed  bool
@@ -106,7 +107,7 @@ func (s *Session) want(key Key, wanted Wanted) {
 		return
 	}
 	if key.Name != "" {
-		key.Name = string(append([]byte(nil), key.Name...)) // it aliases the request frame
+		key.Name = string(append([]byte(nil), key.Name...)) // copy: the name aliases the request frame
 	}
 	p := &Partition{Key: key, Wanted: wanted, session: s,
 		highWatermark: kafka.NoOffset, logStartOffset: kafka.NoOffset}

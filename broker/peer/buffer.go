@@ -2,12 +2,13 @@ package peer
 
 import "slices"
 
-// oversizedMax is how many consecutive responses may use less than a quarter of the buffer before
-// it is released. Under load, large and small responses alternate.
+// oversizedMax is the number of consecutive small responses, each under a quarter of the buffer,
+// after which the buffer is released. One small response is not enough, because large and small
+// responses alternate under load.
 const oversizedMax = 64
 
-// responseBuffer holds the last response. Allocating, clearing and collecting memory for each
-// response would cost a follower more than the rest of its work on a batch.
+// responseBuffer holds the last response and is reused for the next. For a follower, allocating,
+// zeroing and garbage-collecting a buffer per response would cost more than processing the batches.
 type responseBuffer struct {
 	bytes []byte
 	// free is set while nothing points into bytes.

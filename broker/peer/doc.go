@@ -4,8 +4,8 @@
 // A Peer is a connection to one address of one node, and reconnects on demand. Responses arrive in
 // request order, so a long poll needs its own Peer.
 //
-// Each connection starts with ApiVersions, because the peer may be an older version or Apache
-// Kafka, and may have been replaced since the last connection.
+// Each connection starts with ApiVersions, because the peer may run another release of Odradek, or
+// Apache Kafka, and may have been replaced since the last connection.
 //
 // It never retries a request, because only the caller knows whether that is safe.
 //

@@ -14,8 +14,8 @@ const (
 	identityVersion = 5
 	// wrongNodeBackoff is the pause before an address that led to another node is dialed again.
 	wrongNodeBackoff = 200 * time.Millisecond
-	// unverifiedLifetime is how long a connection is used if the peer is too old to confirm its
-	// identity. Reconnecting resolves the name again.
+	// unverifiedLifetime is the maximum age of a connection to a peer that does not support
+	// identityVersion and so cannot confirm its identity. Reconnecting resolves the host name again.
 	unverifiedLifetime = 30 * time.Second
 )
 
@@ -23,9 +23,9 @@ const (
 // cluster ID at the address differs from the one passed to Expect.
 var ErrWrongNode = errors.New("another node listens at this address")
 
-// Expect makes every new connection verify the peer's identity before it carries credentials or
-// requests. Addresses move between nodes, and a connection to the wrong one would never break.
-// It returns p.
+// Expect makes every new connection verify the peer's identity before sending credentials or
+// requests. An address can be reassigned to another node, and a connection to that node would
+// otherwise stay open indefinitely. Expect returns p.
 func (p *Peer) Expect(clusterID string, id kafka.BrokerID) *Peer {
 	p.clusterID, p.id = clusterID, id
 	return p
@@ -59,7 +59,7 @@ func (p *Peer) responded(c *connection, timeout time.Duration) {
 	})
 }
 
-// wrongNode delays the next connection, and returns the error for c.
+// wrongNode delays the next connection attempt, and returns an ErrWrongNode that describes c.
 func (p *Peer) wrongNode(now kafka.Instant, c *connection) error {
 	p.dialAt = now.Plus(wrongNodeBackoff)
 	return fmt.Errorf("%w: %s is not node %d of cluster %s", ErrWrongNode, c.conn.Remote(), p.id,

@@ -18,7 +18,8 @@ type outage struct {
 	logged          bool
 }
 
-// logFailure logs the start of an outage, its continuation, and the first ErrWrongNode in it.
+// logFailure logs a failed request if it starts an outage, if it is the outage's first
+// ErrWrongNode, or if outageLogInterval has passed since the last message.
 func (p *Peer) logFailure(now kafka.Instant, err error) {
 	if errors.Is(err, errInterrupted) {
 		return
@@ -27,7 +28,7 @@ func (p *Peer) logFailure(now kafka.Instant, err error) {
 	if o := p.outage; o == nil {
 		p.outage = &outage{since: now}
 		if errors.Is(err, env.ErrClosed) && !wrongNode {
-			return // either node may be shutting down: only a failed retry shows an outage
+			return // either node may be shutting down, so log only if the retry fails too
 		}
 	} else if o.logged && now.Since(o.loggedAt) < outageLogInterval && (o.wrongNode || !wrongNode) {
 		return

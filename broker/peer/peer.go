@@ -20,9 +20,9 @@ const (
 	responseFrameBytesMax = 256 << 20
 	// unsentBytesMax limits the send queue. At most a few requests are in flight.
 	unsentBytesMax = 64 << 20
-	// initialDialTimeout is the timeout of the first connection attempt, and doubles with each retry.
-	// All requests to the peer wait for the attempt, so one whose packets are lost must not block them
-	// until the first request's deadline.
+	// initialDialTimeout is the timeout of the first connection attempt. It doubles with each retry.
+	// It is short because all requests to the peer wait for the attempt, and lost packets would
+	// otherwise block them until the first request's deadline.
 	initialDialTimeout = time.Second
 )
 
@@ -39,8 +39,9 @@ type Peer struct {
 	LogIn LogIn
 	// TLS is env.Options.TLS for its connections.
 	TLS string
-	// OnProgress, if set, is called when more of an incomplete response has arrived. Requests check
-	// for that several times within their timeout, and at least every ProgressInterval if it is set.
+	// OnProgress, if set, is called when more of an incomplete response has arrived. A request polls
+	// for progress several times within its timeout, and at least every ProgressInterval if that is
+	// set.
 	OnProgress       func()
 	ProgressInterval time.Duration
 	// OnPartialFetch, if set, is called between tasks with the part of a Fetch response's body that
@@ -83,10 +84,13 @@ func (p *Peer) Address() env.Address { return p.address }
 // Connected reports whether a connection is open.
 func (p *Peer) Connected() bool { return p.conn != nil }
 
-// Ask sends a request, in the version that VersionFor selects, and waits for the response. The time
-// until the deadline is a timeout on lack of progress: it restarts with each step of connecting,
-// and while a large request or response is moving. The caller owns the response's memory until it
-// calls Recycle. Errors wrap ErrGone. Only ErrUnsupported may leave the connection open.
+// Ask sends a request, in the version that VersionFor selects, and waits for the response. The
+// caller owns the response's memory until it calls Recycle.
+//
+// The deadline is not absolute. The time until it serves as an inactivity timeout, which restarts
+// after each step of connecting and whenever more of a large request or response is transferred.
+//
+// Errors wrap ErrGone. After any error other than ErrUnsupported, the connection is closed.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
 	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
@@ -96,7 +100,7 @@ func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.R
 	}
 	version, err := p.VersionFor(q)
 	if err != nil {
-		if p.MaxVersion(q.Key()) < 0 && !c.served { // it may be the wrong listener
+		if p.MaxVersion(q.Key()) < 0 && !c.served { // the address may belong to the wrong listener
 			c.close()
 			p.logFailure(t.Now(), err)
 		}
@@ -108,7 +112,7 @@ func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.R
 	}
 	response, err := c.roundTrip(t, q, timeout)
 	if err != nil {
-		// A late response would be matched with the wrong request.
+		// Close the connection, or a late response would be matched with the wrong request.
 		c.close()
 		err = fmt.Errorf("%s to %s: %w", kmsg.NameForKey(q.Key()), p.address, err)
 		p.logFailure(t.Now(), err)
@@ -183,7 +187,7 @@ type connection struct {
 	pending []*call
 	// inPlace is set if the current frame is read directly into Peer.responses.
 	inPlace bool
-	// woken is the value of next after the last Wake, which limits it to one per request.
+	// woken is the value of next after the last Wake. It limits Wake to once per request.
 	woken int32
 	// renewAt is the time from which the connection must reauthenticate before sending.
 	renewAt kafka.Instant

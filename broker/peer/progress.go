@@ -13,8 +13,8 @@ import (
 const (
 	// checksPerTimeout is how often within its timeout a request checks for progress.
 	checksPerTimeout = 8
-	// sendingUnit is the unit in which sent bytes count as progress. A small request that a dead
-	// peer never acknowledges must not extend its own timeout.
+	// sendingUnit is the number of bytes that must be sent to count as progress. Otherwise a small
+	// request that a dead peer never acknowledges would extend its own timeout.
 	sendingUnit = 4 << 10
 	// responseChecks is how many progress intervals the transfer of a response should take.
 	responseChecks = 3
@@ -27,7 +27,7 @@ const (
 func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Duration) (
 	kmsg.Response, error) {
 	p := c.peer
-	if p.conn != c { // it was closed after the previous response
+	if p.conn != c { // the connection closed after the previous response
 		return nil, env.ErrClosed
 	}
 	sent, deadline := c.send(p.formatter, q), t.Now().Plus(timeout)
@@ -39,7 +39,8 @@ func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Durati
 	reason := "a response to " + kmsg.NameForKey(q.Key())
 	var sendingBefore, receivingBefore int64
 	for checks := 0; ; {
-		_, _ = sent.response.Await(t, min(deadline, t.Now().Plus(interval)), reason) // checked with Done
+		// Done is checked next
+		_, _ = sent.response.Await(t, min(deadline, t.Now().Plus(interval)), reason)
 		if sent.response.Done() {
 			p.adaptResponseBytes(sent.responseBytes, checks)
 			return sent.response.Await(t, deadline, reason)
@@ -78,8 +79,9 @@ func (p *Peer) Interrupt() {
 	}
 }
 
-// Wake sends an ApiVersions request after the one in flight, and discards its response. An Odradek
-// leader then completes a follower's long poll; other peers only respond in order.
+// Wake ends a follower's long poll early by sending an ApiVersions request after it and discarding
+// the response. An Odradek leader completes the long poll when that request arrives. Apache Kafka
+// does not, and responds to both requests in order.
 func (p *Peer) Wake() {
 	if c := p.conn; c != nil && !p.dialing && len(c.pending) > 0 && c.woken != c.next {
 		c.send(p.formatter, kmsg.NewPtrApiVersionsRequest())
@@ -88,7 +90,8 @@ func (p *Peer) Wake() {
 }
 
 // ResponseBytes returns how many bytes to request, up to limit, so that a response takes only a few
-// progress intervals on this link. The peer treats the next request as a heartbeat.
+// progress intervals on this link. A longer transfer would delay the next request, which the peer
+// uses as a sign that this node is alive.
 func (p *Peer) ResponseBytes(limit int) int { return min(limit, p.responseBytes) }
 
 // adaptResponseBytes adjusts the size limit after a response of the given size was in transit for

@@ -15,7 +15,8 @@ import (
 const (
 	// SoftwareName is the client software name in a node's ApiVersions requests.
 	SoftwareName = "odradek"
-	// SoftwareTag is an empty tagged field in a node's response to such a request.
+	// SoftwareTag is an empty tagged field that an Odradek node adds to its ApiVersions response if
+	// the request has SoftwareName. It identifies the responder as Odradek.
 	SoftwareTag = 10_000
 )
 
@@ -23,13 +24,13 @@ const (
 type Software int
 
 const (
-	// Unknown is a peer that has never been connected.
+	// Unknown means that the peer has never been connected.
 	Unknown Software = iota
-	// Kafka is Apache Kafka, which has none of our protocol extensions.
+	// Kafka is Apache Kafka, which has none of Odradek's protocol extensions.
 	Kafka
-	// Legacy is a version of Odradek without SoftwareTag. It cannot share a cluster with Kafka.
+	// Legacy is Odradek 0.2 or earlier, which lacks SoftwareTag and cannot share a cluster with Kafka.
 	Legacy
-	// Odradek is this version, or a later one.
+	// Odradek is Odradek 0.3 or later.
 	Odradek
 )
 
@@ -66,22 +67,22 @@ func lowestVersion(request kmsg.Request) int16 {
 	switch q := request.(type) {
 	case *kmsg.VoteRequest:
 		if len(q.Topics) > 0 && len(q.Topics[0].Partitions) > 0 && q.Topics[0].Partitions[0].PreVote {
-			return 2 // it would become a binding vote
+			return 2 // older versions would turn a pre-vote into a real vote
 		}
 	case *kmsg.AlterPartitionAssignmentsRequest:
 		if !q.AllowReplicationFactorChange {
 			return 1
 		}
 	case *kmsg.ProduceRequest:
-		return 13 // TopicID
+		return 13 // needs TopicID
 	case *kmsg.FetchRequest:
-		return 15 // ReplicaState
+		return 15 // needs ReplicaState
 	case *kmsg.AlterPartitionRequest:
-		return 3 // NewEpochISR
+		return 3 // needs NewEpochISR
 	case *kmsg.AddPartitionsToTxnRequest:
-		return 4 // Transactions
+		return 4 // needs Transactions
 	case *kmsg.UpdateFeaturesRequest:
-		return 1 // ValidateOnly
+		return 1 // needs ValidateOnly
 	}
 	return 0
 }
@@ -122,9 +123,10 @@ func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout tim
 	}
 }
 
-// softwareOf classifies the response that p.apis came from. A Kafka node that supports
-// identityVersion differs from a Legacy node in two ways: its brokers support ShareFetch, and none
-// of its listeners supports both Produce and Envelope.
+// softwareOf identifies the peer's implementation from its ApiVersions response, whose APIs must
+// already be in p.apis. Without SoftwareTag, the supported APIs distinguish Legacy from a Kafka
+// that supports identityVersion: such a Kafka broker supports ShareFetch, and no Kafka listener
+// supports both Produce and Envelope.
 func (p *Peer) softwareOf(r *kmsg.ApiVersionsResponse) Software {
 	tagged := false
 	r.UnknownTags.Each(func(tag uint32, _ []byte) { tagged = tagged || tag == SoftwareTag })

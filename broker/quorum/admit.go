@@ -13,9 +13,9 @@ import (
 const clusterIDRemedy = "compare cluster.id in the meta.properties of both nodes; correct the " +
 	"addresses, or restart the wrong node with an empty log directory and the cluster's settings"
 
-// foreign reports whether a request is from another cluster, and logs it if so. A request without a
-// cluster ID is trusted.
-func (q *Quorum) foreign(id *string) bool {
+// isOtherCluster reports whether a request is from another cluster, and logs it if so. A request
+// without a cluster ID is trusted.
+func (q *Quorum) isOtherCluster(id *string) bool {
 	if id == nil || *id == q.ClusterID {
 		return false
 	}

@@ -13,16 +13,15 @@ import (
 	"odradek/core/task"
 )
 
-// A majority that starts on empty directories begins a second history under the same cluster ID,
-// and Raft would mistake one history for an outdated copy of the other. So a node probes a peer
-// (probe.go)
-//
+// A majority that starts on empty directories begins a second metadata history under the same
+// cluster ID, and Raft would mistake one history for an outdated copy of the other. So a node
+// probes a peer's history (probe.go):
 //   - on each new connection and before each pre-vote,
 //   - before it accepts a new epoch from the peer, and
 //   - before it applies the first Fetch response of a leader's epoch.
 //
-// It exchanges nothing else with a peer of another history. If that peer leads, and this node's own
-// history has no leader, the node stops.
+// The node exchanges nothing else with a peer of another history. If that peer is a leader, and
+// this node's own history has no leader, the node stops.
 
 // lineageMachine is a Machine that tracks the lineage of its log.
 type lineageMachine interface {
@@ -68,7 +67,8 @@ func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 	vote, votes := e.Request.(*raft.Vote)
 	_, fetches := e.Request.(*raft.Fetch)
 	q.expireProbe(e.To, to)
-	// The recipient of a leader's announcement probes the leader instead.
+	// BeginQuorumEpoch and EndQuorumEpoch need no probe here, because their recipient probes the
+	// leader.
 	if _, known := q.probes[e.To]; (votes || fetches) && !known || votes && vote.Pre {
 		if err := q.checkPeer(t, h, to, e.To, q.probeEpoch(), false); err != nil {
 			return nil, err
@@ -126,7 +126,7 @@ func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 			return false
 		}
 	}
-	// Each of two voters has all committed records.
+	// A quorum of two voters is exempt, because each voter has all committed records.
 	if q.probes[id].empty && len(q.Voters()) > 2 && !q.Reconfigurable() &&
 		slices.Contains(h.Lineage().Nodes, id) {
 		q.World.Log.Warn("a voter has lost its metadata log and cannot vote until it has caught up",
@@ -138,8 +138,8 @@ func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 }
 
 // stopIfAheadOfFork stops a node that has rejected the leader of a recovered quorum, and reports
-// whether it did. The fork lacks records that the node has applied, and a process cannot undo them.
-// A restart can, unless they are in a snapshot.
+// whether it did. The fork lacks records that the node has applied, and a running process cannot
+// undo them. A restart discards them, unless they are in a snapshot.
 func (q *Quorum) stopIfAheadOfFork(leader kafka.BrokerID) bool {
 	h, ok := q.Machine.(lineageMachine)
 	if !ok || h.Lineage().IsEmpty() || q.Epoch()-h.Lineage().Last.LeaderEpoch < GenerationGap {

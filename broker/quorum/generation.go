@@ -13,9 +13,9 @@ import (
 
 // A node that continues without a majority of its voters forks the metadata history. Raft cannot
 // reconcile the two branches: the higher epoch would overwrite the other, and equal epochs would
-// hide different records. So a fork skips millions of epochs, and nodes whose epochs are that far
-// apart are of different generations and reject each other. The epoch is durable and part of every
-// message, so this needs neither a high watermark nor a new field.
+// hide different records. So a fork skips millions of epochs, which starts a new generation. Nodes
+// of different generations reject each other. The epoch is durable and part of every message, so
+// detecting a fork needs neither a high watermark nor a new field.
 
 // GenerationGap is the minimum distance between epochs of different generations.
 const GenerationGap = 1 << 20
@@ -30,8 +30,9 @@ func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
 	return last + kafka.LeaderEpoch(2*GenerationGap*(1+rank))
 }
 
-// isFork reports whether a peer's epoch is of another generation. An empty log has no history to
-// protect, and may enter a later one, unless it replaces a corrupt log whose epoch is known.
+// isFork reports whether a peer's epoch belongs to another generation. A node with an empty log has
+// no history to protect and may join a later generation, unless that log replaces a corrupt one
+// whose epoch is known.
 func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
 	ahead := int64(epoch) - int64(q.Epoch())
 	hasHistory := q.Log.LogEndOffset() > 0 || q.Loss.Log.End > 0 && q.Epoch() > 0
@@ -83,7 +84,8 @@ func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
 	response, err := q.exchange(t, to, e, deadline)
 	rejected := err == nil && response.Code == kafka.ErrInconsistentClusterID
 	if rejected {
-		// Any generation responds to the Fetch of an empty log with its epoch.
+		// A peer of any generation responds to a Fetch at offset 0 with its epoch, which distinguishes a
+		// fork from another cluster.
 		response, err = q.exchange(t, to, &raft.Send{To: e.To, Request: &raft.Fetch{From: q.Self}},
 			deadline)
 	}

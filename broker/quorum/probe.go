@@ -17,7 +17,8 @@ import (
 
 // A probe is a Fetch, without a replica ID, of a batch that this node knows to be committed. Every
 // leader serves it, Apache Kafka included, and must have that batch or a snapshot that descends
-// from it. Only a leader serves records, so our nodes also respond with their lineage in any role.
+// from it. Only a leader serves records, so an Odradek node in any role also adds its lineage to
+// the response.
 
 // lineageTag is the tagged field of a Fetch response that has the lineage.
 const lineageTag = 10_001
@@ -59,7 +60,7 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 		want = p.q.firstBatch(t, want)
 	}
 	if leaderEpoch := p.response.Epoch; deposed || leaderEpoch != epoch {
-		// An earlier release would list a fetcher without an ID as an observer.
+		// An Odradek leader that reports no lineage would list a fetcher without an ID as an observer.
 		named := !p.reported && p.to.Software() != peer.Kafka
 		if err := p.fetch(t, leaderEpoch, want, named); err != nil {
 			return err

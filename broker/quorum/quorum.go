@@ -54,7 +54,8 @@ type Config struct {
 	Sets  []VoterSet
 	// Founds is set if no voter set is configured or stored, so that this node bootstraps a cluster.
 	Founds bool
-	// WithoutLost is set if an operator has declared other voters lost, so this may be the only one.
+	// WithoutLost is set if an operator has declared other voters lost, so this node may be the only
+	// voter.
 	WithoutLost bool
 	// EpochMin is the ForkEpoch of this node's latest fork, or 0.
 	EpochMin kafka.LeaderEpoch
@@ -87,7 +88,7 @@ type Quorum struct {
 	leaderHint  leaderHint
 	// fetched is when a leader last served a Fetch of this node, or when the node started.
 	fetched kafka.Instant
-	// outsiders and misaddressed are as in Outsider and Misaddressed.
+	// outsiders and misaddressed hold the state that Outsider and Misaddressed report.
 	outsiders    map[kafka.BrokerID]bool
 	misaddressed int
 	// probes and conflict track the peers' histories; see conflict.go.

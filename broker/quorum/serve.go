@@ -72,8 +72,8 @@ func (q *Quorum) voter(id int32, directory [16]byte) raft.Voter {
 }
 
 // isAddressed reports whether a request names this node's ID and directory ID. A node whose disk
-// was replaced must not vote as its former self. The check also applies with a static voter
-// configuration, because the new log does not yet show that the cluster uses kraft.version 1.
+// was replaced must not vote under its former directory ID. The check also applies with a static
+// voter configuration, because the new log does not yet show that the cluster uses kraft.version 1.
 func (q *Quorum) isAddressed(id int32, directory [16]byte) bool {
 	return (id < 0 || kafka.BrokerID(id) == q.Self.ID) &&
 		q.Self.Is(raft.Voter{ID: q.Self.ID, Directory: directory})
@@ -82,7 +82,7 @@ func (q *Quorum) isAddressed(id int32, directory [16]byte) bool {
 // check rejects a request for another cluster or partition.
 func (q *Quorum) check(cluster *string, valid bool) kafka.ErrorCode {
 	switch {
-	case q.foreign(cluster):
+	case q.isOtherCluster(cluster):
 		return kafka.ErrInconsistentClusterID
 	case !valid:
 		return kafka.ErrInvalidRequest
@@ -180,7 +180,7 @@ func (q *Quorum) EndEpoch(t *task.Task, body *kmsg.EndQuorumEpochRequest) kmsg.R
 // Fetch handles a Fetch request for the metadata log. It may block for the request's maximum wait.
 func (q *Quorum) Fetch(t *task.Task, request *wire.FetchRequest) kmsg.Response {
 	response := kmsg.NewPtrFetchResponse()
-	if request.ClusterID != nil && q.foreign(kmsg.StringPtr(string(request.ClusterID))) {
+	if request.ClusterID != nil && q.isOtherCluster(kmsg.StringPtr(string(request.ClusterID))) {
 		response.ErrorCode = int16(kafka.ErrInconsistentClusterID)
 		return response
 	}
@@ -231,7 +231,8 @@ func (q *Quorum) Fetch(t *task.Task, request *wire.FetchRequest) kmsg.Response {
 	topic.Topic, topic.TopicID = kafka.MetadataTopic, kafka.MetadataTopicID()
 	topic.Partitions = append(topic.Partitions, p)
 	response.Topics = append(response.Topics, topic)
-	// A voter that has lost its vote also has no replica ID, but names its directory.
+	// This is a probe. A voter that has lost its vote also sends no replica ID, but it does send a
+	// directory ID.
 	if request.ReplicaID < 0 && from.ReplicaDirectoryID == [16]byte{} {
 		q.completeProbe(response)
 	}

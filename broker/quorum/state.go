@@ -50,7 +50,7 @@ type stateVoter struct {
 // ErrState means that quorum-state is unreadable. Continuing could cast two votes in one epoch.
 var ErrState = errors.New("cannot read the quorum state")
 
-// ErrStateCorrupt accompanies ErrState unless the file is of a later version.
+// ErrStateCorrupt is wrapped together with ErrState, unless the file has a newer format version.
 var ErrStateCorrupt = errors.New("corrupt file")
 
 func corruptState(name string, cause any) error {
@@ -82,7 +82,8 @@ type Saved struct {
 	State raft.State
 	// Voters is the value of controller.quorum.voters when the file was written.
 	Voters []kafka.BrokerID
-	// Ours is set if Apache Kafka cannot have written it: in version 0 it puts clusterId first.
+	// Ours is set if Odradek wrote the file. It is detected only in version 0, where Apache Kafka puts
+	// clusterId first.
 	Ours bool
 	// Text is the file as it was read, or nil if it is missing.
 	Text []byte

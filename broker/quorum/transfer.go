@@ -14,8 +14,8 @@ import (
 )
 
 // On a slow link one batch or snapshot chunk can take longer than the fetch timeout. Both ends
-// count moving bytes as a sign of life: an election would discard the transfer, and so would the
-// next one.
+// therefore treat the progress of a transfer as a sign of life. Otherwise an election would abort
+// the transfer, and every retry would end the same way.
 
 // watchedBytesMin is the smallest response whose transfer the leader watches.
 const watchedBytesMin = 8 << 10

@@ -28,7 +28,8 @@ func (c *Changes) Count(topics []image.TopicChange, self kafka.BrokerID, isContr
 			}
 			if isController && now.Leader != old.Leader && now.Leader != kafka.NoBroker {
 				c.elections++
-				// With several changes in one step, the leader may have joined the ISR first.
+				// Count the election as unclean only if the new ISR is just the leader. If several changes were
+				// merged, a leader that is missing from the old ISR may have joined it before its election.
 				c.unclean += One(len(now.ISR) == 1 && !slices.Contains(old.ISR, now.Leader) &&
 					!slices.Contains(old.ELR, now.Leader))
 			}

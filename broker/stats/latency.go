@@ -37,8 +37,8 @@ func (l *Latency) Merge(other *Latency) {
 	}
 }
 
-// Quantile returns an upper bound for a quantile, given in thousandths, of the durations observed
-// since the copy earlier was taken. It returns zero if there are none.
+// Quantile returns an upper bound for a quantile, given in thousandths. It covers only the
+// durations observed since earlier, a previous copy of l, and returns zero if there are none.
 func (l *Latency) Quantile(thousandths int64, earlier *Latency) time.Duration {
 	left, i := ((l.Count-earlier.Count)*thousandths+999)/1000, 0
 	for ; i < len(l.buckets)-1; i++ {

@@ -53,7 +53,7 @@ func (a *API) addTo(s *Snapshot, name string) {
 	const prefix = "kafka_network_requestmetrics_"
 	s.Add(a.Latency.Count, prefix+"requests_total", "request", name)
 	s.AddLatency(&a.Latency, prefix+"totaltimems", "request", name)
-	if a.errors == nil || name == "FetchConsumer" { // errors are under Fetch only
+	if a.errors == nil || name == "FetchConsumer" { // errors are reported only under Fetch
 		return
 	}
 	for code, count := range a.errors.Entries() {

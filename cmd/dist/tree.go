@@ -38,7 +38,8 @@ func installedTree(p programs) []entry {
 	}, p.licenses...)
 }
 
-// imageUser is the UID of Apache Kafka's image, which owns the volumes that it has written.
+// imageUser is the UID that Apache Kafka's image runs as. Volumes that Kafka has written belong to
+// this user.
 const imageUser = 1000
 
 // imageTree returns the container image's file system, laid out like Apache Kafka's image.

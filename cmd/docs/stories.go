@@ -13,7 +13,8 @@ import (
 	"odradek/sim/campaign"
 )
 
-// A page can embed the story of a seed, up to the end of fault injection:
+// A story is the simulator's readable list of a run's main events. A page can embed the story of a
+// seed, up to the end of fault injection:
 //
 //	<!-- story of seed 42 -->
 //	```

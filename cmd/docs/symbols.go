@@ -14,7 +14,7 @@ import (
 
 // symbols are the declared names of the repository's packages.
 type symbols struct {
-	// names holds "Log", "Log.Append" under each package's directory.
+	// names maps each package's directory to its declared names, such as "Log" and "Log.Append".
 	names map[string]map[string]bool
 }
 

@@ -18,15 +18,16 @@ const breaksDir = "docs/breaks"
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
-	// runs describes the runs that can trigger the bug. The patch headers "# nodes: 3" and "#
-	// workload: model" override the defaults, one node and the mixed workload. With "# rules: A, B",
-	// one of those rules must detect it.
+	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
+	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" lists
+	// rules, one of them must detect the bug.
 	runs runKind
 	// test is the patch's "# test:" header: a package and a directed test to run instead of seeds.
 	test string
 	// files holds the patched sources, keyed by path relative to the repository root.
 	files map[string][]byte
-	// build contains the bug, and number enables it. number is 0 if the build is for this bug alone.
+	// build is the build that contains the bug, and number enables the bug in it. number is 0 if the
+	// build contains only this bug.
 	build
 	number int
 	// problem is set if the patch does not apply or build.

@@ -14,9 +14,9 @@ import (
 // bugVariable is the environment variable that enables a bug, by its number, in a test binary.
 const bugVariable = "ODRADEK_PLANTED_BUG"
 
-// directedTests runs the tests named in patches. A directed test replaces the seed for a bug that
-// fewer than 1 in 1,000 seeds detect, because any simulator change would invalidate the seed and
-// finding another could take hours.
+// directedTests runs the tests that patches name in their "test" header. Such a test is used
+// instead of a seed if fewer than 1 in 1,000 seeds detect the bug. Any simulator change would
+// invalidate that seed, and finding another could take hours.
 type directedTests struct {
 	// dir holds the test binaries.
 	dir string
@@ -45,7 +45,7 @@ func (m *museum) tryTest(b *bug) error {
 }
 
 // run runs one test of the package at path with a bug enabled, or with none if number is 0. It
-// returns "" if the test passes, and otherwise its name or the first line of output.
+// returns "" if the test passes, and otherwise the test's name or the first line of output.
 func (d *directedTests) run(b build, number int, path, name string) (string, error) {
 	binary, err := d.once(fmt.Sprintln(b.overlay, path), func() (string, error) {
 		return d.compile(b.overlay, path)

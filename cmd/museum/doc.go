@@ -22,15 +22,15 @@
 //
 // The sources, --draw and --only determine the sample. Progress is saved in the results file, so
 // repeating a command resumes it, and a larger --budget extends it. The report is a table followed
-// by a patch for each survivor. A survivor is either an equivalent mutation or evidence of a
-// missing workload or check.
+// by a patch for each survivor. A survivor is an undetected mutation. Either it does not change
+// behaviour, or a workload or check is missing.
 //
 // One binary contains all mutations of a sample, selected at run time (instrument.go). Only seeds
-// that cover the mutated code are run (reach.go). Mutations that rarely affect a run are tested
+// that cover the mutated code are run (coverage.go). Mutations that rarely affect a run are tested
 // together (trial.go). Undetected mutations that affect every run take the longest; --differing 50
 // abandons them early.
 //
 // museum must never modify the source tree, except for seeds.txt with --write.
 //
-// Start with planted.go, or with made.go and judge.go. See also docs/simulation.md.
+// Start with planted.go, or with sample.go and evaluate.go. See also docs/simulation.md.
 package main

@@ -78,8 +78,8 @@ func (p position) before(q position) bool {
 	return p.Line < q.Line || p.Line == q.Line && p.Column < q.Column
 }
 
-// builtFile is the file of seedsProgram that is replaced to connect it to the counters and
-// mutations.
+// builtFile is the file of seedsProgram that each build replaces with generated code, which gives
+// the program access to the counters and mutation switches.
 const builtFile = "cmd/museum/seeds/built.go"
 
 // instrument adds a coverage counter to each block of the packages. It returns the instrumented
@@ -173,8 +173,9 @@ var %s = func() (on [%d]bool) {
 }()
 `
 
-// importable returns a path from which builtFile can import a package's variables. For an internal
-// package it adds a bridge package to replaced, which exports pointers to them.
+// importable returns a path from which builtFile can import a package's variables. An internal
+// package cannot be imported directly, so importable adds to replaced a bridge package that exports
+// pointers to the variables.
 func importable(replaced map[string][]byte, path string, variables ...string) string {
 	for operator := "&"; ; operator = "" {
 		i := strings.LastIndex(path, "/internal/")

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// knownFile lists, for each bug, a seed that finds it.
+// knownFile lists, for each bug, a seed that detects the bug.
 const knownFile = breaksDir + "/seeds.txt"
 
 // seedRange is the seeds in [first, last].

@@ -74,8 +74,8 @@ func (m *museum) fail(b *bug, reason string) {
 	fmt.Printf(rowFormat, b.name, "-", reason)
 }
 
-// tryKnown runs a bug's known seeds and reports whether one fails. That seed must also pass without
-// the bug, or it proves nothing.
+// tryKnown runs a bug's known seeds and reports whether one of them fails. A failing seed must pass
+// without the bug, or the failure proves nothing.
 func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 	for seed := seeds.first; seed <= seeds.last; seed++ {
 		with, err := runOnce(b.binary, seed, b.number, b.runs)
@@ -111,7 +111,7 @@ func (m *museum) search(b *bug) error {
 				return err
 			}
 			if with.Verdict == "endless" || !b.runs.detects(*with) {
-				continue // the largest healthy runs also come close to the limits
+				continue // an exceeded limit proves nothing, since large healthy runs come close to it
 			}
 			without, err := runOnce(m.shared.binary, with.Seed, 0, b.runs.withAllRules())
 			if err != nil {
@@ -155,12 +155,12 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*runResult, error) {
 	}
 	defer p.kill()
 	for seed := taken.Add(1); seed <= m.budget; seed = taken.Add(1) {
-		a, err := p.run(seed, runCPUMax, b.runs, b.number)
+		result, err := p.run(seed, runCPUMax, b.runs, b.number)
 		if err != nil {
 			return nil, err
 		}
-		if b.runs.detects(a) || a.killedProcess() {
-			return &a, nil
+		if b.runs.detects(result) || result.killedProcess() {
+			return &result, nil
 		}
 	}
 	return nil, nil

@@ -26,22 +26,23 @@ type runResult struct {
 	Reached []byte `json:"reached,omitempty"`
 }
 
-// runKind holds the options of sim run other than the seed. If nodes is 0, the seed determines the
-// number of nodes.
+// runKind holds the options of `odradek sim run` other than the seed. If nodes is 0, the seed
+// determines the number of nodes.
 type runKind struct {
 	nodes    int
 	workload string
-	// rules is a comma-separated list of the rules that count. Empty means all.
+	// rules is a comma-separated list of the rules whose violation counts as a detection. Empty means
+	// all rules.
 	rules string
 }
 
-// detects reports whether a run failed on a rule that counts.
-func (k runKind) detects(a runResult) bool {
-	return a.Verdict != "pass" &&
-		(k.rules == "" || slices.Contains(strings.Split(k.rules, ","), a.Rule))
+// detects reports whether a run failed by violating one of k.rules.
+func (k runKind) detects(result runResult) bool {
+	return result.Verdict != "pass" &&
+		(k.rules == "" || slices.Contains(strings.Split(k.rules, ","), result.Rule))
 }
 
-// withAllRules returns a copy of k in which every rule counts.
+// withAllRules returns a copy of k that accepts a violation of any rule as a detection.
 func (k runKind) withAllRules() runKind { return runKind{nodes: k.nodes, workload: k.workload} }
 
 // defaultRun returns the default options of sim run.
@@ -96,9 +97,9 @@ func (p *process) run(seed uint64, cpuLimit time.Duration, k runKind,
 		p.kill()
 		return runResult{Seed: seed, Verdict: "died", Reason: firstLine(p.stderr.Bytes())}, nil
 	}
-	var a runResult
-	err = json.Unmarshal(p.out.Bytes(), &a)
-	return a, err
+	var result runResult
+	err = json.Unmarshal(p.out.Bytes(), &result)
+	return result, err
 }
 
 // kill stops the process, even during a run.

@@ -22,45 +22,45 @@ type tally struct {
 // bounds are the run counts of the table's columns.
 var bounds = [3]int{10, 100, 1500}
 
-func (t *tally) add(j *judgement) {
+func (t *tally) add(o *outcome) {
 	t.total++
 	for i, bound := range bounds {
-		if j.Found && j.Runs <= bound {
+		if o.Found && o.Runs <= bound {
 			t.within[i]++
 		}
 	}
 	switch {
-	case j.Found:
-	case j.Test != "":
+	case o.Found:
+	case o.Test != "":
 		t.tests++
 	default:
 		t.survived++
-		if j.Runs == 0 {
+		if o.Runs == 0 {
 			t.unreached++
-		} else if j.Differed == 0 {
+		} else if o.Differed == 0 {
 			t.unchanged++
 		}
 	}
 }
 
 // printTable prints the outcomes by kind and by package. Unfinished mutations are only counted.
-func printTable(out io.Writer, judgements []*judgement, finished func(*judgement) bool) {
+func printTable(out io.Writer, outcomes []*outcome, finished func(*outcome) bool) {
 	kinds, packages := map[string]*tally{}, map[string]*tally{}
 	overall, pending := &tally{}, 0
-	add := func(to map[string]*tally, name string, j *judgement) {
+	add := func(to map[string]*tally, name string, o *outcome) {
 		if to[name] == nil {
 			to[name] = &tally{}
 		}
-		to[name].add(j)
+		to[name].add(o)
 	}
-	for _, j := range judgements {
-		if !finished(j) {
+	for _, o := range outcomes {
+		if !finished(o) {
 			pending++
 			continue
 		}
-		add(kinds, string(j.Kind), j)
-		add(packages, j.Package, j)
-		overall.add(j)
+		add(kinds, string(o.Kind), o)
+		add(packages, o.Package, o)
+		overall.add(o)
 	}
 	fmt.Fprintf(out, "\n%-36s %5s  %17s  %5s  %s\n", "", "", "found within runs", "by", "by nothing")
 	fmt.Fprintf(out, "%-36s %5s  %5d %5d %5d  %5s  %5s %9s %9s\n", "", "made", bounds[0],
@@ -93,11 +93,11 @@ func (t *tally) print(out io.Writer, name string) {
 
 // printSurvivors prints the undetected mutations, so that a developer can decide whether each is
 // equivalent to the original or reveals a gap in the tests.
-func printSurvivors(out io.Writer, judgements []*judgement) {
-	for _, j := range judgements {
-		if !j.Found && j.Test == "" && (j.Seeds > 0 || j.Runs > 0) {
-			fmt.Fprintf(out, "\n%s:%d: %s in %s (%s)\n%s\n%s", j.File, j.Line, j.Kind, j.Function,
-				j.ID, j.reason(), j.Patch)
+func printSurvivors(out io.Writer, outcomes []*outcome) {
+	for _, o := range outcomes {
+		if !o.Found && o.Test == "" && (o.Seeds > 0 || o.Runs > 0) {
+			fmt.Fprintf(out, "\n%s:%d: %s in %s (%s)\n%s\n%s", o.File, o.Line, o.Kind, o.Function,
+				o.ID, o.reason(), o.Patch)
 		}
 	}
 }

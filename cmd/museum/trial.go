@@ -7,17 +7,17 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// Most of the time would be spent on mutations that are reached but do not change the run.
-// Mutations that have rarely made a difference are therefore tested in groups. If the run's hash
-// matches the baseline, none of them changed it. Otherwise the group is bisected. A failure or
-// difference is only ever attributed to a mutation that ran alone.
+// Most runs reach a mutation without being changed by it, so testing each mutation alone would
+// waste most of the time. Mutations that have rarely changed a run are therefore tested in groups.
+// If the run's hash matches the baseline, no mutation in the group changed it. Otherwise the group
+// is bisected. A failure or difference is only ever attributed to a mutation that ran alone.
 
 // A mutation is quiet if it has changed at most one in quietOneIn runs.
 const quietOneIn = 8
 
 // candidate is a mutation under evaluation, with the number that enables it in the build.
 type candidate struct {
-	*judgement
+	*outcome
 	mutation *mutate.Mutation
 	number   int
 }
@@ -34,19 +34,19 @@ func (c *candidate) sharesFunction(other *candidate) bool {
 type trial struct {
 	baseline runResult
 	reached  []*candidate
-	// lock guards the judgements, which concurrent trials share.
+	// lock guards the outcomes, which concurrent trials share.
 	lock *sync.Mutex
 }
 
 // rerun repeats a baseline run with the given mutations enabled.
 type rerun func(baseline runResult, numbers []int) (runResult, error)
 
-// judge runs the seed with each unfinished mutation and records the results.
-func (t *trial) judge(run rerun, finished func(*judgement) bool) error {
+// evaluate runs the seed with each unfinished mutation and records the results.
+func (t *trial) evaluate(run rerun, finished func(*outcome) bool) error {
 	var together [][]*candidate
 	for _, c := range t.reached {
 		t.lock.Lock()
-		done, quiet := finished(c.judgement), c.quiet()
+		done, quiet := finished(c.outcome), c.quiet()
 		t.lock.Unlock()
 		switch {
 		case done:
@@ -83,11 +83,12 @@ func (t *trial) try(run rerun, group []*candidate) error {
 	for _, c := range group {
 		numbers = append(numbers, c.number)
 	}
-	a, err := run(t.baseline, numbers)
+	result, err := run(t.baseline, numbers)
 	if err != nil {
 		return err
 	}
-	if half := len(group) / 2; half > 0 && (a.Hash != t.baseline.Hash || a.Verdict != "pass") {
+	if half := len(group) / 2; half > 0 &&
+		(result.Hash != t.baseline.Hash || result.Verdict != "pass") {
 		if err := t.try(run, group[:half]); err != nil {
 			return err
 		}
@@ -96,7 +97,7 @@ func (t *trial) try(run rerun, group []*candidate) error {
 	t.lock.Lock()
 	defer t.lock.Unlock()
 	for _, c := range group {
-		c.record(t.baseline, a)
+		c.record(t.baseline, result)
 	}
 	return nil
 }

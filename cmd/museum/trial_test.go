@@ -13,16 +13,17 @@ import (
 func quietCandidates(count int) (all []*candidate) {
 	for number := 1; number <= count; number++ {
 		m := &mutate.Mutation{FunctionFrom: token.Position{Line: number}}
-		all = append(all, &candidate{&judgement{Runs: 1}, m, number})
+		all = append(all, &candidate{&outcome{Runs: 1}, m, number})
 	}
 	return all
 }
 
-// judgeWith runs a fake trial in which mutation differs changes the hash and mutation fails changes
-// the verdict. It returns the mutations enabled in each run.
-func judgeWith(t *testing.T, all []*candidate, differs, fails int) (runs [][]int) {
+// runFakeTrial runs a fake trial. The mutation with the number in differs changes the run's hash,
+// and the one with the number in fails makes the run fail. It returns the mutations enabled in each
+// run.
+func runFakeTrial(t *testing.T, all []*candidate, differs, fails int) (runs [][]int) {
 	one := &trial{baseline: runResult{Seed: 7, Verdict: "pass"}, reached: all, lock: &sync.Mutex{}}
-	err := one.judge(func(a runResult, numbers []int) (runResult, error) {
+	err := one.evaluate(func(a runResult, numbers []int) (runResult, error) {
 		runs = append(runs, numbers)
 		if slices.Contains(numbers, differs) {
 			a.Hash = "another"
@@ -31,7 +32,7 @@ func judgeWith(t *testing.T, all []*candidate, differs, fails int) (runs [][]int
 			a.Verdict = "fail"
 		}
 		return a, nil
-	}, func(j *judgement) bool { return j.Found })
+	}, func(j *outcome) bool { return j.Found })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,17 +40,17 @@ func judgeWith(t *testing.T, all []*candidate, differs, fails int) (runs [][]int
 }
 
 func TestQuietMutationsShareARun(t *testing.T) {
-	if runs := judgeWith(t, quietCandidates(16), 0, 0); len(runs) != 1 || len(runs[0]) != 16 {
+	if runs := runFakeTrial(t, quietCandidates(16), 0, 0); len(runs) != 1 || len(runs[0]) != 16 {
 		t.Errorf("runs with %v", runs)
 	}
 }
 
 func TestBisectionAttributesResults(t *testing.T) {
 	all := quietCandidates(16)
-	judgeWith(t, all, 3, 12)
+	runFakeTrial(t, all, 3, 12)
 	for _, c := range all {
 		if c.Runs != 2 || (c.Differed == 1) != (c.number == 3) || c.Found != (c.number == 12) {
-			t.Errorf("mutation %d: %+v", c.number, *c.judgement)
+			t.Errorf("mutation %d: %+v", c.number, *c.outcome)
 		}
 	}
 }
@@ -57,7 +58,7 @@ func TestBisectionAttributesResults(t *testing.T) {
 func TestMutationsInOneFunctionRunSeparately(t *testing.T) {
 	all := quietCandidates(3)
 	all[2].mutation = all[0].mutation
-	runs := judgeWith(t, all, 0, 0)
+	runs := runFakeTrial(t, all, 0, 0)
 	if !slices.EqualFunc(runs, [][]int{{1, 2}, {3}}, slices.Equal) {
 		t.Errorf("runs with %v", runs)
 	}

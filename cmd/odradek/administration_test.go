@@ -74,7 +74,8 @@ func TestHealthFindsAnOfflinePartitionOfAStandaloneNode(t *testing.T) {
 	b.runLine(t, "odradek topics create a --partitions 2")
 	b.runLine(t, `printf 'x\n' | odradek produce a --partition 1`)
 	b.stop(t)
-	// The broker does not open a partition whose topic ID is unreadable and not in a saved state.
+	// The broker does not open a partition if its topic ID is neither readable from partition.metadata
+	// nor saved in odradek.log-states.
 	if err := os.Remove(filepath.Join(b.dir, "odradek.log-states")); err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,8 @@ func TestBenchCompaction(t *testing.T) {
 		json.Unmarshal([]byte(lines[1]), &after) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
-	// Each partition also has up to four canary records.
+	// Each partition also has up to four canary records, which the benchmark writes to track
+	// compaction.
 	if before.Records < 5000 || after.Records < 1000 || after.Records > 1000+2*4 ||
 		after.LogSize*3 > before.LogSize || before.P50Us == 0 || after.P50Us == 0 {
 		t.Errorf("%s", out)

@@ -66,9 +66,9 @@ func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *t
 	return b
 }
 
-// startCommand runs a command until it is cancelled or the test ends, and sets only the result's
-// log, cancel and status. The test's cleanup waits for it, because a shutdown writes to files in
-// the temporary directory.
+// startCommand runs a command until it is cancelled or the test ends. Only the fields log, cancel
+// and status of the result are set. The test's cleanup waits for the command to exit, because a
+// shutdown writes to files in the temporary directory.
 func startCommand(t testing.TB, args ...string) *testBroker {
 	ctx, cancel := context.WithCancel(context.Background())
 	b := &testBroker{cancel: cancel, log: newWatchedBuffer(), status: make(chan int, 1)}

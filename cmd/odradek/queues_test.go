@@ -15,8 +15,9 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// One job blocks until the test writes to a FIFO. The other slot must finish the remaining jobs
-// meanwhile, and an interrupt must wait for the blocked job and accept it.
+// A worker runs two jobs at a time, and one job blocks until the test writes to a FIFO. The worker
+// must finish the other jobs meanwhile. After an interrupt, it must wait for the blocked job and
+// accept it.
 func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 	t.Parallel()
 	b := startTestBroker(t)

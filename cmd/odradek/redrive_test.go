@@ -28,7 +28,8 @@ type redriveFixture struct {
 	*testBroker
 	t      *testing.T
 	client *kgo.Client
-	// letters counts the dead letters, and gives each its source offset.
+	// letters counts the dead letters written so far. Each uses the current count as its source
+	// offset.
 	letters int
 }
 
@@ -60,7 +61,8 @@ func (f *redriveFixture) check(err error) {
 	}
 }
 
-// expect runs a command, which must succeed unless parts has an exit status.
+// expect runs a command and checks that its output contains all the parts. The command must succeed
+// unless one part is "exit status 1".
 func (f *redriveFixture) expect(line string, parts ...string) {
 	f.t.Helper()
 	got := f.runLine(f.t, line)
@@ -92,7 +94,8 @@ func (f *redriveFixture) addDeadLetters(topic string, values ...string) {
 // expectJobs checks the values in the topic jobs, in any order.
 func (f *redriveFixture) expectJobs(committed bool, want ...string) {
 	f.t.Helper()
-	f.eventually(f.t, "odradek transactions list", "Complete|Empty") // the markers are written
+	// wait for the transaction markers
+	f.eventually(f.t, "odradek transactions list", "Complete|Empty")
 	out, stderr, _ := runCommandAt(f.address, false, "", "consume", "jobs",
 		fmt.Sprint("--committed=", committed))
 	got := strings.Fields(out)
@@ -201,7 +204,7 @@ func (f *redriveFixture) expireLock() {
 	adm := kadm.NewClient(f.client)
 	groups, _ := adm.DescribeGroups(f.t.Context(), group)
 	for _, m := range groups[group].Members {
-		// If this fails, the session expires.
+		// If LeaveGroup fails, the member's session expires instead.
 		_, _ = adm.LeaveGroup(f.t.Context(), kadm.LeaveGroup(group).InstanceIDs(*m.InstanceID))
 	}
 }
@@ -236,7 +239,7 @@ func TestStoppedRedriveRepeatsNothing(t *testing.T) {
 				f.expect("odradek queues redrive q")
 				f.expectJobs(how == "kill", jobs...)
 			}
-			// The checkpoint outlives the committed offsets.
+			// The redrive's progress survives the deletion of its group's committed offsets.
 			f.eventually(t, "odradek groups delete q.odradek-redrive-commits", "deleted")
 			f.expect("odradek queues redrive q", "no dead letters")
 		})
@@ -294,7 +297,8 @@ func TestRedriveWithTheOldTransactionProtocol(t *testing.T) {
 	f.expectJobs(false, jobs...)
 }
 
-// Older versions store their progress only in the share group.
+// Release 0.3 stores a redrive's progress only in the share group. A redrive must resume from
+// there.
 func TestRedriveContinuesFromTheShareGroup(t *testing.T) {
 	f := newRedriveFixture(t)
 	f.addDeadLetters("jobs", "a", "b", "c")

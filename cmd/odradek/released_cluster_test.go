@@ -15,8 +15,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// A node with a data directory from the released binary can grow into a cluster, and the joining
-// nodes replicate all its data.
+// A node with a data directory from release 0.1 can grow into a cluster, and the joining nodes
+// replicate all its data.
 func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -53,7 +53,7 @@ func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 	}
 	all := append(others, first)
 	for _, b := range all {
-		b.cancel() // concurrently, because the last node would have no controller
+		b.cancel() // stop all nodes at once, or the last one would be left without a controller
 	}
 	for _, b := range all {
 		b.stop(t)

@@ -23,9 +23,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// Data directories written by release 0.1 open without loss. testdata/released has one after a
-// clean shutdown and one after a power loss, each with the state that the broker reported just
-// before. released_make_test.go generates them.
+// Data directories written by release 0.1 open without loss. testdata/released holds one directory
+// after a clean shutdown and one after a power loss. Each comes with the state that the broker
+// reported before it stopped. released_make_test.go generates them.
 func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {
 	for _, state := range releasedStates {
 		t.Run(state.name, func(t *testing.T) {

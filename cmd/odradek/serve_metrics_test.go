@@ -16,7 +16,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// Consumer lag has the metric names of kafka_exporter.
+// Consumer lag is exported under the same metric names as in kafka_exporter.
 func TestMetricsReportConsumerLag(t *testing.T) {
 	b := startTestBroker(t, "--metrics.listener", "127.0.0.1:0")
 	url := b.awaitLog(t, `metrics at (\S+)`)

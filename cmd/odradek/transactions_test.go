@@ -53,7 +53,8 @@ func (b *testBroker) mustFail(t *testing.T, want string, args ...string) {
 	}
 }
 
-// A transaction that a coordinator tracks is not hanging, and can be aborted with --id.
+// An open transaction that its coordinator still tracks is not reported as hanging, and can be
+// aborted with --id.
 func TestOpenTransactionIsAbortedByItsID(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)

@@ -21,8 +21,8 @@ type judgeRun struct {
 	seed       uint64
 	count      int
 	mismatches int
-	// ours is set if the broker is Odradek and not Apache Kafka.
-	ours bool
+	// isOdradek is set if the broker is Odradek and not Apache Kafka.
+	isOdradek bool
 }
 
 func judgeCommand() *cobra.Command {
@@ -37,7 +37,7 @@ func judgeCommand() *cobra.Command {
 	}
 	j.to.flags(command)
 	command.Flags().BoolVar(&j.scripts, "scripts", false, "run scripts instead of random requests")
-	command.Flags().BoolVar(&j.ours, "ours", false,
+	command.Flags().BoolVar(&j.isOdradek, "ours", false,
 		"the broker is Odradek: allow the differences in jepsen/oracle/differences.txt")
 	command.Flags().Uint64Var(&j.seed, "seed", 1, "seed for the random requests")
 	command.Flags().IntVar(&j.count, "count", 1000, "number of random requests")
@@ -46,7 +46,7 @@ func judgeCommand() *cobra.Command {
 
 func (j *judgeRun) run(command *cobra.Command, names []string) error {
 	newBroker := frames.Apache
-	if j.ours {
+	if j.isOdradek {
 		newBroker = frames.Broker
 	}
 	broker, err := newBroker()

@@ -8,7 +8,7 @@ import (
 
 // ban is a source of nondeterminism and its replacement.
 type ban struct {
-	name    string // an import path, or in bannedCalls the violated rule
+	name    string // an import path in bannedImports, and a rule name in bannedCalls
 	instead string
 }
 

@@ -53,12 +53,12 @@ func (p *pkg) importable() bool {
 		})
 }
 
-// checkImportable requires the importable packages to be exactly those of the root doc.go, apart
-// from legacyPackages.
+// checkImportable requires the importable packages to be exactly the packages that the root doc.go
+// lists, apart from legacyPackages.
 func checkImportable(t *tree) {
 	listed, legacy := t.userPackages(), fields(legacyPackages)
 	if listed == nil {
-		return // a fixture of another rule
+		return // the tree is a test fixture for another rule
 	}
 	found := map[string]bool{}
 	for _, p := range t.packages {

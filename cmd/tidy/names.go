@@ -40,7 +40,8 @@ func checkNames(t *tree) {
 	}
 }
 
-// checkShortNames checks only the names that the file declares, since it cannot rename the others.
+// checkShortNames checks only the names that the file declares, because imported names cannot be
+// changed there.
 func (t *tree) checkShortNames(f *file) {
 	ast.Inspect(f.syntax, func(n ast.Node) bool {
 		for _, id := range declared(n) {

@@ -209,9 +209,9 @@ func TestImportOrderHasNoCycle(t *testing.T) {
 	}
 }
 
-// TestInternalLayers checks the order itself, which imports then cannot violate: internal/base
-// imports only itself, the libraries in internal import only core and lower layers, and
-// nothing at or below the broker imports internal/app.
+// TestInternalLayers checks the layering that importOrder itself must keep: internal/base imports
+// only itself, the libraries in internal import only core and lower layers, and nothing at or below
+// the broker imports internal/app.
 func TestInternalLayers(t *testing.T) {
 	under := func(name string, dirs ...string) bool {
 		return slices.ContainsFunc(dirs, func(dir string) bool {

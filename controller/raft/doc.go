@@ -24,7 +24,8 @@
 //   - A vote or epoch is durable before any message reveals it.
 //   - The high watermark never decreases, and no log is truncated below it.
 //   - A leader has every record that was committed before its epoch.
-//   - These hold even if nodes lose their log or their vote, provided they know it: see loss.go.
+//   - These hold even if nodes lose their log or their vote, provided that they detect the loss.
+//     See loss.go.
 //
 // The tests are scripts in testdata and randomized runs that delay, drop and duplicate messages
 // and crash nodes. All invariants are checked after every step. The scripts are transcripts of the

@@ -104,7 +104,7 @@ type Reply struct {
 	Answer *Answer
 }
 
-// Reject reports that a response of the leader contradicts this node's log and was not applied.
+// Reject reports that the leader's response contradicts this node's log and was not applied.
 type Reject struct {
 	Leader kafka.BrokerID
 	Reason string

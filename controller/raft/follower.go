@@ -37,8 +37,8 @@ func (f *follower) resetTimeout(n *Node) {
 
 func (*follower) name() Role { return Follower }
 
-// vote grants only pre-votes, and only if the leader has not responded within the fetch timeout. A
-// node that cannot be a candidate also votes, because it may be a voter without knowing it yet.
+// vote grants only pre-votes, and only if the leader has not responded within the fetch timeout.
+// Observers vote too, because they may have been added to the voter set without knowing it yet.
 func (f *follower) vote(n *Node, q *Vote) bool {
 	return q.Pre && n.now >= f.leaderAliveUntil && !q.Last.before(n.Log.Durable())
 }
@@ -113,7 +113,8 @@ func (n *Node) divergesAt(diverging Position) kafka.Offset {
 	return min(to, end)
 }
 
-// truncate removes the records that the leader lacks. The response must have passed violation.
+// truncate removes the records that the leader lacks. The caller must have checked the response
+// with Node.violation.
 func (f *follower) truncate(n *Node, diverging Position) {
 	to := n.divergesAt(diverging)
 	assert.That(to >= n.highWatermark, "committed records are never truncated")

@@ -27,11 +27,11 @@ type progress struct {
 	voter Voter
 	end   kafka.Offset
 	heard kafka.Instant
-	// announced is when the leader last sent it BeginQuorumEpoch.
+	// announced is when the leader last sent the node BeginQuorumEpoch.
 	announced kafka.Instant
-	// caughtUp is when it last had the whole log, or 0 if never.
+	// caughtUp is when the node last had the whole log, or 0 if never.
 	caughtUp kafka.Instant
-	// sentHighWatermark is a lower bound of the high watermark in its last Fetch response.
+	// sentHighWatermark is a lower bound on the high watermark that the leader last sent to the node.
 	sentHighWatermark kafka.Offset
 }
 
@@ -75,7 +75,7 @@ func (n *Node) Followers() (all []Progress) {
 		all = append(all, Progress{f.voter, false, f.end, f.heard, f.caughtUp})
 	}
 	for _, f := range l.observers {
-		if f.voter.ID >= 0 { // otherwise it is not a replica
+		if f.voter.ID >= 0 { // skip anonymous fetchers
 			all = append(all, Progress{f.voter, true, f.end, f.heard, f.caughtUp})
 		}
 	}

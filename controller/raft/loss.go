@@ -10,13 +10,13 @@ import (
 // still count, so it does not become a candidate until it has recovered from the other voters. The
 // caller keeps a Loss across restarts until the node has cleared it.
 type Loss struct {
-	// Log is at or after the end of the lost log, or zero. The node votes only for logs that reach it.
-	// The log is recovered once it reaches that position, or has all records that a leader had
-	// committed.
+	// Log is a position at or after the end of the lost log, or zero if the log is intact. The node
+	// votes only for candidates whose logs reach this position. Its own log is recovered once it
+	// reaches the position, or has all records that a leader had committed.
 	Log Position
-	// Vote is set if the epoch and the vote are lost. Any other voter may hold a vote of this node in
-	// its current epoch, so the node has to hear from all of them. Until then it grants no vote, and
-	// fetches anonymously: a deposed leader must not commit with its help.
+	// Vote is set if the saved epoch and vote are lost. The node may have voted for any other voter in
+	// that voter's current epoch, so it must learn the epochs of all of them. Until then it grants no
+	// vote. It also fetches anonymously, so that a deposed leader cannot count it towards a majority.
 	Vote bool
 }
 
@@ -24,8 +24,9 @@ type Loss struct {
 type lossRecovery struct {
 	// heard lists the nodes that have reported their epoch to this process.
 	heard []kafka.BrokerID
-	// target is the high watermark in the first response from an epoch's leader. By then the leader
-	// has replaced the fetch offset that it remembered from before the loss.
+	// target is the position at which the log counts as caught up: the high watermark in the first
+	// Fetch response from an epoch's leader. By then the leader no longer relies on this node's fetch
+	// offset from before the loss.
 	target Position
 }
 
@@ -66,12 +67,12 @@ func (n *Node) recoverFromLoss() {
 	if !durable.before(n.Loss.Log) || caughtUp && !n.Loss.Vote {
 		n.Loss.Log = Position{}
 	}
-	// A log that is being fetched again passes through former voter sets.
+	// While the log is being re-replicated, its latest voter set may be outdated.
 	knowsVoters := n.Loss.Log == Position{} || len(n.Sets) == 0 || caughtUp
 	if n.Loss.Vote && knowsVoters && len(n.unheard()) == 0 {
 		n.Loss.Vote, r.target = false, Position{}
 		if n.state.Leader == kafka.NoBroker {
-			n.enterEpoch(n.state.Epoch+1, kafka.NoBroker) // it may have voted in this epoch
+			n.enterEpoch(n.state.Epoch+1, kafka.NoBroker) // the node may have voted in this epoch
 		}
 	}
 	if n.Loss != (Loss{}) {

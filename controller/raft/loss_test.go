@@ -85,7 +85,8 @@ func TestVoteAfterALoss(t *testing.T) {
 	}
 }
 
-// Voter 3 may be in a later epoch, with the vote that node 2 has lost.
+// A node that has lost its vote cannot recover while a voter is down, because it may have voted for
+// that voter in a later epoch.
 func TestALostVoteNeedsEveryVoter(t *testing.T) {
 	w := newWorld(3, 0, 1)
 	w.settle(10 * time.Second)

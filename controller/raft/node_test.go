@@ -32,7 +32,8 @@ func TestElect(t *testing.T) {
 	}
 }
 
-// Kafka before 4.1 does not report its high watermark. It gets a new one at once, and then waits.
+// Kafka before 4.1 does not send its high watermark in a Fetch. The first Fetch gets the current
+// high watermark at once, and the second is parked.
 func TestFetchWithoutAHighWatermarkIsParked(t *testing.T) {
 	w := newWorld(1, 0, 1)
 	w.settle(time.Second)

@@ -70,7 +70,7 @@ func (n *Node) onResponse(e *Answered) {
 		return
 	}
 	if e.Answer.Epoch == n.state.Epoch && n.state.Leader == kafka.NoBroker {
-		n.follow(e.Answer.Leader) // a known leader is not reconfirmed by others: it may be unreachable
+		n.follow(e.Answer.Leader) // a known leader may be unreachable
 	}
 	if e.Request.epoch() == n.state.Epoch {
 		n.role.onResponse(n, e)

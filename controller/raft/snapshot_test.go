@@ -6,8 +6,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// No Fetch is sent during a snapshot transfer, which may outlast the fetch timeout on both sides.
-func TestPartsOfASnapshotCountAsFetches(t *testing.T) {
+// Snapshot chunks reset the fetch timeout on both sides. No Fetch is sent during a transfer, which
+// may outlast that timeout.
+func TestSnapshotChunksResetFetchTimeout(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		role       Role

@@ -6,7 +6,7 @@ import "odradek/core/kafka"
 // the leader if one is known. A voter that finds none starts an election after a timeout.
 type unattached struct {
 	electionAt kafka.Instant
-	// fetchAt is when it sends the next Fetch.
+	// fetchAt is the time of the next Fetch.
 	fetchAt kafka.Instant
 	next    int
 }

@@ -15,8 +15,9 @@ func plausible(epoch kafka.LeaderEpoch, leader kafka.BrokerID) bool {
 	return epoch <= epochMax && leader >= kafka.NoBroker
 }
 
-// violation returns why a leader's response to a Fetch from the end of the log must not be applied,
-// or "". A leader with the same history never sends such a response.
+// violation returns the reason why a leader's Fetch response must not be applied, or "". The Fetch
+// must have been from the current end of the log. A leader whose log has the same history never
+// sends such a response.
 func (n *Node) violation(a *Answer) string {
 	// After a restart the high watermark is unknown, but snapshots hold only committed records.
 	committed := max(n.highWatermark, n.Log.Snapshot().End)

@@ -17,8 +17,9 @@ type VoterSet struct {
 // newVoterLagMax is how recently a node must have been caught up to be added as a voter.
 const newVoterLagMax = time.Hour
 
-// voters returns the current voter set. A set takes effect as soon as it is in the log. A node that
-// waited for its commit could commit it with an old majority and lead with a new one.
+// voters returns the current voter set. A set takes effect as soon as it is in the log. If nodes
+// waited for the commit, one could commit the change with a majority of the old set and then lead
+// with a majority of the new set.
 func (n *Node) voters() []Voter {
 	if last := len(n.Sets) - 1; last >= 0 {
 		return n.Sets[last].Voters
@@ -29,9 +30,9 @@ func (n *Node) voters() []Voter {
 // isVoter reports whether the node is in the current voter set.
 func (n *Node) isVoter() bool { return slices.ContainsFunc(n.voters(), n.Self.Is) }
 
-// mayCampaign reports whether the node may become a candidate. That includes a voter whose removal
-// may be uncommitted: if only it has that record, the others may need its vote, which it would deny
-// to their shorter logs.
+// mayCampaign reports whether the node may become a candidate. A removed voter still may, until its
+// removal is known to be committed. If it alone has the removal record, the others may need its
+// vote, and it would reject their shorter logs. It must then be able to win the election itself.
 func (n *Node) mayCampaign() bool {
 	if n.Loss != (Loss{}) {
 		return false
@@ -111,7 +112,7 @@ type pendingChange struct {
 
 // change starts a change of the voter set. Changes are made one at a time, so that every old
 // majority overlaps every new one. The leader must first commit a record in its own epoch, because
-// an earlier leader may have started a change that this one does not know.
+// an earlier leader may have started a change that is missing from this leader's log.
 func (l *leader) change(n *Node, e *Change) {
 	if l.pending != nil || n.highWatermark <= l.epochStart ||
 		len(n.Sets) > 0 && n.Sets[len(n.Sets)-1].From >= n.highWatermark {
@@ -146,8 +147,8 @@ func (l *leader) change(n *Node, e *Change) {
 	n.emit(&AppendVoters{next})
 }
 
-// settleChange responds to the request for a committed change. A leader that is not a voter
-// resigns once its removal is committed, also if it was elected after that removal was appended.
+// settleChange responds to the request for a committed change. A leader that is not a voter resigns
+// once its removal is committed, even if it was elected after that removal was appended.
 func (l *leader) settleChange(n *Node) {
 	if l.pending != nil && n.highWatermark >= l.pending.end {
 		n.reply(l.pending.tag, kafka.None)

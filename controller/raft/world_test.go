@@ -51,15 +51,15 @@ type machine struct {
 	self  Voter
 	node  *Node // nil while it is down
 	log   memoryLog
-	// saved is the state on disk. saving holds the pending writes, and held the messages waiting for
-	// each.
+	// saved is the state on disk. saving holds the pending state writes, and held[i] the messages that
+	// wait for saving[i].
 	saved  State
 	saving []State
 	held   [][]Effect
 	loss   Loss
 	random counter
 	wake   kafka.Instant
-	// ahead is the offset of its clock from the world's.
+	// ahead is the offset of the machine's clock from the world's.
 	ahead time.Duration
 	// events is the event queue. The first one is being processed.
 	events []Event
@@ -79,7 +79,7 @@ func (c *counter) Uint64() uint64 {
 
 func (c *counter) Fork(string) env.Random { return &counter{c.Uint64()} }
 
-// packet is a message in flight: a request, or a response if answer is set.
+// packet is a message in flight: a request, or a response if the response field is set.
 type packet struct {
 	from, to kafka.BrokerID
 	request  Request

@@ -123,7 +123,8 @@ func (a *Authorizer) Operations(subject *Subject, resource ResourceType, name st
 // type, existing or not. It scans only the ACLs of the subject's principal and of EveryUser.
 func (a *Authorizer) AuthorizeSome(subject *Subject, operation Operation,
 	resource ResourceType) Decision {
-	// No ACL has the empty name, so it represents the resources that only wildcards cover.
+	// First authorize the empty name. No ACL names it, so it stands for any resource that only
+	// wildcard ACLs cover.
 	unnamed := a.Authorize(subject, Action{operation, resource, ""})
 	if unnamed.Allowed || unnamed.Reason == NotLoaded || unnamed.Reason == ByEntry {
 		return unnamed
@@ -163,8 +164,9 @@ func (s *search) literal(resource ResourceType, name string) {
 	}
 }
 
-// prefixes visits the prefixed patterns that cover a name, shortest first. Each lookup skips the
-// lengths up to its common prefix with the result, because shorter prefixes would sort before it.
+// prefixes visits the prefixed patterns that cover a name, shortest first. It does not look up
+// every prefix: if a lookup finds a pattern that shares n bytes with the name, no unvisited pattern
+// is shorter than n bytes, because it would have sorted first.
 func (s *search) prefixes(resource ResourceType, name string) {
 	for length := 0; length <= len(name); length++ {
 		e := s.entries.After(Entry{Pattern: Pattern{resource, Prefixed, name[:length]}})

@@ -94,7 +94,7 @@ func otherWriters(t testing.TB, plain []byte) map[string][]byte {
 	}
 }
 
-func TestOtherWritersAreRead(t *testing.T) {
+func TestDecompressOtherClientsFormats(t *testing.T) {
 	plain := bytes.Repeat([]byte("a line of a log, and another one\n"), 40_000)
 	codecs := map[string]batch.Codec{
 		"gzip of two members": batch.Gzip, "snappy, bare": batch.Snappy,

@@ -78,7 +78,7 @@ func summaryOf(b batch.Batch) string {
 		b.BaseSequence(), b.LastSequence(), b.RecordCount())
 }
 
-func TestJavasBatchesAreRead(t *testing.T) {
+func TestReadJavaBatches(t *testing.T) {
 	for codec := batch.Uncompressed; codec <= batch.Zstd; codec++ {
 		for kind, producer := range map[string]string{
 			"":               "transactional false control false horizon false " + times + none,

@@ -110,7 +110,7 @@ func sameOutlines(t *testing.T, name string, got, want Batch) {
 }
 
 // Memory use is proportional to the window, however large the records are.
-func TestAWindowIsBounded(t *testing.T) {
+func TestWindowMemoryIsBounded(t *testing.T) {
 	for codec := Gzip; codec <= Zstd; codec++ {
 		b := long(codec, 8*windowBytes).Build()
 		r := rules(func(r *Rules) { r.MaxMessageBytes = 64 << 20 })
@@ -191,7 +191,7 @@ func TestASelectionIsBounded(t *testing.T) {
 }
 
 // The scan result does not depend on how the source splits its reads.
-func TestAWindowMayEndAnywhere(t *testing.T) {
+func TestScanIsIndependentOfReadSizes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var records []byte
 		count := rapid.IntRange(1, 5).Draw(t, "records")

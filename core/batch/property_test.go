@@ -23,7 +23,7 @@ func drawBytes(t *rapid.T, label string) []byte {
 	case 0:
 		return nil
 	case 1:
-		// Long and repetitive, so that codecs have something to do.
+		// Long and repetitive, so that it compresses.
 		unit := rapid.SliceOfN(rapid.Byte(), 1, 9).Draw(t, label+" unit")
 		times := rapid.IntRange(1, 9000).Draw(t, label+" times")
 		out := []byte{}
@@ -104,7 +104,7 @@ func TestBuildRoundTrip(t *testing.T) {
 	})
 }
 
-func TestAnyChangeUnderTheChecksumIsFound(t *testing.T) {
+func TestChecksumDetectsAnyChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := build(drawCodec(t), batch.DefaultLevel, drawEntries(t))
 		at := rapid.IntRange(17, len(b)-1).Draw(t, "position")

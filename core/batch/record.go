@@ -62,8 +62,8 @@ func recordFrame(b []byte) (body, rest []byte, err error) {
 type cursor struct {
 	b   []byte
 	bad bool
-	// If the body extends beyond b, from supplies the remaining rest bytes. taken is the original
-	// length of b within from's window.
+	// If the record's body extends beyond b, rest is the number of further bytes and from is their
+	// source. taken is the length that b had at the last refill.
 	from  *plain
 	rest  int64
 	taken int

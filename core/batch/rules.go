@@ -100,8 +100,8 @@ type Verdict struct {
 	// invalid length or magic in the first batch. It is also set if a batch is too large only after
 	// decompression or recompression.
 	Message string
-	// Outright is set for errors that Kafka detects before it reaches the log: the data is not exactly
-	// one batch, or the codec is too new for the request version. Kafka's response then has no
+	// Outright is set for errors that Kafka detects before the data reaches the log: the data is not
+	// exactly one batch, or the codec is too new for the request version. Kafka's response then has no
 	// log_start_offset.
 	Outright bool
 	// Reason briefly describes the error for simulation traces and logs. It is never sent.

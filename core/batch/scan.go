@@ -52,7 +52,7 @@ func (s *scanner) walk(end int) {
 			s.stuck = true
 			break
 		}
-		// This is add, inlined by hand: taking the address of found would force it into memory.
+		// This is scanner.add, inlined by hand: taking the address of found would force it into memory.
 		timestamp := s.base + kafka.Timestamp(shape.timestampDelta)
 		if timestamp != kafka.NoTimestamp {
 			found.minTimestamp = min(found.minTimestamp, timestamp)

@@ -130,11 +130,11 @@ func bounds(before, after int64) func(*Rules) {
 func compacted(r *Rules)     { r.CompactedTopic = true }
 func logAppendTime(r *Rules) { r.TimestampType = LogAppendTime }
 
-func keptAs(codec Codec) func(*Rules) {
+func withCompression(codec Codec) func(*Rules) {
 	return func(r *Rules) { r.Compression = CompressionOf(codec) }
 }
 
-func atMost(n int) func(*Rules) { return func(r *Rules) { r.MaxMessageBytes = n } }
+func withMaxMessageBytes(n int) func(*Rules) { return func(r *Rules) { r.MaxMessageBytes = n } }
 
 func version(v int16) func(*Rules) { return func(r *Rules) { r.ProduceVersion = v } }
 
@@ -207,11 +207,12 @@ func structureCases() []validateCase {
 		newCase("zstd in version 6", three(Zstd).Build(), version(6)),
 		newCase("zstd in version 7", three(Zstd).Build(), version(7)),
 		newCase("gzip in version 3", three(Gzip).Build(), version(3)),
-		newCase("as large as allowed", plain(), atMost(len(good))),
-		newCase("a byte larger", plain(), atMost(len(good)-1)),
-		newCase("a byte larger and wrong CRC", plain(put(crcAt, 0)), atMost(len(good)-1)),
-		newCase("larger once uncompressed", three(Zstd).Build(), keptAs(Uncompressed), atMost(250)),
-		newCase("smaller once compressed", plain(), keptAs(Zstd), atMost(250)),
+		newCase("as large as allowed", plain(), withMaxMessageBytes(len(good))),
+		newCase("a byte larger", plain(), withMaxMessageBytes(len(good)-1)),
+		newCase("a byte larger and wrong CRC", plain(put(crcAt, 0)), withMaxMessageBytes(len(good)-1)),
+		newCase("larger once uncompressed", three(Zstd).Build(),
+			withCompression(Uncompressed), withMaxMessageBytes(250)),
+		newCase("smaller once compressed", plain(), withCompression(Zstd), withMaxMessageBytes(250)),
 		newCase("garbage for gzip", raw(0, 3, []byte("not gzip at all")).as(Gzip)),
 		newCase("garbage for snappy", raw(0, 3, []byte("not snappy at all")).as(Snappy)),
 		newCase("garbage for lz4", raw(0, 3, []byte("not lz4 at all")).as(LZ4)),
@@ -234,10 +235,10 @@ func codecCases(codec Codec) []validateCase {
 	good := func() Batch { return three(codec).Build() }
 	add("good", good())
 	for target := Uncompressed; target <= Zstd; target++ {
-		add(fmt.Sprintf("kept as %v", target), good(), keptAs(target))
+		add(fmt.Sprintf("kept as %v", target), good(), withCompression(target))
 	}
 	add("LogAppendTime", good(), logAppendTime)
-	add("LogAppendTime kept as lz4", good(), logAppendTime, keptAs(LZ4))
+	add("LogAppendTime kept as lz4", good(), logAppendTime, withCompression(LZ4))
 	marked := func() Batch {
 		return resealed(put(attributesAt, 0, logAppendTimeFlag|byte(codec)))(good())
 	}
@@ -284,7 +285,7 @@ func codecCases(codec Codec) []validateCase {
 	add("offsets 0 0 0", resealed(counted(3))(gapped(codec, 0, 0, 0).Build()))
 	add("offsets 2 1 0", resealed(counted(3))(gapped(codec, 2, 1, 0).Build()))
 	add("offsets 1 2 3 kept as gzip",
-		resealed(counted(3))(gapped(codec, 1, 2, 3).Build()), keptAs(Gzip))
+		resealed(counted(3))(gapped(codec, 1, 2, 3).Build()), withCompression(Gzip))
 	add("offset 7, LogAppendTime",
 		resealed(counted(1))(gapped(codec, 7).Build()), logAppendTime)
 

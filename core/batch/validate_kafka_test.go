@@ -55,7 +55,7 @@ func parseCase(t *testing.T, line string) (validateCase, outcome) {
 	}
 	q := validateCase{name: f[0], bytes: unhex(t, f[9]), rules: rules(
 		bounds(number(f[5]), number(f[6])),
-		atMost(int(number(f[7]))), version(int16(number(f[1]))))}
+		withMaxMessageBytes(int(number(f[7]))), version(int16(number(f[1]))))}
 	q.rules.Compression, q.rules.Now = compression, kafka.Timestamp(number(f[4]))
 	q.rules.CompactedTopic = f[8] == "true"
 	if f[3] == "LogAppendTime" {

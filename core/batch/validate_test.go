@@ -18,7 +18,7 @@ func hotPaths() []validateCase {
 		{"compressed", rules(), three(Snappy).Build()},
 		{"idempotent", rules(), producer},
 		{"LogAppendTime", rules(stamped), three(Zstd).Build()},
-		{"refused", rules(atMost(100)), three(Uncompressed).Build()},
+		{"refused", rules(withMaxMessageBytes(100)), three(Uncompressed).Build()},
 	}
 }
 
@@ -84,11 +84,11 @@ func TestLogAppendTimeIsReturned(t *testing.T) {
 }
 
 // Rebuilding must not modify the client's bytes, because the request may have other readers.
-func TestRebuildingLeavesTheClientsBytes(t *testing.T) {
+func TestRebuildDoesNotModifyInput(t *testing.T) {
 	b := three(LZ4).Producer(4711, 3, 17).Transactional().Build()
 	original := bytes.Clone(b)
 	var codecs Codecs
-	r := rules(keptAs(Gzip), logAppendTime)
+	r := rules(withCompression(Gzip), logAppendTime)
 	r.Codecs = &codecs
 	first := Validate(b, r)
 	kept := bytes.Clone(first.Batch)
@@ -219,7 +219,7 @@ func BenchmarkValidate(b *testing.B) {
 		{"1000x1KiB", Uncompressed, 1024, 1000, func(*Rules) {}},
 		{"1000x1KiB LogAppendTime", Uncompressed, 1024, 1000, logAppendTime},
 		{"1000x1KiB lz4", LZ4, 1024, 1000, func(*Rules) {}},
-		{"1000x1KiB lz4 to zstd", LZ4, 1024, 1000, keptAs(Zstd)},
+		{"1000x1KiB lz4 to zstd", LZ4, 1024, 1000, withCompression(Zstd)},
 	} {
 		b.Run(strings.ReplaceAll(c.name, " ", "-"), func(b *testing.B) {
 			builder := NewBuilder().Compress(c.codec, DefaultLevel)

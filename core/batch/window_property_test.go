@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// allAtOnce is a window into which every batch of these tests fits.
+// allAtOnce is a window size that fits every batch of these tests.
 const allAtOnce = 1 << 30
 
 // drawLong generates a compressed batch with up to a few hundred kilobytes of records. Some batches
@@ -82,7 +82,7 @@ func drawWindow(t *rapid.T) *Codecs {
 }
 
 // The window size affects neither the verdict nor the resulting batch.
-func TestAWindowChangesNoVerdict(t *testing.T) {
+func TestValidateIsIndependentOfWindowSize(t *testing.T) {
 	outcomes := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		b := drawLong(t)
@@ -161,8 +161,8 @@ func outlinesOf(b Batch, codecs *Codecs, each func(*Outline)) (list []string, o 
 	return append(list, fmt.Sprint("sound: ", o.Err() == nil)), o
 }
 
-// Consumers, compaction and look-ups see the same records through every window.
-func TestAWindowShowsTheSameRecords(t *testing.T) {
+// Records, Outlines, Thin and Find return the same results for every window size.
+func TestRecordsAreIndependentOfWindowSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := drawLong(t)
 		codecs := drawWindow(t)

@@ -15,7 +15,7 @@ import (
 
 // These are the reference implementation's test vectors. The key is 00 01 .. 0f, and the input of
 // vector n is the first n bytes of 00 01 02 ...
-func TestSipHashAsInItsReference(t *testing.T) {
+func TestSipHashReferenceVectors(t *testing.T) {
 	secret := Secret{0x0706050403020100, 0x0f0e0d0c0b0a0908}
 	for length, want := range []string{
 		"a3817f04ba25a8e66df67214c7550293",
@@ -41,7 +41,7 @@ func TestSipHashAsInItsReference(t *testing.T) {
 
 // KeyMap returns the last offset of every key that it accepted, and NoOffset for others. It accepts
 // keys up to its limit, and stays within its memory limit.
-func TestKeyMapIsAMap(t *testing.T) {
+func TestKeyMapMatchesGoMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bytes := rapid.Int64Range(0, 300_000).Draw(t, "bytes")
 		load := LoadFactor(rapid.Int64Range(0, 1_100_000).Draw(t, "load"))

@@ -40,7 +40,7 @@ func TestAPassAllocatesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-	}); got > 1 { // the map's last chunk, which is shorter than others
+	}); got > 1 { // one allocation for the map's short last chunk
 		t.Errorf("%v allocations for %d batches", got, len(log))
 	}
 	if thin.Stats.RecordsKept == 0 || thin.Stats.RecordsKept == thin.Stats.RecordsRead {

@@ -32,8 +32,9 @@ type Thinning struct {
 	Work *Work
 	// Hold keeps tombstones and markers past their delete horizon. It may change between batches.
 	Hold bool
-	// Replicated is set if batches from FirstDirty on may carry another replica's delete horizon. Such
-	// a horizon is reset, because this log's readers could see the deleted records until now.
+	// Replicated is set if batches from FirstDirty on may have a delete horizon that another replica
+	// set. The pass replaces such a horizon, because consumers of this replica could still read the
+	// deleted records until this pass.
 	Replicated bool
 	FirstDirty kafka.Offset
 
@@ -126,7 +127,8 @@ func (t *Thinning) mayBeCopied(b batch.Batch) bool {
 	return t.Replicated && b.LastOffset() >= t.FirstDirty
 }
 
-// expire reports whether to remove a tombstone or marker whose horizon has passed, and records it.
+// expire reports whether to remove a tombstone or marker whose horizon has passed. It updates Held
+// or ExpiredEnd accordingly.
 func (t *Thinning) expire(b batch.Batch) bool {
 	if t.Hold {
 		t.Held = true

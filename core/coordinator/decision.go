@@ -10,7 +10,8 @@ import (
 type Decision struct {
 	// Records are appended atomically, in order and in one batch, and then passed to Apply.
 	Records []Record
-	// Producer is set if Records belong to its open transaction. They are then passed to ApplyOpen.
+	// Producer, if set, is the producer whose open transaction contains Records. The records are then
+	// passed to ApplyOpen instead of Apply.
 	Producer *Producer
 	// Answers are sent once Records and all previously applied records are durable, because a response
 	// may depend on either.

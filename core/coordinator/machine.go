@@ -24,8 +24,8 @@ type Machine interface {
 	Handle(m Moment, requests []Request) (d Decision, taken int)
 	// NextDeadline returns the time at which to call Expire, or kafka.Never.
 	NextDeadline() kafka.Instant
-	// Expire handles expired timeouts. If it leaves some for the next call, NextDeadline remains in
-	// the past.
+	// Expire handles expired timeouts. If some are left for the next call, NextDeadline remains in the
+	// past.
 	Expire(m Moment) Decision
 }
 

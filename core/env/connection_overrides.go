@@ -17,8 +17,8 @@ type ConnectionOverrides struct {
 
 // ConnectionOverrider is implemented by a Network that supports ConnectionOverrides.
 type ConnectionOverrider interface {
-	// OverrideConnectionLimits replaces the overrides for new connections. They apply once
-	// LimitConnections was called, and must not be changed afterwards.
+	// OverrideConnectionLimits replaces the overrides for new connections. They take effect only once
+	// LimitConnections has been called. The caller must not modify overrides after this call.
 	OverrideConnectionLimits(overrides ConnectionOverrides)
 }
 

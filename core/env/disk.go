@@ -173,10 +173,12 @@ type PinnedFile interface {
 	PinnedBehind(position kafka.Position) bool
 }
 
-// HangingDisk is implemented by a Disk that stops waiting for a call without a task if the file
-// system does not respond, so that the shard can serve its other disks. Until that call has
-// returned, Rename, Remove, Truncate and Close report success and take effect later, in order. The
-// other calls without a task fail with ErrHung, and syncs and durable writes wait.
+// HangingDisk is implemented by a Disk that abandons a non-blocking call (one that takes no task)
+// if the file system does not respond, so that the shard can serve its other disks.
+//
+// Until the abandoned call has returned, Rename, Remove, Truncate and Close report success and take
+// effect later, in order. Other non-blocking calls fail with ErrHung. Syncs and durable writes
+// wait.
 type HangingDisk interface {
 	// Hung reports whether such an abandoned call has not returned yet.
 	Hung() bool

@@ -13,7 +13,8 @@ type StreamingDoor interface {
 	// FrameBuffer returns size bytes to read the next frame into, or nil to use a pooled buffer. The
 	// network writes to them until it passes them to Door.Received or the connection closes.
 	FrameBuffer(size int) []byte
-	// FrameProgress is called with the filled part of that buffer after more may have arrived.
+	// FrameProgress is called with the filled part of that buffer whenever more bytes may have
+	// arrived.
 	FrameProgress(prefix []byte)
 }
 
@@ -30,6 +31,7 @@ type Resolver interface {
 	Prefetch(to Address)
 	// Addresses returns the cached addresses of a name, in the order in which Dial tries them.
 	Addresses(to Address) []Address
-	// Demote makes later dials of a name try the address remote, taken from Conn.Remote, last.
+	// Demote makes later Dial calls for a name try the address remote last. remote is a result of
+	// Conn.Remote.
 	Demote(to, remote Address)
 }

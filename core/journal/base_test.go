@@ -66,7 +66,7 @@ func (f *sparseFile) ReadAt(_ *task.Task, p []byte, position kafka.Position) (in
 }
 
 // Startup can read the very large base file of a node with very many producers.
-func TestABaseOfAnyLength(t *testing.T) {
+func TestReadVeryLargeBase(t *testing.T) {
 	suite.LongOnly(t) // takes a gigabyte of memory
 	disk := &sparseDisk{Disk: disktest.New()}
 	states := []journal.Entry{

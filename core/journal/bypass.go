@@ -60,9 +60,9 @@ func (s *kindSet) add(e *Entry) {
 	}
 }
 
-// overlapsSyncs reports whether the frame is written while its segments are synced. Such a frame
-// has only appends: replaying any other entry could remove the batches that a repeated recovery
-// needs to reach the same decision.
+// overlapsSyncs reports whether the frame may be written while its segments are being synced. That
+// requires a frame with only appends. Replaying another kind of entry could remove the bypassed
+// batches, which a repeated recovery must check again to decide whether the commit was torn.
 func (s kindSet) overlapsSyncs() bool { return s&^(1<<Data) == 1<<UnsyncedHeader }
 
 // kindsIn returns the kinds of the entries in a frame's payload.

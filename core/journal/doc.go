@@ -108,7 +108,7 @@
 //     is durable before a frame records the release, and that frame is durable before the file
 //     is overwritten.
 //   - Space is always reserved for those States: Ready rejects data first.
-//   - Releasing files always frees space, whatever the size of the States; see room.go.
+//   - Releasing files always frees space, whatever the size of the States; see space.go.
 //
-// Read journal.go first, then commit.go, files.go, room.go and replay.go. See docs/storage.md.
+// Read journal.go first, then commit.go, files.go, space.go and replay.go. See docs/storage.md.
 package journal

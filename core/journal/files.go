@@ -133,7 +133,7 @@ func isFull(err error) bool {
 // createFile creates a file and makes its size durable. The caller must sync the directory.
 func (j *Journal) createFile(t *task.Task, size int64) (*journalFile, error) {
 	j.lastFileNumber++
-	number := uint32(j.lastFileNumber) // j.named may change while this task blocks
+	number := uint32(j.lastFileNumber) // j.lastFileNumber may change while this task blocks
 	name := fileName(j.shard, j.lastFileNumber)
 	file, err := j.disk.Create(name)
 	if err != nil {

@@ -115,7 +115,7 @@ type Options struct {
 	// FileBytes is the size of a journal file, a multiple of env.BlockSize. No
 	// entry may be larger than half of it.
 	FileBytes int64
-	// FilesMax limits a shard's files, unless its logs' States need more; see room.go. At the limit,
+	// FilesMax limits a shard's files, unless its logs' States need more; see space.go. At the limit,
 	// or on a full disk, appends are rejected until a file is released.
 	FilesMax int
 	// CommitBytes is the size of a staging buffer, which limits a regular commit.

@@ -382,7 +382,7 @@ func testFailedCommit(t *testing.T, kind string) {
 }
 
 // A full disk stops the journal from growing, but appends still succeed.
-func TestAFullDiskOnlyKeepsTheJournalSmall(t *testing.T) {
+func TestAppendsSucceedOnFullDisk(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	log := &counter{}
 	run(loop, 0, func(tt *task.Task) {
@@ -415,7 +415,7 @@ func TestAFullDiskOnlyKeepsTheJournalSmall(t *testing.T) {
 
 // The committer creates a large file for an oversized State. Otherwise it would deadlock with the
 // janitor.
-func TestAStateMayBeLongerThanAFile(t *testing.T) {
+func TestStateLargerThanFile(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	log := &counter{stateBytes: 20 * env.BlockSize}
 	ended := run(loop, 20_000, func(tt *task.Task) {

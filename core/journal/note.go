@@ -21,7 +21,8 @@ const (
 	// noteBytesMax limits how much of the note is read.
 	noteBytesMax = 4096
 	noteFormat   = "run=%d shards=%d\n"
-	// noteBegun is present if every journal has a durable entry. Older versions did not wait for that.
+	// noteBegun is present if every journal has a durable entry. Without it, an empty journal is
+	// normal.
 	noteBegun = "begun=true\n"
 	// noteUnserved is present until the node starts serving.
 	noteUnserved = "served=false\n"

@@ -388,8 +388,8 @@ type scanned struct {
 	torn, ended bool
 	// nextFile is the file number in the end frame, or 0 if there is no end frame.
 	nextFile uint32
-	// overlapped is the first entry of the last frame if that was written during its segment syncs,
-	// or 0. Only a scan without a visit sets it.
+	// overlapped is the first sequence of the last frame if that frame was written during its segment
+	// syncs, and otherwise 0. scan sets it only if visit is nil.
 	overlapped Sequence
 }
 

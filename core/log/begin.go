@@ -11,8 +11,9 @@ import (
 	"odradek/core/task"
 )
 
-// Begin starts the next run of the node's journals with the recovered logs. Until then Kafka can
-// still start on a directory that was shut down cleanly.
+// Begin starts the node's next journal run, whose initial States are those of the recovered logs.
+// It also removes the clean shutdown marker; until then Kafka can still start on a directory that
+// was shut down cleanly.
 func (r *Recovered) Begin(
 	t *task.Task, disk env.Disk, salt uint64, shards int,
 ) (journal.Run, error) {

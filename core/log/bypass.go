@@ -29,9 +29,10 @@ const bypassedBytesMin = 256 << 10
 
 // bypass tracks whether a log's large batches may bypass the journal.
 type bypass struct {
-	// base is the base offset of the segment in which they may, or NoOffset.
+	// base is the base offset of the only segment whose batches may bypass the journal, or NoOffset.
 	base kafka.Offset
-	// last is the entry of the last bypassed batch, and truncation that of the last truncation.
+	// last is the journal sequence of the last bypassed batch, and truncation that of the last
+	// truncation.
 	last, truncation journal.Sequence
 }
 
@@ -50,7 +51,8 @@ func (l *Log) journalBatch(s *segment.Segment, position kafka.Position, b batch.
 	l.writer.Append(journal.Data, s.Base, position, b, l.logEndOffset)
 }
 
-// allowBypass is called when the journal has a State with the log's durable point.
+// allowBypass lets large batches bypass the journal in the segment with the durable point, if that
+// is safe. Call it when the journal has a State with the current durable point.
 func (l *Log) allowBypass() {
 	if l.syncedSequence >= l.bypass.truncation && l.chain.Status == segment.DirDurable {
 		l.bypass.base = l.durable.Base

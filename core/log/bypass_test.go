@@ -23,7 +23,7 @@ type bypassing struct {
 	t    *testing.T
 	task *task.Task
 	*log.Log
-	// want are its batches, and journaled counts the bytes written to the journal.
+	// want has the expected batches, and journaled counts the bytes written to the journal.
 	want      []string
 	journaled int64
 }

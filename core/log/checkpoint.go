@@ -51,7 +51,8 @@ func (l *Log) checkpoint(t *task.Task) error {
 		// The batches are not journaled, so recovery can get the producer state at the durable point only
 		// from a State that is captured now.
 		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.endPoint()
-		before.Deferred = l.chain.Status == segment.DirAbsent // otherwise syncFiles syncs it
+		// if the directory exists, syncFiles makes it durable
+		before.Deferred = l.chain.Status == segment.DirAbsent
 		encoded = before.Encode(make([]byte, 0, l.stateSize))
 	}
 	if err := l.syncFiles(t); err != nil {

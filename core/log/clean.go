@@ -155,7 +155,8 @@ type pass struct {
 	filter          compact.Thinning
 	// lastOffset is the last offset of the last batch below end. That batch's header is retained.
 	lastOffset kafka.Offset
-	// upTo is as in Dirt. lastMapped has each producer's last offset in the dirty part.
+	// upTo is the high watermark or last stable offset; see Log.Dirt. lastMapped has each producer's
+	// last offset in the dirty part.
 	upTo       kafka.Offset
 	lastMapped map[kafka.ProducerID]kafka.Offset
 	// sinceYield counts the bytes read and written since the pass last yielded.

@@ -34,9 +34,9 @@ type compaction struct {
 	// swaps numbers the swaps, and is part of the temporary names of their files. Invariant: the next
 	// swap's number is above that of every file that a State refers to.
 	swaps int64
-	// swapping has the base offsets of the current swap's new segments, from when its State is
-	// appended until their final names are durable. Meanwhile swaps is the number in their temporary
-	// names. swapped signals the end.
+	// swapping has the base offsets of the current swap's new segments. It is set from the append of
+	// the swap's State until the renames are durable. Their temporary names contain the current value
+	// of swaps. swapped is signalled when the swap ends.
 	swapping []kafka.Offset
 	swapped  task.Signal
 	// output has the segments that a pass is writing. They are not part of the log yet.

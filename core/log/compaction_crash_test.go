@@ -51,7 +51,7 @@ type compactedModel struct {
 	highWatermark kafka.Offset
 	// touched is the highest high watermark at the start of a pass.
 	touched kafka.Offset
-	// start is the requested log start offset, and durableStart the one that was awaited.
+	// start is the requested log start offset. durableStart is the last one known to be durable.
 	start, durableStart kafka.Offset
 	// sequences has each producer's next sequence.
 	sequences map[kafka.ProducerID]kafka.Sequence
@@ -67,8 +67,8 @@ type compactionTest struct {
 	crashed   bool
 	kill      bool
 	fullEvery int
-	// crashAt is the disk operation that crashes, counted from the start of a compaction. With 0 the
-	// crash comes after a number of turns.
+	// crashAt is the number of the disk operation at which the node crashes, counted from the start of
+	// a compaction. If it is 0, the crash comes after a number of turns.
 	crashAt int
 	ops     []int
 	wall    kafka.Timestamp

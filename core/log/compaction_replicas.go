@@ -19,8 +19,8 @@ type replication struct {
 	resets     int
 }
 
-// noteFetched records that a fetched batch, which ends at an offset, had missing records in or
-// before it. Any of them may have been a tombstone.
+// noteFetched records that the leader had compacted away records in or before a fetched batch. end
+// is the batch's end offset. Any of the missing records may have been a tombstone.
 func (r *replication) noteFetched(end kafka.Offset) {
 	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, end), max(r.compactedEnd, end)
 }
@@ -37,11 +37,11 @@ func (r *replication) truncate(end kafka.Offset) {
 	r.verified = false
 }
 
-// ExpiredEndOffset is an offset at and above which no tombstone or transaction marker has expired
-// from this log, or from a log that it was copied from.
+// ExpiredEndOffset returns an upper bound for expired tombstones and transaction markers. None at
+// or above it was removed from this log, or from a log that this one has replicated.
 func (l *Log) ExpiredEndOffset() kafka.Offset { return l.compaction.expiredEnd }
 
-// CompactedEndOffset is the offset up to which the log is known to be compacted.
+// CompactedEndOffset returns the offset up to which the log is known to be compacted.
 func (l *Log) CompactedEndOffset() kafka.Offset { return l.compaction.compactedEnd }
 
 // LeavesGap reports whether records are missing between the log's end and the end of a fetched
@@ -64,7 +64,8 @@ func (l *Log) IsVerified(epoch kafka.LeaderEpoch) bool {
 // HoldsExpired reports whether the last pass kept expired tombstones or markers for a replica.
 func (l *Log) HoldsExpired() bool { return l.compaction.held }
 
-// ReleaseExpired makes a log that HoldsExpired due for another pass, even without new records.
+// ReleaseExpired makes the log due for another pass, even without new records, if HoldsExpired is
+// true.
 func (l *Log) ReleaseExpired() { l.compaction.released = l.compaction.held }
 
 // Resets counts the calls of StartAt since the log was opened.

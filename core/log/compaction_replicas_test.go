@@ -73,7 +73,8 @@ func TestHoldDuringPassKeepsTombstone(t *testing.T) {
 	})
 }
 
-// A reader may have seen the value, so one pass must not remove both it and its tombstone.
+// A consumer may have read the deleted value, so a single pass must not remove both the value and
+// its tombstone.
 func TestCopiedDeleteHorizonIsSetAgain(t *testing.T) {
 	var tombstone batch.Batch
 	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {

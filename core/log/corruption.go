@@ -31,7 +31,7 @@ func (c *Corruption) Error() string {
 // Unwrap returns ErrCorrupt.
 func (c *Corruption) Unwrap() error { return ErrCorrupt }
 
-// stored returns the same value as the segment's type.
+// stored converts c to the type that package segment uses.
 func (c *Corruption) stored() *segment.Corruption { return (*segment.Corruption)(c) }
 
 // integrity is a log's verification state.
@@ -79,7 +79,7 @@ var ErrDifferentCopy = errors.New("the peer's batches differ from the local ones
 
 // Repair overwrites a corrupt range with a peer's copy, and waits until that is durable. copies are
 // all of the peer's batches from c.Offset to c.End. No byte outside the range changes, so a crash
-// or an error loses nothing. ErrInterrupted: the range is no longer part of the log.
+// or an error loses nothing. It returns ErrInterrupted if the range is no longer part of the log.
 func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()

@@ -26,7 +26,7 @@ type model struct {
 	// truncating has the batches that a running Truncate is removing. A crash may restore them.
 	truncating []batch.Batch
 	// flushed is the highest reported flushed offset. start is the requested log start offset, and
-	// durableStart the one that was awaited.
+	// durableStart is the last one known to be durable.
 	flushed      kafka.Offset
 	start        kafka.Offset
 	durableStart kafka.Offset

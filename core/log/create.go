@@ -15,8 +15,8 @@ import (
 )
 
 // Create durably creates the empty log of a new partition: its directory, its first segment and its
-// State. An existing directory of that name, which recovery could not identify, is renamed to a
-// stray.
+// State. An existing directory of that name, which recovery could not identify, is moved aside with
+// the suffix -stray.
 func Create(
 	t *task.Task, home *Home, topic string, partition kafka.TopicPartition, config Config,
 ) (*Log, error) {
@@ -81,7 +81,7 @@ func (l *Log) createFiles(t *task.Task) error {
 	l.home.files.BeginSync(t)
 	defer l.home.files.EndSync()
 	if err := l.home.Journal.Failed(); err != nil {
-		return err // nothing closes idle files any more
+		return err // after a journal failure the pool no longer closes idle files
 	}
 	disk, dir := l.home.Disk, l.chain.Dir
 	err := fileio.Replace(t, disk, dir+"/"+filename.PartitionMetadata,

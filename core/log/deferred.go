@@ -11,7 +11,7 @@ import (
 )
 
 // A partition directory costs five inodes and three syncs. A deferred log starts as a State in the
-// journal, and pays for its directory only when it is used:
+// journal, and gets its directory only when it is used:
 //
 //	DirAbsent --first append--> dirUnsynced --first checkpoint--> DirDurable
 //
@@ -27,7 +27,8 @@ func CreateDeferred(
 	dir := DirName(topic, partition.Partition)
 	lacksBytes := home.Disk.Full() && !env.OutOfInodes(home.Disk)
 	if _, err := home.Disk.List(dir); !errors.Is(err, env.ErrNotExist) || lacksBytes {
-		return Create(t, home, topic, partition, config) // it handles both cases
+		// Create handles an existing directory and a full disk
+		return Create(t, home, topic, partition, config)
 	}
 	l := newLog(home, dir, topic, partition, config)
 	l.incarnation = home.Journal.Unique()
@@ -64,11 +65,13 @@ func (l *Log) ensureDirectory() error {
 // directoriesPerStep is the number of directories that a task creates before it yields.
 const directoriesPerStep = 16
 
-// Busy reports whether first appends have used up this turn of the loop. A caller that appends to
-// many logs must then leave the rest to a task that calls Pace, or it would delay heartbeats.
+// Busy reports whether this loop turn has reached its limit of new directories for deferred logs. A
+// caller that appends to many logs must then continue in a task that calls Pace, or it would delay
+// heartbeats.
 func (h *Home) Busy() bool { return h.newDirectories >= h.limits.directoriesPerStep }
 
-// Pace yields if the home is Busy. The task then has a whole step, so that others cannot starve it.
+// Pace yields if Busy is true. It then resets the directory count, so that other tasks cannot
+// starve the caller.
 func (h *Home) Pace(t *task.Task) {
 	h.sometimes("first appends are spread over several turns", h.Busy())
 	if h.Busy() {

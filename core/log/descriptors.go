@@ -33,16 +33,17 @@ func (l *Log) mayAppend() bool {
 	return l.chain.Active().MayAppend() || l.topic == kafka.MetadataTopic
 }
 
-// awaitFile waits until a segment, which may be nil, may be opened. The caller must hold no other
-// file, apart from lent ones.
+// awaitFile waits until a segment may be opened, and does nothing for a nil segment. The caller
+// must hold no other file, except those pinned by responses (see Range.Lend).
 func (l *Log) awaitFile(t *task.Task, s *segment.Segment) {
 	if s != nil && !l.mayOpen(s) {
 		_ = s.Pool.Await(t, s, kafka.Never) // cannot fail without a deadline
 	}
 }
 
-// Lend reports whether a response may pin the range's file for as long as its client takes. If not,
-// the caller must copy the records; see ReadAll. Call it and pin the file before blocking.
+// Lend reports whether a response may pin the range's file until the client has received the data.
+// If not, the caller must copy the records with ReadAll. The caller must not block between Read,
+// Lend and pinning the file.
 func (r *Range) Lend() bool {
 	return r.segment == nil || r.segment.Lend()
 }

@@ -67,13 +67,13 @@ func RequireRecovery(logs []Left) {
 // Abandon takes a log whose journal has failed offline, and wakes the tasks that wait for it.
 func (l *Log) Abandon() {
 	assert.That(l.Failed() != nil, "only a failed log is abandoned")
-	if !l.move.frozen { // Move.Switch may still save it
+	if !l.move.frozen { // Move.Switch may still move the log to a healthy disk
 		l.goOffline(l.Failed())
 	}
 }
 
-// Ready is journal.Journal.Ready for the log's journal. A move, or the limit of open files, also
-// makes it congested.
+// Ready calls Ready on the log's journal. It also returns journal.ErrCongested while a move pauses
+// appends or the limit of open files is reached.
 func (l *Log) Ready(dataBytes int) error {
 	if l.move.paused || !l.mayAppend() {
 		return journal.ErrCongested
@@ -81,7 +81,7 @@ func (l *Log) Ready(dataBytes int) error {
 	return l.home.Journal.Ready(dataBytes)
 }
 
-// AwaitReady is journal.Journal.AwaitReady for the log's journal.
+// AwaitReady waits until Ready no longer reports congestion, or until the deadline.
 func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) error {
 	for {
 		if err := l.awaitMove(t, &l.move.paused, deadline); err != nil {

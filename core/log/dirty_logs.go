@@ -19,11 +19,12 @@ import (
 const (
 	// dirtyLogsKept is the number of dirty logs whose checkpoints are left to the journal.
 	dirtyLogsKept = 512
-	// idleAfterMs is the time without appends after which the others are checkpointed.
+	// idleAfterMs is the time without appends after which a log beyond that number is checkpointed.
 	idleAfterMs = 30_000
 	// checkpointsPerRound limits the logs that are selected at once.
 	checkpointsPerRound = 512
-	// Concurrent checkpoints: of idle logs, and while the limit of open files is exceeded.
+	// idleCheckpointsMax limits concurrent checkpoints of idle logs. urgentCheckpointsMax applies
+	// instead while there are more dirty logs than the limit of open files.
 	idleCheckpointsMax, urgentCheckpointsMax = 4, 32
 	// dirtyScanInterval is the pause after a round that checkpointed nothing.
 	dirtyScanInterval = time.Second
@@ -36,11 +37,11 @@ type dirtyLogs struct {
 	kept      int
 	idleAfter time.Duration
 	running   bool
-	// overLimit is notified when logs has more entries than files may be open.
+	// overLimit is notified when len(logs) exceeds the limit of open files.
 	overLimit task.Signal
 }
 
-// markDirty is called for every append.
+// markDirty records an append, and starts checkpointDirty if the shard has too many dirty logs.
 func (l *Log) markDirty() {
 	h, d := l.home, &l.home.dirty
 	if l.appendedAt = h.Loop.Now(); l.listedDirty {
@@ -57,7 +58,7 @@ func (l *Log) markDirty() {
 
 func (l *Log) isDirty() bool { return l.failed == nil && l.durable.Offset < l.logEndOffset }
 
-// checkpointDirty runs until few dirty logs remain.
+// checkpointDirty checkpoints logs until at most dirty.kept of them are dirty.
 func (h *Home) checkpointDirty(t *task.Task) {
 	d := &h.dirty
 	defer func() { d.running = false }()
@@ -95,8 +96,8 @@ func (h *Home) dueLogs(now kafka.Instant) (due []*Log, width int) {
 	return due[:min(len(due), count, checkpointsPerRound)], width
 }
 
-// checkpointEach reports whether it checkpointed any log. It skips logs while the journal is
-// congested or the disk is full.
+// checkpointEach checkpoints logs, width at a time, and reports whether any checkpoint succeeded.
+// It skips logs while the journal is congested or the disk is full.
 func (h *Home) checkpointEach(t *task.Task, logs []*Log, width int) (progress bool) {
 	task.Each(t, "checkpoint a log", len(logs), width, func(t *task.Task, i int) {
 		l := logs[i]

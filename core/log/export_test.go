@@ -27,8 +27,8 @@ func (l *Log) CloseIdleFiles() {
 // SyncFiles makes the segments durable, after which they can be closed.
 func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }
 
-// DropChecksums discards the checksums of the transaction indexes, which older versions lack. They
-// must have been synced.
+// DropChecksums discards the checksums of the transaction indexes, to imitate a State from a
+// release without them. The indexes must have been synced.
 func (l *Log) DropChecksums() {
 	for _, s := range l.chain.Segments {
 		if s.Aborted.Count() > 0 {

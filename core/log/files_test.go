@@ -306,7 +306,7 @@ func TestLongTransactionIndex(t *testing.T) {
 	})
 }
 
-// The States of earlier versions have no checksums.
+// A State from a release without transaction index checksums forces a rebuild of the index.
 func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
 	f := &filesTest{T: t}
 	disk := f.run(disktest.New(), func() {
@@ -353,7 +353,7 @@ func TestTopicIDIsCorrectedFromTheMetadata(t *testing.T) {
 	}
 }
 
-func TestJournalIsScrubbedBeforeACrashNeedsIt(t *testing.T) {
+func TestScrubHandlesCorruptJournalFiles(t *testing.T) {
 	for _, file := range []string{"base", "base.copy", "0-1", "0-2"} {
 		for _, h := range damages(3*env.BlockSize, env.BlockSize+40) {
 			if file == "0-1" && (h.name == "empty" || h.name == "halved") {

@@ -7,8 +7,9 @@ import (
 	"odradek/core/task"
 )
 
-// A disk that is out of inodes still creates files, from its reserve. That is for startup,
-// deletions and commits, so logs do not spend it on records or on files that can be written later.
+// A disk that is out of inodes can still create a few files from a reserve. The reserve is meant
+// for startup, deletions and commits, so logs do not use it for new records or for files that can
+// be written later.
 
 // checkInodes returns env.ErrNoInodes if the log must not create files for new records.
 func (l *Log) checkInodes() error {

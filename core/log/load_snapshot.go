@@ -28,7 +28,7 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 		if err != nil {
 			return 0, err
 		}
-		// An older snapshot than the segment's own may be followed by compacted batches.
+		// Batches after the snapshot of an earlier segment may have been compacted.
 		own := offset >= l.chain.Segments[l.chain.Find(end)].Base
 		if intact && (own || l.canReplayFrom(offset, &known)) {
 			l.producers = known

@@ -107,7 +107,7 @@ type Log struct {
 	config    Config
 	chain     segment.Chain
 	writer    *journal.Writer
-	// incarnation is as in logstate.State.
+	// incarnation distinguishes successive logs of the same partition; see logstate.State.
 	incarnation uint64
 	// failed is the error that took the log offline, or nil.
 	failed error
@@ -138,7 +138,8 @@ type Log struct {
 	// the order of their markers. Each State includes them.
 	recentlyAborted []producer.AbortedTransaction
 
-	// syncedSequence and durable are as in logstate.State.
+	// syncedSequence is the last journal entry whose effect is durable in the log's files. durable is
+	// the end of the files at that time.
 	syncedSequence journal.Sequence
 	durable        logstate.DurablePoint
 	bypass         bypass

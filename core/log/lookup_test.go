@@ -107,7 +107,7 @@ func TestEpochs(t *testing.T) {
 			mustAppend(t, l, records(2, 100, 1), epoch)
 		}
 		check(-1, -1, -1)
-		check(0, 0, 0) // older than all: it ends where the first starts
+		check(0, 0, 0) // an epoch before all known ones ends where the first known epoch starts
 		check(2, 2, 4)
 		check(3, 2, 4) // the largest epoch that is not above 3
 		check(5, 5, 10)
@@ -125,7 +125,7 @@ func TestEpochs(t *testing.T) {
 		if err := l.DeleteRecords(5); err != nil {
 			t.Fatal(err)
 		}
-		check(2, 2, 5) // deleted: it ends where the first starts
+		check(2, 2, 5) // a deleted epoch ends where the first remaining epoch starts
 		if l.EpochAt(4) != -1 || l.EpochAt(5) != 5 {
 			t.Error("EpochAt is wrong after DeleteRecords")
 		}

@@ -75,7 +75,8 @@ func (d unlistable) List(name string) ([]env.Entry, error) {
 	return d.Disk.List(name)
 }
 
-// In seed 13430 on 3 nodes, the name was assigned twice, and the second removal stopped the node.
+// Regression test (simulation seed 13430, 3 nodes): recovery gave two leftover directories the same
+// name, and the second removal stopped the node.
 func TestUnlistableLeftoverNameIsNotReused(t *testing.T) {
 	disk := unlistable{disktest.New(), "orders-0.unfinished0-delete"}
 	if err := errors.Join(disk.MakeDir("orders-0"), disk.MakeDir(disk.dir)); err != nil {
@@ -246,8 +247,8 @@ func TestUnneededMalformedCheckpointIsIgnored(t *testing.T) {
 	}
 }
 
-// A startup that crashes before it has written the journal note does not change whether the
-// directory counts as Kafka's.
+// A crash during startup, before the journal's note file is written, does not change
+// Recovered.FromKafka.
 func TestCrashedStartupKeepsFromKafka(t *testing.T) {
 	ours, kafkas := disktest.New(), kafkaDirectory(t)
 	withLog(t, ours, tiny(), func(tt *task.Task, n *node, l *log.Log) {

@@ -23,7 +23,7 @@ import (
 //	commit a Delete in the source's journal  the target
 //	resume appends
 //
-// The name of an incomplete copy makes Apache Kafka and older versions delete it, too.
+// The name of an incomplete copy makes Apache Kafka and Odradek 0.2 delete it too.
 const (
 	moveInfix    = ".move"
 	futureSuffix = "-future"
@@ -43,10 +43,12 @@ type Move struct {
 type moveState struct {
 	// copying interrupts compaction, which would replace the files that are copied.
 	copying bool
-	// frozen defers every change of the log, and paused only appends. resumed signals their end.
+	// frozen defers every change of the log, and paused defers only appends. resumed is signalled when
+	// either is cleared.
 	frozen, paused bool
 	resumed        task.Signal
-	// departed is set from the Delete entry until the log has its new journal.
+	// departed is set after the Delete entry is appended to the source's journal, until the log has
+	// switched to the target's journal.
 	departed bool
 }
 
@@ -68,7 +70,7 @@ func (l *Log) NewMove(target *Home) (*Move, error) {
 }
 
 // ParseMoveDir parses the directory name of an incomplete copy. future is set for a future replica
-// of Apache Kafka; the others are among Recovered.Leftovers.
+// of Apache Kafka. Recovery lists the copies of a Move in Recovered.Leftovers.
 func ParseMoveDir(name string) (topic string, partition kafka.Partition, future, ok bool) {
 	dot := strings.LastIndexByte(name, '.')
 	if dot < 0 {
@@ -114,7 +116,8 @@ func (m *Move) End(t *task.Task) {
 	_ = m.targetError(err) // the next startup removes what is left
 }
 
-// targetError returns the result of an operation on the target, and fails that disk if necessary.
+// targetError returns err, the result of an operation on the target disk. An I/O error also takes
+// the target's log directory offline.
 func (m *Move) targetError(err error) error {
 	if errors.Is(err, env.ErrIO) {
 		m.target.Journal.Fail(err)

@@ -19,7 +19,8 @@ import (
 // stepsPerSync limits the unsynced data of a copy, which would delay the target's commits.
 const stepsPerSync = 32
 
-// segmentCopy is the progress of one segment. Its files only grow until its Rewrites changes.
+// segmentCopy is the copy progress of one segment. The segment's files are append-only as long as
+// Segment.Rewrites equals rewrites.
 type segmentCopy struct {
 	segment  *segment.Segment
 	rewrites int
@@ -70,7 +71,7 @@ func (m *Move) Copy(t *task.Task, stepBytes int, pace func(bytes int64) error) e
 	return m.syncSource(t)
 }
 
-// check returns why the move cannot continue now.
+// check returns an error if the move cannot continue now.
 func (m *Move) check() error {
 	l := m.log
 	err := cmp.Or(l.Failed(), m.target.Journal.Failed())
@@ -80,8 +81,8 @@ func (m *Move) check() error {
 	return err
 }
 
-// syncSource reveals failed writebacks, after which reads may have returned old data. The
-// maintenance lock is held.
+// syncSource syncs the source log to detect failed writebacks, after which the copy may have read
+// stale data. The caller holds the maintenance lock.
 func (m *Move) syncSource(t *task.Task) error {
 	if err := m.check(); err != nil {
 		return err
@@ -196,8 +197,9 @@ func (m *Move) copyContent(t *task.Task, from content, to env.File, at *int64,
 	return nil
 }
 
-// read reads stored bytes. Bytes missing from an index file are copied as zeros, so the copy is
-// found to be corrupt and rebuilt, as the original would have been. file is nil if it is missing.
+// read fills data from the file at position at. Bytes missing from an index file are copied as
+// zeros, so that the copied index later fails its check and is rebuilt. file is nil if the file is
+// missing.
 func (c content) read(t *task.Task, file env.File, data []byte, at int64) (err error) {
 	n := 0
 	if file != nil {

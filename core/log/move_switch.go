@@ -42,7 +42,8 @@ func (m *Move) Switch(t *task.Task) error {
 	if l.Failed() != nil {
 		l.Abandon()
 	} else if l.logStartOffset > a.start {
-		l.advanceStart(l.logStartOffset) // DeleteRecords has deferred this
+		// finish a DeleteRecords call that arrived while the log was frozen
+		l.advanceStart(l.logStartOffset)
 	}
 	return err
 }
@@ -152,7 +153,8 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 	}
 	l.move.departed = true
 	deletion := appendDelete(l.writer, l.incarnation)
-	_ = m.source.Journal.Await(t, deletion, kafka.Never) // see Switch for a failure
+	// if this fails, the old log may reappear; see Switch
+	_ = m.source.Journal.Await(t, deletion, kafka.Never)
 	obsolete := l.uniqueName(filename.DeleteSuffix)
 	m.switchSegments()
 	m.switchJournal(a)

@@ -57,7 +57,7 @@ func (d *scarceDisk) checkPeak(t *testing.T, what string, limit int) {
 	d.peak = 0
 }
 
-// limit gives the node a home with a limit of open files.
+// limit replaces the node's Home by one that keeps at most limit files open.
 func (n *node) limit(limit int) *scarceDisk {
 	disk := &scarceDisk{Disk: n.disk}
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
@@ -185,7 +185,7 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 	}
 }
 
-// Each call that needs a descriptor fails in turn, together with the next two.
+// The test fails each call that needs a descriptor in turn, together with the two calls after it.
 func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 	for first, calls := 0, 1; first < calls; first++ {
 		withNode(t, disktest.New(), func(tt *task.Task, n *node) {
@@ -217,7 +217,7 @@ func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 	}
 }
 
-func TestRecordsDoNotSpendTheLastInodes(t *testing.T) {
+func TestAppendsDoNotUseReservedInodes(t *testing.T) {
 	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
 		disk := n.limit(0)
 		written := writeToMany(t, tt, n, 1)[0]

@@ -89,7 +89,8 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 	}
 	l.integrity.scanned += s.Size
 	if errors.Is(err, ErrCorrupt) {
-		_, _ = l.Verify(t, max(s.Base, at.Base-1), 2*verifyStepBytes) // the first error is returned
+		// record the corrupt range; the scan's error is returned
+		_, _ = l.Verify(t, max(s.Base, at.Base-1), 2*verifyStepBytes)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ type Recovered struct {
 	// Missing are the logs that have a State in the journal but no directory. They stay missing in
 	// later runs, because recreating them would hide the data loss.
 	Missing []kafka.TopicPartition
-	// missing has their States, which are carried over from run to run.
+	// missing has the States of the logs in Missing. They are carried over from run to run.
 	missing []*RecoveredLog
 	kafka   checkpoints
 	// FromKafka is set if the directory has logs that no run of this node has served.
@@ -101,7 +101,8 @@ type RecoveredLog struct {
 	absent bool
 	// shortIndex is set if a .txnindex is missing or too short.
 	shortIndex bool
-	// rebuilt are the files that were rebuilt. renamed is set if the journal has another topic ID.
+	// rebuilt names the files that were rebuilt. renamed is set if CorrectTopicIDs has changed the
+	// topic ID, so that the log needs a new State.
 	rebuilt []string
 	renamed bool
 	// replayedDeleted are deleted segments from which the producer state was rebuilt. Their files stay
@@ -168,7 +169,7 @@ type recovery struct {
 	task  *task.Task
 	found *Recovered
 	last  lastCommits
-	// lastUsed is the segment that this task last passed to use.
+	// lastUsed is the segment of this task's last call of recovery.use.
 	lastUsed *segment.Segment
 	// stopped is set if the last run shut down cleanly: see checkUnmodified.
 	stopped bool

@@ -14,8 +14,8 @@ import (
 // A crash can leave any part of a deferred log's directory, or none. Recovery creates the missing
 // files, and then replays the journal as for any other log.
 
-// unhide returns the State in an entry that lastStates hid from older versions, and any other entry
-// unchanged.
+// unhide restores the kind of a State entry that lastStates wrote as journal.Nothing, so that
+// Odradek 0.2 skips it. It returns any other entry unchanged.
 func unhide(e journal.Entry) journal.Entry {
 	if e.Kind == journal.Nothing && len(e.Data) > 0 {
 		e.Kind = journal.State

@@ -10,7 +10,7 @@ import "odradek/core/log/internal/segment"
 // file system can combine.
 const concurrentLogsMax = 128
 
-// concurrentLogs lowers that limit so that each log has a few descriptors.
+// concurrentLogs returns concurrentLogsMax, or less if each log would have too few descriptors.
 func (r *recovery) concurrentLogs() int {
 	if r.files.Limit() == 0 {
 		return concurrentLogsMax
@@ -18,7 +18,8 @@ func (r *recovery) concurrentLogs() int {
 	return min(max(r.files.Limit()/16, 1), concurrentLogsMax)
 }
 
-// use opens a segment. If too many files are open, it first closes the one of the previous call.
+// use opens a segment. If too many files are open, it first closes the segment of the previous
+// call.
 func (r *recovery) use(s *segment.Segment) error {
 	if last := r.lastUsed; last != nil && last != s && r.files.OverLimit() {
 		if err := last.Drain(r.task); err != nil {

@@ -112,7 +112,7 @@ func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool
 		return err
 	}
 	if len(short) > 0 {
-		if r.stopped { // otherwise it is no corruption: a crash or a full disk can leave an index short
+		if r.stopped { // after a crash or a full disk, a short index is not corruption
 			l.rebuilt = append(l.rebuilt, short...)
 		}
 		return s.RebuildIndexes(r.task, DefaultConfig().IndexIntervalBytes)

@@ -20,7 +20,8 @@ import (
 // is corrupt, and any other belongs to an earlier or later topic of the same name.
 
 // identify returns the topic ID of a partition directory. corrupt is set if partition.metadata has
-// to be rewritten. The error is that of the file, if nothing else identifies the directory.
+// to be rewritten. If that file is missing or malformed and nothing else identifies the directory,
+// identify returns the file's error.
 func (r *recovery) identify(
 	dir string, seen inspection,
 ) (id kafka.TopicID, corrupt bool, err error) {

@@ -71,8 +71,9 @@ func (r *recovery) readDeleted(dir string) error {
 	if l == nil || l.Dir != "" || l.isDeferred() {
 		return nil
 	}
-	// If the partition was reassigned away and back, the number from uniqueName is older than the
-	// log's incarnation. Kafka's unique IDs do not fit into 64 bits.
+	// If the partition was reassigned away and back, the directory belongs to the earlier log, and its
+	// number from uniqueName is below the current log's incarnation. A number that does not fit into
+	// 64 bits is a unique ID from Kafka.
 	unique, err := strconv.ParseUint(strings.TrimSuffix(dir[dot+1:], filename.DeleteSuffix), 16, 64)
 	l.deleted = l.deleted || err != nil || unique > l.state.Incarnation
 	return nil

@@ -92,7 +92,8 @@ func (r *recovery) readEpochs(l *RecoveredLog) error {
 		if slices.Contains(l.live.Epochs, e) {
 			continue
 		}
-		// The epoch claims to begin in a gap, so no batch of an earlier epoch may follow.
+		// According to the file, the epoch starts in a gap left by compaction. The next batch must then
+		// not have an earlier epoch.
 		next, err := l.chain.EpochFrom(r.task, e.Start)
 		if err != nil || next >= 0 && next < e.Epoch {
 			return err

@@ -27,8 +27,8 @@ func (l *RecoveredLog) hasTransactionIndex(base kafka.Offset) bool {
 		func(s *segment.Segment) bool { return s.Base == base && s.Aborted.Count() > 0 })
 }
 
-// retraceTransactions rebuilds the transaction state from all batches, if the log's State is of a
-// version that did not track transactions.
+// retraceTransactions rebuilds the transaction state from all batches if Odradek 0.1, which did not
+// track transactions, wrote the log's State.
 func (r *recovery) retraceTransactions(l *RecoveredLog) error {
 	if l.state.Version == 0 || l.state.Version >= logstate.FirstTransactionalVersion ||
 		!r.transactional {

@@ -212,7 +212,7 @@ func foreignWriteTests() []foreignWriteTest {
 		{"Kafka was killed", remove(marker), ""},
 		{"Kafka was stopped, and the journal put back", all(kafka, putBack), ""},
 		{"Kafka was killed, and the journal put back", all(remove(marker), putBack), ""},
-		// A shutdown of the first release leaves the journal, and no saved States.
+		// A shutdown of Odradek 0.1 leaves the journal, and no saved States.
 		{"Kafka was stopped, and only the journal is left",
 			all(kafka, remove("odradek.log-states"), putBack), "remove journal to recover"},
 		{"it was neither Kafka nor this node", all(), "remove odradek.log-states to recover"},
@@ -292,8 +292,8 @@ func saveFiles(t *testing.T, disk *disktest.Disk, dir string, files map[string][
 	}
 }
 
-// Without the clean shutdown marker the logs are scanned. Their files may have only a producer's
-// last batch, but it may still retry earlier ones.
+// Without the clean shutdown marker the logs are scanned. The files may have only a producer's last
+// batch, but retries of its earlier batches must still be detected.
 func TestScanKeepsCachedBatchesOfStaleState(t *testing.T) {
 	disk := disktest.New()
 	config := log.DefaultConfig()

@@ -66,7 +66,8 @@ func (l *Log) releaseObsolete(base kafka.Offset, state journal.Sequence) {
 	}
 }
 
-// pendingStart is a new log start offset, which is durable once the entry after is committed.
+// pendingStart is a new log start offset. It becomes durable when the journal commits the sequence
+// in after.
 type pendingStart struct {
 	to    kafka.Offset
 	after journal.Sequence
@@ -84,7 +85,8 @@ func (l *Log) DeleteRecords(before kafka.Offset) error {
 		return ErrOutOfRange
 	}
 	if l.move.frozen {
-		l.logStartOffset = max(l.logStartOffset, before) // Move.Switch does the rest
+		// Move.Switch journals it and deletes the segments
+		l.logStartOffset = max(l.logStartOffset, before)
 	} else if before > l.logStartOffset {
 		l.advanceStart(before)
 	}

@@ -20,8 +20,8 @@ type Scrub struct {
 	at        cursor
 	// audit is nil if the scrub entered the current segment in the middle.
 	audit *indexAudit
-	// The transaction indexes of the segments from filesFrom on and the snapshots at the given
-	// offsets are yet to be checked. snapshots is nil until the first step.
+	// filesFrom is the base offset from which transaction indexes are still unchecked. snapshots has
+	// the offsets of the unchecked snapshots, and is nil until the first step.
 	filesFrom kafka.Offset
 	snapshots *[]kafka.Offset
 }

@@ -142,7 +142,7 @@ func lastStates(logs []Left) iter.Seq[journal.Entry] {
 		for _, l := range logs {
 			e := journal.Entry{Kind: journal.State, Log: l.partition, Data: l.state}
 			if l.absent {
-				// Older versions skip this kind and, like Kafka, create the empty log themselves.
+				// Odradek 0.2 skips this kind and, like Kafka, creates the empty log itself.
 				e.Kind = journal.Nothing
 			}
 			if l.state != nil && !yield(e) {

@@ -36,7 +36,7 @@ import (
 //
 // Readers see the new segments as soon as the State is appended. That is safe because a crash
 // restores the old ones, which have a superset of the records. Reads of an old file can finish, as
-// with retention: its handle stays open for file.delete.delay.ms unless descriptors are short, and
+// with retention: its handle stays open for file.delete.delay.ms unless descriptors run out, and
 // longer if it is pinned.
 //
 // Truncate, Close and Remove wait for a swap in progress, and prevent new ones. Advancing the log

@@ -18,7 +18,8 @@ type AbortedTransaction struct {
 	ProducerID kafka.ProducerID
 	// FirstOffset is the offset of its first record, and LastOffset that of its marker.
 	FirstOffset, LastOffset kafka.Offset
-	// lastStableOffset is as in producer.AbortedTransaction.
+	// lastStableOffset is the last stable offset just after the marker; see
+	// producer.AbortedTransaction.
 	lastStableOffset kafka.Offset
 }
 

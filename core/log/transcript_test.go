@@ -90,7 +90,7 @@ func exerciseLog(t *testing.T, tt *task.Task, n *node, config log.Config, r *tra
 	mustAppend(t, l, b.Build(), 1)
 	flush()
 	r.heading("the checkpoint that a roll requests")
-	if err := l.Checkpoint(tt); err != nil { // waits for the running one
+	if err := l.Checkpoint(tt); err != nil { // waits for the running checkpoint
 		t.Fatal(err)
 	}
 	r.heading("delete records")

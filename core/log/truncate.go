@@ -235,7 +235,7 @@ func (l *Log) truncatedState(
 // and the later batches. It also keeps older cached batches, which the snapshot lacks.
 func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 	if l.topic == kafka.MetadataTopic {
-		return nil // it has no producers, and batches that a snapshot has replaced may be corrupt
+		return nil // the metadata log has no producers, and batches that a snapshot covers may be corrupt
 	}
 	known := l.producers
 	l.producers.Clear()

@@ -157,8 +157,9 @@ func (v *verifier) seek(offset kafka.Offset) error {
 	return nil
 }
 
-// follows reports whether the offset index confirms the offsets of a batch that it points to. An
-// index written by Apache Kafka may have a later batch's offset; then the next batch confirms them.
+// follows reports whether the offsets of the indexed batch at a position are confirmed, either by
+// its offset index entry or by the base offset of the next batch. The second check is needed
+// because Apache Kafka's index entries may have the offset of a later batch.
 func (v *verifier) follows(h batchfile.Header, position int64) bool {
 	indexed, err := v.lookUp(func(x *index.Offsets) (int64, error) { return x.Before(nil, h.Next-1) })
 	if err == nil && indexed == position {
@@ -319,8 +320,8 @@ func (v *verifier) check(at index.Boundary) (batchfile.Header, error) {
 	return h, nil
 }
 
-// isolate records the corrupt range that starts at the cursor, and moves past it. A cause that is
-// not a defect of the batch is returned.
+// isolate records the corrupt range that starts at the cursor, and moves past it. If cause is not a
+// defect, such as a read error, isolate only returns it.
 func (v *verifier) isolate(h batchfile.Header, cause error) error {
 	if !isDefect(cause) {
 		return cause

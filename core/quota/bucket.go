@@ -28,13 +28,13 @@ func (w Window) span(samples int64) time.Duration {
 //	              ^ paidAt moves right with every charge
 type Bucket struct {
 	Limit
-	// paidAt is when all usage so far will be repaid.
+	// paidAt is the time at which the quota's rate will have covered all usage so far.
 	paidAt kafka.Instant
 	// burst is the maximum credit, and ceiling the maximum debt.
 	burst, ceiling time.Duration
 	// Evicted is set when the bucket has been removed from its table. Holders must call Get again.
 	Evicted bool
-	// Throttled is the sum of the throttle times that the owner has imposed.
+	// Throttled is the total throttle time that the caller has imposed for this bucket.
 	Throttled time.Duration
 	// unreported is the cost not yet reported to other shards. listed is set while the bucket is in
 	// Buckets.unreported.
@@ -51,7 +51,7 @@ func newBucket(limit *Limit, w Window, now kafka.Instant) *Bucket {
 	case Produce, Fetch:
 		credit = w.Sample()
 	case RequestTime:
-		b.ceiling = b.burst // a pause of the process may be charged to any request
+		b.ceiling = b.burst // limit the penalty for a process pause, which counts as request time
 	case Mutations:
 		b.burst = w.span(w.Samples)
 		credit = b.burst
@@ -63,7 +63,8 @@ func newBucket(limit *Limit, w Window, now kafka.Instant) *Bucket {
 // Debt returns how long the clients must pause to be within their quota, or zero.
 func (b *Bucket) Debt(now kafka.Instant) time.Duration { return max(0, b.paidAt.Since(now)) }
 
-// Charge records usage, in the unit of the bucket's kind, and returns its cost in time.
+// Charge records usage, in the unit of the bucket's kind. It returns the cost: the time that the
+// quota's rate takes to cover the amount.
 func (b *Bucket) Charge(amount int64, now kafka.Instant) (cost time.Duration) {
 	assert.That(amount >= 0, "quota usage is never negative")
 	cost = b.Rate.cost(b.Kind, amount)

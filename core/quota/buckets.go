@@ -11,7 +11,8 @@ const (
 	BucketsMax = 1 << 15
 	// evictionSample is the number of buckets compared for each eviction.
 	evictionSample = 16
-	// ReportCostMax is the most quota that a shard may use before it reports to the others.
+	// ReportCostMax is the cost that a shard may accumulate in one bucket before it must report the
+	// usage to the other shards.
 	ReportCostMax = 50 * time.Millisecond
 )
 
@@ -41,7 +42,8 @@ func NewBuckets(window, mutationWindow Window) *Buckets {
 // All returns the buckets. The caller must not modify or retain the slice.
 func (t *Buckets) All() []*Bucket { return t.all }
 
-// Get returns the bucket of a limit, set to its rate. It may evict another.
+// Get returns the bucket for a limit and updates its rate. If the bucket is new and the table is
+// full, another bucket is evicted.
 func (t *Buckets) Get(limit *Limit, now kafka.Instant) *Bucket {
 	if b := t.byKey[limit.Key]; b != nil {
 		b.setRate(limit.Rate, now)
@@ -61,8 +63,8 @@ func (t *Buckets) Get(limit *Limit, now kafka.Instant) *Bucket {
 	return b
 }
 
-// evict removes the bucket with the earliest paidAt in a sample, and returns its index. A flood of
-// new names therefore does not cancel a throttled client's debt.
+// evict removes the bucket with the least debt among a sample, and returns its index. A flood of
+// new client IDs therefore does not evict a throttled client's bucket and erase its debt.
 func (t *Buckets) evict() int {
 	victim := t.cursor
 	for range evictionSample {

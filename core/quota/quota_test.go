@@ -72,10 +72,10 @@ func TestCreditAndDebt(t *testing.T) {
 		rate, used int64
 		debt       time.Duration
 	}{
-		{0, 1000, 3000, 2 * time.Second},           // a new client has one window
-		{time.Hour, 1000, 15_000, 5 * time.Second}, // an idle client has ten, as in Kafka
-		{0, 5000, 0, time.Second},                  // raised
-		{0, 1, 0, time.Second},                     // lowered
+		{0, 1000, 3000, 2 * time.Second},           // a new client has 1 s of credit
+		{time.Hour, 1000, 15_000, 5 * time.Second}, // an idle client has 10 s, as in Kafka
+		{0, 5000, 0, time.Second},                  // a higher rate shortens the debt
+		{0, 1, 0, time.Second},                     // a lower rate leaves it unchanged
 		{0, 1, math.MaxInt64, debtMax},
 	} {
 		now = now.Plus(step.pause)

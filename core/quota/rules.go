@@ -24,7 +24,8 @@ type Rules struct {
 	has   [Kinds]bool
 }
 
-// rule is an entity and a kind. The subject is a user, or for Connections an address.
+// rule identifies a configured quota by its kind and entity. The subject is a user, or an IP
+// address if the kind is Connections.
 type rule struct {
 	kind            Kind
 	subject, client pattern
@@ -101,8 +102,9 @@ func Address(text string) (canonical string, ok bool) {
 func (r *Rules) Has(kind Kind) bool { return r.has[kind] }
 
 // Find returns the quota for a user and client ID, or for an address if kind is Connections. It
-// returns nil if there is none. The most specific rule wins: a name beats the default, which beats
-// an absent part, and the user is compared first.
+// returns nil if there is none. The most specific rule applies. An exact name takes precedence over
+// the default entity, and the default over a rule that omits that entity type. The user is compared
+// before the client ID.
 func (r *Rules) Find(kind Kind, subject, client string) *Limit {
 	if !r.has[kind] {
 		return nil
@@ -132,7 +134,8 @@ func patterns(name string) [3]pattern {
 // nameBytesMax limits the prefix of a name that a Key stores. A client ID may be 32 KB.
 const nameBytesMax = 128
 
-// key returns the Key component for a matching name. A long name is truncated and gets a hash.
+// key returns the Key component for a matching name. A long name is truncated and suffixed with its
+// hash.
 func (p pattern) key(name string) string {
 	if !p.present {
 		return ""

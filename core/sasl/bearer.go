@@ -76,7 +76,7 @@ func (x *bearer) verify(token string, now kafka.Timestamp) (*Identity, error) {
 		return nil, err
 	}
 	expires := kafka.Timestamp(min(int64(*claims.Expiry), math.MaxInt64/2000) * 1000)
-	if expires <= now { // expired within the clock skew: the session lasts for the remainder
+	if expires <= now { // accepted only due to clock skew: extend the session by the skew
 		expires += kafka.Timestamp(s.ClockSkewMs)
 	}
 	return &Identity{Principal: kafka.User(user), Expires: expires}, nil

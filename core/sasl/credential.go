@@ -38,7 +38,7 @@ func SCRAMOf(name string) SCRAM {
 	return 0
 }
 
-// Valid reports whether m is a known mechanism. The other methods require that.
+// Valid reports whether m is a known mechanism. The other methods require a valid mechanism.
 func (m SCRAM) Valid() bool { return m == SHA256 || m == SHA512 }
 
 // String returns the mechanism's SASL name.

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// now is second 1000.
+// now is 1,000 seconds after the Unix epoch.
 const now kafka.Timestamp = 1_000_000
 
 // store has the user from RFC 7677's example, and two tokens of that user.
@@ -216,7 +216,8 @@ func TestBearerTokens(t *testing.T) {
 	}
 }
 
-// No two messages authenticate without a credential, and every exchange ends after two.
+// FuzzExchange checks that arbitrary messages cannot authenticate without a valid credential, and
+// that every exchange ends after at most two messages.
 func FuzzExchange(f *testing.F) {
 	f.Add("\x00ann\x00guess", "")
 	f.Add("n,a=user,n=user,r=C", "c=bixhPXVzZXIs,r=CS,p=AAAA")

@@ -12,7 +12,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// scramMessageBytesMax limits a client message. The first is retained until the second arrives.
+// scramMessageBytesMax limits a client message, because the server retains the first message for
+// the whole exchange.
 const scramMessageBytesMax = 4096
 
 // scramExchange is the server's side of SCRAM:
@@ -83,12 +84,13 @@ func (x *scramExchange) final(message string, store Store, now kafka.Timestamp) 
 	withoutProof, encoded, _ := strings.Cut(message, ",p=")
 	proof, err := base64.StdEncoding.DecodeString(encoded)
 	fields := strings.Split(withoutProof, ",")
-	// Older versions of librdkafka prepend their own nonce a second time.
+	// Compare only the suffix of the nonce: older versions of librdkafka repeat the client nonce in
+	// front of the combined nonce.
 	if err != nil || len(fields) < 2 || fields[0] != "c="+encode([]byte(x.header)) ||
 		!strings.HasPrefix(fields[1], "r=") || !strings.HasSuffix(fields[1], x.nonce) {
 		return x.fail("the final message is malformed or belongs to another exchange")
 	}
-	a, problem := x.lookUp(store, now) // it may have been deleted or changed since the first step
+	a, problem := x.lookUp(store, now) // the account may have changed since the first step
 	if problem != "" {
 		return x.fail("%.64q: %s", x.user, problem)
 	}

@@ -50,7 +50,7 @@ func WellFormed(acks []Acknowledgement, renews bool) bool {
 // Tally counts records by acknowledgement type.
 type Tally [Renew + 1]int64
 
-// Stores reports whether the acknowledgements must be stored before they are confirmed.
+// Stores reports whether the acknowledgements need a state write, which all types except Renew do.
 func (t Tally) Stores() bool { return t != Tally{Renew: t[Renew]} }
 
 // Acknowledge applies well-formed acknowledgements, either all or none. Offsets below the start
@@ -88,7 +88,7 @@ func (p *Partition) Acknowledge(now kafka.Instant, member string,
 	return tally, result
 }
 
-// Kafka's messages, which depend on whether it tracks a unit as a whole or by offset.
+// Kafka's error messages. They depend on whether Kafka tracks a batch as a whole or per offset.
 const (
 	offsetNotAcquired = "The offset cannot be acknowledged. The offset is not acquired."
 	batchNotAcquired  = "The batch cannot be acknowledged. The batch is not in the acquired state."

@@ -19,7 +19,8 @@ type Fetch struct {
 	// RecordsMax is rounded up to the end of a batch unless Strict is set.
 	RecordsMax int64
 	Strict     bool
-	// BatchSize is the length from which an acquired range ends at the next batch boundary.
+	// BatchSize is the preferred length of an acquired range. A range that reaches it ends at the next
+	// batch boundary.
 	BatchSize int64
 }
 
@@ -30,8 +31,8 @@ type Wanted struct {
 	Retry bool
 }
 
-// Next returns the offsets that an acquisition of up to records would span, if the log has them. It
-// returns false if the limits allow none.
+// Next returns the offsets to read from the log in order to acquire up to the given number of
+// records. It returns false if the limits allow no acquisition.
 func (p *Partition) Next(records int64) (Wanted, bool) {
 	if records = min(records, p.locksLeft()); records <= 0 {
 		return Wanted{}, false
@@ -73,8 +74,9 @@ func (p *Partition) windowLeft() int64 {
 	return p.Config.LocksMax - p.InFlight().Len()
 }
 
-// firstDeliveriesLeft applies RangesMax. The record at the start offset is exempt, because the list
-// cannot shrink until it is finished.
+// firstDeliveriesLeft returns how many undelivered records RangesMax still allows to be acquired.
+// The record at the start offset is exempt, because the span list cannot shrink until that record
+// is finished.
 func (p *Partition) firstDeliveriesLeft() int64 {
 	left := p.Config.RangesMax - p.weight
 	if len(p.spans) > 0 && p.spans[0].deliverable() && p.spans[0].Deliveries == 0 {
@@ -89,17 +91,17 @@ type acquisition struct {
 	config *Config
 	until  kafka.Instant
 	ranges []Range
-	// unit is the unit of the last acquired span.
+	// unit is span.unit of the last acquired span.
 	unit Offsets
-	// fresh is the number of first deliveries left. isolated is the number of records left if the
-	// acquisition started with records that have failed repeatedly.
+	// fresh is the number of undelivered records that may still be acquired. isolated is the number of
+	// records that may still be acquired if Config.isolation limits this acquisition, and otherwise 0.
 	fresh, isolated int64
 	done            bool
 }
 
-// Acquire locks available records and returns them in buffer. batches are the consecutive batches
-// that a read at from, an earlier result of Next, has found. Offsets that are missing between them
-// and hidden batches are archived.
+// Acquire locks available records and returns their ranges in buffer. from is the first offset of
+// an earlier result of Next, and batches are the consecutive batches read from there. Hidden
+// batches and gaps between batches are archived.
 func (p *Partition) Acquire(buffer []Range, now kafka.Instant, f Fetch, from kafka.Offset,
 	batches []Batch) []Range {
 	a := acquisition{Fetch: f, config: p.Config, until: now.Plus(p.Config.LockDuration),
@@ -180,7 +182,7 @@ func (a *acquisition) report(s *span) {
 	a.ranges, a.unit = append(a.ranges, s.Range), s.unit
 }
 
-// assignUnits sets the unit of the edited spans that were acquired for the first time.
+// assignUnits sets span.unit in the edited spans that were acquired for the first time.
 func (p *Partition) assignUnits(acquired []Range) {
 	i := len(p.edited) - 1
 	for k := len(acquired) - 1; k >= 0; k-- {

@@ -11,12 +11,14 @@ type Config struct {
 	// LocksMax limits the distance from the start offset to the end offset, as in Kafka. With a
 	// backoff it limits only the acquired records, so that a delayed record does not stall the rest.
 	LocksMax int64
-	// RangesMax stops first deliveries when the unfinished records and the finished ranges between
-	// them add up to it. It bounds memory and the stored state.
+	// RangesMax bounds memory and the stored state. No record is delivered for the first time while
+	// the number of unfinished records plus the number of finished ranges between them is at this
+	// limit.
 	RangesMax int64
 	// Renew allows locks to be renewed.
 	Renew bool
-	// DeadLetters sends rejected and exhausted records through Archiving.
+	// DeadLetters moves records to Archiving, instead of Archived, when they are rejected or reach the
+	// delivery limit.
 	DeadLetters bool
 	// Backoff is the delay after the first failed delivery, or 0 for none. Each further failure
 	// multiplies it by BackoffMultiplier, up to BackoffMax.
@@ -37,9 +39,10 @@ func (c *Config) delay(deliveries int16) time.Duration {
 	return delay
 }
 
-// isolation returns how many records may be delivered together with those of s, or 0 for any
-// number. From half the delivery limit on, each failure halves the number, and the last attempt is
-// made alone. A record that crashes its consumer thus does not exhaust its neighbours.
+// isolation returns the maximum size of a delivery that includes records of s, or 0 for no limit.
+// Once half the delivery limit is reached, each failure halves the size, and the last attempt
+// delivers a single record. A record that crashes its consumer thus does not push its neighbours to
+// the delivery limit.
 func (c *Config) isolation(s *span) int64 {
 	threshold := max(2, (c.DeliveryLimit+1)/2)
 	switch {

@@ -5,12 +5,14 @@ import "odradek/core/kafka"
 // DeadLetter is a range that is durably Archiving.
 type DeadLetter struct {
 	Range
-	// Rejected distinguishes a rejection from the delivery limit. It is not stored, so after a
-	// reload a rejection of the last delivery counts as the limit.
+	// Rejected is set if a consumer rejected the records, and unset if they reached the delivery
+	// limit. It is not stored. After a reload, records rejected on their last delivery count as having
+	// reached the limit.
 	Rejected bool
 }
 
-// DeadLetters returns the first ranges that need dead letters, with up to records offsets in all.
+// DeadLetters returns the first ranges that need dead letters, covering at most the given number of
+// records.
 func (p *Partition) DeadLetters(records int64) (due []DeadLetter) {
 	records = min(records, p.counts.Archiving)
 	for i := 0; i < len(p.spans) && records > 0; i++ {

@@ -13,8 +13,9 @@
 //
 // Invariants:
 //   - The spans are sorted and cover every offset from the start offset to the end offset once.
-//   - A change is never rolled back, because a failed write may have been applied. Until it is
-//     stored, its records are not delivered or dead-lettered, nor passed by the start offset.
+//   - A change is never rolled back, because a failed write may have been applied. Until the change
+//     is stored, its records are not delivered or dead-lettered, and the start offset does not pass
+//     them.
 //   - The stored (delivery count, state) of a record and the start offset only increase, so a
 //     duplicate or delayed write is harmless.
 //   - Config.RangesMax bounds the number of spans, whatever the backlog.

@@ -23,7 +23,8 @@ type record struct {
 type model struct {
 	*fixture
 	records []record
-	// confirmed holds the records as of the last completed write, and pending as of the one in flight.
+	// confirmed holds the records as of the last completed write, and pending as of the write in
+	// flight.
 	confirmed, pending []record
 	history            []Write
 }

@@ -32,8 +32,8 @@ type Range struct {
 // Holder identifies the owner of a lock. It is immutable.
 type Holder struct {
 	Member string
-	// Session numbers the member's share sessions in ascending order. A session inherits the locks
-	// of the one that it replaces.
+	// Session numbers the member's share sessions in ascending order. A new session inherits the locks
+	// of its predecessor.
 	Session uint64
 }
 
@@ -49,10 +49,11 @@ type Partition struct {
 	// Config may be replaced between calls.
 	Config *Config
 
-	// start is the first offset that is not durably finished. No offset from end on was delivered.
+	// start is the first offset that is not durably finished. Offsets >= end have never been
+	// delivered.
 	start, end kafka.Offset
 	spans      []span
-	// edited and cursor are the output and the input position of an edit; see update.
+	// During an edit, edited collects the output and cursor indexes the next input span. See update.
 	edited []span
 	cursor int
 	summary
@@ -66,7 +67,8 @@ type Partition struct {
 // summary is derived from the spans after each edit.
 type summary struct {
 	counts Counts
-	// weight is the number of spans that acknowledgements could split the list into.
+	// weight is the most spans that the list could have after acknowledgements split it.
+	// Config.RangesMax limits it.
 	weight   int64
 	deadline kafka.Instant
 	// firstAvailable and firstRetry index the first deliverable span, and the first such span that

@@ -25,9 +25,9 @@ func (p *Partition) Expire(now kafka.Instant) (locks int64) {
 	return locks
 }
 
-// EndSession releases the locks of a session and of the member's earlier ones, and returns their
-// number. The backoff applies if the session was lost, because a record may have crashed the
-// consumer.
+// EndSession releases the locks of a session and of the member's earlier sessions, and returns the
+// number released. The backoff applies if the session was lost, because a record may have crashed
+// the consumer.
 func (p *Partition) EndSession(now kafka.Instant, h *Holder, lost bool) (locks int64) {
 	for i := range p.spans {
 		s := &p.spans[i]

@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// durability is the progress of a span's latest change towards the share coordinator.
+// durability tracks whether a span's latest change is stored at the share coordinator.
 type durability uint8
 
 const (
@@ -19,7 +19,8 @@ const (
 // span is a Range with the state that exists only in memory.
 type span struct {
 	Range
-	// unit is the range in which the records were first delivered.
+	// unit is the acquired range in which the records were first delivered. It corresponds to an
+	// in-flight batch in Kafka.
 	unit   Offsets
 	holder *Holder
 	// until is the expiry of the lock if the span is Acquired, or of the backoff if it is delayed.

@@ -16,14 +16,15 @@ type Write struct {
 	Ranges []Range
 }
 
-// Dirty reports whether there are changes that no write has taken yet.
+// Dirty reports whether there are changes that are not yet part of any write.
 func (p *Partition) Dirty() bool { return p.dirty }
 
 // RequestWrite makes the partition dirty even if nothing has changed.
 func (p *Partition) RequestWrite() { p.dirty = true }
 
-// BeginWrite merges all changes since the previous write. The caller retries the write until it
-// succeeds and then calls EndWrite, or discards the partition. The result is valid until then.
+// BeginWrite returns a write with all changes since the previous one. The caller must either retry
+// it until it succeeds and then call EndWrite, or discard the partition. The result is valid until
+// EndWrite.
 func (p *Partition) BeginWrite() *Write {
 	assert.That(!p.writing, "one state write is in flight at a time")
 	p.writing, p.dirty = true, false
@@ -59,8 +60,9 @@ func (p *Partition) EndWrite() {
 	p.commit()
 }
 
-// Matches reports whether a state that was read between writes has the extent that this partition
-// has stored. It detects a group that was deleted and recreated with the same state epoch.
+// Matches reports whether a state read from the share coordinator has the start and end offsets
+// that this partition has stored. No write may be in flight. A mismatch reveals a group that was
+// deleted and recreated with the same state epoch.
 func (p *Partition) Matches(start kafka.Offset, stored []Range) bool {
 	end := start
 	for _, r := range stored {

@@ -11,7 +11,7 @@ import (
 // cannot starve network I/O.
 const runsPerTurnMax = 4096
 
-// turnTimeMax limits the time for which a Turn runs ordinary tasks. The clock is read once in
+// turnTimeMax limits the time for which a Turn runs ordinary tasks. The clock is read once every
 // runsPerClockRead switches, so a short turn never reads it.
 const (
 	turnTimeMax      = 20 * time.Millisecond

@@ -135,7 +135,7 @@ func TestCancelRunsDefersAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestAHandleOfAFinishedTaskDoesNotTouchItsSuccessor(t *testing.T) {
+func TestStaleHandleDoesNotCancelReusedTask(t *testing.T) {
 	l := task.NewLoop(0)
 	old := l.Spawn("old", func(*task.Task) {})
 	l.Turn(0)
@@ -351,7 +351,7 @@ func TestAdvanceMovesTheClockAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestALoopClosesAfterATaskFailed(t *testing.T) {
+func TestCloseAfterTaskPanic(t *testing.T) {
 	l := task.NewLoop(0)
 	var got []string
 	l.Spawn("waits", func(t *task.Task) {

@@ -84,7 +84,7 @@ func oneCommit(version int16) []byte {
 	return q.AppendTo(nil)
 }
 
-func TestTheSameCommitAgainAllocatesNothing(t *testing.T) {
+func TestRepeatedCommitAllocatesNothing(t *testing.T) {
 	for _, version := range []int16{2, 7, 9, 10} {
 		body, q := oneCommit(version), kmsg.NewPtrOffsetCommitRequest()
 		if got := testing.AllocsPerRun(100, func() {

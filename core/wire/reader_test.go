@@ -39,7 +39,7 @@ func TestUvarint(t *testing.T) {
 
 // Every parser limits compact strings to the classic maximum, because request strings end up in
 // records and responses.
-func TestTextsThatAreTooLong(t *testing.T) {
+func TestOverlongStringsAreRejected(t *testing.T) {
 	parsers := map[string]func(text string) error{
 		"kmsg": func(text string) error {
 			q := kmsg.NewPtrConsumerGroupHeartbeatRequest()

@@ -75,7 +75,7 @@ func TestDecodedTextFitsARecord(t *testing.T) {
 // Replacement characters can triple a string's length. A name that exceeds the limit is rejected,
 // because it could not be encoded in a record or a response. A client ID is truncated, and offset
 // metadata is left for the coordinator to reject.
-func TestNamesThatDecodingMakesTooLong(t *testing.T) {
+func TestStringsTooLongAfterDecoding(t *testing.T) {
 	long := strings.Repeat("\xe9", TextBytesMax/3+1)
 	heartbeat := kmsg.NewPtrHeartbeatRequest()
 	heartbeat.Group = long

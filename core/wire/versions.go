@@ -109,8 +109,8 @@ type API struct {
 	FlexibleFrom int16
 	// Peers is set for inter-node APIs on the controller listener. They are not advertised to clients.
 	Peers bool
-	// Negotiated is set if the API belongs to an exchange that the node's configuration must enable,
-	// such as SASL authentication. A client cannot send it at any time.
+	// Negotiated is set if the API is available only when the node's configuration enables its
+	// exchange, such as SASL authentication. Clients may send it only as part of that exchange.
 	Negotiated bool
 	// Notes summarises the changes in each version, for the generated reference.
 	Notes string

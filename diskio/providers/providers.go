@@ -56,7 +56,7 @@ func newProvider(prefix string, settings map[string]string) (provider, error) {
 		create = newDirectoryProvider
 	case EnvClass:
 		parameter, create = allowlistPattern, newEnvProvider
-	default: // fail only on use: operators declare unused providers
+	default: // fail only on use, since a declared provider may be unused
 		return func(_, _ string) (string, error) {
 			return "", fmt.Errorf("%s.class must be %s, %s or %s", prefix, FileClass, DirectoryClass,
 				EnvClass)

@@ -53,7 +53,7 @@ func checkFailureWithoutEffect(v *view) []finding {
 func checkOneValuePerOffset(v *view) []finding {
 	var all []finding
 	sorted := v.sortedPlaces()
-	var widest *place // the place with the highest end offset so far
+	var widest *place // the batch with the highest end offset so far
 	for i := range sorted {
 		at := &sorted[i]
 		if widest != nil && at.base < v.end(widest) {
@@ -83,7 +83,7 @@ func checkAcknowledgedOffset(v *view) []finding {
 			continue // other copies may be elsewhere
 		}
 		for j := v.firstPlace[i]; j >= 0; j = v.places[j].next {
-			if at := &v.places[j]; at.base != p.Base && !v.mayBeForgotten(at) {
+			if at := &v.places[j]; at.base != p.Base && !v.mayHaveLostProducerState(at) {
 				all = append(all, found([]int{p.ID, at.readBy},
 					"produce %d was acknowledged at offset %d, but operation %d read it at %d",
 					p.ID, p.Base, at.readBy, at.base))
@@ -116,7 +116,8 @@ func checkNoDuplicates(v *view) []finding {
 	return all
 }
 
-// checkKept verifies that every place is in the final scan.
+// checkKept verifies that the final scan contains every batch that was read or acknowledged with
+// acks=all, except for deleted records.
 func checkKept(v *view) []finding {
 	if v.final == nil || v.rules.Compacted {
 		return nil // C-LastValue covers compacted logs
@@ -143,7 +144,8 @@ func checkKept(v *view) []finding {
 	return append(all, v.lostWithoutPlace()...)
 }
 
-// finalPlaces returns, for each place, how many of its records are in the final scan.
+// finalPlaces returns, for each known batch position in v.places, how many of the batch's records
+// are in the final scan.
 func (v *view) finalPlaces() []int {
 	counts := make([]int, len(v.places))
 	for _, record := range v.final.Records {
@@ -161,8 +163,8 @@ func (v *view) finalPlaces() []int {
 	return counts
 }
 
-// lostWithoutPlace finds batches that were never read and were acknowledged without an offset, as a
-// retry of an old batch may be.
+// lostWithoutPlace finds batches that were acknowledged without an offset and never read. A broker
+// may omit the offset when it acknowledges a retry of an old batch.
 func (v *view) lostWithoutPlace() []finding {
 	var all []finding
 	for i, p := range v.produces {

@@ -27,7 +27,8 @@ type mark struct {
 	fresh bool
 }
 
-// marks returns all observed high watermarks. With elections, only scans count.
+// marks returns all observed high watermarks. If Rules.Elections is set, it returns only those of
+// scans, because other responses may be stale.
 func (v *view) marks() []mark {
 	var all []mark
 	for _, s := range v.scans {
@@ -47,7 +48,8 @@ func (v *view) marks() []mark {
 	return all
 }
 
-// steps assigns each place and mark its position in the linearization order:
+// steps assigns each append (place) and each observed high watermark (mark) its position in the
+// linearization order:
 //
 //	an append whose last offset is o     2*o + 1
 //	an observed end offset e             2*e

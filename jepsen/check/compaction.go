@@ -63,10 +63,10 @@ type version struct {
 type keys struct {
 	// versions holds each key's records, sorted by offset.
 	versions map[Hash][]version
-	// doubtful holds, for each key, the call event of the first batch that may have been in the log
-	// without being read.
-	doubtful map[Hash]Event
-	places   []place
+	// unseen maps a key to the call event of the first batch with that key that may have been in the
+	// log without being read.
+	unseen map[Hash]Event
+	places []place
 }
 
 // keyed returns the key index, which it builds on first use.
@@ -74,7 +74,7 @@ func (v *view) keyed() *keys {
 	if v.keyIndex != nil {
 		return v.keyIndex
 	}
-	k := &keys{versions: map[Hash][]version{}, doubtful: map[Hash]Event{}, places: v.sortedPlaces()}
+	k := &keys{versions: map[Hash][]version{}, unseen: map[Hash]Event{}, places: v.sortedPlaces()}
 	for i := range k.places {
 		at := &k.places[i]
 		p := v.of(at)
@@ -91,8 +91,8 @@ func (v *view) keyed() *keys {
 			continue
 		}
 		for _, key := range p.Keys {
-			if first, known := k.doubtful[key]; !known || p.Call < first {
-				k.doubtful[key] = p.Call
+			if first, known := k.unseen[key]; !known || p.Call < first {
+				k.unseen[key] = p.Call
 			}
 		}
 	}
@@ -106,24 +106,24 @@ type missing uint8
 const (
 	// superseded means that a newer record exists or may have existed.
 	superseded missing = iota
-	// aboveOnly means that all newer records are uncommitted.
-	aboveOnly
+	// supersededByUncommitted means that all newer records are uncommitted.
+	supersededByUncommitted
 	// newest means that there is no newer record.
 	newest
 )
 
-// newer classifies a missing record by whether, as of event by, its key has a newer record below
-// bound.
+// newer classifies a missing record: it checks whether the record's key has a newer record below
+// the offset bound. An unread batch that was sent before the event by counts as a newer record.
 func (k *keys) newer(key Hash, offset, bound kafka.Offset, by Event) missing {
 	all := k.versions[key]
 	i, _ := slices.BinarySearchFunc(all, offset+1,
 		func(one version, o kafka.Offset) int { return cmp.Compare(one.offset, o) })
-	doubt, doubtful := k.doubtful[key]
+	doubt, doubtful := k.unseen[key]
 	switch {
 	case i < len(all) && all[i].offset < bound, doubtful && doubt < by:
 		return superseded
 	case i < len(all):
-		return aboveOnly
+		return supersededByUncommitted
 	}
 	return newest
 }
@@ -167,7 +167,8 @@ type miss struct {
 	verdict   missing
 }
 
-// misses returns the records that were written in the range of l, but that l did not return.
+// misses returns the records that were written in the offset range of a read, but that the read did
+// not return.
 func (v *view) misses(l *rangeRead) []miss {
 	k := v.keyed()
 	present := make(map[kafka.Offset]bool, len(l.records))
@@ -192,8 +193,9 @@ func (v *view) misses(l *rangeRead) []miss {
 	return all
 }
 
-// eachMiss reports, for each read, the first missing record for which wrong returns a message.
-func (v *view) eachMiss(wrong func(l *rangeRead, m *miss) string) []finding {
+// eachMiss reports, for each read, the first missing record for which the callback returns a
+// message.
+func (v *view) eachMiss(describe func(l *rangeRead, m *miss) string) []finding {
 	if !v.rules.Compacted {
 		return nil
 	}
@@ -202,7 +204,7 @@ func (v *view) eachMiss(wrong func(l *rangeRead, m *miss) string) []finding {
 	for i := range reads {
 		missed := v.misses(&reads[i])
 		for j := range missed {
-			if sentence := wrong(&reads[i], &missed[j]); sentence != "" {
+			if sentence := describe(&reads[i], &missed[j]); sentence != "" {
 				all = append(all, found([]int{reads[i].by.ID},
 					"%s %d did not find offset %d (%s), %s", reads[i].kind, reads[i].by.ID,
 					missed[j].offset, missed[j].proof, sentence))
@@ -258,7 +260,7 @@ func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
 
 func checkNotAboveHighWatermark(v *view) []finding {
 	return v.eachMiss(func(l *rangeRead, m *miss) string {
-		if m.verdict == aboveOnly && (!m.tombstone || v.rules.TombstonesStay) {
+		if m.verdict == supersededByUncommitted && (!m.tombstone || v.rules.TombstonesStay) {
 			return fmt.Sprintf("and the newer records of its key are at the high watermark %d or "+
 				"above", l.bound)
 		}
@@ -387,7 +389,7 @@ func checkCrashAtomic(v *view) []finding {
 			if !ok || r.Offset < b.LogStart || has && at >= r.Offset || tombstone {
 				continue
 			}
-			// The tombstone that deleted it may have been removed too.
+			// A tombstone may have deleted the key and then been removed too.
 			if v.keyed().newer(key, r.Offset, b.End, b.Return) == superseded && !has {
 				continue
 			}

@@ -70,8 +70,8 @@ func (m *model) scanBatches(s *Scan) {
 	}
 }
 
-// plantedInCompacted maps check names to mutations that make a legal compacted history violate
-// them.
+// plantedInCompacted maps each check's name to a mutation that makes a legal compacted history
+// violate that check.
 func plantedInCompacted() map[string]func(c chooser, h *History) bool {
 	return map[string]func(c chooser, h *History) bool{
 		"C-SubsetOrder":    plantDisorder,

@@ -12,8 +12,8 @@ type gap struct {
 	from, to kafka.Offset
 	// before is an event by which the whole gap had certainly been written.
 	before Event
-	// seen is set if the final scan covers the gap, so no batch can fill it. It is never set for a
-	// compacted log, where the records may have been removed.
+	// seen is set if the final scan covers the gap, which proves that no unread batch is in it. It is
+	// never set for a compacted log, where the records may have been removed.
 	seen bool
 }
 
@@ -74,8 +74,8 @@ func boundaries(marks []mark) []kafka.Offset {
 	return slices.Compact(ends)
 }
 
-// gaps returns the ranges below the highest end offset that no place covers, split at every
-// boundary.
+// gaps returns the ranges below the highest end offset that no known batch covers, split at every
+// observed end offset.
 func (v *view) gaps(places []place, ends []kafka.Offset, steps []step) []gap {
 	var gaps []gap
 	next := kafka.Offset(0)
@@ -109,9 +109,9 @@ func (v *view) gaps(places []place, ends []kafka.Offset, steps []step) []gap {
 	return gaps
 }
 
-// fill tries to fill all gaps exactly with unseen batches. Batches of the same size are
-// interchangeable: one sent in time for a lower gap is also in time for a higher gap, which was
-// completed no earlier.
+// fill tries to fill all gaps exactly with batches that may have been appended but were never read.
+// It uses the batches of each size in call order: a batch sent early enough for one gap is also
+// early enough for every higher gap.
 func (v *view) fill(gaps []gap) Result {
 	candidates := v.candidates()
 	used := make([]int, len(candidates))
@@ -146,7 +146,8 @@ func (v *view) fill(gaps []gap) Result {
 	return try(0, gaps[0].to-gaps[0].from, 0)
 }
 
-// candidates returns the batches that may be in the log unseen, largest first.
+// candidates returns the batches that may have been appended but were never read, grouped by size,
+// largest first.
 func (v *view) candidates() []candidate {
 	var all []candidate
 	for i, p := range v.produces {

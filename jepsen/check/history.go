@@ -8,8 +8,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Event numbers the calls and returns of a history in the one order in which
-// the recorder saw them. No two calls or returns share a number.
+// Event is the sequence number of a call or return, in the order in which the recorder saw them. No
+// two calls or returns share a number.
 type Event int64
 
 // Never is the return event of a call that got no response.
@@ -116,7 +116,7 @@ type Scan struct {
 	Partition kafka.TopicPartition
 	// LogStart and End are the readable range, [LogStart, End).
 	LogStart, End kafka.Offset
-	// Records are those from LogStart on.
+	// Records holds the records from LogStart onwards.
 	Records []Record
 	// Batches lists the batches of a compacted topic, including empty ones. It is nil if the scanner
 	// did not record them.

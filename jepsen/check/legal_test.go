@@ -26,7 +26,7 @@ func TestLegalHistoriesPass(t *testing.T) {
 			s := defaultSettings()
 			change(&s)
 			rapid.Check(t, func(t *rapid.T) {
-				h := legalHistory(drawn{t}, s)
+				h := legalHistory(rapidChooser{t}, s)
 				if verdict := Run(h); verdict.Result != Pass {
 					t.Fatalf("%v\n%s", verdict, formatHistory(h))
 				}

@@ -20,9 +20,9 @@ func newSeeded(seed uint64) seeded { return seeded{rand.New(rand.NewPCG(seed, 1)
 
 func (s seeded) choose(n int) int { return s.IntN(n) }
 
-type drawn struct{ t *rapid.T }
+type rapidChooser struct{ t *rapid.T }
 
-func (d drawn) choose(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
+func (d rapidChooser) choose(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
 
 // model is a correct partition whose clients use an unreliable network. It records a legal history.
 type model struct {
@@ -33,7 +33,7 @@ type model struct {
 	highs     []int // all high watermarks so far, the current one last
 	starts    []int // all log start offsets so far, the current one last
 	inFlight  []*flight
-	abandoned []*flight // returned to the client, but may still take effect
+	abandoned []*flight // the client stopped waiting, but they may still take effect
 	lastHigh  map[int]int
 	newest    map[kafka.ProducerID]Event
 	settings  settings
@@ -46,7 +46,7 @@ type settings struct {
 	kinds      []string // produce, fetch, end, start or delete
 	staleFetch bool
 	plain      bool // acks=all without idempotence, sent once
-	noCrashes  bool // no crashes
+	noCrashes  bool
 	// compacted gives records keys and enables compaction. For tombstonesStay, see Rules.
 	compacted, tombstonesStay bool
 }

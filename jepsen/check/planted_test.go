@@ -8,8 +8,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// planted maps check names to mutations that make a legal history violate them. A mutation returns
-// false if it does not apply to the history.
+// planted maps each check's name to a mutation that makes a legal history violate that check. A
+// mutation returns false if it does not apply to the history.
 func planted() map[string]func(c chooser, h *History) bool {
 	return map[string]func(c chooser, h *History) bool{
 		"nothing-made-up":        plantChangedRecord,
@@ -193,7 +193,7 @@ func plantOldStart(_ chooser, h *History) bool {
 func plantStart(_ chooser, h *History) bool {
 	for _, d := range h.Deletes {
 		if d.Before == kafka.NoOffset && d.Outcome == Unknown {
-			return false // it justifies any log start offset
+			return false // such a deletion justifies any log start offset
 		}
 	}
 	return addListOffsets(h, true, h.Scans[0].End+5)

@@ -6,7 +6,7 @@ import "fmt"
 // returns "" if after is a prefix of before, and otherwise describes the violation. With retention,
 // the log start offset may also have advanced.
 //
-// It is meant for logs that, like Kafka's, guarantee no more than that after a power failure.
+// It is meant for logs that, like Kafka's, guarantee only that a prefix survives a power failure.
 func Remains(before, after *Scan, retention bool) string {
 	switch {
 	case after.LogStart < before.LogStart:

@@ -21,22 +21,22 @@ import (
 // disagree about a partition.
 const SecondOpinion = "second-opinion"
 
-// SecondOpinionPromise is the guarantee that such a violation breaks.
+// SecondOpinionPromise describes the guarantee that a SecondOpinion violation breaks.
 const SecondOpinionPromise = "The checks and a search through all orders come to one verdict."
 
 const (
-	// windowOperationsMin is the minimum number of operations in a window. For fewer, the setup costs
-	// more than the search.
+	// windowOperationsMin is the minimum number of operations in a window. In a smaller window, the
+	// setup costs more than the search.
 	windowOperationsMin = 128
-	// windowOperationsMax is the maximum. For each search step, Porcupine keeps a bit set with one bit
-	// per operation.
+	// windowOperationsMax is the maximum number of operations in a window. It bounds memory: for each
+	// search step, Porcupine keeps a bit set with one bit per operation.
 	windowOperationsMax = 5000
 	// windowOpenMax limits the concurrent operations in a window. Searching 2,000 operations takes 0.2
-	// s with 15, and 13 s with 30.
+	// s at a concurrency of 15, and 13 s at 30.
 	windowOpenMax = 15
-	// windowDoubtfulMax limits the unseen batches in a window. Each doubles the cost of a failing
-	// search.
-	windowDoubtfulMax = 4
+	// windowUnseenMax limits the batches in a window that may have been appended but were never read.
+	// Each doubles the cost of a failing search.
+	windowUnseenMax = 4
 )
 
 // Search configures the linearizability search. The zero value sets no limits.

@@ -21,23 +21,23 @@ func disagreements(verdict Verdict) (all []string) {
 	return all
 }
 
-// searchable generates a random history. If spoiled is set, it may be illegal.
-func searchable(c chooser, spoiled bool) *History {
+// searchable generates a random history. If mutated is set, the history may be illegal.
+func searchable(c chooser, mutated bool) *History {
 	s := defaultSettings()
 	s.operations, s.processes = 5+c.choose(25), 3
 	s.noCrashes = c.choose(2) == 0
 	h := legalHistory(c, s)
 	for range c.choose(4) {
-		if spoiled {
-			spoil(c, h)
+		if mutated {
+			mutate(c, h)
 		}
 	}
 	return h
 }
 
-// checkOpinion runs RunSearched, and fails the test if the search and the checks disagree or a
+// checkAgreement runs RunSearched, and fails the test if the search and the checks disagree or a
 // legal history does not pass.
-func checkOpinion(t rapid.TB, h *History, windowMin int, legal bool) (Verdict, Searched) {
+func checkAgreement(t rapid.TB, h *History, windowMin int, legal bool) (Verdict, Searched) {
 	t.Helper()
 	verdict, searched := RunSearched(h, Search{windowMin: windowMin})
 	if all := disagreements(verdict); len(all) > 0 {
@@ -53,23 +53,23 @@ func checkOpinion(t rapid.TB, h *History, windowMin int, legal bool) (Verdict, S
 // with an inversion.
 func TestSearchAgrees(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := drawn{t}
-		checkOpinion(t, searchable(c, c.choose(2) == 0), 1+c.choose(20), false)
+		c := rapidChooser{t}
+		checkAgreement(t, searchable(c, c.choose(2) == 0), 1+c.choose(20), false)
 	})
 	histories := suite.Size(300, 2000)
 	windows, doubtful, failed := 0, 0, 0
 	for seed := range uint64(histories) {
 		c := newSeeded(seed)
-		spoiled := seed%2 == 0
-		h := searchable(c, spoiled)
-		verdict, searched := checkOpinion(t, h, 1+c.choose(20), !spoiled)
+		mutated := seed%2 == 0
+		h := searchable(c, mutated)
+		verdict, searched := checkAgreement(t, h, 1+c.choose(20), !mutated)
 		windows += searched.Windows
 		if verdict.Result == Fail {
 			failed++
 		}
 		for _, w := range views(h)[0].windows(8) {
 			if w.fits() {
-				doubtful += w.doubtful
+				doubtful += w.unseen
 			}
 		}
 	}

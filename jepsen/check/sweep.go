@@ -6,8 +6,8 @@ import (
 	"odradek/core/order"
 )
 
-// step is an operation with a known position in the linearization order. It took effect at one
-// instant between call and before.
+// step is an operation with a known position in the linearization order. It took effect at some
+// instant between the events in its call and before fields.
 type step struct {
 	position int64
 	call     Event

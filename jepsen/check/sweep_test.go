@@ -108,8 +108,8 @@ func asOperations(h *History) []porcupine.Operation {
 	return all
 }
 
-// spoil makes a small random change that may make the history illegal.
-func spoil(c chooser, h *History) {
+// mutate makes a small random change that may make the history illegal.
+func mutate(c chooser, h *History) {
 	nudge := func(offset *kafka.Offset) {
 		*offset = max(0, *offset+kafka.Offset(c.choose(3)-1))
 	}
@@ -156,7 +156,7 @@ func agree(c chooser) (disagreement string, legal bool) {
 	h := legalHistory(c, settings{operations: 4 + c.choose(8), processes: 4, plain: true,
 		kinds: []string{"produce", "produce", "end", "fetch"}})
 	for range c.choose(3) {
-		spoil(c, h)
+		mutate(c, h)
 	}
 	verdict := Run(h)
 	legal = porcupine.CheckOperations(logModel(), asOperations(h))
@@ -170,7 +170,7 @@ func agree(c chooser) (disagreement string, legal bool) {
 // The sweep is exact: it agrees with an exhaustive search on small histories, legal and illegal.
 func TestSweepAgreesWithSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		if disagreement, _ := agree(drawn{t}); disagreement != "" {
+		if disagreement, _ := agree(rapidChooser{t}); disagreement != "" {
 			t.Fatal(disagreement)
 		}
 	})

@@ -40,7 +40,8 @@ type Violation struct {
 	Operations []int
 	// About names the partition or the group, as "stable-0-1" or "group readers".
 	About string
-	// Expected is the violated guarantee, and Came the observation: Sentence without About.
+	// Expected is the violated guarantee. Came is the observation, which is Sentence without the About
+	// prefix.
 	Expected, Came string
 }
 

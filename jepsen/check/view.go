@@ -216,22 +216,22 @@ func (v *view) put(produce int32, base kafka.Offset, before Event) *place {
 	return &v.places[len(v.places)-1]
 }
 
-// placeCount returns the number of copies of a batch, excluding those for which mayBeForgotten
-// holds.
+// placeCount returns the number of known copies of a batch. It skips deleted copies that a new
+// leader could not have deduplicated against; see mayHaveLostProducerState.
 func (v *view) placeCount(produce int) int {
 	count := 0
 	for i := v.firstPlace[produce]; i >= 0; i = v.places[i].next {
-		if !v.mayBeForgotten(&v.places[i]) {
+		if !v.mayHaveLostProducerState(&v.places[i]) {
 			count++
 		}
 	}
 	return count
 }
 
-// mayBeForgotten reports whether a copy was deleted in a cluster with elections. A replica whose
-// log starts after the copy has no state for its producer, and may append the batch again once it
-// is the leader. Apache Kafka behaves the same way.
-func (v *view) mayBeForgotten(at *place) bool {
+// mayHaveLostProducerState reports whether a copy was deleted in a cluster with elections. A
+// replica whose log starts after the copy has no state for its producer, and may append the batch
+// again once it is the leader. Apache Kafka behaves the same way.
+func (v *view) mayHaveLostProducerState(at *place) bool {
 	return v.rules.Elections && v.final != nil && v.end(at) <= v.final.LogStart
 }
 
@@ -283,7 +283,7 @@ func (v *view) sightingOf(at *place) string {
 		v.of(at).ID, at.base, at.readBy)
 }
 
-// witnesses returns the IDs of the operations that establish a place.
+// witnesses returns the IDs of the operations that prove that a batch was at a place.
 func (v *view) witnesses(at *place) []int {
 	if at.acknowledged || !at.read {
 		return []int{v.of(at).ID}

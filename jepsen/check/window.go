@@ -25,12 +25,12 @@ type window struct {
 	from, to Event
 	// begin and end are the highest end offsets observed before the window and by its end.
 	begin, end kafka.Offset
-	// gaps are the offset ranges with unknown writers, and doubtful is the number of batches that may
-	// have been written there.
-	gaps     []gap
-	doubtful int
-	// places holds all places of the partition, sorted by base offset. Reads below begin are checked
-	// against it.
+	// gaps are the offset ranges with unknown writers, and unseen is the number of unread batches that
+	// may have been written there.
+	gaps   []gap
+	unseen int
+	// places holds the known positions of all batches of the partition, sorted by base offset. Records
+	// read below the begin offset are checked against them.
 	places []place
 	chosen bool
 	result porcupine.CheckResult
@@ -52,7 +52,8 @@ type claimKind uint8
 const (
 	claimsAppend claimKind = iota
 	claimsEnd
-	// mayAppend is an unseen append, which either fills part of a gap or has no effect in this window.
+	// mayAppend is the append of a batch that was never read. It either fills part of a gap or has no
+	// effect in this window.
 	mayAppend
 )
 
@@ -74,9 +75,10 @@ func (o *operation) reach() kafka.Offset {
 // if a batch was read before it was sent; such a history cannot be searched, and the checks report
 // it.
 //
-// An unacknowledged batch may be read only much later. It would count as in flight until then and
-// prevent any split. But it precedes everything at a higher offset, so its return is moved up to
-// the earliest completion there. A narrower interval can only make the search stricter.
+// An unacknowledged batch may first be read long after it was sent. Treating it as in flight until
+// then would prevent splitting the history. Since the batch precedes every operation at a higher
+// offset, the earliest completion of such an operation serves as its return. A narrower interval
+// can only make the search stricter.
 func (v *view) operations(places []place, steps []step) (all []operation, sound bool) {
 	above, completed := len(steps), Never
 	for i := len(places) - 1; i >= 0; i-- {
@@ -159,9 +161,9 @@ func (w *window) setOperations(all []operation) {
 	}
 }
 
-// addUnseen adds the unseen batches that fit into the window's gaps. Such a batch may take effect
-// at any time after it was sent, so the earliest ones of each size suffice. A batch that several
-// windows might need is offered to each, which makes the search more lenient than gaps.go.
+// addUnseen adds the unread batches that fit into the window's gaps. Such a batch may take effect
+// at any time after it was sent, so the earliest batches of each size suffice. The same batch may
+// be added to several windows, which makes the search more lenient than gaps.go.
 func (w *window) addUnseen(gaps []gap) {
 	for _, g := range gaps {
 		if g.from < w.end && g.to > w.begin {
@@ -183,7 +185,7 @@ func (w *window) addUnseen(gaps []gap) {
 				break
 			}
 			offered[len(p.Records)]++
-			w.doubtful++
+			w.unseen++
 			w.operations = append(w.operations, porcupine.Operation{ClientId: len(w.operations),
 				Input: &claim{kind: mayAppend, records: p.Records}, Call: int64(p.Call),
 				Return: int64(Never)})
@@ -193,7 +195,7 @@ func (w *window) addUnseen(gaps []gap) {
 
 // fits reports whether the window is small enough to search in reasonable time.
 func (w *window) fits() bool {
-	if len(w.operations) > windowOperationsMax || w.doubtful > windowDoubtfulMax {
+	if len(w.operations) > windowOperationsMax || w.unseen > windowUnseenMax {
 		return false
 	}
 	type moment struct {
@@ -221,7 +223,7 @@ func (w *window) search(s Search) porcupine.CheckResult {
 	equal := func(a, b any) bool { return a.(*state).same(b.(*state)) }
 	hash := func(s any) uint64 { return s.(*state).hash }
 	var model porcupine.Model
-	if w.doubtful == 0 {
+	if w.unseen == 0 {
 		model = porcupine.Model{Equal: equal, Hash: hash,
 			Init: func() any { return begin },
 			Step: func(s, input, _ any) (bool, any) {
@@ -307,12 +309,12 @@ func (s *state) contains(read []Record) bool {
 	return true
 }
 
-// follows reports whether a read may return offset at directly after offset before.
+// follows reports whether a read may return the second offset directly after the first.
 func (w *window) follows(before, at kafka.Offset) bool {
 	return before == at-1 || w.view.rules.Compacted && before < at
 }
 
-// containedBefore reports whether records match the log before the window, according to the places.
+// containedBefore reports whether records that precede the window match the known batch positions.
 func (w *window) containedBefore(read []Record) bool {
 	for i, record := range read {
 		if i > 0 && !w.follows(read[i-1].Offset, record.Offset) {

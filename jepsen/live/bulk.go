@@ -24,7 +24,7 @@ const (
 type Bulk struct {
 	// Partitions is the topic's partition count; 0 disables the load.
 	Partitions int32
-	// Bytes is how much is written to them before the first kill.
+	// Bytes is the amount of data written to the topic before the first kill.
 	Bytes int64
 }
 

@@ -27,10 +27,11 @@ var diskFaults = flag.String("disk-faults", "",
 	"run the faults of TestDiskFaults that match this `REGEXP`; needs root to mount disks")
 
 const (
-	// descriptorsMax is each broker's limit on open files, which widePartitions exceeds.
+	// descriptorsMax is each broker's limit on open files. widePartitions is a partition count above
+	// that limit.
 	descriptorsMax, widePartitions = 512, 600
-	// faultDwell is how long a fault continues after the cluster has adapted to it.
-	faultDwell = 3 * time.Second
+	// faultDuration is how long a fault continues after the cluster has adapted to it.
+	faultDuration = 3 * time.Second
 )
 
 // diskCluster is a cluster under load. Each node has two volumes, of which the first also holds the
@@ -200,7 +201,7 @@ func (c *diskCluster) degrade(ctx context.Context, p *Process, v *volume, report
 	}); err != nil {
 		return fmt.Errorf("%w; it prints:\n%s", err, health)
 	}
-	wait.Sleep(ctx, faultDwell)
+	wait.Sleep(ctx, faultDuration)
 	return c.awaitProgress(ctx)
 }
 
@@ -292,7 +293,7 @@ func (c *diskCluster) bootWithoutDataDisks(ctx context.Context, _ *Process) erro
 		if err := c.cluster.start(ctx); err != nil {
 			return err
 		}
-		wait.Sleep(ctx, faultDwell)
+		wait.Sleep(ctx, faultDuration)
 	}
 	return nil
 }
@@ -327,10 +328,10 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 			p.Launch()); err != nil {
 			return err
 		}
-		wait.Sleep(ctx, faultDwell)
+		wait.Sleep(ctx, faultDuration)
 	}
 	for _, p := range all {
-		// it exited on contact with the second cluster, and is restarted below
+		// A node may have exited on contact with the second cluster. It is restarted below.
 		if err := p.Ended(); err != nil {
 			c.t.Logf("node %d: %s", p.Self.ID, p.Said()[strings.LastIndex(p.Said(), "\n")+1:])
 		}

@@ -60,8 +60,8 @@ func (c *cluster) delay(oneWay time.Duration) (err error) {
 	return nil
 }
 
-// copyDelayed writes each byte one delay after reading it, and keeps reading in the meantime. When
-// either side ends, it closes both.
+// copyDelayed copies a stream, writing each byte after the given delay, and keeps reading in the
+// meantime. When either side fails or closes, it closes both.
 func copyDelayed(to io.WriteCloser, from io.ReadCloser, delay time.Duration) {
 	type buffer [delayedChunkBytes]byte
 	type chunk struct {

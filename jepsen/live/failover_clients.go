@@ -49,10 +49,10 @@ const (
 // Compare measures the time to a new leader, and the pause that each of the clients sees in the
 // same failover. Harm must not be Restarted. Progress receives the longest pause of any client.
 //
-// Every round has new clients, so that no backoff carries over. They produce for warmUp, plus up to
-// a fifth at random so that the fault is not in phase with their timers. To represent a
-// long-running application, warmUp should exceed 10 seconds: franz-go refreshes metadata at most
-// every 5 seconds, and a new client may still have a refresh pending.
+// Every round has new clients, so that no backoff carries over. They produce for warmUp plus a
+// random 0 to 20%, so that the fault is not in phase with their timers. To represent a long-running
+// application, warmUp should exceed 10 seconds: franz-go refreshes metadata at most every 5
+// seconds, and a new client may still have a refresh pending.
 func (f Failover) Compare(ctx context.Context, clients []Client,
 	warmUp time.Duration) (rounds []Comparison, err error) {
 	if f.Harm == Restarted {

@@ -10,16 +10,18 @@ import (
 const (
 	// killsInRecovery sets the probability, 1 in N, that a broker is killed again during startup.
 	killsInRecovery = 5
-	// recoveryMax is the longest delay before such a kill.
+	// recoveryMax is the longest delay between a launch and such a kill.
 	recoveryMax = 15 * time.Millisecond
-	// Probabilities, as 1 in N, for a round in a cluster. severalOneIn: several brokers may be killed
-	// at once. takeoverOneIn: the round waits for new leaders before it heals the fault. Such a round
-	// may replace the kill with a pause (freezeOneIn), a controlled shutdown (stopOneIn) or, if
-	// enabled, a network partition (cutOneIn).
+	// Each of these constants is the N of a 1-in-N probability for a round in a cluster:
+	//   - severalOneIn: the round may kill several brokers at once.
+	//   - takeoverOneIn: the round waits for new leaders before it heals the fault.
+	//   - freezeOneIn, stopOneIn and cutOneIn: a round that waits for new leaders replaces the kill
+	//     with a pause, a controlled shutdown or (if enabled) a network partition.
 	severalOneIn, takeoverOneIn, freezeOneIn, stopOneIn, cutOneIn = 4, 2, 5, 4, 3
 )
 
-// injectFault kills, pauses, isolates, restarts or upgrades brokers. It is a killRun.inject.
+// injectFault kills, pauses, isolates, restarts or upgrades brokers. It is the default for
+// killRun.inject.
 func (r *killRun) injectFault(ctx context.Context, round *Round) error {
 	if p := r.dueForUpgrade(round.Number); p != nil {
 		return r.upgrade(ctx, p, round)
@@ -105,8 +107,8 @@ func (r *killRun) isolate(ctx context.Context, p *Process, round *Round) (err er
 	return err
 }
 
-// restartCleanly shuts a broker down cleanly and starts it again. Takeover is the longest pause
-// during both steps.
+// restartCleanly shuts a broker down cleanly and starts it again. It sets round.Takeover to the
+// longest write outage during both steps.
 func (r *killRun) restartCleanly(ctx context.Context, p *Process, round *Round) error {
 	round.Stopped = true
 	if err := p.Stop(ctx); err != nil {

@@ -153,8 +153,8 @@ func (d *fullDisk) start() {
 	d.admin = kadm.NewClient(d.client)
 }
 
-// startWithoutSpace starts the broker on a completely full disk. If it needs space, it must log
-// that and start once the file is deleted.
+// startWithoutSpace starts the broker on a completely full disk. If the broker needs free space, it
+// must log that, and must start once the given file is deleted.
 func (d *fullDisk) startWithoutSpace(file string) {
 	d.Helper()
 	d.must(d.process.Launch())

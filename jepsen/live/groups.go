@@ -199,7 +199,8 @@ func (m *groupMember) run(ctx context.Context) {
 	}
 }
 
-// lifetime returns how long the next member runs. Once steady is closed, it outlasts the run.
+// lifetime returns how long the next member runs. Once the steady channel is closed, members run
+// until the end of the test.
 func (m *groupMember) lifetime() time.Duration {
 	select {
 	case <-m.steady:

@@ -56,7 +56,7 @@ type Kill struct {
 	Seed uint64
 	// Settings are additional arguments for odradek serve.
 	Settings []string
-	// LosePower, when not nil, is Process.LosePower of the broker.
+	// LosePower, if not nil, is passed to each broker as Process.LosePower.
 	LosePower func() error
 	// Progress, when not nil, is called after each round, on one goroutine.
 	Progress func(Round)
@@ -80,7 +80,7 @@ type Round struct {
 	InRecovery int
 	// Restart is the time from launching the process to its first response.
 	Restart time.Duration
-	// Recovery is the breakdown of that time from the broker's log.
+	// Recovery is the breakdown of the Restart time, taken from the broker's log.
 	Recovery Recovery
 	// Acknowledged counts records since the beginning of the run.
 	Acknowledged int
@@ -90,7 +90,8 @@ type Round struct {
 type Killed struct {
 	Verdict check.Verdict
 	Rounds  []Round
-	// Acknowledged counts the records that must be in the log, and Unknown those that may be.
+	// Acknowledged counts the records that must be in the log, and Unknown those whose outcome is
+	// unknown.
 	Acknowledged, Unknown int
 	// Commits is the number of acknowledged offset commits.
 	Commits int
@@ -336,7 +337,8 @@ func (r *killRun) settle(ctx context.Context) error {
 	})
 }
 
-// retry calls do, and retries retriable errors while a cluster elects leaders.
+// retry calls a function until it succeeds. It retries only in a cluster, and only retriable
+// errors, which occur during leader elections.
 func (r *killRun) retry(ctx context.Context, do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()

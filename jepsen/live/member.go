@@ -13,7 +13,8 @@ type Member struct {
 	// Clients is the address of the client listener and Peers that of the controller listener, each as
 	// HOST:PORT.
 	Clients, Peers string
-	// toClients and toPeers, if set, are the relay addresses to advertise instead.
+	// toClients and toPeers, if set, are the addresses of relays, which the node advertises instead of
+	// Clients and Peers.
 	toClients, toPeers string
 	// replicas, if set, is the address of a separate inter-broker listener, and toReplicas that of its
 	// relay.

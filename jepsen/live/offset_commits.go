@@ -15,8 +15,8 @@ import (
 	"odradek/jepsen/check/groups"
 )
 
-// commit commits offsets and records the outcome. It does not retry: a retried commit may take
-// effect twice, and the checker could not distinguish the two.
+// commit commits offsets and records the outcome. It does not retry: both attempts might take
+// effect, and the checker could not distinguish them.
 func (m *groupMember) commit(ctx context.Context, offsets map[string]map[int32]kgo.EpochOffset) {
 	ctx, cancel := context.WithTimeout(ctx, rebalanceTimeout)
 	defer cancel()

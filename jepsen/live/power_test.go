@@ -59,8 +59,8 @@ func (d *imageDisk) format(size string, options ...string) error {
 
 func (d *imageDisk) attach() error { return run("mount", "-o", "loop", d.image, d.mount) }
 
-// lose replaces the image with an atomic btrfs clone of it, which lacks the dirty pages of the
-// mounted file system.
+// lose simulates a power loss. It replaces the image with an atomic btrfs clone, which lacks the
+// dirty pages of the mounted file system.
 func (d *imageDisk) lose() error {
 	clone := d.image + ".then"
 	if err := run("cp", "--reflink=always", d.image, clone); err != nil {
@@ -90,8 +90,8 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// The harness discards unsynced data and detects the loss, given a broker that acknowledges before
-// flushing.
+// This tests the harness itself: it must discard unsynced data, and detect the loss if the broker
+// acknowledges records before flushing them.
 func TestPowerLossDiscardsUnsyncedData(t *testing.T) {
 	result := losePower(t, 3, "--flush.policy", "background")
 	if result.Verdict.Result != check.Fail {

@@ -21,8 +21,9 @@ const (
 	probePartitions = 6
 	// probeInterval is the delay between an acknowledgement and the next request.
 	probeInterval = 5 * time.Millisecond
-	// probeTimeout is both the produce timeout and the client's overhead on top of it. It is short
-	// so that the probe measures the cluster's recovery time rather than a client timeout.
+	// probeTimeout is both the produce timeout and franz-go's RequestTimeoutOverhead, which is added
+	// to it. It is short so that the probe measures the cluster's recovery time rather than a client
+	// timeout.
 	probeTimeout = 200 * time.Millisecond
 )
 

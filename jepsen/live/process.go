@@ -52,7 +52,7 @@ type Process struct {
 
 	// child is nil while the broker is not running.
 	child *process.Process
-	// killed is set from a Kill to the next start.
+	// killed is set by Kill and cleared by the next Launch.
 	killed bool
 	// prepared is set once the port has been chosen and the log created.
 	prepared bool
@@ -162,7 +162,8 @@ func (p *Process) Stop(ctx context.Context) error {
 	case <-p.child.Exited():
 		state := p.child.State()
 		p.child = nil
-		if !state.Success() && state.ExitCode() != 128+int(syscall.SIGTERM) { // the JVM's status
+		// the JVM's exit status after SIGTERM
+		if !state.Success() && state.ExitCode() != 128+int(syscall.SIGTERM) {
 			return fmt.Errorf("the broker did not shut down cleanly (%w); its log ends with: %s",
 				&exec.ExitError{ProcessState: state}, p.Said())
 		}

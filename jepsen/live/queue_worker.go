@@ -45,7 +45,7 @@ func alwaysFails(value string) bool {
 	return strings.HasPrefix(value, "poison ") || strings.HasPrefix(value, "invalid ")
 }
 
-// startWorker adds a worker and waits until it has connected. From then on it must survive any
+// startWorker adds a worker and waits until it has connected. A connected worker must survive any
 // broker failure.
 func (r *queueRun) startWorker(ctx context.Context) error {
 	name := fmt.Sprint("worker-", 1+len(r.workers)+r.result.WorkerKills)

@@ -51,7 +51,7 @@ func (r *recorder) produced(process int, call check.Event, p check.Produce, err 
 	p.Operation = r.operation(process, call)
 	r.acknowledged++
 	if err != nil {
-		// The record may have been written, or may still be.
+		// The record may have been written, or may be written later.
 		p.Outcome, p.Return, p.Base = check.Unknown, check.Never, kafka.NoOffset
 		r.acknowledged--
 		r.unknown++

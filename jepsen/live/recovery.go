@@ -11,7 +11,8 @@ import (
 type Recovery struct {
 	// JournalBytes is the size of the replayed journal, as formatted by the broker.
 	JournalBytes string
-	// Replay, Logs and Opening are the parts of broker.Report.
+	// Replay and Logs are the times spent replaying the journal and recovering the logs. Opening is
+	// the remaining time until the node was ready; see broker.Report.
 	Replay, Logs, Opening time.Duration
 }
 
@@ -21,7 +22,7 @@ func (r Recovery) String() string {
 		r.JournalBytes, r.Replay, r.Logs, r.Opening)
 }
 
-// recoveryLine matches the log line with the breakdown. Upgrade tests also run older releases,
+// recoveryLine matches the log line with the breakdown. Upgrade tests also run Odradek 0.1 and 0.2,
 // which log "made whole" instead of "recovered".
 var recoveryLine = regexp.MustCompile(`journal: (\S+ \S+) of .* replayed in (\S+), ` +
 	`.* (?:recovered|made whole) in (\S+), opened in (\S+)\n`)

@@ -62,7 +62,8 @@ func (r *relays) add(node int, to string) (string, error) {
 type link struct {
 	from net.Conn
 	node int
-	// blocked caches whether the network partition of that generation affects this link.
+	// blocked caches whether a network partition affects this link. It is valid while generation
+	// equals relays.generation.
 	generation int
 	blocked    bool
 }

@@ -139,9 +139,9 @@ func (t *Traffic) startClients(ctx context.Context) error {
 	return err
 }
 
-// Pause waits until each of six partitions has acknowledged a new record. It returns the longest
-// time between two acknowledgements of a partition since the previous call, which includes the
-// producer's interval of 100 ms.
+// Pause measures write unavailability. It waits until each of the probe's six partitions has
+// acknowledged a new record. It returns the longest time between two acknowledgements of a
+// partition since the previous call, which includes the producer's interval of 100 ms.
 func (t *Traffic) Pause(ctx context.Context) (time.Duration, error) {
 	defer t.probe.reset()
 	return t.probe.await(ctx, time.Now())
@@ -225,7 +225,7 @@ func (t *Traffic) Check(ctx context.Context) (summary string, err error) {
 		ended.Committed, ended.Aborted, jobs.Jobs, jobs.Deliveries), nil
 }
 
-// Close cancels the clients. It may be called at any stage, also if Start failed.
+// Close cancels the clients. It may be called at any stage, even if Start failed.
 func (t *Traffic) Close() {
 	if t.cancel != nil {
 		t.cancel()

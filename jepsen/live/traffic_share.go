@@ -130,7 +130,7 @@ func (s *shareWorkload) progress() [trafficPartitions]int {
 
 // check waits for the outstanding deliveries and checks the history. produce must have returned.
 func (s *shareWorkload) check(ctx context.Context, result *QueueResult) error {
-	// After a timeout, the history names the lost jobs.
+	// The error is ignored: after a timeout, the check below reports the lost jobs.
 	_ = until(ctx, "all jobs are delivered", func(context.Context) bool {
 		s.mutex.Lock()
 		defer s.mutex.Unlock()

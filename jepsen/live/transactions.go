@@ -51,7 +51,8 @@ type transactionWorkload struct {
 	bootstrap        target
 	admin            *kadm.Client
 	seed             uint64
-	// clients exit when stop is closed, and the read_committed readers on stopReaders.
+	// The clients exit when the stop channel is closed. The read_committed readers exit when
+	// stopReaders is called.
 	clients, readers sync.WaitGroup
 	stop             <-chan struct{}
 	stopReaders      context.CancelFunc

@@ -17,8 +17,8 @@ import (
 const (
 	// transactorLifetimeMax limits how long a client runs before its successor fences it.
 	transactorLifetimeMax = 3 * time.Second
-	// transactionRecordsMax limits the records in a transaction, so that some partitions get several
-	// and others none.
+	// transactionRecordsMax limits the records in a transaction. It is small, so that some partitions
+	// get several records and others none.
 	transactionRecordsMax = 10
 	// One in abortsOneIn transactions is aborted deliberately, and one in leavesOneIn is left open by
 	// a client that exits.
@@ -124,14 +124,14 @@ func (c *transactor) run(ctx context.Context, stopped func() bool) {
 // transact runs one transaction and reports whether the client can continue.
 func (c *transactor) transact(ctx context.Context) bool {
 	if err := c.client.BeginTransaction(); err != nil {
-		c.checkError(err) // from the previous transaction
+		c.checkError(err) // the error comes from the previous transaction
 		return false
 	}
 	c.began = time.Now()
 	t, err := c.recordBegin(ctx, c.id)
 	if err != nil {
-		// The coordinator is unavailable, or the client is fenced, which the next BeginTransaction
-		// reports.
+		// Either the coordinator is unavailable or the client is fenced. The next BeginTransaction
+		// reports fencing.
 		return c.abort(ctx) && wait.Sleep(ctx, retryBackoff)
 	}
 	var records []*kgo.Record

@@ -3,7 +3,7 @@ package live
 import "context"
 
 // dueForUpgrade returns the node that a round upgrades, or nil. The upgrades are spread over the
-// rounds, so that each mix of versions also goes through the faults of the rounds between them.
+// run, so that the rounds between them inject faults into each mix of versions.
 func (r *killRun) dueForUpgrade(round int) *Process {
 	nodes := r.cluster.processes
 	for i, p := range nodes {

@@ -22,8 +22,8 @@ const (
 	hogInterval = 100 * time.Millisecond
 )
 
-// volume is a file system whose image is on a second one. Freezing the first makes system calls
-// hang; freezing the second stalls the device, like a lost network volume.
+// volume is a file system (data) whose image is stored on a second file system (backing). Freezing
+// data makes system calls hang. Freezing backing stalls the device, like a lost network volume.
 type volume struct{ data, backing imageDisk }
 
 // newVolume mounts a new volume at mount. Call close even if there is an error.

@@ -35,7 +35,8 @@ const (
 	plainSendsMax = 2
 	// dialTimeout is franz-go's default.
 	dialTimeout = 10 * time.Second
-	// lifetimePacesMax limits the bursts or transactions of a paced client before it is replaced.
+	// lifetimePacesMax limits how many bursts or transactions a rate-limited client (see target.pace)
+	// runs before it is replaced.
 	lifetimePacesMax = 60
 )
 
@@ -71,7 +72,8 @@ func (t target) dial(ctx context.Context, network, host string) (net.Conn, error
 	return (&tls.Dialer{NetDialer: dialer, Config: t.tls}).DialContext(ctx, network, host)
 }
 
-// lifetime returns a random time after which a client is replaced. Paced clients live longer.
+// lifetime returns a random time after which a client is replaced. Rate-limited clients live
+// longer.
 func (t target) lifetime(random *rand.Rand, longest time.Duration) time.Duration {
 	return time.Duration(random.Int64N(int64(max(longest, lifetimePacesMax*t.pace))))
 }

@@ -91,7 +91,7 @@ func TestMalformedBatchesAreDescribed(t *testing.T) {
 }
 
 func TestDescribingNeverPanics(t *testing.T) {
-	// snappy, whose inner blocks are unframed
+	// Snappy does not frame its inner blocks.
 	good := build(t, `batch(codec=snappy, "some", "records")`)
 	rapid.Check(t, func(t *rapid.T) {
 		content := append([]byte{}, good...)
@@ -103,9 +103,9 @@ func TestDescribingNeverPanics(t *testing.T) {
 	})
 }
 
-// The simulator's clients send these bytes, so a seed replays only if they do not change. They must
-// be the same under every Go version, although the standard library's gzip output has changed.
-// Upgrading a module in go.mod may change them.
+// The simulator's clients send the output of Compress, so a seed replays only if that output does
+// not change. It must be the same under every Go version, although the standard library's gzip
+// output has changed. Upgrading a module in go.mod may change it.
 func TestCompressWritesTheSameBytes(t *testing.T) {
 	plain := []byte(strings.Repeat("a seed replays exactly; ", 40) + strings.Join(codecNames[:], ""))
 	var sums []uint32

@@ -32,7 +32,7 @@ var SecureSettings string
 type Difference struct {
 	Script   string
 	Exchange string   // the request, as written in the script
-	Lines    []string // a diff: "- " marks Kafka's lines, "+ " ours, and two spaces context
+	Lines    []string // diff lines: "- " for Kafka, "+ " for the tested broker, " " for context
 }
 
 // String formats the difference as a diff hunk.
@@ -40,10 +40,11 @@ func (d Difference) String() string {
 	return fmt.Sprintf("%s: %s\n%s\n", d.Script, d.Exchange, strings.Join(d.Lines, "\n"))
 }
 
-// allowance is one line of differences.txt: `script sign pattern @ exchange :: reason`.
-type allowance struct {
+// exemption is an accepted difference, one line of differences.txt: `script sign pattern @ exchange
+// :: reason`.
+type exemption struct {
 	script   string // or * for any
-	sign     string // "-" for a line that only Kafka has, "+" for one that only we have
+	sign     string // "-" for a line only in Kafka's transcript, "+" for an extra line
 	pattern  *regexp.Regexp
 	exchange *regexp.Regexp // must match the request
 	text     string
@@ -53,21 +54,21 @@ type allowance struct {
 // Comparison compares several scripts, and tracks which entries of differences.txt they use so that
 // Stale can report the others.
 type Comparison struct {
-	allowed []*allowance
-	played  map[string]bool
+	allowed  []*exemption
+	compared map[string]bool
 }
 
 // NewComparison reads differences.txt.
 func NewComparison() (*Comparison, error) { return newComparison(differencesFile) }
 
 func newComparison(list string) (*Comparison, error) {
-	c := &Comparison{played: map[string]bool{}}
+	c := &Comparison{compared: map[string]bool{}}
 	for at, line := range strings.Split(list, "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
-		entry, err := parseAllowance(line)
+		entry, err := parseExemption(line)
 		if err != nil {
 			return nil, fmt.Errorf("differences.txt:%d: %w", at+1, err)
 		}
@@ -76,7 +77,7 @@ func newComparison(list string) (*Comparison, error) {
 	return c, nil
 }
 
-func parseAllowance(line string) (*allowance, error) {
+func parseExemption(line string) (*exemption, error) {
 	rule, reason, ok := strings.Cut(line, " :: ")
 	rule, exchange, _ := strings.Cut(rule, " @ ")
 	words := strings.SplitN(rule, " ", 3)
@@ -88,7 +89,7 @@ func parseAllowance(line string) (*allowance, error) {
 		return nil, err
 	}
 	where, err := regexp.Compile(strings.TrimSpace(exchange))
-	return &allowance{script: words[0], sign: words[1], pattern: pattern, exchange: where,
+	return &exemption{script: words[0], sign: words[1], pattern: pattern, exchange: where,
 		text: line}, err
 }
 
@@ -99,7 +100,7 @@ func (c *Comparison) Add(name, transcript string) ([]Difference, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.played[name] = true
+	c.compared[name] = true
 	want, got := exchanges(recorded), exchanges(transcript)
 	var out []Difference
 	for i := range max(len(want), len(got)) {
@@ -123,8 +124,8 @@ func (c *Comparison) Add(name, transcript string) ([]Difference, error) {
 	return out, nil
 }
 
-// unlisted reports whether any differing line has no allowance. It also marks the matching
-// allowances as seen.
+// unlisted reports whether any differing line has no exemption. It also marks the matching
+// exemptions as seen.
 func (c *Comparison) unlisted(d Difference) bool {
 	found := false
 	for _, line := range d.Lines {
@@ -142,7 +143,7 @@ func (c *Comparison) unlisted(d Difference) bool {
 	return found
 }
 
-func (a *allowance) covers(d Difference, sign, content string) bool {
+func (a *exemption) covers(d Difference, sign, content string) bool {
 	return a.sign == sign && (a.script == "*" || a.script == d.Script) &&
 		a.pattern.MatchString(content) && a.exchange.MatchString(d.Exchange)
 }
@@ -151,7 +152,7 @@ func (a *allowance) covers(d Difference, sign, content string) bool {
 func (c *Comparison) Stale() []string {
 	var out []string
 	for _, entry := range c.allowed {
-		if !entry.seen && (entry.script == "*" || c.played[entry.script]) {
+		if !entry.seen && (entry.script == "*" || c.compared[entry.script]) {
 			out = append(out, entry.text)
 		}
 	}

@@ -99,8 +99,8 @@ func TestStaleDifferencesAreReported(t *testing.T) {
 	}
 }
 
-func TestAllowanceCoversOnlyItsExchange(t *testing.T) {
-	entry, err := parseAllowance(`records - ^no reply$ @ Records: null :: never answered`)
+func TestExemptionCoversOnlyItsExchange(t *testing.T) {
+	entry, err := parseExemption(`records - ^no reply$ @ Records: null :: never answered`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestAllowanceCoversOnlyItsExchange(t *testing.T) {
 	}
 	for _, bad := range []string{"records no reply", "records * x :: y", "records - x",
 		"records - ( :: y"} {
-		if _, err := parseAllowance(bad); err == nil {
+		if _, err := parseExemption(bad); err == nil {
 			t.Errorf("%q was taken", bad)
 		}
 	}

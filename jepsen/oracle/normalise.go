@@ -11,8 +11,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Scripts never use timestamps in [nowFrom, nowTo), so those come from the broker's clock. The
-// clock of a broker under test must be in this range (2021 to 2096).
+// Scripts never use timestamps in [nowFrom, nowTo), so any timestamp in that range comes from the
+// broker's clock. The clock of a broker under test must be in this range (2021 to 2096).
 const (
 	nowFrom int64 = 1_610_000_000_000
 	nowTo   int64 = 4_000_000_000_000
@@ -66,7 +66,7 @@ func (n *normaliser) topicID(id [16]byte) string {
 	if n.literals[plain] {
 		return plain
 	}
-	return appearance(n.topicIDs, plain, "topic-id")
+	return placeholderFor(n.topicIDs, plain, "topic-id")
 }
 
 // nameTopicID names an ID after its topic, so that one differing response does not renumber all
@@ -88,18 +88,18 @@ func (n *normaliser) producer(id int64) string {
 	if id < 0 || id >= 1<<40 {
 		return strconv.FormatInt(id, 10)
 	}
-	return appearance(n.producers, id, "producer")
+	return placeholderFor(n.producers, id, "producer")
 }
 
 func (n *normaliser) session(id int64) string {
 	if id == 0 {
 		return "0"
 	}
-	return appearance(n.sessions, id, "session")
+	return placeholderFor(n.sessions, id, "session")
 }
 
-// block returns the first exchange that showed a long list, and whether the list was shown before.
-// Later occurrences refer to that exchange.
+// block returns the number of the first exchange that showed a long list, and reports whether the
+// list was shown before. The transcript then refers to that exchange instead of repeating the list.
 func (n *normaliser) block(lines []string) (exchange int, again bool) {
 	content := strings.Join(lines, "\n")
 	exchange, again = n.blocks[content]
@@ -110,7 +110,7 @@ func (n *normaliser) block(lines []string) (exchange int, again bool) {
 	return exchange, true
 }
 
-func appearance[K comparable](seen map[K]string, key K, kind string) string {
+func placeholderFor[K comparable](seen map[K]string, key K, kind string) string {
 	if name, ok := seen[key]; ok {
 		return name
 	}
@@ -126,14 +126,15 @@ func (n *normaliser) member(id string) string {
 	if !isRandomID(id) {
 		return n.quote(id)
 	}
-	return appearance(n.members, id, "member")
+	return placeholderFor(n.members, id, "member")
 }
 
 func isRandomID(id string) bool {
 	return len(id) == randomIDLength && idInText.FindString(id) == id
 }
 
-// knownMember is like known, for a member ID. An unnamed random ID yields "".
+// knownMember returns a member ID's sort key without assigning a placeholder. A random ID that has
+// no placeholder yet yields "".
 func (n *normaliser) knownMember(id string) string {
 	if name, ok := n.members[id]; ok || isRandomID(id) {
 		return name
@@ -141,8 +142,8 @@ func (n *normaliser) knownMember(id string) string {
 	return n.known(id)
 }
 
-// known substitutes the names assigned so far, without assigning new ones. It is used for sort
-// keys, which must not depend on random values.
+// known replaces IDs with the placeholders assigned so far, without assigning new ones. It is used
+// for sort keys, which must not depend on random values.
 func (n *normaliser) known(content string) string {
 	return uuidInText.ReplaceAllStringFunc(n.ids(content), func(found string) string {
 		if name, ok := n.uuids[found]; ok {
@@ -156,7 +157,7 @@ func (n *normaliser) known(content string) string {
 func (n *normaliser) quote(content string) string {
 	content = n.ids(strings.ReplaceAll(content, n.prefix, "$"))
 	content = uuidInText.ReplaceAllStringFunc(content, func(found string) string {
-		return appearance(n.uuids, found, "uuid")
+		return placeholderFor(n.uuids, found, "uuid")
 	})
 	rules := messageRules
 	if n.inCluster {
@@ -352,8 +353,9 @@ var unordered = map[string]bool{
 	"TaskIDs.Partitions":                                                              true,
 }
 
-// hidden reports whether to omit a list entry for a topic or group: it is internal, a barrier topic
-// or another script's, and the request does not name it.
+// hidden reports whether the transcript omits the list entry for a topic or group. It omits
+// internal topics, barrier topics and the resources of other scripts, unless the request names
+// them.
 func (n *normaliser) hidden(name, request string) bool {
 	if name == "" || strings.Contains(request, name) {
 		return false

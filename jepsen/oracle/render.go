@@ -31,8 +31,8 @@ func renderResponse(n *normaliser, response message, body []byte, request string
 	return lines
 }
 
-// longBlock is the minimum number of lines at which a list named in repeated is shown only once per
-// transcript. Later identical lists refer to the first.
+// longBlock is the number of lines from which a list counts as long. A long list whose field is in
+// the repeated map is shown only once per transcript, and later identical lists refer to the first.
 const longBlock = 20
 
 var repeated = map[string]bool{"ApiKeys": true, "Configs": true}

@@ -115,7 +115,8 @@ func (r *runner) eachVersion(s statement, do func(statement, int16) error) error
 	return nil
 }
 
-// untilLimit limits the attempts of `until` and of setup polling, which are pauseMillis apart.
+// untilLimit limits the attempts of an `until` statement and of setup polling. pauseMillis is the
+// delay between two attempts.
 const (
 	untilLimit  = 1_000
 	pauseMillis = 5
@@ -147,8 +148,8 @@ type outcome struct {
 	reason   string
 }
 
-// show writes an outcome to the transcript. Placeholders are numbered only here, so hidden
-// responses do not affect the numbering.
+// show writes an outcome to the transcript. Placeholders are numbered only here, so responses that
+// are not shown, such as retries, do not affect the numbering.
 func (r *runner) show(got outcome, request string) {
 	r.normal.exchange++
 	lines := []string{got.reason}

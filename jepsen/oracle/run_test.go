@@ -132,7 +132,7 @@ func (b *fakeBroker) respond(request kmsg.Request) kmsg.Response {
 	return response
 }
 
-func play(t *testing.T, source string) string {
+func runScript(t *testing.T, source string) string {
 	t.Helper()
 	script, err := Parse("test", source)
 	if err != nil {
@@ -146,7 +146,7 @@ func play(t *testing.T, source string) string {
 }
 
 func TestTranscriptFormat(t *testing.T) {
-	got := play(t, `
+	got := runScript(t, `
 # A remark.
 topic orders partitions=2
 sync
@@ -204,7 +204,7 @@ raw hex("ffff")
 
 // Statements that only wait write nothing to the transcript. The fake coordinators become available
 // one at a time.
-func TestWaitingLeavesNoTrace(t *testing.T) {
+func TestWaitingIsNotInTranscript(t *testing.T) {
 	script, err := Parse("test", "groups\npause 100\nsync")
 	if err != nil {
 		t.Fatal(err)
@@ -238,9 +238,9 @@ func TestNonCanonicalResponseIsMarked(t *testing.T) {
 	}
 }
 
-// TestPresenceKnowsTheVersions checks a few fields against the protocol specification, because kmsg
-// documents their versions only in comments.
-func TestPresenceKnowsTheVersions(t *testing.T) {
+// TestPresenceMatchesProtocolVersions checks a few fields against the protocol specification,
+// because kmsg documents their versions only in comments.
+func TestPresenceMatchesProtocolVersions(t *testing.T) {
 	for _, c := range []struct {
 		message message
 		version int16

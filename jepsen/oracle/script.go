@@ -27,9 +27,9 @@ func ClusterNames() []string { return names("cluster-") }
 // SecureNames returns the scripts for a single broker that also has SecureSettings.
 func SecureNames() []string { return names("secure-") }
 
-// names returns the scripts whose name, up to and including the first dash, equals class. The empty
-// class selects names without a dash.
-func names(class string) []string {
+// names returns the scripts with a name prefix such as "cluster-". The empty prefix selects names
+// without a dash.
+func names(prefix string) []string {
 	entries, err := fs.ReadDir(scriptFiles, "scripts")
 	if err != nil {
 		return nil // unreachable: the directory is embedded
@@ -37,7 +37,7 @@ func names(class string) []string {
 	var names []string
 	for _, entry := range entries {
 		name := strings.TrimSuffix(entry.Name(), ".txt")
-		if name[:strings.IndexByte(name, '-')+1] == class {
+		if name[:strings.IndexByte(name, '-')+1] == prefix {
 			names = append(names, name)
 		}
 	}

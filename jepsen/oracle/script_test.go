@@ -50,9 +50,8 @@ func TestScriptsCoverEveryAPIInEveryVersion(t *testing.T) {
 	}
 }
 
-// TestTranscriptsBelongToTheScripts finds scripts that changed after Kafka's transcript was
-// recorded.
-func TestTranscriptsBelongToTheScripts(t *testing.T) {
+// TestTranscriptsMatchScripts finds scripts that changed after Kafka's transcript was recorded.
+func TestTranscriptsMatchScripts(t *testing.T) {
 	total := 0
 	for _, script := range loadAll(t) {
 		recorded, err := Recorded(script.Name)

@@ -39,8 +39,8 @@ type Conn interface {
 	Close()
 }
 
-// LongestWaitMillis is the longest that a correct broker may take for a response that a script
-// waits for. Scripts request longer polls only where the broker must respond early.
+// LongestWaitMillis is the longest time that a correct broker may take to send a response that a
+// script waits for. Scripts request a longer wait only where the broker must respond early.
 const LongestWaitMillis = 5_000
 
 // ErrNoReply is returned by Conn.Receive if the broker neither responded nor closed the connection.

@@ -5,9 +5,9 @@ import (
 	"crypto/tls"
 )
 
-// AnonymousClient is like Client, for an ordinary client of the listener that the profile belongs
-// to. It never presents the listener's certificate. It also accepts a server that presents that
-// same certificate, because a listener need not have its own issuer in a trust store.
+// AnonymousClient is like Client, but for an ordinary client of the profile's own listener. The
+// client never presents the listener's certificate. It also accepts a server that presents that
+// certificate, because the listener's trust store need not contain the listener's own issuer.
 func (p *Profile) AnonymousClient(host string) *tls.Config {
 	client := p.Client(host)
 	client.Certificates = nil

@@ -19,8 +19,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// The JKS library parses the entries. Passwords are checked here, because the library requires one
-// and supports only ISO 8859-1.
+// The JKS library parses the entries. This file checks the passwords itself, because the library
+// requires a password and supports only ISO 8859-1.
 
 // jksKeyAlgorithm precedes each encrypted key. It is the OID 1.3.6.1.4.1.42.2.17.1.1 in DER.
 const jksKeyAlgorithm = "\x06\x0a\x2b\x06\x01\x04\x01\x2a\x02\x11\x01\x01"
@@ -49,7 +49,7 @@ func (k *keystore) parseJKS(data []byte) error {
 			chains = append(chains, chain...)
 		}
 	}
-	// chains first, so that a key gets its own
+	// Add the chains first, so that each key is matched with the certificate from its own entry.
 	for _, certificate := range slices.Concat(chains, trusted) {
 		if err := k.addCertificate(certificate.Content); err != nil {
 			return err

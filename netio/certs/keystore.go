@@ -160,8 +160,9 @@ func (k *keystore) parsePKCS12Keys(data []byte, cause error) error {
 	return nil
 }
 
-// addCertificate adds a DER certificate. In a trust store it skips a complete but unusable one,
-// such as one with an unsupported curve, so that the rest of the bundle still loads.
+// addCertificate adds a DER certificate. In a trust store it skips a certificate that is complete
+// but unusable, for example because of an unsupported curve, so that the rest of the bundle still
+// loads.
 func (k *keystore) addCertificate(der []byte) error {
 	certificate, err := x509.ParseCertificate(der)
 	if err == nil {

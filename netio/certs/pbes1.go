@@ -26,8 +26,8 @@ const (
 )
 
 // pbeParameters are the parameters of PBES1 (RFC 8018) and the PKCS#12 schemes (RFC 7292). For a
-// long time Apache Kafka supported only these for encrypted PEM keys, but the pkcs8 library
-// supports only PBES2.
+// long time Apache Kafka supported only these schemes for encrypted PEM keys. They are implemented
+// here because the pkcs8 library supports only PBES2.
 type pbeParameters struct {
 	Salt       []byte
 	Iterations int

@@ -65,8 +65,9 @@ func loadListener(settings config.TLS) (*Profile, error) {
 	return newListenerProfile(read)
 }
 
-// Server implements netio.TLS. Except on the controller listener, clients wait until Start. Before
-// the node has read its metadata, it may still trust a CA that was removed during its last run.
+// Server implements netio.TLS. Until Start it returns nil, which makes clients wait, except on the
+// controller listener. The reason is that a node that has not read its metadata yet may still trust
+// a CA that was removed during its last run.
 func (s *Store) Server(name string) (*tls.Config, error) {
 	l, err := s.find(name)
 	if err != nil || !l.controllers && !s.serving.Load() {

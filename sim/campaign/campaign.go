@@ -16,7 +16,7 @@ import (
 // Result is the outcome of a run.
 type Result struct {
 	Report *sim.Report
-	// Verdict covers the history and the run as a whole.
+	// Verdict combines the history checks with any other failure of the run.
 	Verdict check.Result
 	// Open explains why the run is undecided.
 	Open []string

@@ -49,7 +49,7 @@ func TestClusters(t *testing.T) {
 	if !suite.Long() {
 		return
 	}
-	// Without pacing both shares are about 25%.
+	// Without the harness's pacing of faults, both ratios are about 25%.
 	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
 		t.Errorf("want acknowledged writes in 33%% of the intervals and at 50%% of the faults: %+v", all)
 	}

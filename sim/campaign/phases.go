@@ -28,7 +28,8 @@ func (r *Run) execute() *Result {
 	r.drainClients()
 	r.runScenarios()
 	r.scanner.Scan()
-	// An idle broker would flush the records that the power loss is meant to lose.
+	// Skip the idle phase if the final power loss is meant to lose records, because an idle broker
+	// would flush them.
 	if !r.harness.Shape.MayLoseRecords() {
 		r.runIdleScenarios()
 	}
@@ -76,13 +77,14 @@ func (r *Run) drainClients() {
 	h := r.harness
 	h.RunHealed()
 	if h.Shape.MayLoseRecords() {
-		// Let the partitions recover and accept writes for the power loss to lose.
+		// Let the partitions recover and accept writes, so that the final power loss has unflushed
+		// records to lose.
 		h.World.RunFor(recoveryMax)
 	}
 	h.Stopping = true
 	h.Await("the clients finish", harness.StepTimeout, h.AllDone)
 	r.eachWorkload(harness.Workload.AfterHeal)
-	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 { // AwaitReplicas covers a cluster
+	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 { // in a cluster, runScenarios waits instead
 		h.World.RunFor(recoveryMax)
 	}
 	h.AwaitSlowDisks()

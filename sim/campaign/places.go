@@ -14,8 +14,8 @@ func Places() []disk.Place { return crashpoints.All() }
 type PlacesHit struct {
 	// Places counts all crash points, and Hit those with at least one crash.
 	Places, Hit int
-	// Moments counts the moments before, during and after each operation, and MomentsHit those with a
-	// crash.
+	// Each crash point has up to three moments: before, during and after the operation. Moments counts
+	// them all, and MomentsHit those with a crash.
 	Moments, MomentsHit int
 	// Never names the crash points that were not hit, and NeverAt the missed moments of the others.
 	Never, NeverAt []string

@@ -17,7 +17,7 @@ import (
 // the broker recovers.
 func TestEveryCrashPointCanBeHit(t *testing.T) {
 	suite.LongOnly(t)
-	// This many operations suffice for three crashes, which occur one at a time.
+	// A crash point that is reached this often must have been hit at all three moments.
 	const often = 12
 	s := shape.Draw(1, shape.Mixed)
 	for s.BackgroundFlush || s.BitRot || s.CleanerSettings == nil {

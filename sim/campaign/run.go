@@ -60,8 +60,8 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	return r, nil
 }
 
-// addClients adds all clients. Decisions are keyed by a client's position, so a different order
-// changes what every seed does.
+// addClients adds all clients. The simulator keys its random decisions by a client's index, so
+// reordering the clients changes the run of every seed.
 func (r *Run) addClients() {
 	h, s := r.harness, r.harness.Shape
 	h.AddActors(s.Admins, "admin", admin.New)

@@ -60,7 +60,7 @@ func runAll(t *testing.T, runs []seedRun, handle func(*campaign.Result)) {
 // about coverage.
 const quickRuns = 1
 
-// shortSeeds is how many seeds the long suite runs; long campaigns are commands.
+// shortSeeds is how many seeds the long suite runs. Longer campaigns run from the command line.
 const shortSeeds = 100
 
 // A short campaign passes and reaches the required coverage sites.

@@ -60,8 +60,8 @@ func enforced(r *harness.Run, verdict check.Verdict) (left check.Verdict) {
 	return left
 }
 
-// holdsDespiteLoss reports whether a check applies even after a legal loss. The checks of fetched
-// data do.
+// holdsDespiteLoss reports whether the named check applies even after permitted data loss. That is
+// true of the checks of fetched data.
 func holdsDespiteLoss(name string) bool {
 	switch name {
 	case "nothing-made-up", "fetch-contiguous", "committed-only", "bounds-in-order":

@@ -10,7 +10,8 @@ const (
 	// Transactions runs several transactional clients and few others. It excludes configurations that
 	// may lose acknowledged records, since outcomes could not be checked.
 	Transactions = shape.Transactions
-	// Model adds a model-checked client with transactions to those clients, on a single node.
+	// Model runs the clients of Transactions on a single node, and adds a transactional client whose
+	// responses are checked against a model.
 	Model = shape.Model
 	// Replication is for clusters: a producer, a consumer, and an admin that starts and cancels
 	// reassignments.

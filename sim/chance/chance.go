@@ -69,7 +69,7 @@ func (s *Stream) Between(low, high time.Duration) time.Duration {
 	return low + time.Duration(s.Below(uint64(high-low)+1))
 }
 
-// tailMax bounds the doublings of Tail, so that its mean exists.
+// tailMax bounds the number of doublings in Tail, which keeps the mean finite.
 const tailMax = 6
 
 // Tail returns a long-tailed duration, suitable for latencies. It is uniform below base*2^k with

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The first numbers are pinned: a change here changes what every seed means.
+// The generator's output must not change, because every seed would then produce a different run.
 func TestNumbersArePinned(t *testing.T) {
 	s := chance.New(42, "test")
 	got := [3]uint64{s.Uint64(), s.Uint64(), s.Uint64()}
@@ -25,7 +25,7 @@ func TestNumbersArePinned(t *testing.T) {
 	}
 }
 
-func TestStreamsDoNotDisturbEachOther(t *testing.T) {
+func TestStreamsAreIndependent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		a, b := chance.New(seed, "a"), chance.New(seed, "a")
@@ -40,7 +40,7 @@ func TestStreamsDoNotDisturbEachOther(t *testing.T) {
 	})
 }
 
-func TestRangesAreKept(t *testing.T) {
+func TestValuesAreInRange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := chance.New(rapid.Uint64().Draw(t, "seed"), "ranges")
 		n := rapid.Uint64Min(1).Draw(t, "n")
@@ -57,7 +57,7 @@ func TestRangesAreKept(t *testing.T) {
 	})
 }
 
-func TestChancesAreFair(t *testing.T) {
+func TestValuesAreUniform(t *testing.T) {
 	s := chance.New(7, "fair")
 	hits, buckets := 0, [10]int{}
 	for range 100000 {

@@ -20,8 +20,8 @@ const (
 	// metadataAgeMin is the minimum interval between metadata refreshes, since a partition may stay
 	// leaderless for long. Source: retry.backoff.ms of Kafka's clients.
 	metadataAgeMin = 100 * time.Millisecond
-	// metadataVersion is the first version with topic IDs in requests for all topics and without
-	// cluster authorized operations.
+	// metadataVersion is the Metadata version that the client sends. It has topic IDs and omits the
+	// cluster's authorized operations.
 	metadataVersion = 12
 )
 
@@ -38,7 +38,7 @@ type Client struct {
 	attempts int
 	brokers  []*broker
 	leaders  map[kafka.TopicPartition]kafka.BrokerID
-	// outdated is set if the metadata, fetched at refreshedAt, may be stale.
+	// outdated is set if the metadata may be stale. refreshedAt is the time of the last refresh.
 	outdated    bool
 	refreshedAt kafka.Instant
 }
@@ -136,7 +136,7 @@ func (c *Client) connect(t *task.Task, b *broker) *Conn {
 	return b.conn
 }
 
-// dial opens a connection that the client does not keep.
+// dial opens a new connection without caching it.
 func (c *Client) dial(t *task.Task, id kafka.BrokerID, address env.Address) *Conn {
 	dial, request := DialPatience, Patience
 	if c.options.Timeouts != nil && !c.options.healed() {
@@ -155,9 +155,9 @@ func (c *Client) dial(t *task.Task, id kafka.BrokerID, address env.Address) *Con
 // ensureMetadata refreshes the metadata if necessary. It returns false if the refresh fails.
 func (c *Client) ensureMetadata(t *task.Task) bool {
 	for _, b := range c.brokers {
-		if b.conn != nil && (b.conn.Err() != nil || b.conn.moved) {
+		if b.conn != nil && (b.conn.Err() != nil || b.conn.sawNotLeader) {
 			c.outdated = true
-			b.conn.moved = false
+			b.conn.sawNotLeader = false
 		}
 	}
 	if !c.outdated || c.refreshedAt > 0 && t.Now() < c.refreshedAt.Plus(metadataAgeMin) {

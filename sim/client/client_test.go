@@ -19,7 +19,7 @@ import (
 type cluster struct {
 	world *sim.World
 	nodes []*sim.Node
-	// leaders holds the leader of each partition. coordinator coordinates every group.
+	// leaders holds the leader of each partition. coordinator is the coordinator of every group.
 	leaders          []kafka.BrokerID
 	coordinator      kafka.BrokerID
 	metadataRequests int

@@ -31,8 +31,8 @@ type Options struct {
 	ClientID string
 	// Latin1 sends each Unreadable in the client's strings as invalid UTF-8.
 	Latin1 bool
-	// Healed reports whether all faults have ended. A connection opened after that is sound: the
-	// broker must respond on it. Nil means never.
+	// Healed reports whether all faults have ended. A connection opened after that is called sound:
+	// the broker must respond to every request on it. If Healed is nil, no connection is sound.
 	Healed func() bool
 	// LoginAt returns the credentials that Dial uses for an address. A nil function or result disables
 	// authentication.
@@ -46,8 +46,8 @@ type Options struct {
 	// Timeouts, if set, chooses the timeouts of each connection that a Client opens before the world
 	// has healed. They replace DialPatience and Patience.
 	Timeouts func() (dial, request time.Duration)
-	// Observe, if set, is called with every response and the time since the broker could start on its
-	// request: since it was sent, or since the previous response on the connection if that is later.
+	// Observe, if set, is called with every response and its latency. The latency is measured from
+	// when the request was sent, or from the previous response on the connection if that is later.
 	Observe func(call *Call, response kmsg.Response, latency time.Duration)
 }
 
@@ -70,14 +70,15 @@ type Conn struct {
 	correlation int32
 	// broker is the peer's ID if a Client has set it, or NoBroker.
 	broker kafka.BrokerID
-	// sound is set if the connection was opened after the world healed. An older one may be half-open.
+	// sound is set if the connection was opened after all faults ended. An older connection may be
+	// half-open.
 	sound bool
 	// timeout bounds the wait for a response until the world has healed.
 	timeout time.Duration
-	// waitingSince is when the oldest pending call became the oldest.
+	// waitingSince is when the first call in pending reached the front of the queue.
 	waitingSince kafka.Instant
-	// moved is set when a response contains NOT_LEADER_OR_FOLLOWER.
-	moved bool
+	// sawNotLeader is set when a response contains NOT_LEADER_OR_FOLLOWER.
+	sawNotLeader bool
 	// frame is the buffer for encoding requests.
 	frame []byte
 	// pending are the calls awaiting a response, oldest first.
@@ -89,8 +90,8 @@ type Conn struct {
 // Call is a request and its eventual response.
 type Call struct {
 	Request kmsg.Request
-	// Called and Returned are the stamps of the request and the response. Returned is 0 until the
-	// response arrives.
+	// Called and Returned are the sequence numbers (Options.Stamp) of the request and the response.
+	// Returned is 0 until the response arrives.
 	Called, Returned int64
 	correlation      int32
 	conn             *Conn
@@ -101,7 +102,7 @@ type Call struct {
 func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Conn, error) {
 	name := o.ClientID
 	if o.Latin1 {
-		name = strings.ReplaceAll(name, Unreadable, letters[0])
+		name = strings.ReplaceAll(name, Unreadable, invalidSequences[0])
 	}
 	c := &Conn{options: o, formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID(name)),
 		broker: kafka.NoBroker, timeout: Patience}
@@ -155,7 +156,7 @@ func (c *Conn) encode(r kmsg.Request, correlation int32) []byte {
 	if !c.options.Latin1 {
 		return c.formatter.AppendRequest(c.frame[:0], r, correlation)
 	}
-	letter := letters[int(correlation)%len(letters)]
+	letter := invalidSequences[int(correlation)%len(invalidSequences)]
 	replaceTexts(reflect.ValueOf(r), Unreadable, letter)
 	frame := c.formatter.AppendRequest(c.frame[:0], r, correlation)
 	replaceTexts(reflect.ValueOf(r), letter, Unreadable)
@@ -301,7 +302,7 @@ func (c *Conn) handleResponse(payload []byte) {
 	if throttle := ThrottleOf(response); throttle != 0 && c.options.Unthrottled {
 		c.options.complain("a client without a quota is throttled for %v", throttle)
 	}
-	c.moved = c.moved || moved(response)
+	c.sawNotLeader = c.sawNotLeader || hasNotLeaderError(response)
 	call.Returned = c.options.Stamp()
 	now := c.options.World.Loop.Now()
 	if c.options.Observe != nil {
@@ -311,7 +312,7 @@ func (c *Conn) handleResponse(payload []byte) {
 	call.future.Resolve(response, nil)
 }
 
-// ThrottleOf is the throttle time of a response.
+// ThrottleOf returns the throttle time of a response.
 func ThrottleOf(response kmsg.Response) time.Duration {
 	r, ok := response.(kmsg.ThrottleResponse)
 	if !ok {

@@ -10,10 +10,10 @@ import (
 // client sends invalid bytes in its place.
 const Unreadable = "\uFFFD"
 
-// letters are sequences that each decode to one Unreadable: a Latin-1 letter, a truncated sequence
-// and a surrogate. In a name, Unreadable must not be followed by a non-ASCII byte, which could
-// change the decoding.
-var letters = [...]string{"\xe9", "\xe2\x82", "\xed\xa0\x80"}
+// invalidSequences are byte sequences that each decode to one Unreadable: a Latin-1 letter, a
+// truncated sequence and a surrogate. In a name, Unreadable must not be followed by a non-ASCII
+// byte, which could change the decoding.
+var invalidSequences = [...]string{"\xe9", "\xe2\x82", "\xed\xa0\x80"}
 
 // replaceTexts replaces a substring in every string of a kmsg struct.
 func replaceTexts(value reflect.Value, old, with string) {

@@ -147,7 +147,8 @@ func writeValue(v []byte, o Origin, timestamp kafka.Timestamp, filling *chance.S
 	}
 }
 
-// fill writes random data, eight bytes at a time. It takes a good part of a campaign's CPU time.
+// fill writes random data, eight bytes at a time for speed. It accounts for much of a campaign's
+// CPU time.
 func fill(rest []byte, filling *chance.Stream) {
 	filling.Uint64() // skip the word that repeat would use
 	for ; len(rest) >= 8; rest = rest[8:] {

@@ -9,7 +9,7 @@
 //	}
 //
 // The directive applies to a whole block. It goes at the end of the opening line, or alone on the
-// preceding line. A directive without a gap is reported as stale. Blocks that start with
+// preceding line. A directive that covers no gap is reported as stale. Blocks that start with
 // assert.Unreachable are not counted, since reaching one fails the run.
 //
 // The package neither runs programs nor sets coverage targets.

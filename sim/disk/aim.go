@@ -8,8 +8,8 @@ import (
 	"odradek/sim/schedule"
 )
 
-// aim is a crash scheduled for the nth disk operation.
-type aim struct {
+// countedCrash is a crash scheduled for the nth disk operation.
+type countedCrash struct {
 	disk  *Disk
 	after kafka.Instant
 	count int
@@ -17,45 +17,46 @@ type aim struct {
 	crash func(in time.Duration)
 }
 
-// aimWindow is the longest delay from the first counted operation to the crash, even if the count
+// crashWindow is the longest delay from the first counted operation to the crash, even if the count
 // is never reached.
-const aimWindow = 5 * time.Millisecond
+const crashWindow = 5 * time.Millisecond
 
 // AimCrash calls crash at the count-th mutating operation after an instant: during the operation if
 // it takes time, and otherwise just before or after it. It replaces any earlier AimCrash.
 func (d *Disk) AimCrash(after kafka.Instant, count int, crash func(in time.Duration)) {
-	d.aim = &aim{disk: d, after: after, count: count, crash: crash}
+	d.countedCrash = &countedCrash{disk: d, after: after, count: count, crash: crash}
 }
 
 // Aimed reports whether a crash from AimCrash is pending.
-func (d *Disk) Aimed() bool { return d.aim != nil }
+func (d *Disk) Aimed() bool { return d.countedCrash != nil }
 
-// strike counts an operation for AimCrash. If the crash is immediate, it is counted in hits.
-func (d *Disk) strike(takes time.Duration, hits *uint64) {
-	a := d.aim
+// countOperation counts an operation towards the crash from AimCrash, and triggers the crash when
+// the count is reached. If the operation takes no time, the crash will increment *hits.
+func (d *Disk) countOperation(takes time.Duration, hits *uint64) {
+	a := d.countedCrash
 	if a == nil || d.scheduler.Now() < a.after {
 		return
 	}
 	if !a.begun {
 		a.begun = true
-		d.scheduler.After(aimWindow, schedule.Fault, a, nil, 0, 0)
+		d.scheduler.After(crashWindow, schedule.Fault, a, nil, 0, 0)
 	}
 	if a.count--; a.count > 0 {
 		return
 	}
-	d.aim = nil
+	d.countedCrash = nil
 	if takes > 0 {
 		takes = 1 + time.Duration(d.noise.Below(uint64(takes)))
 	} else {
-		d.struck = hits
+		d.crashCounter = hits
 	}
 	a.crash(takes)
 }
 
-// Act triggers the crash when aimWindow expires.
-func (a *aim) Act(*schedule.Event) {
-	if a.disk.aim == a {
-		a.disk.aim = nil
+// Act triggers the crash when crashWindow expires.
+func (a *countedCrash) Act(*schedule.Event) {
+	if a.disk.countedCrash == a {
+		a.disk.countedCrash = nil
 		a.crash(0)
 	}
 }
@@ -77,7 +78,7 @@ func (d *Disk) AimAt(place Place, moment Moment, crash func()) {
 }
 
 // DropAims cancels all pending crashes.
-func (d *Disk) DropAims() { d.aim, d.targets = nil, nil }
+func (d *Disk) DropAims() { d.countedCrash, d.targets = nil, nil }
 
 // take removes and returns the first crash scheduled for a place and moment, or nil.
 func (d *Disk) take(r *Reached, moment Moment) *target {
@@ -90,21 +91,21 @@ func (d *Disk) take(r *Reached, moment Moment) *target {
 	return nil
 }
 
-// strikeAt triggers the crash, if any, that is scheduled for this place and moment.
-func (d *Disk) strikeAt(r *Reached, moment Moment) (struck bool) {
+// crashAt triggers the crash, if any, that is scheduled for this place and moment.
+func (d *Disk) crashAt(r *Reached, moment Moment) (crashed bool) {
 	if len(d.targets) == 0 {
 		return false
 	}
 	t := d.take(r, moment)
 	if t != nil {
-		d.struck = &r.Crashes[moment]
+		d.crashCounter = &r.Crashes[moment]
 		t.crash()
 	}
 	return t != nil
 }
 
-// strikeAmid schedules a pending Amid crash within the operation that starts now.
-func (d *Disk) strikeAmid(r *Reached, takes time.Duration) {
+// crashDuring schedules a pending Amid crash within the operation that starts now.
+func (d *Disk) crashDuring(r *Reached, takes time.Duration) {
 	if len(d.targets) == 0 {
 		return
 	}
@@ -115,7 +116,8 @@ func (d *Disk) strikeAmid(r *Reached, takes time.Duration) {
 	}
 }
 
-// Act crashes during an operation. If another crash came first, it waits for the next operation.
+// Act crashes the node during the targeted operation. If another crash came first, the target stays
+// pending until the place is reached again.
 func (t *target) Act(*schedule.Event) {
 	if t.crashes != t.disk.crashes {
 		t.disk.targets = append(t.disk.targets, t)

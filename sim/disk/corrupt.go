@@ -1,7 +1,7 @@
 package disk
 
-// Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Unlike
-// with FlipBit, reads see the change at once. It returns false if the byte does not exist or the
+// Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Reads
+// see the change at once, unlike after FlipBit. It returns false if the byte does not exist or the
 // file is being synced.
 func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 	e, _, err := d.lookup(name)

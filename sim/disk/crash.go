@@ -72,8 +72,8 @@ func (d *Disk) lostFiles() []*inode {
 	return files
 }
 
-// fate decides which pages survive a power loss.
-type fate struct {
+// pageLoss decides which pages of a file survive a power loss.
+type pageLoss struct {
 	pick   chance.Stream
 	lossy  bool
 	mode   uint64
@@ -90,18 +90,18 @@ const (
 	loseSome
 	keepFirst
 	keepLast
-	fateModes
+	lossModes
 )
 
 // lose applies a power loss to a file's unsynced pages. Each version of a page is either lost or
 // persisted, in write order.
 func (d *Disk) lose(n *inode) {
-	var f fate
+	var f pageLoss
 	pages := uint64(len(n.dirtyPages))
 	var value uint64
 	if value, f.lossy = d.plan.Draw(fault.DiskLostPages, d.node); f.lossy {
 		f.pick = chance.New(value, "lost pages")
-		f.mode = f.pick.Below(fateModes)
+		f.mode = f.pick.Below(lossModes)
 		f.bound = f.pick.Below(pages + 1)
 		f.shrink = f.pick.Below(3)
 	}
@@ -131,7 +131,7 @@ func (d *Disk) lose(n *inode) {
 	}
 }
 
-func (f *fate) takeAll(n *inode, frozen []frozenPage) {
+func (f *pageLoss) takeAll(n *inode, frozen []frozenPage) {
 	for _, p := range frozen {
 		f.take(n, p)
 		n.disk.pages.drop(p.page)
@@ -139,7 +139,7 @@ func (f *fate) takeAll(n *inode, frozen []frozenPage) {
 }
 
 // take decides the outcome for one version of one page.
-func (f *fate) take(n *inode, p frozenPage) {
+func (f *pageLoss) take(n *inode, p frozenPage) {
 	old := n.platter[p.index]
 	f.index++
 	if f.tears && f.pick.OneIn(4) {
@@ -156,7 +156,7 @@ func (f *fate) take(n *inode, p frozenPage) {
 	n.disk.pages.drop(old)
 }
 
-func (f *fate) loses() bool {
+func (f *pageLoss) loses() bool {
 	switch f.mode {
 	case loseSome:
 		return f.pick.OneIn(2)
@@ -169,8 +169,8 @@ func (f *fate) loses() bool {
 }
 
 // settleSize chooses the file size after the power loss, between the durable size and the visible
-// one. It reports whether the visible size was lost.
-func (f *fate) settleSize(n *inode) (lost bool) {
+// size. It reports whether the result differs from the visible size.
+func (f *pageLoss) settleSize(n *inode) (lost bool) {
 	size := n.size
 	if f.lossy && n.durableSize != n.size {
 		low, high := min(n.size, n.durableSize), max(n.size, n.durableSize)
@@ -242,7 +242,7 @@ func (n *inode) restore() {
 func (d *Disk) loseChanges() {
 	value, lossy := d.plan.Draw(fault.DiskLostEntries, d.node)
 	pick := chance.New(value, "lost entries")
-	mode, bound := pick.Below(fateModes), int(pick.Below(uint64(len(d.changes)+1)))
+	mode, bound := pick.Below(lossModes), int(pick.Below(uint64(len(d.changes)+1)))
 	var gone []entry
 	for i, c := range d.changes {
 		loses := lossy && (mode == loseAll || mode == loseSome && pick.OneIn(2) ||
@@ -259,7 +259,7 @@ func (d *Disk) loseChanges() {
 	}
 }
 
-// settle records a fault as fired or void, and adds a fired one to the story.
+// settle records whether a planned fault took effect. If it did, settle adds it to the event log.
 func (d *Disk) settle(kind fault.Kind, fired bool, n *inode) {
 	d.plan.Settle(kind, fired)
 	if fired {

@@ -43,14 +43,14 @@ func (h *history) explain(content []byte) string {
 	}
 	for from := 0; from < len(content); from += sector {
 		part := content[from:min(len(content), from+sector)]
-		if !h.knows(from, part) {
+		if !h.hasSector(from, part) {
 			return fmt.Sprintf("the sector at %d was never written so", from)
 		}
 	}
 	return ""
 }
 
-func (h *history) knows(from int, part []byte) bool {
+func (h *history) hasSector(from int, part []byte) bool {
 	for _, v := range h.versions {
 		same := true
 		for i, b := range part {

@@ -64,7 +64,7 @@ func (c *change) apply() {
 }
 
 // synced records a sync of d and reports whether the change is now durable. A move between
-// directories needs both to be synced.
+// directories is durable only after both directories are synced.
 func (c *change) synced(d *directory) bool {
 	c.fromSynced = c.fromSynced || c.from == nil || c.from == d
 	c.toSynced = c.toSynced || c.to == nil || c.to == d

@@ -54,30 +54,30 @@ type Disk struct {
 	// simulate a full disk.
 	used     int64
 	squeezed int64
-	// lacked is when the reserve was last restored after being unavailable.
-	lacked kafka.Instant
+	// reserveRestoredAt is when the reserve last became available again.
+	reserveRestoredAt kafka.Instant
 	// descriptors is created on first use.
 	descriptors *Descriptors
 	inodes      inodes
 	// slowUntil is returned by SlowUntil.
 	slowUntil kafka.Instant
 
-	mounts       []*Mount
-	operations   []*operation
-	writeBehinds []*writeBehind
-	stallUntil   kafka.Instant
-	writeDelay   time.Duration
-	hang         *hang
-	aim          *aim
-	targets      []*target
-	failing      []failing
+	mounts        []*Mount
+	operations    []*operation
+	writeBehinds  []*writeBehind
+	stallUntil    kafka.Instant
+	writeDelay    time.Duration
+	hang          *hang
+	countedCrash  *countedCrash
+	targets       []*target
+	pendingErrors []pendingError
 	// broken and readable are set by Break.
 	broken, readable bool
-	// struck is the counter that the imminent crash increments; see countCrash.
-	struck  *uint64
-	crashes int
-	harm    Harm
-	kinds   []*fileKind
+	// crashCounter is the counter that the imminent crash increments; see countCrash.
+	crashCounter *uint64
+	crashes      int
+	harm         Harm
+	kinds        []*fileKind
 	// kindsByName caches kindOf.
 	kindsByName map[string]*fileKind
 	// FileKind, when set, classifies a path for Reached. The empty path is the log directory itself.
@@ -137,7 +137,9 @@ func (d *Disk) HasAside() bool {
 }
 
 // HadAside reports whether the reserve has been available continuously since an instant.
-func (d *Disk) HadAside(since kafka.Instant) bool { return d.HasAside() && d.lacked <= since }
+func (d *Disk) HadAside(since kafka.Instant) bool {
+	return d.HasAside() && d.reserveRestoredAt <= since
+}
 
 // Squeeze hides all but left bytes of the free space until Unsqueeze. The reserve remains.
 func (d *Disk) Squeeze(left int64) {
@@ -148,13 +150,14 @@ func (d *Disk) Squeeze(left int64) {
 // TakeAll hides all free space, including the reserve, until Unsqueeze.
 func (d *Disk) TakeAll() { d.squeezed = max(0, d.config.Total-d.used*pageSize) }
 
-// KeepFull is like TakeAll, and also takes all that is freed later, as a runaway program does.
+// KeepFull is like TakeAll, but also hides any space that is freed later, as if a runaway program
+// kept filling the disk.
 func (d *Disk) KeepFull() { d.squeezed = d.config.Total }
 
 // Unsqueeze restores the hidden space.
 func (d *Disk) Unsqueeze() {
 	if d.squeezed > 0 && !d.HasAside() {
-		d.lacked = d.scheduler.Now()
+		d.reserveRestoredAt = d.scheduler.Now()
 	}
 	d.squeezed = 0
 }
@@ -177,7 +180,7 @@ func (d *Disk) Resume() {
 }
 
 // DelayWrites adds a delay to each durable write and file sync, as a saturated device does. Zero
-// ends that.
+// removes the delay.
 func (d *Disk) DelayWrites(delay time.Duration) { d.writeDelay = delay }
 
 // Unclean reports whether a power loss now could lose anything.
@@ -228,7 +231,7 @@ func (d *Disk) eachFile(dir *directory, visit func(n *inode)) {
 	}
 }
 
-// alarm adds a fired fault to the story.
+// alarm adds a fault that took effect to the run's event log.
 func (d *Disk) alarm(kind fault.Kind, n *inode) {
 	note := trace.Note{At: d.scheduler.Now(), Who: d.name, Kind: kind.String()}
 	if n != nil {
@@ -249,12 +252,14 @@ type FlippedBit struct {
 	// Name is the file's name at that time.
 	Name     string
 	Position kafka.Position
-	// Through is the number of the file's last write-through if it wrote this byte, and otherwise 0.
+	// Through is the sequence number of the file's last write-through if that write covered this byte,
+	// and otherwise 0.
 	Through uint64
 }
 
-// LastThrough describes the last write-through to a file with the given name prefix. It returns its
-// number, or 0 if there was none, and the time from its completion to the next crash.
+// LastThrough describes the last write-through to a file with the given name prefix. It returns the
+// write's sequence number, or 0 if there was none, and the time from its completion to the next
+// crash, or to now if there has been no crash since.
 func (d *Disk) LastThrough(prefix string) (number uint64, before time.Duration) {
 	var last through
 	d.eachFile(d.root, func(n *inode) {

@@ -19,8 +19,8 @@ import (
 // seedsMax is the number of seeds tried by a case with a random outcome.
 const seedsMax = 60
 
-// lab is a world with one node whose program does nothing by itself.
-type lab struct {
+// fixture is a world with one node whose program does nothing by itself.
+type fixture struct {
 	t     *testing.T
 	world *sim.World
 	node  *sim.Node
@@ -30,16 +30,16 @@ type lab struct {
 type body func(t *task.Task, d env.Disk)
 
 // always returns a lab in which the given faults fire at every opportunity.
-func always(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
+func always(t *testing.T, seed uint64, kinds ...fault.Kind) *fixture {
 	w := sim.New(sim.Config{Seed: seed, Faults: fault.Set(0).With(kinds...), Intensity: 1_000_000})
-	l := &lab{t: t, world: w, node: w.AddNode("node", 1, func(*env.World) {})}
+	l := &fixture{t: t, world: w, node: w.AddNode("node", 1, func(*env.World) {})}
 	l.node.KeepDown()
 	w.RunFor(time.Millisecond)
 	return l
 }
 
 // start begins a body without waiting for it.
-func (l *lab) start(b body) (done *bool) {
+func (l *fixture) start(b body) (done *bool) {
 	l.t.Helper()
 	done = new(bool)
 	if !l.node.Up() {
@@ -53,7 +53,7 @@ func (l *lab) start(b body) (done *bool) {
 }
 
 // do runs a body to completion.
-func (l *lab) do(b body) {
+func (l *fixture) do(b body) {
 	l.t.Helper()
 	done := l.start(b)
 	l.world.RunWhile(l.world.Now().Plus(time.Hour), func() bool { return !*done })
@@ -65,7 +65,7 @@ func (l *lab) do(b body) {
 	}
 }
 
-func (l *lab) end() {
+func (l *fixture) end() {
 	l.t.Helper()
 	if r := l.world.Close(); r.Failure != nil {
 		l.t.Fatalf("%s", r)
@@ -193,7 +193,7 @@ func outcome(t *testing.T, p []byte) string {
 	return "holes"
 }
 
-func TestOverwrittenPagesComeBackOld(t *testing.T) {
+func TestPowerLossRevertsOverwrittenPages(t *testing.T) {
 	old := 0
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, fault.DiskLostPages)
@@ -254,7 +254,7 @@ func TestFailedSyncDropsItsPages(t *testing.T) {
 		must(err)
 		must(d.SyncDir(t, ""))
 		must(f.Preallocate(4096))
-		must(f.Sync(t)) // no page is dirty: nothing to fail
+		must(f.Sync(t)) // no page is dirty, so this sync cannot fail
 		must(f.WriteAt([]byte("lost"), 0))
 		if err := f.Sync(t); !errors.Is(err, env.ErrIO) {
 			l.t.Errorf("sync: %v", err)
@@ -345,7 +345,7 @@ func TestEntriesNeedADirectorySync(t *testing.T) {
 	}
 }
 
-func TestSyncedEntriesStay(t *testing.T) {
+func TestSyncedEntriesSurvivePowerLoss(t *testing.T) {
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, losses...)
 		l.do(func(t *task.Task, d env.Disk) {

@@ -19,7 +19,7 @@ type file struct {
 	reportedFailures uint32
 	place            int // index in mount.files
 	closed           bool
-	// holds counts the handle and the pins.
+	// holds counts the references to the file's descriptor: one for the open handle and one per pin.
 	holds int
 }
 
@@ -60,12 +60,12 @@ func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
 // wrote triggers a crash scheduled for just after a write.
 func (f *file) wrote(err error) {
 	if err == nil && !f.mount.lane.Gone() {
-		f.mount.disk.strikeAt(&f.node.kind.places[Write], After)
+		f.mount.disk.crashAt(&f.node.kind.places[Write], After)
 	}
 }
 
-// mayWrite triggers any crash scheduled for this write, so that it falls between this write and the
-// previous one.
+// mayWrite fails if the file is closed. Otherwise it counts the write and triggers any crash
+// scheduled for just before it.
 func (f *file) mayWrite() error {
 	if f.closed {
 		return env.ErrClosed
@@ -76,8 +76,8 @@ func (f *file) mayWrite() error {
 	}
 	place.Times++
 	m.trace(Write, f.name)
-	m.disk.strike(0, &place.Crashes[Before])
-	m.begins(place)
+	m.disk.countOperation(0, &place.Crashes[Before])
+	m.begin(place)
 	return nil
 }
 
@@ -104,11 +104,11 @@ func (f *file) write(p []byte, position int64) error {
 	if v, fails := m.disk.plan.Draw(fault.DiskWriteError, m.disk.node); fails {
 		m.disk.plan.Fired(fault.DiskWriteError)
 		m.disk.alarm(fault.DiskWriteError, f.node)
-		_, _ = f.node.write(p[:v%uint64(len(p)+1)], position) // the rest is lost anyway
+		_, _ = f.node.write(p[:v%uint64(len(p)+1)], position) // the write fails regardless of this error
 		f.size = f.node.size
 		return m.disk.injectedError()
 	}
-	if m.disk.strikeAt(&f.node.kind.places[Write], Amid) {
+	if m.disk.crashAt(&f.node.kind.places[Write], Amid) {
 		p = p[:m.disk.noise.Below(uint64(len(p)))]
 	}
 	_, err := f.node.write(p, position)
@@ -194,7 +194,7 @@ func (f *file) readFault(first, end int) error {
 	return nil
 }
 
-// ReadNow is ReadAt for bytes in memory.
+// ReadNow is like ReadAt, but fails with env.ErrCold instead of waiting for the device.
 func (f *file) ReadNow(p []byte, position kafka.Position) (int, error) {
 	if f.closed {
 		return 0, env.ErrClosed
@@ -225,7 +225,7 @@ func (f *file) Sync(t *task.Task) error {
 	}
 	m, n := f.mount, f.node
 	place := &n.kind.places[Sync]
-	if !m.begins(place) {
+	if !m.begin(place) {
 		m.hang(t)
 	}
 	m.trace(Sync, f.name)
@@ -254,7 +254,7 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 		"a write-through is block-aligned")
 	assert.That(int64(position)+int64(len(p)) <= n.size, "a write-through lies within the file")
 	place := &n.kind.places[WriteThrough]
-	if !m.begins(place) {
+	if !m.begin(place) {
 		m.hang(t)
 	}
 	if len(p) == 0 {
@@ -281,14 +281,14 @@ func (f *file) Preallocate(size int64) error {
 	}
 	f.size = max(f.size, size)
 	place := &f.node.kind.places[Preallocate]
-	if !f.mount.begins(place) {
+	if !f.mount.begin(place) {
 		return nil
 	}
 	if err := f.node.preallocate(size); err != nil {
 		f.size = f.node.size
 		return err
 	}
-	f.mount.changes(place, f.name)
+	f.mount.didChange(place, f.name)
 	return nil
 }
 
@@ -299,7 +299,7 @@ func (f *file) Reserve(position kafka.Position, length int64) error {
 	}
 	assert.That(int64(position) <= f.size, "a reservation starts at or before the end of the file")
 	place := &f.node.kind.places[Reserve]
-	if !f.mount.begins(place) {
+	if !f.mount.begin(place) {
 		return nil
 	}
 	if err := f.node.reserve(int64(position) + length); err != nil {
@@ -307,13 +307,13 @@ func (f *file) Reserve(position kafka.Position, length int64) error {
 	}
 	place.Times++
 	f.mount.trace(Reserve, f.name)
-	f.mount.disk.strikeAt(place, After)
+	f.mount.disk.crashAt(place, After)
 	return nil
 }
 
 // StartWriteback starts writing a range to the device.
 func (f *file) StartWriteback(position kafka.Position, length int64) {
-	if f.closed || !f.mount.begins(&f.node.kind.places[StartWriteback]) {
+	if f.closed || !f.mount.begin(&f.node.kind.places[StartWriteback]) {
 		return
 	}
 	if first, end := f.node.span(int64(position), length); first < end {
@@ -331,15 +331,15 @@ func (f *file) Truncate(size int64) error {
 	}
 	f.size = size
 	place := &f.node.kind.places[Truncate]
-	if !f.mount.begins(place) {
+	if !f.mount.begin(place) {
 		return nil
 	}
 	f.node.truncate(size)
-	f.mount.changes(place, f.name)
+	f.mount.didChange(place, f.name)
 	return nil
 }
 
-// Pin keeps the content through Close and Remove.
+// Pin keeps the file's contents readable after Close and Remove, until Unpin.
 func (f *file) Pin() {
 	f.hold(1)
 	f.node.pins++
@@ -349,7 +349,7 @@ func (f *file) Pin() {
 // Unpin undoes a Pin.
 func (f *file) Unpin() {
 	if f.mount.lane.Gone() {
-		return // see closeAll
+		return // closeAll releases the pins of a crashed process
 	}
 	pinned := f.mount.pinned
 	at := slices.Index(pinned, f.node)

@@ -12,7 +12,7 @@ const abandonAfter = 5 * time.Millisecond
 // hang is the state of a file system that does not respond.
 type hang struct {
 	pick chance.Stream
-	// spared is the number of calls that still return.
+	// spared is the number of further calls that complete normally before calls start to hang.
 	spared uint64
 	device bool
 	calls  []*hungCall
@@ -21,13 +21,13 @@ type hang struct {
 // hungCall is an abandoned call.
 type hungCall struct {
 	mount *Mount
-	// call is nil if it took effect before it hung.
+	// call is nil if the call has already taken effect. returned runs when the call completes.
 	call, returned func()
 }
 
-// Hang blocks the calls that take no task, after letting the first spared of them through, until
-// Thaw or the end of the process. In half of the cases the device stalls, too. It affects only the
-// calls made through Mount.Run.
+// Hang makes synchronous disk calls hang until Thaw or the end of the process. It affects only
+// calls made through Mount.Run, and the first spared calls still complete normally. Half of the
+// time the device stalls too.
 func (d *Disk) Hang(value, spared uint64) {
 	if d.hang != nil {
 		return

@@ -29,7 +29,7 @@ const (
 type inode struct {
 	disk   *Disk
 	number uint64
-	// label is the file's latest name, for the story. kind is derived from it.
+	// label is the file's latest name, for the event log. kind is derived from it.
 	label string
 	kind  *fileKind
 
@@ -54,7 +54,7 @@ type inode struct {
 	lastWrite kafka.Instant
 	// lastThrough is the last successful write-through.
 	lastThrough through
-	// syncs counts the operations that hold frozen pages of the file.
+	// syncs counts the in-flight operations that hold a snapshot of the file's pages; see freeze.
 	syncs   int
 	unclean bool
 	freed   bool

@@ -81,12 +81,13 @@ const (
 // inodes counts the remaining inodes while a limit is in effect.
 type inodes struct {
 	limited, out bool
-	// aside is refilled up to asideMax before free grows.
+	// free counts the ordinary inodes and aside the reserved ones. A released inode refills the
+	// reserve first, up to asideMax.
 	free, aside, asideMax int
 }
 
 // LimitInodes sets the numbers of free and reserved inodes, until UnlimitInodes or Heal. The disk
-// is out of inodes once a call has needed the reserve, or at once if noticed is set.
+// reports OutOfInodes once a call has needed a reserved inode, or immediately if noticed is set.
 func (d *Disk) LimitInodes(free, aside int, noticed bool) {
 	d.UnlimitInodes()
 	d.inodes = inodes{limited: true, out: noticed, free: free, aside: aside, asideMax: aside}
@@ -95,7 +96,7 @@ func (d *Disk) LimitInodes(free, aside int, noticed bool) {
 // UnlimitInodes undoes LimitInodes.
 func (d *Disk) UnlimitInodes() {
 	if d.inodes.lackReserve() {
-		d.lacked = d.scheduler.Now()
+		d.reserveRestoredAt = d.scheduler.Now()
 	}
 	d.inodes = inodes{}
 }

@@ -20,7 +20,7 @@ type Mount struct {
 	// descriptors counts the files that are open or pinned, and segments the log files among them.
 	descriptors, segments int
 	spare                 []*operation
-	// never blocks the tasks of a crashed program.
+	// never is a signal that is never notified. The tasks of a crashed program wait on it.
 	never task.Signal
 }
 
@@ -67,27 +67,27 @@ func (m *Mount) hang(t *task.Task) {
 	}
 }
 
-// begins triggers a crash scheduled for just before an operation. It returns false if the program
+// begin triggers a crash scheduled for just before an operation. It returns false if the program
 // has crashed.
-func (m *Mount) begins(place *Reached) bool {
+func (m *Mount) begin(place *Reached) bool {
 	if m.lane.Gone() {
 		return false
 	}
-	m.disk.strikeAt(place, Before)
+	m.disk.crashAt(place, Before)
 	return !m.lane.Gone()
 }
 
-// changes records a completed mutation in the trace, and triggers any crash scheduled for it.
-func (m *Mount) changes(place *Reached, name string) {
+// didChange records a completed mutation in the trace, and triggers any crash scheduled for it.
+func (m *Mount) didChange(place *Reached, name string) {
 	if m.lane.Gone() {
 		return
 	}
 	place.Times++
 	m.trace(place.Verb, name)
 	m.record(place.Verb.String(), name)
-	m.disk.strike(0, &place.Crashes[After])
+	m.disk.countOperation(0, &place.Crashes[After])
 	if !m.lane.Gone() {
-		m.disk.strikeAt(place, After)
+		m.disk.crashAt(place, After)
 	}
 }
 
@@ -97,7 +97,7 @@ func (m *Mount) injectError(verb Verb, name string) error {
 	if m.lane.Gone() {
 		return nil
 	}
-	if len(d.failing) > 0 || d.broken {
+	if len(d.pendingErrors) > 0 || d.broken {
 		if _, err := d.failsNow(verb, d.kindOf(name), name); err != nil {
 			return err
 		}
@@ -111,11 +111,11 @@ func (m *Mount) injectError(verb Verb, name string) error {
 	return d.injectedError()
 }
 
-func (m *Mount) trace(what Verb, name string) {
+func (m *Mount) trace(verb Verb, name string) {
 	tr := m.disk.scheduler.Trace
-	tr.Text(what.String())
+	tr.Text(verb.String())
 	if tr.Watching() {
-		tr.Say("%s: %s %s", m.lane.Name, what, name)
+		tr.Say("%s: %s %s", m.lane.Name, verb, name)
 	}
 }
 
@@ -142,10 +142,10 @@ func (m *Mount) Create(name string) (env.File, error) {
 	}
 	m.disk.numbers++
 	n := &inode{disk: m.disk, number: m.disk.numbers, label: name, kind: m.disk.kindOf(name)}
-	if m.begins(&n.kind.places[Create]) {
+	if m.begin(&n.kind.places[Create]) {
 		m.disk.link(dir, entry{name: last, file: n})
 	}
-	m.changes(&n.kind.places[Create], name)
+	m.didChange(&n.kind.places[Create], name)
 	return m.handle(n, name), nil
 }
 
@@ -173,13 +173,13 @@ func (m *Mount) Rename(from, to string) error {
 		return err
 	}
 	place := &m.disk.kindOf(to).places[Rename]
-	if !m.begins(place) {
+	if !m.begin(place) {
 		return nil
 	}
 	if err := m.disk.rename(from, to); err != nil {
 		return err
 	}
-	m.changes(place, to)
+	m.didChange(place, to)
 	return nil
 }
 
@@ -196,12 +196,12 @@ func (m *Mount) Remove(name string) error {
 		return err
 	}
 	place := &m.disk.kindOf(name).places[Remove]
-	if !m.begins(place) {
+	if !m.begin(place) {
 		return nil
 	}
 	i, _ := find(dir.visible, e.name)
 	m.disk.unlink(dir, i)
-	m.changes(place, name)
+	m.didChange(place, name)
 	return nil
 }
 
@@ -224,11 +224,11 @@ func (m *Mount) MakeDir(name string) error {
 		return err
 	}
 	place := &m.disk.kindOf(name).places[MakeDir]
-	if !m.begins(place) {
+	if !m.begin(place) {
 		return nil
 	}
 	m.disk.link(dir, entry{name: last, dir: &directory{}})
-	m.changes(place, name)
+	m.didChange(place, name)
 	return nil
 }
 
@@ -257,7 +257,7 @@ func (m *Mount) List(name string) ([]env.Entry, error) {
 // SyncDir makes a directory's entries durable.
 func (m *Mount) SyncDir(t *task.Task, name string) error {
 	place := &m.disk.kindOf(name).places[SyncDir]
-	if !m.begins(place) {
+	if !m.begin(place) {
 		m.hang(t)
 	}
 	dir, err := m.disk.directoryNamed(name)

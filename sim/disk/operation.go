@@ -39,7 +39,7 @@ type operation struct {
 	end      int
 
 	fails    error
-	failure  uint64 // the decision's value
+	failure  uint64 // the value of the fault decision, if fails is set
 	finished bool
 	signal   task.Signal
 }
@@ -77,8 +77,8 @@ func (m *Mount) start(o *operation, at kafka.Instant) {
 	if o.place != nil {
 		takes := at.Since(d.scheduler.Now())
 		o.place.Times++
-		d.strike(takes, nil)
-		d.strikeAmid(o.place, takes)
+		d.countOperation(takes, nil)
+		d.crashDuring(o.place, takes)
 	}
 }
 
@@ -119,7 +119,7 @@ func (o *operation) Act(*schedule.Event) {
 	d := o.mount.disk
 	i := slices.Index(d.operations, o)
 	if i < 0 {
-		return // a crash settled it
+		return // a crash has already resolved the operation
 	}
 	d.operations = slices.Delete(d.operations, i, i+1)
 	switch o.action {
@@ -135,7 +135,7 @@ func (o *operation) Act(*schedule.Event) {
 		o.file.warm(o.first, min(o.end, len(o.file.flags)))
 	}
 	if o.place != nil && o.fails == nil && !o.mount.lane.Gone() {
-		d.strikeAt(o.place, After)
+		d.crashAt(o.place, After)
 	}
 	o.mount.lane.Post(o)
 }

@@ -51,8 +51,8 @@ type Place struct {
 	File string
 }
 
-// String returns the place's name. It omits "directory" from the verb, because the kind already
-// includes it.
+// String returns the place's name. It omits "directory" from the verb, because the file kind
+// already includes that word.
 func (p Place) String() string {
 	return strings.TrimSuffix(p.Verb.String(), " directory") + " " + p.File
 }
@@ -154,9 +154,9 @@ func Merge(lists ...[]Reached) []Reached {
 // countCrash counts a crash at the targeted place and at the places of all in-flight operations.
 func (d *Disk) countCrash() {
 	d.crashes++
-	if d.struck != nil {
-		*d.struck++
-		d.struck = nil
+	if d.crashCounter != nil {
+		*d.crashCounter++
+		d.crashCounter = nil
 	}
 	for _, o := range d.operations {
 		if o.place != nil {

@@ -9,8 +9,8 @@ const slabPages = 15
 // slab is uninitialised memory for pages. A page is always written before it is read.
 type slab [slabPages]page
 
-// spareSlabs holds the slabs of closed disks. A campaign creates disks in quick succession, and for
-// most pages allocation would cost more than their use.
+// spareSlabs holds the slabs of closed disks for reuse. A campaign creates disks in quick
+// succession, and allocating their pages would usually cost more than using them.
 var spareSlabs struct {
 	sync.Mutex
 	list []*slab
@@ -35,7 +35,7 @@ func takeSlab() *slab {
 func (d *Disk) Close() {
 	spareSlabs.Lock()
 	defer spareSlabs.Unlock()
-	room := spareSlabsMax - len(spareSlabs.list)
-	spareSlabs.list = append(spareSlabs.list, d.pages.slabs[:min(room, len(d.pages.slabs))]...)
+	capacity := spareSlabsMax - len(spareSlabs.list)
+	spareSlabs.list = append(spareSlabs.list, d.pages.slabs[:min(capacity, len(d.pages.slabs))]...)
 	d.pages, d.root, d.changes, d.unclean = pagePool{}, &directory{}, nil, nil
 }

@@ -21,7 +21,7 @@ func (n *inode) freeze(into []frozenPage) []frozenPage {
 	return into
 }
 
-// settle puts frozen pages on the platter.
+// settle writes a snapshot from freeze to the platter.
 func (n *inode) settle(frozen []frozenPage) {
 	for _, f := range frozen {
 		n.disk.pages.drop(n.platter[f.index])
@@ -30,7 +30,7 @@ func (n *inode) settle(frozen []frozenPage) {
 	n.syncs--
 }
 
-// discard drops frozen pages after a failed write. The cache still shows them, as clean.
+// discard drops a snapshot after a failed write. Its pages stay in the cache, marked clean.
 func (n *inode) discard(frozen []frozenPage) {
 	for _, f := range frozen {
 		if n.flags[f.index]&dirty == 0 {
@@ -115,13 +115,13 @@ func (n *inode) startWriteback(first, end int, lane *schedule.Lane) {
 	ends := n.writesUntil(d.latency(d.config.Sync, len(w.frozen)))
 	d.scheduler.At(ends, schedule.WriteBehind, w, lane, n.number, uint64(first))
 	place.Times++
-	d.strikeAmid(place, ends.Since(d.scheduler.Now()))
+	d.crashDuring(place, ends.Since(d.scheduler.Now()))
 }
 
 // Act completes the write-behind.
 func (w *writeBehind) Act(*schedule.Event) {
 	if !w.file.disk.removeWriteBehind(w) {
-		return // a crash settled it
+		return // a crash has already resolved the write
 	}
 	if w.fails {
 		w.file.discard(w.frozen)
@@ -129,7 +129,7 @@ func (w *writeBehind) Act(*schedule.Event) {
 		return
 	}
 	w.file.settle(w.frozen)
-	w.file.disk.strikeAt(&w.file.kind.places[StartWriteback], After)
+	w.file.disk.crashAt(&w.file.kind.places[StartWriteback], After)
 }
 
 func (d *Disk) removeWriteBehind(w *writeBehind) bool {
@@ -176,8 +176,8 @@ func (n *inode) through(i int, block []byte) {
 	n.durableSize = max(n.durableSize, min(n.size, int64(i+1)*pageSize))
 }
 
-// tear writes some of a write-through's blocks: value picks none, all, a
-// prefix, or any.
+// tear writes a subset of a write-through's blocks. value selects none, all, a prefix or a random
+// subset.
 func (o *operation) tear(value uint64) {
 	pick := chance.New(value, "tear")
 	blocks := len(o.data) / pageSize

@@ -23,8 +23,8 @@ type Decision struct {
 	At kafka.Instant
 }
 
-// place uniquely identifies a decision.
-type place struct {
+// decisionKey uniquely identifies a decision.
+type decisionKey struct {
 	kind Kind
 	node int
 	nth  uint32

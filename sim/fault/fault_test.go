@@ -68,7 +68,7 @@ func TestDecisionsAreIndependent(t *testing.T) {
 	})
 }
 
-func TestChancesAreKept(t *testing.T) {
+func TestDrawFollowsProbability(t *testing.T) {
 	p, _ := plan(fault.Config{Seed: 1, Allowed: fault.Everything()})
 	hits := 0
 	for range 100_000 {

@@ -66,7 +66,7 @@ type Moment uint8
 const (
 	// Called kinds are drawn at each call that they can affect.
 	Called Moment = iota
-	// Scheduled kinds are drawn periodically by the nemesis.
+	// Scheduled kinds are drawn periodically, after sim.World.Unleash.
 	Scheduled
 	// Crashing kinds are drawn when a node crashes or restarts, to decide the effects.
 	Crashing
@@ -74,7 +74,7 @@ const (
 
 // Entry describes a kind.
 type Entry struct {
-	// Name identifies the kind in decision lists, stories and flags.
+	// Name identifies the kind in decision lists, event logs and flags.
 	Name string
 	// Doc describes the fault in one sentence.
 	Doc string
@@ -88,8 +88,8 @@ type Entry struct {
 // Describe returns the catalogue entry for k.
 func (k Kind) Describe() Entry { return catalogue[k] }
 
-// Seldom reports whether k is among the kinds that swarm testing enables together, for one seed in
-// seldomOneIn.
+// Seldom reports whether swarm testing enables k for only one seed in seldomOneIn. All such kinds
+// are enabled together.
 func (k Kind) Seldom() bool {
 	return k == NodeCrashAtPlace || k == NodeTerminate || k == NodeOutage || k == DiskStartError ||
 		k == DiskErrorAtPlace

@@ -38,10 +38,10 @@ type Plan struct {
 	seed    uint64
 	chances [Kinds]uint32
 	draws   [][Kinds]uint32 // indexed by node+1
-	// replay, when not nil, holds the decisions to make; replayed are their kinds.
-	replay    map[place]uint64
+	// replay, if not nil, holds the decisions to replay. replayed is the set of their kinds.
+	replay    map[decisionKey]uint64
 	replayed  Set
-	byTime    map[place][]Decision // nth is always 0
+	byTime    map[decisionKey][]Decision // the keys have nth set to 0
 	clock     func() kafka.Instant
 	made      []Decision
 	ledger    [Kinds]Tally
@@ -94,22 +94,22 @@ func New(c Config) *Plan {
 
 // load indexes the decisions to replay.
 func (p *Plan) load(list []Decision, byTime bool) {
-	p.replay = make(map[place]uint64, len(list))
-	p.byTime = map[place][]Decision{}
+	p.replay = make(map[decisionKey]uint64, len(list))
+	p.byTime = map[decisionKey][]Decision{}
 	list = slices.Clone(list)
 	order.SortStable(list, func(a, b Decision) int { return cmp.Compare(a.At, b.At) })
 	for _, d := range list {
 		p.replayed = p.replayed.With(d.Kind)
 		if byTime {
-			key := place{kind: d.Kind, node: d.Node}
+			key := decisionKey{kind: d.Kind, node: d.Node}
 			p.byTime[key] = append(p.byTime[key], d)
 		} else {
-			p.replay[place{d.Kind, d.Node, d.Nth}] = d.Value
+			p.replay[decisionKey{d.Kind, d.Node, d.Nth}] = d.Value
 		}
 	}
 }
 
-// vary scales a chance by 1/4, 1/2, 1, 2 or 4.
+// vary scales a probability by 1/4, 1/2, 1, 2 or 4.
 func vary(millionths uint32, step uint64) uint32 {
 	return max(1, min(million, millionths<<step>>2))
 }
@@ -121,8 +121,9 @@ func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || p.replayed.Has(k) }
 // unaffected.
 func (p *Plan) Calm() { p.calm, p.suspended = true, 0 }
 
-// Suspend stops the plan from choosing these kinds until the next call, or Calm. A replay ignores
-// it: its list already lacks the suspended faults, and shrinking must not suppress the others.
+// Suspend disables the given kinds until the next call to Suspend or Calm. It has no effect on a
+// replay: the decision list already omits the suspended faults, and a fault that moves during
+// shrinking must not be suppressed.
 func (p *Plan) Suspend(kinds Set) { p.suspended = kinds }
 
 // During calls fn with faults temporarily enabled, even after Calm.
@@ -180,7 +181,7 @@ func (p *Plan) decide(d Decision) uint64 {
 }
 
 func (p *Plan) replayedValue(d Decision) uint64 {
-	key := place{kind: d.Kind, node: d.Node}
+	key := decisionKey{kind: d.Kind, node: d.Node}
 	if list := p.byTime[key]; len(list) > 0 && list[0].At <= d.At.Plus(slack(d.Kind)) {
 		p.byTime[key] = list[1:]
 		return list[0].Value
@@ -189,8 +190,8 @@ func (p *Plan) replayedValue(d Decision) uint64 {
 	return p.replay[key]
 }
 
-// slack returns how early a replay by time may apply a decision. The effects of a crash must follow
-// the crash, which may have moved.
+// slack returns how much earlier than its recorded time a decision may be applied in a replay by
+// time. Decisions about the effects of a crash need slack, because the crash itself may have moved.
 func slack(k Kind) time.Duration {
 	if catalogue[k].Moment == Crashing {
 		return 10 * time.Second
@@ -198,7 +199,7 @@ func slack(k Kind) time.Duration {
 	return 0
 }
 
-// Made returns the decisions so far, which replay this run.
+// Made returns the decisions made so far. Passing them as Config.Replay reproduces the run.
 func (p *Plan) Made() []Decision { return p.made }
 
 // Tally counts the outcomes of a kind's decisions.

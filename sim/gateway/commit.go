@@ -71,7 +71,8 @@ func (p *producer) commit(g gateway.Generation, offsets []gateway.Offset,
 	return p.commitTransaction(deadline)
 }
 
-// conclude retries the final request of a commit. Only a rejected first attempt proves failure.
+// conclude retries the final request of a commit. An error is a definite failure only if the first
+// attempt was rejected. Otherwise the outcome is unknown.
 func (p *producer) conclude(deadline kafka.Instant, request func() error) gateway.CommitResult {
 	attempts := 0
 	err := retry(p.task, deadline, func() error {
@@ -97,7 +98,7 @@ func (p *producer) commitTransaction(deadline kafka.Instant) gateway.CommitResul
 	}
 	first := new(task.Future[struct{}])
 	p.task.Loop().Spawn("EndTxn", func(t *task.Task) { first.Resolve(struct{}{}, p.endTxn(t, true)) })
-	p.task.Sleep(time.Microsecond) // lets the request leave
+	p.task.Sleep(time.Microsecond) // lets the spawned task send the request
 	if p.reach(DuringEndTxn) != nil {
 		return unknown
 	}
@@ -177,6 +178,7 @@ func (p *producer) Close() {
 	p.err = errClosed
 	if p.inTransaction {
 		p.inTransaction = false
-		_ = p.endTxn(p.task, false) // otherwise a successor or the timeout aborts it
+		// if this fails, the next producer or the transaction timeout aborts it
+		_ = p.endTxn(p.task, false)
 	}
 }

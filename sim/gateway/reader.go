@@ -11,7 +11,7 @@ import (
 
 const (
 	fetchBytesDefault = 1 << 20
-	// pollCost is the least duration of a Poll, so that a busy loop advances simulated time.
+	// pollCost is the minimum duration of a Poll, so that a busy loop advances simulated time.
 	pollCost = time.Millisecond
 )
 
@@ -20,11 +20,12 @@ type reader struct {
 	*Gateway
 	config  gateway.ReaderConfig
 	cursors []*cursor // sorted by partition
-	// busy marks the brokers with a fetch in flight. The empty address is the leader lookup.
+	// busy marks the brokers with a fetch in flight. The empty address stands for a leader lookup.
 	busy map[env.Address]bool
 }
 
-// cursor is one assignment of a partition. Assign replaces it, which discards a fetch in flight.
+// cursor is the read state of an assigned partition. Assign creates a new cursor, so the result of
+// any fetch in flight is discarded.
 type cursor struct {
 	gateway.TopicPartition
 	position         int64

@@ -15,7 +15,7 @@ import (
 	"odradek/sim/client"
 )
 
-// These times are short, so that a run of a few seconds has many recoveries.
+// These durations are short, so that clients recover many times in a run of a few seconds.
 const (
 	requestTimeout = 500 * time.Millisecond
 	backoffMin     = 5 * time.Millisecond
@@ -26,8 +26,8 @@ const (
 
 var errTimeout = errors.New("request timed out")
 
-// router sends requests to leaders and coordinators. Unlike client.Client, it is shared by tasks:
-// each request has a connection to itself.
+// router sends requests to leaders and coordinators. Unlike client.Client, it can be shared by
+// tasks, because each request has exclusive use of a connection.
 type router struct {
 	options   client.Options
 	bootstrap []env.Address
@@ -46,7 +46,7 @@ type leader struct {
 	epoch   int32
 }
 
-// coordinatorKey is a key type of FindCoordinator and a key.
+// coordinatorKey holds the key type and the key of a FindCoordinator request.
 type coordinatorKey struct {
 	kind int8
 	name string
@@ -76,13 +76,13 @@ func call[R kmsg.Response](t *task.Task, r *router, to env.Address, q kmsg.Reque
 	case *kmsg.JoinGroupRequest:
 		timeout += time.Duration(q.RebalanceTimeoutMillis) * time.Millisecond
 	case *kmsg.SyncGroupRequest:
-		timeout += callTimeout // the leader may make calls of its own
+		timeout += callTimeout // the group leader may send other requests while assigning
 	}
 	response, err := conn.Send(q, true).Await(t, t.Now().Plus(timeout))
 	if err != nil {
 		conn.Close()
 		for _, other := range r.idle[to] {
-			other.Close() // they may be half-open too
+			other.Close() // the idle connections may be half-open too
 		}
 		return none, fmt.Errorf("%s to %s: %w", kmsg.NameForKey(q.Key()), to, err)
 	}
@@ -106,7 +106,8 @@ func (r *router) anyBroker() env.Address {
 	return r.bootstrap[r.next%len(r.bootstrap)]
 }
 
-// callCoordinator is call for a coordinator. It also fails if code finds an error in the response.
+// callCoordinator is like call, but sends the request to the coordinator for key. code extracts the
+// response's error code, which is returned as an error.
 func callCoordinator[R kmsg.Response](t *task.Task, r *router, key coordinatorKey, q kmsg.Request,
 	code func(R) int16) (response R, err error) {
 	if r.coordinators[key] == "" {
@@ -130,8 +131,8 @@ func callCoordinator[R kmsg.Response](t *task.Task, r *router, key coordinatorKe
 	return response, err
 }
 
-// metadata fetches the metadata of all topics. It caches the leaders, except those of an older
-// leader epoch than it has seen (KIP-320).
+// metadata fetches the metadata of all topics and caches the leaders. It ignores a leader whose
+// epoch is older than the cached epoch (KIP-320).
 func (r *router) metadata(t *task.Task) (*kmsg.MetadataResponse, error) {
 	m, err := call[*kmsg.MetadataResponse](t, r, r.anyBroker(), &kmsg.MetadataRequest{Version: 12})
 	if err != nil {
@@ -173,7 +174,7 @@ func (r *router) leader(t *task.Task, p gateway.TopicPartition) (leader, error) 
 	return leader{}, kerr.UnknownTopicOrPartition
 }
 
-// check returns the result of a request about p, and invalidates its leader after an error.
+// check invalidates the cached leader of p if err is not nil, and returns err annotated with p.
 func (r *router) check(p gateway.TopicPartition, err error) error {
 	if err == nil {
 		return nil

@@ -14,10 +14,10 @@ import (
 
 // A member that is busy from its first response onwards never claims its assignment. When a second
 // member joins, the coordinator revokes part of that assignment. The busy member does not
-// acknowledge this and is fenced after the rebalance timeout, as in Kafka. That breaks no
-// guarantee, and the history must show why: the member owed an acknowledgement.
+// acknowledge the revocation and is fenced after the rebalance timeout, as in Kafka. The checker
+// must accept this, so the history must record that a revocation was pending (Ask.Owes).
 func TestBusyMemberOwesUnclaimedPartitions(t *testing.T) {
-	s := newScene(1, member.Consumer, 2, 0)
+	s := newFixture(1, member.Consumer, 2, 0)
 	busy, second := s.clients[0], s.clients[1]
 	for _, c := range s.clients {
 		c.program = func(t *task.Task) {

@@ -13,12 +13,12 @@ import (
 type classic struct {
 	// protocol is the assignor chosen by the last JoinGroup.
 	protocol string
-	// leader is set if the member is the group leader. counts holds the partition counts that its last
-	// assignment used.
+	// leader is set if the member is the group leader.
 	leader bool
 	// latest forces the latest JoinGroup version, the only one in which a returning static member
 	// learns that it is the leader (KIP-814).
 	latest bool
+	// counts holds the partition counts that the leader's last assignment used.
 	counts []PartitionCount
 	beats  int
 }
@@ -88,10 +88,12 @@ func (m *Member) join(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Refresh makes a classic member rejoin, to repair two states that static membership can leave
-// indefinitely. A leader that returns with an older JoinGroup version does not learn that it is the
-// leader, and stops checking for new partitions. A member that restarts after revoking a partition,
-// but before rejoining, leaves that partition unassigned.
+// Refresh makes a classic member rejoin. This repairs two problems of static membership that can
+// otherwise persist indefinitely:
+//   - A leader that restarts and rejoins with an older JoinGroup version does not learn that it is
+//     the leader, and stops checking for new partitions.
+//   - A member that restarts after revoking a partition, but before rejoining, leaves that
+//     partition unassigned.
 func (m *Member) Refresh() {
 	m.classic.latest = true
 	if m.Protocol != Consumer && m.epoch > 0 {
@@ -167,8 +169,8 @@ func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupRes
 		return
 	}
 	m.releaseAll()
-	// If the group has since been converted, it treats the member's first protocol as the selected
-	// one.
+	// If the group has since been converted to the consumer protocol, the coordinator treats the
+	// member's first assignor as the selected one, which may cause this error.
 	changed := code == kafka.ErrInconsistentGroupProtocol && m.Migrates
 	if !changed && !m.handleError(t, code) {
 		m.Complain("SyncGroup v%d returned unexpected error %v", request.Version, code)
@@ -208,7 +210,7 @@ func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	if len(leaving) > 0 {
 		m.commit(t, op, leaving)
 		if m.dead || m.epoch == 0 {
-			return // the commit showed that it is no longer a member
+			return // the commit response showed that the member was removed
 		}
 		for _, c := range leaving {
 			m.removeClaim(c)
@@ -220,7 +222,7 @@ func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	}
 }
 
-// removeClaim removes a claim whose tenure has already ended.
+// removeClaim removes a claim whose ownership period has already ended, keeping the recorded end.
 func (m *Member) removeClaim(c *Claim) {
 	end := m.Record.Tenures[c.tenure].End
 	m.release(c)
@@ -258,7 +260,8 @@ func (m *Member) sendHeartbeat(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// leaveClassic sends LeaveGroup. A real client's static member would not; Drop models that.
+// leaveClassic sends LeaveGroup, even for a static member. A real static member stops without
+// sending it, which Drop models.
 func (m *Member) leaveClassic(t *task.Task, op *chance.Stream) {
 	low := int16(0)
 	if m.Instance != "" {

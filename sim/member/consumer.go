@@ -19,15 +19,16 @@ import (
 type consumer struct {
 	// full makes the next heartbeat include all fields, as required after a lost response.
 	full bool
-	// unsure is set if a lost response may have revoked a partition.
+	// unsure is set if a lost response may have carried a revocation.
 	unsure bool
 	// target is the last assignment received. targetPending is set until it has been reconciled.
 	target        []kafka.TopicPartition
 	targetPending bool
-	// acknowledge is set if the member has reconciled the target and must report that.
+	// acknowledge is set if the member has reconciled the target and must report its new partitions.
 	acknowledge bool
-	// attributed are the partitions that the coordinator considers the member to own: those it last
-	// reported, plus all assigned since then, whether or not it claimed them.
+	// attributed are the partitions that the coordinator considers the member to own: the partitions
+	// that the member last reported, plus all assigned to it since then, even if it never claimed
+	// them.
 	attributed []kafka.TopicPartition
 }
 
@@ -118,7 +119,8 @@ func (m *Member) sendConsumerHeartbeat(t *task.Task, op *chance.Stream) {
 }
 
 // setSubscription adds the subscribed topics to a request. With Regex, half of them are given as a
-// regular expression, whose spelling sometimes varies.
+// regular expression, which is sometimes parenthesised so that its text changes but its matches do
+// not.
 func (m *Member) setSubscription(op *chance.Stream, request *kmsg.ConsumerGroupHeartbeatRequest) {
 	request.SubscribedTopicNames = []string{}
 	for _, topic := range m.namedTopics() {
@@ -206,17 +208,17 @@ func (m *Member) onHeartbeatResponse(t *task.Task, index int,
 	if request.Topics != nil || result.Assignment != nil {
 		m.consumer.attributed = append(m.consumer.attributed, m.consumer.target...)
 	}
-	m.Record.Asks[index].Owes = m.owes()
+	m.Record.Asks[index].Owes = m.revocationPending()
 }
 
-// owes reports whether the coordinator may be waiting for the member to revoke a partition. That
-// includes a partition that was assigned and withdrawn while the member was busy, because the
-// coordinator cannot know that it was never claimed. So a busy member can be fenced although it had
-// nothing to revoke.
+// revocationPending reports whether the coordinator may be waiting for the member to revoke a
+// partition. That includes a partition that was assigned and withdrawn while the member was busy,
+// because the coordinator cannot know that it was never claimed. So a busy member can be fenced
+// although it had nothing to revoke.
 //
 // Source: Kafka's CurrentAssignmentBuilder treats a heartbeat that omits the owned partitions as
 // still owning all of them.
-func (m *Member) owes() bool {
+func (m *Member) revocationPending() bool {
 	return m.consumer.unsure || slices.ContainsFunc(m.consumer.attributed,
 		func(p kafka.TopicPartition) bool { return !slices.Contains(m.consumer.target, p) })
 }

@@ -38,8 +38,8 @@ func (m *Member) DeleteOffset(t *task.Task, op *chance.Stream, p kafka.TopicPart
 	m.recordDeleteResult(t, entered, code, call.Returned)
 }
 
-// DeleteGroup sends DeleteGroups, as an administrator would, which also deletes the offsets. The
-// coordinator rejects it if the group has members.
+// DeleteGroup sends DeleteGroups, as an administrator would, to delete the group and its offsets.
+// The coordinator rejects the request if the group has members.
 func (m *Member) DeleteGroup(t *task.Task, op *chance.Stream, all []kafka.TopicPartition) {
 	if !m.connect(t, op) {
 		return

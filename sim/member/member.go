@@ -71,11 +71,11 @@ type Options struct {
 // Record is the history shared by all members of a run.
 type Record struct {
 	groups.History
-	// Operation starts an operation with the given call stamp.
+	// Operation creates a history operation. called is the sequence number of its request.
 	Operation func(process int, called int64) check.Operation
 	// Letter, if not empty, is appended to the metadata of every commit.
 	Letter string
-	// Event returns the stamp for an event between operations.
+	// Event returns the sequence number for an event between operations.
 	Event func() check.Event
 	// Now returns the time since the run began.
 	Now        func() time.Duration
@@ -103,7 +103,7 @@ type Claim struct {
 	// Offset is the next offset to read. It is valid once Started is set.
 	Offset  kafka.Offset
 	Started bool
-	// tenure is the claim's index in Record.Tenures.
+	// tenure is the index in Record.Tenures of the claim's current ownership period.
 	tenure int
 }
 
@@ -236,8 +236,8 @@ func (m *Member) Drop() {
 	m.dead = true
 }
 
-// Leave leaves the group and stops the member. It sometimes commits afterwards, like a thread that
-// is unaware of the departure.
+// Leave leaves the group and stops the member. It sometimes commits afterwards, like an application
+// thread that does not know that the member has left.
 func (m *Member) Leave(t *task.Task, op *chance.Stream) {
 	if m.epoch > 0 && !m.dead {
 		m.CommitAll(t, op)
@@ -254,7 +254,7 @@ func (m *Member) Leave(t *task.Task, op *chance.Stream) {
 	m.Drop()
 }
 
-// claim begins a tenure.
+// claim takes ownership of a partition and records the start of the ownership period.
 func (m *Member) claim(topic Topic, partition kafka.Partition) *Claim {
 	c := &Claim{Topic: topic, Partition: partition}
 	m.claims = append(m.claims, c)
@@ -270,7 +270,7 @@ func (m *Member) begin(c *Claim) {
 	m.Trace.Event("claims", c.Topic.Name, int64(c.Partition), int64(m.epoch))
 }
 
-// end ends a claim's tenure.
+// end records the end of a claim's ownership period.
 func (m *Member) end(c *Claim) { m.Record.Tenures[c.tenure].End = m.Record.Event() }
 
 // release ends a claim and removes it.

@@ -32,8 +32,8 @@ const (
 	heartbeatInterval = 100 * time.Millisecond
 )
 
-// scene is a world with one coordinator and a group of clients.
-type scene struct {
+// fixture is a world with one coordinator and a group of clients.
+type fixture struct {
 	world   *sim.World
 	cluster *cluster
 	broker  *sim.Node
@@ -49,7 +49,7 @@ type scene struct {
 
 // consumer is a client that runs one member after another.
 type consumer struct {
-	*scene
+	*fixture
 	name     string
 	process  int
 	instance groups.InstanceID
@@ -64,8 +64,8 @@ type consumer struct {
 	program func(t *task.Task)
 }
 
-func newScene(seed uint64, protocol member.Protocol, clients int, faults fault.Set) *scene {
-	s := &scene{seed: seed, cluster: &cluster{settings: group.DefaultSettings(), topic: "orders",
+func newFixture(seed uint64, protocol member.Protocol, clients int, faults fault.Set) *fixture {
+	s := &fixture{seed: seed, cluster: &cluster{settings: group.DefaultSettings(), topic: "orders",
 		id: kafka.TopicID{1}, partitions: 3}}
 	s.cluster.settings.Classic.GroupMinSessionTimeoutMs = 1
 	s.cluster.settings.Classic.GroupInitialRebalanceDelayMs = 0
@@ -88,7 +88,8 @@ func newScene(seed uint64, protocol member.Protocol, clients int, faults fault.S
 	s.cluster.loaded = func() { s.record.Reloads = append(s.record.Reloads, s.record.Event()) }
 	s.broker = s.world.AddNode("broker", 1, s.cluster.boot)
 	for i := range clients {
-		c := &consumer{scene: s, name: fmt.Sprintf("client-%d", i+1), process: i + 1, protocol: protocol}
+		c := &consumer{fixture: s, name: fmt.Sprintf("client-%d", i+1), process: i + 1,
+			protocol: protocol}
 		if i == 0 {
 			c.instance = "static"
 		}
@@ -100,20 +101,20 @@ func newScene(seed uint64, protocol member.Protocol, clients int, faults fault.S
 				if c.program != nil {
 					c.program(t)
 				}
-				c.live(t)
+				c.runWorkload(t)
 			})
 		})
 	}
 	return s
 }
 
-func (s *scene) stamp() int64 {
+func (s *fixture) stamp() int64 {
 	s.events++
 	return s.events
 }
 
 func (c *consumer) complain(format string, args ...any) {
-	c.scene.world.Fail(c.name, fmt.Sprintf(format, args...))
+	c.fixture.world.Fail(c.name, fmt.Sprintf(format, args...))
 }
 
 // options returns the client's connection options.
@@ -136,8 +137,8 @@ func (c *consumer) begin() {
 		Complain: c.complain, Trace: c.world.Trace})
 }
 
-// live consumes records, and misbehaves at random until the faults end.
-func (c *consumer) live(t *task.Task) {
+// runWorkload consumes records, and misbehaves at random until the faults end.
+func (c *consumer) runWorkload(t *task.Task) {
 	for {
 		c.steps++
 		op := chance.New(c.seed<<32|uint64(c.process)<<24|c.steps, "step")
@@ -200,7 +201,7 @@ func (c *consumer) poll(t *task.Task, op *chance.Stream) {
 }
 
 // settled reports whether every partition has one owner and is fully consumed.
-func (s *scene) settled() bool {
+func (s *fixture) settled() bool {
 	owners := map[kafka.Partition]int{}
 	for _, c := range s.clients {
 		if c.member == nil || !c.member.AtRest() {
@@ -216,7 +217,7 @@ func (s *scene) settled() bool {
 }
 
 // run runs the clients under faults and then waits for the group to converge.
-func (s *scene) run(t *testing.T) (check.Verdict, *sim.Report) {
+func (s *fixture) run(t *testing.T) (check.Verdict, *sim.Report) {
 	s.world.Unleash(s.broker)
 	s.world.RunFor(6 * time.Second)
 	s.world.Calm()
@@ -265,7 +266,7 @@ func TestMembers(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		for kind := range member.Protocols + member.Consumer {
 			protocol := kind % member.Protocols
-			s := newScene(seed, protocol, 1+int(seed%4), faults())
+			s := newFixture(seed, protocol, 1+int(seed%4), faults())
 			s.migrates = kind != protocol
 			s.record.Rules.Vanishes = s.migrates
 			if verdict, report := s.run(t); verdict.Result != check.Pass {
@@ -291,7 +292,7 @@ func TestMembers(t *testing.T) {
 // Regression test: a coordinator crashed between downgrading a group and the following rebalance,
 // which left a partition permanently unassigned.
 func TestACrashAfterADowngrade(t *testing.T) {
-	s := newScene(1537, member.Eager, 2, faults())
+	s := newFixture(1537, member.Eager, 2, faults())
 	s.migrates, s.record.Rules.Vanishes = true, true
 	if verdict, report := s.run(t); verdict.Result != check.Pass {
 		t.Errorf("%v\n%s", verdict, report)
@@ -299,9 +300,9 @@ func TestACrashAfterADowngrade(t *testing.T) {
 }
 
 // The checker detects a broker that misbehaves occasionally.
-func TestWrongBrokersAreFound(t *testing.T) {
-	// now returns a function that is true on every 40th call.
-	now := func() func() bool {
+func TestFaultyCoordinatorIsDetected(t *testing.T) {
+	// every40th returns a function that returns true on every 40th call.
+	every40th := func() func() bool {
 		count := 0
 		return func() bool {
 			count++
@@ -315,7 +316,7 @@ func TestWrongBrokersAreFound(t *testing.T) {
 		invariant string
 		spoil     func(often func() bool) func(*coordinator.Decision)
 	}{
-		"it forgets a commit": {"G-OffsetStable", func(often func() bool) func(*coordinator.Decision) {
+		"drops a commit": {"G-OffsetStable", func(often func() bool) func(*coordinator.Decision) {
 			return func(d *coordinator.Decision) {
 				drop(d, func(r record.Record) bool {
 					_, commit := r.(*record.OffsetCommit)
@@ -323,7 +324,7 @@ func TestWrongBrokersAreFound(t *testing.T) {
 				})
 			}
 		}},
-		"it forgets a generation": {"G-EpochMonotonic", func(func() bool) func(*coordinator.Decision) {
+		"loses a generation": {"G-EpochMonotonic", func(func() bool) func(*coordinator.Decision) {
 			return func(d *coordinator.Decision) {
 				for _, r := range d.Records {
 					if g, is := r.(*record.GroupMetadata); is && g.Value != nil && g.Value.Generation > 4 {
@@ -332,7 +333,7 @@ func TestWrongBrokersAreFound(t *testing.T) {
 				}
 			}
 		}},
-		"it expires offsets": {"G-NoEarlyExpiry", func(often func() bool) func(*coordinator.Decision) {
+		"expires offsets early": {"G-NoEarlyExpiry", func(often func() bool) func(*coordinator.Decision) {
 			return func(d *coordinator.Decision) {
 				for _, r := range d.Records {
 					if c, is := r.(*record.OffsetCommit); is && often() {
@@ -344,8 +345,8 @@ func TestWrongBrokersAreFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(seeds) {
-				s := newScene(seed, member.Eager, 3, faults())
-				s.cluster.spoil = broken.spoil(now())
+				s := newFixture(seed, member.Eager, 3, faults())
+				s.cluster.spoil = broken.spoil(every40th())
 				verdict, _ := s.run(t)
 				if slices.ContainsFunc(verdict.Violations, func(v check.Violation) bool {
 					return v.Check == broken.invariant

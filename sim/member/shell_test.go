@@ -28,7 +28,7 @@ type cluster struct {
 	loaded func()
 }
 
-// shell is one process of the broker.
+// shell is one process of the test broker. It performs the I/O for a group.Coordinator.
 type shell struct {
 	*cluster
 	world       *env.World
@@ -52,8 +52,8 @@ func (c *cluster) boot(w *env.World) {
 		s.coordinator.Apply(r)
 	}
 	c.loaded()
-	s.timer = w.Loop.NewTimer(func() { s.carryOut(s.coordinator.Expire(s.moment())) })
-	s.carryOut(s.coordinator.Loaded(s.moment()))
+	s.timer = w.Loop.NewTimer(func() { s.apply(s.coordinator.Expire(s.moment())) })
+	s.apply(s.coordinator.Loaded(s.moment()))
 	clienttest.Serve(w, "broker:9092", s.handle)
 }
 
@@ -61,8 +61,8 @@ func (s *shell) moment() coordinator.Moment {
 	return coordinator.Moment{Now: s.world.Clock.Now(), Wall: s.world.Clock.Wall()}
 }
 
-// carryOut applies a coordinator decision.
-func (s *shell) carryOut(d coordinator.Decision) {
+// apply applies a coordinator decision.
+func (s *shell) apply(d coordinator.Decision) {
 	if s.spoil != nil {
 		s.spoil(&d)
 	}
@@ -94,7 +94,7 @@ func (s *shell) handle(q *clienttest.Question) {
 		s.waiting[s.tickets] = q
 		d, _ := s.coordinator.Handle(s.moment(), []coordinator.Request{{Ticket: s.tickets,
 			From: coordinator.Client{ID: "test", Host: "/127.0.0.1"}, Body: request}})
-		s.carryOut(d)
+		s.apply(d)
 	}
 }
 

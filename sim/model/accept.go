@@ -24,7 +24,7 @@ import (
 //	records    records do not match the header                            INVALID_RECORD
 //	           missing key in a compacted topic                           INVALID_RECORD
 //	           timestamp outside the topic's bounds                    INVALID_TIMESTAMP
-//	entry      partition is not in the transaction; see transactionentry.go
+//	entry      partition is not in the transaction; see transaction_verification.go
 //	segment    larger than segment.bytes                           RECORD_LIST_TOO_LARGE
 
 // verdict is the result of validation: an accepted batch, or an error code with details.
@@ -64,7 +64,7 @@ func (a *appending) accept(records []byte) verdict {
 		return a.rejectRepacked()
 	}
 	if b.Attributes&transactionalBit != 0 {
-		if v := a.enter(b); v.code != kafka.None {
+		if v := a.checkTransaction(b); v.code != kafka.None {
 			return v
 		}
 	}
@@ -74,7 +74,7 @@ func (a *appending) accept(records []byte) verdict {
 	return verdict{batch: b}
 }
 
-// onlyBatch returns the size of the single batch that records must contain. A trailing partial
+// onlyBatch checks that records holds exactly one batch, and returns its size. A trailing partial
 // batch is ignored.
 func onlyBatch(records []byte, version int16) (size int, v verdict) {
 	size, v = firstBatch(records)
@@ -147,22 +147,22 @@ func (a *appending) checkRecords(b *Batch) (v verdict) {
 	now := a.now(b)
 	for i := range b.Entries {
 		r := &b.Entries[i]
-		wrong, code := "", kafka.ErrInvalidTimestamp
+		message, code := "", kafka.ErrInvalidTimestamp
 		switch {
 		case a.lacksKey(r):
 			code = kafka.ErrInvalidRecord
-			wrong = fmt.Sprintf("Compacted topic cannot accept message without key in topic partition "+
+			message = fmt.Sprintf("Compacted topic cannot accept message without key in topic partition "+
 				"%s-%d", a.topic.Name, a.at.Number)
 		case b.Attributes&logAppendTimeBit != 0:
-			wrong = a.markedAppended(b, r)
+			message = a.markedAppended(b, r)
 		case !appended && a.timestampOutOfRange(b.timeOf(r), now):
-			wrong = fmt.Sprintf("Timestamp %d of message with offset %d is out of range. "+
+			message = fmt.Sprintf("Timestamp %d of message with offset %d is out of range. "+
 				"The timestamp should be within [%d, %d]", b.timeOf(r), r.OffsetDelta,
 				int64(now)-a.before(), int64(now)+a.after())
 		default:
 			continue
 		}
-		v.records = append(v.records, recordError(i, wrong))
+		v.records = append(v.records, recordError(i, message))
 		if v.code != kafka.ErrInvalidTimestamp {
 			v.code = code
 		}
@@ -226,10 +226,10 @@ func (a *appending) timestampOutOfRange(at, now kafka.Timestamp) bool {
 	return at != kafka.NoTimestamp && (int64(now-at) > a.before() || int64(at-now) > a.after())
 }
 
-// now infers the broker's clock reading when it validated a batch. An INVALID_TIMESTAMP message
-// contains it. Otherwise now picks the earliest time consistent with the response, if any. Without
-// a response it picks the earliest time at which the batch is accepted, because a rejected batch
-// changes nothing.
+// now infers the broker's time when it validated a batch. An INVALID_TIMESTAMP message contains
+// that time. Otherwise now picks the earliest time that is consistent with the response. If there
+// was no response, it picks the earliest time at which the batch is accepted, because a rejected
+// batch changes nothing.
 func (a *appending) now(b *Batch) kafka.Timestamp {
 	at, until := a.x.WallFrom, a.x.WallUntil
 	if !a.responded {
@@ -237,8 +237,8 @@ func (a *appending) now(b *Batch) kafka.Timestamp {
 	} else if clock, ok := reportedNow(a.seen, a.after()); ok && clock >= at && clock <= until {
 		return clock
 	} else if kafka.ErrorCode(a.seen.ErrorCode) == kafka.ErrInvalidTimestamp {
-		// Older versions have no message. A record was too old at the end of the request or too new at
-		// its start.
+		// Older Produce versions carry no error message. Either a record was too old when the request
+		// ended, or it was too new when the request started.
 		for _, moment := range []kafka.Timestamp{until, at} {
 			if a.rejectsAt(b, moment) {
 				return moment

@@ -15,10 +15,10 @@ func (k *Kafka) addOffsetsToTxn(x *Exchange, q *kmsg.AddOffsetsToTxnRequest) kms
 	}
 	code := kafka.ErrorCode(seen.ErrorCode)
 	if code != kafka.ErrCoordinatorNotAvailable || k.Broker.Coordinates {
-		code = k.enter(x, entering{id: q.TransactionalID, producer: q.ProducerID,
-			epoch: q.ProducerEpoch, places: []TopicPartition{k.offsetsPartition(q.Group)}, add: true,
+		code = k.addOrVerify(x, partitionAddition{id: q.TransactionalID, producer: q.ProducerID,
+			epoch: q.ProducerEpoch, partitions: []TopicPartition{k.offsetsPartition(q.Group)}, add: true,
 			responded: responded, seen: code})
 	}
-	response.ErrorCode = int16(beforeFencing(code, q.Version < 2))
+	response.ErrorCode = int16(legacyFencingCode(code, q.Version < 2))
 	return response
 }

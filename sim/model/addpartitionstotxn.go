@@ -14,12 +14,13 @@ type (
 	addedPartition   = kmsg.AddPartitionsToTxnResponseTransactionTopicPartition
 )
 
-// addPartitionsToTxn adds partitions to a transaction, and begins one if none is open. Clients (up
-// to version 3) name one transaction. Brokers may name many, and may only verify the partitions.
-//  1. A client names __consumer_offsets: TOPIC_AUTHORIZATION_FAILED.
-//  2. A partition does not exist: UNKNOWN_TOPIC_OR_PARTITION.
+// addPartitionsToTxn adds partitions to a transaction, and begins one if none is open. A client
+// request (up to version 3) names one transaction. A broker request may name several, and may ask
+// only to verify the partitions. The results are:
+//  1. If a client names __consumer_offsets: TOPIC_AUTHORIZATION_FAILED.
+//  2. If a partition does not exist: UNKNOWN_TOPIC_OR_PARTITION.
 //  3. After either error, the other partitions get OPERATION_NOT_ATTEMPTED.
-//  4. Otherwise all partitions get the result of enter.
+//  4. Otherwise all partitions get the result of Kafka.addOrVerify.
 func (k *Kafka) addPartitionsToTxn(x *Exchange,
 	q *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
@@ -49,7 +50,7 @@ func (k *Kafka) addPartitionsToTxn(x *Exchange,
 		topic := kmsg.NewAddPartitionsToTxnResponseTopic()
 		topic.Topic = t.Topic
 		for _, p := range t.Partitions {
-			p.ErrorCode = int16(beforeFencing(kafka.ErrorCode(p.ErrorCode), q.Version < 2))
+			p.ErrorCode = int16(legacyFencingCode(kafka.ErrorCode(p.ErrorCode), q.Version < 2))
 			topic.Partitions = append(topic.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition(p))
 		}
 		response.Topics = append(response.Topics, topic)
@@ -70,26 +71,27 @@ func firstCode(topics any) kafka.ErrorCode {
 // addPartitions handles one transaction of the request.
 func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, responded bool,
 	seen kafka.ErrorCode) []addedTopic {
-	var places []TopicPartition
-	refused := false
+	var partitions []TopicPartition
+	rejected := false
 	topics := partitionResults(q, func(p TopicPartition) kafka.ErrorCode {
-		places = append(places, p)
+		partitions = append(partitions, p)
 		switch {
 		case client && p.Topic == kafka.ConsumerOffsetsTopic:
-			refused = true
+			rejected = true
 			return kafka.ErrTopicAuthorizationFailed
 		case k.topic(p.Topic).partition(p.Partition) == nil:
-			refused = true
+			rejected = true
 			return kafka.ErrUnknownTopicOrPartition
 		}
 		return kafka.ErrOperationNotAttempted
 	})
-	if refused {
+	if rejected {
 		return topics
 	}
-	requested := entering{id: q.TransactionalID, producer: q.ProducerID, epoch: q.ProducerEpoch,
-		places: places, add: !q.VerifyOnly, responded: responded, seen: seen}
-	code := k.enter(x, requested)
+	requested := partitionAddition{id: q.TransactionalID, producer: q.ProducerID,
+		epoch: q.ProducerEpoch, partitions: partitions, add: !q.VerifyOnly,
+		responded: responded, seen: seen}
+	code := k.addOrVerify(x, requested)
 	return partitionResults(q, func(p TopicPartition) kafka.ErrorCode {
 		if code == kafka.ErrTransactionAbortable && k.transaction(q.TransactionalID).has(p) {
 			return kafka.None

@@ -58,7 +58,7 @@ func quotaEntity(requested kmsg.AlterClientQuotasRequestEntry) (e QuotaEntity) {
 // alterClientQuotas sets and removes quotas. The response has one entry per distinct entity.
 func (k *Kafka) alterClientQuotas(q *kmsg.AlterClientQuotasRequest) kmsg.Response {
 	if k.Broker.Apache {
-		return nil // the order of its response is unspecified
+		return nil // Apache Kafka's response order is unspecified
 	}
 	response := kmsg.NewPtrAlterClientQuotasResponse()
 	for i, requested := range q.Entries {

@@ -133,7 +133,7 @@ func (a *alteration) alterTopic(name string, changes []change) *apiError {
 	if t != nil {
 		changed.Settings = t.Settings
 	}
-	settings, err := a.changed(changed.Settings, changes, config.Topic, rejectNonList)
+	settings, err := a.applyChanges(changed.Settings, changes, config.Topic, rejectNonList)
 	if err != nil {
 		return err
 	}
@@ -162,9 +162,9 @@ func rejectNonList(operation, name string, _ bool) *apiError {
 		operation, name)
 }
 
-// changed returns the settings after the changes. noList supplies the error for APPEND or SUBTRACT
-// on a non-list setting.
-func (a *alteration) changed(settings Settings, changes []change,
+// applyChanges returns the settings after the changes. noList supplies the error for APPEND or
+// SUBTRACT on a non-list setting.
+func (a *alteration) applyChanges(settings Settings, changes []change,
 	find func(string) (*config.Definition, bool),
 	noList func(operation, name string, known bool) *apiError) (Settings, *apiError) {
 	if a.replaces {
@@ -220,7 +220,7 @@ func (a *alteration) alterBroker(name string, changes []change) *apiError {
 	if name == "" {
 		place = &a.Broker.Defaults
 	}
-	settings, err := a.changed(*place, changes, config.Broker,
+	settings, err := a.applyChanges(*place, changes, config.Broker,
 		func(operation, name string, known bool) *apiError {
 			if !known {
 				return errorf(kafka.ErrInvalidConfig, "Unknown config name: %s", name)
@@ -257,7 +257,7 @@ func (a *alteration) validateBrokerSetting(settings Settings, name string) *apiE
 	switch {
 	case known && definition.Update == config.ReadOnly:
 		return errorf(code, "Cannot update these configs dynamically: [%s]%s", name,
-			a.whyFixed(definition))
+			a.readOnlyReason(definition))
 	case !isSet:
 		return nil
 	case known:
@@ -279,9 +279,9 @@ func (a *alteration) validateBrokerSetting(settings Settings, name string) *apiE
 	return nil
 }
 
-// whyFixed returns a message suffix that explains why a setting is read-only here although it is
-// dynamic in Apache Kafka.
-func (k *Kafka) whyFixed(definition *config.Definition) string {
+// readOnlyReason returns a message suffix that explains why a setting is read-only in Odradek
+// although it is dynamic in Apache Kafka.
+func (k *Kafka) readOnlyReason(definition *config.Definition) string {
 	if definition.FixedHere == "" || k.Broker.Apache {
 		return ""
 	}

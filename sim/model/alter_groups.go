@@ -49,7 +49,7 @@ func boundName(name, which string) string {
 
 // alterGroup changes the settings of a group.
 func (a *alteration) alterGroup(name string, changes []change) *apiError {
-	settings, err := a.changed(a.groupOverrides(name), changes, config.Group, rejectNonList)
+	settings, err := a.applyChanges(a.groupOverrides(name), changes, config.Group, rejectNonList)
 	switch {
 	case err != nil:
 		return err

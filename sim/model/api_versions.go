@@ -34,15 +34,15 @@ func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Respon
 	if seen == nil {
 		seen = response
 	}
-	refused := seen.ErrorCode == int16(kafka.ErrRebootstrapRequired)
+	rejected := seen.ErrorCode == int16(kafka.ErrRebootstrapRequired)
 	if q.Version >= 5 && q.ClusterID != nil && (q.NodeID != int32(k.Broker.ID) ||
-		k.Broker.isOtherCluster(*q.ClusterID, refused)) {
+		k.Broker.isOtherCluster(*q.ClusterID, rejected)) {
 		response.ErrorCode = int16(kafka.ErrRebootstrapRequired)
 		return response
 	}
 	k.Broker.FeaturesEpoch = max(k.Broker.FeaturesEpoch, seen.FinalizedFeaturesEpoch)
 	response.FinalizedFeaturesEpoch = k.Broker.FeaturesEpoch
-	if k.Broker.Apache { // it supports more APIs and features
+	if k.Broker.Apache { // Apache Kafka supports more APIs and features
 		response.ApiKeys, response.SupportedFeatures = seen.ApiKeys, seen.SupportedFeatures
 		response.FinalizedFeatures = seen.FinalizedFeatures
 		return response

@@ -40,8 +40,8 @@ type Batch struct {
 	Repacked bool
 	// TimeUnknown is set if the broker assigned the timestamp and the client has not observed it yet.
 	TimeUnknown bool
-	// End is set for a transaction marker. Its coordinator epoch is -1 until the client observes it.
-	// Before is the producer's state before the marker, or nil.
+	// End is set if the batch is a transaction marker. Its coordinator epoch is -1 until the client
+	// observes it. Before is the producer's state before the marker, or nil.
 	End    *End
 	Before *Producer
 }

@@ -21,8 +21,8 @@ type Broker struct {
 	MetadataEnd   int64
 	// FeaturesEpoch is the highest observed finalized features epoch, which is a metadata log offset.
 	FeaturesEpoch int64
-	// Coordinates is set once the broker has reported itself as a group coordinator, and
-	// CoordinatesTransactions once it has as a transaction coordinator.
+	// Coordinates is set once FindCoordinator has named the broker as a group coordinator.
+	// CoordinatesTransactions is the same for transaction coordinators.
 	Coordinates, CoordinatesTransactions bool
 	// Static holds the startup settings, Dynamic the per-broker overrides and Defaults the
 	// cluster-wide overrides. They are sorted by name, with values as written.
@@ -60,7 +60,7 @@ func (b *Broker) isOtherCluster(cluster string, rejected bool) bool {
 
 // rack returns broker.rack, or nil if it is unset.
 func (b *Broker) rack() *string {
-	if set := b.sets("broker.rack"); len(set) > 0 {
+	if set := b.explicitValues("broker.rack"); len(set) > 0 {
 		return &set[0].Value
 	}
 	return nil
@@ -68,7 +68,7 @@ func (b *Broker) rack() *string {
 
 // value returns the effective value of a broker setting.
 func (b *Broker) value(name string) string {
-	if all := b.sets(name); len(all) > 0 {
+	if all := b.explicitValues(name); len(all) > 0 {
 		return all[0].Value
 	}
 	definition, _ := config.Broker(name)

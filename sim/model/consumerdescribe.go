@@ -28,11 +28,11 @@ func (k *Kafka) consumerGroupDescribe(x *Exchange,
 		expected := kmsg.NewConsumerGroupDescribeResponseGroup()
 		expected.Group = group
 		observed := named(seen.Groups, expected, name)
-		if group != "" && !k.judges(x, group) {
+		if group != "" && !k.checksGroup(x, group) {
 			response.Groups = append(response.Groups, observed)
 			continue
 		}
-		k.settle(group, x, func(g *Group) bool {
+		k.advanceGroupUntil(group, x, func(g *Group) bool {
 			if g == nil || g.Consumers == nil {
 				gone := observed.ErrorMessage != nil && strings.HasSuffix(*observed.ErrorMessage, " not found.")
 				return observed.ErrorCode != 0 && gone == (g == nil)
@@ -69,7 +69,7 @@ func (k *Kafka) describeConsumers(c *Consumers, into, seen *describedConsumers) 
 	for _, m := range c.Members {
 		member := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		member.MemberID, member.InstanceID, member.RackID = m.ID, m.InstanceID, m.RackID
-		if m.Host == "" { // the client does not know its host as the broker sees it
+		if m.Host == "" { // the client does not know its own address, so take it from the response
 			m.Host = named(seen.Members, member, id).ClientHost
 		}
 		member.MemberEpoch, member.ClientID, member.ClientHost = m.Epoch, m.ClientID, m.Host

@@ -20,27 +20,28 @@ const (
 	staticLeaveEpoch = -2
 )
 
-type consumerBeat = kmsg.ConsumerGroupHeartbeatRequest
+type consumerHeartbeatRequest = kmsg.ConsumerGroupHeartbeatRequest
 
 // consumerHeartbeat handles ConsumerGroupHeartbeat (KIP-848):
 //   - The request must be valid and the group must use the consumer protocol. A join creates the
 //     group, or converts an empty classic group.
 //   - The member must exist with a matching epoch, or be joining.
-//   - A subscription change bumps the group epoch, and all members get new targets.
-//   - The member reconciles towards its target. It first revokes partitions, and after
-//     acknowledging that receives those that no other member owns.
+//   - A subscription change bumps the group epoch, and all members get new target assignments.
+//   - The member reconciles towards its target. It first revokes the partitions that it has lost.
+//     Once it has acknowledged the revocation, it receives the target partitions that no other
+//     member owns.
 //
-// The model stops tracking groups with regular expressions or with members of both protocols.
-func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerBeat) kmsg.Response {
+// The model stops tracking a group that uses regex subscriptions or has members of both protocols.
+func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerHeartbeatRequest) kmsg.Response {
 	if err := k.validateHeartbeat(q); err != nil {
 		return heartbeatError(err)
 	}
 	g := k.group(q.Group)
 	isClassic := g != nil && g.Consumers == nil
 	switch {
-	case !k.follows(q.Group), q.SubscribedTopicRegex != nil && *q.SubscribedTopicRegex != "",
+	case !k.tracks(q.Group), q.SubscribedTopicRegex != nil && *q.SubscribedTopicRegex != "",
 		isClassic && g.State != Empty && q.MemberEpoch == joinEpoch:
-		return k.giveUp(x, q.Group)
+		return k.acceptUntracked(x, q.Group)
 	case isClassic && q.MemberEpoch != joinEpoch:
 		return heartbeatError(errorf(kafka.ErrGroupIDNotFound, "Group %s is not a consumer group.",
 			q.Group))
@@ -65,19 +66,20 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerBeat) kmsg.Response {
 	m.update(x, q)
 	k.learnTopicIDs(c, x)
 	if slices.ContainsFunc(k.allTopics(c), func(t TopicSize) bool { return t.ID.IsZero() }) {
-		return k.giveUp(x, q.Group) // topics with unknown IDs cannot be distinguished
+		return k.acceptUntracked(x, q.Group) // topics with unknown IDs cannot be distinguished
 	}
 	if len(c.Members) < were && !slices.Equal(k.allTopics(c), c.Topics) {
-		return k.giveUp(x, q.Group) // this bumps the epoch, but only later
+		return k.acceptUntracked(x, q.Group) // the replacement bumps the group epoch, but only later
 	}
 	if k.mayExceedBatch(c) {
-		return k.giveUp(x, q.Group)
+		return k.acceptUntracked(x, q.Group)
 	}
 	return k.completeHeartbeat(x, q, g, m, &before)
 }
 
 // mayExceedBatch reports whether a group subscribes to so many partitions that the coordinator's
-// records may not fit in one batch. It writes target and current assignments together.
+// records may not fit in one batch. The coordinator writes the target and current assignments
+// together.
 func (k *Kafka) mayExceedBatch(c *Consumers) bool {
 	const numberBytes, overhead = 4, 1000
 	bytes := int64(overhead)
@@ -89,14 +91,14 @@ func (k *Kafka) mayExceedBatch(c *Consumers) bool {
 
 // completeHeartbeat finishes a heartbeat whose fields have been applied to m. before is the
 // member's previous state.
-func (k *Kafka) completeHeartbeat(x *Exchange, q *consumerBeat, g *Group, m,
+func (k *Kafka) completeHeartbeat(x *Exchange, q *consumerHeartbeatRequest, g *Group, m,
 	before *Consumer) kmsg.Response {
 	c := g.Consumers
 	resubscribed := !slices.Equal(before.Topics, m.Topics)
 	if now := k.allTopics(c); resubscribed || !slices.Equal(now, c.Topics) {
 		c.Epoch, c.Topics = c.Epoch+1, now
 	}
-	replaced, waits := k.targetsAge(g, x)
+	replaced, waits := k.assignmentAge(g, x)
 	if c.AssignmentEpoch < c.Epoch && replaced && (!waits || !c.Waits) {
 		k.assign(c, x)
 	}
@@ -126,7 +128,7 @@ func (m *Consumer) sameState(other *Consumer) bool {
 }
 
 // validateHeartbeat runs the checks that do not depend on the group's state.
-func (k *Kafka) validateHeartbeat(q *consumerBeat) *apiError {
+func (k *Kafka) validateHeartbeat(q *consumerHeartbeatRequest) *apiError {
 	invalid := func(format string, about ...any) *apiError {
 		return errorf(kafka.ErrInvalidRequest, format, about...)
 	}
@@ -163,16 +165,18 @@ func (k *Kafka) validateHeartbeat(q *consumerBeat) *apiError {
 	return nil
 }
 
-// admit finds or adds the member that sent a heartbeat. A member that replaces a departed static
-// member loses its own entry, if it had one.
-func (k *Kafka) admit(x *Exchange, q *consumerBeat, c *Consumers) (*Consumer, *apiError) {
+// admit finds or adds the member that sent a heartbeat. If an existing member takes over the
+// instance ID of a departed static member, the existing member's old entry is removed.
+func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
+	c *Consumers) (*Consumer, *apiError) {
 	joins := q.MemberEpoch == joinEpoch
 	m := c.member(q.MemberID)
 	var static *Consumer
 	if q.InstanceID != nil {
 		static = c.instance(*q.InstanceID)
 	}
-	// A returning static member does not enlarge the group, but Apache Kafka 4.3 rejects it.
+	// A returning static member does not enlarge the group, but Apache Kafka 4.3 still rejects it if
+	// the group is full.
 	if most := int(k.Broker.number("group.consumer.max.size")); len(c.Members) >= most && m == nil &&
 		(static == nil || k.Broker.Apache) {
 		return nil, errorf(kafka.ErrGroupMaxSizeReached,
@@ -181,7 +185,7 @@ func (k *Kafka) admit(x *Exchange, q *consumerBeat, c *Consumers) (*Consumer, *a
 	if !joins {
 		m, err := c.sender(q)
 		if err == nil {
-			err = m.fenced(q)
+			err = m.validateEpoch(q)
 		}
 		return m, err
 	}
@@ -207,7 +211,7 @@ func (k *Kafka) admit(x *Exchange, q *consumerBeat, c *Consumers) (*Consumer, *a
 }
 
 // sender returns the member that a request identifies by member ID and, if static, instance ID.
-func (c *Consumers) sender(q *consumerBeat) (*Consumer, *apiError) {
+func (c *Consumers) sender(q *consumerHeartbeatRequest) (*Consumer, *apiError) {
 	if q.InstanceID == nil {
 		m := c.member(q.MemberID)
 		if m == nil {
@@ -227,9 +231,9 @@ func (c *Consumers) sender(q *consumerBeat) (*Consumer, *apiError) {
 	return m, nil
 }
 
-// fenced rejects a heartbeat with the wrong member epoch. The previous epoch is accepted if the
-// member owns only assigned partitions, because it may have missed the last response.
-func (m *Consumer) fenced(q *consumerBeat) *apiError {
+// validateEpoch rejects a heartbeat with the wrong member epoch. The previous epoch is accepted if
+// the member owns only assigned partitions, because it may have missed the last response.
+func (m *Consumer) validateEpoch(q *consumerHeartbeatRequest) *apiError {
 	than := "smaller"
 	switch {
 	case q.MemberEpoch == m.Epoch:
@@ -256,7 +260,7 @@ func generatedMemberID(x *Exchange) string {
 }
 
 // update applies the member fields of a heartbeat.
-func (m *Consumer) update(x *Exchange, q *consumerBeat) {
+func (m *Consumer) update(x *Exchange, q *consumerHeartbeatRequest) {
 	m.ClientID, m.Host = x.ClientID, x.Host
 	for _, field := range []struct{ to, from **string }{{&m.InstanceID, &q.InstanceID},
 		{&m.RackID, &q.RackID}, {&m.AssignorID, &q.ServerAssignor}} {
@@ -274,7 +278,7 @@ func (m *Consumer) update(x *Exchange, q *consumerBeat) {
 
 // consumerLeaves handles a leave heartbeat. A static member that leaves temporarily keeps its
 // partitions until its session expires.
-func (k *Kafka) consumerLeaves(q *consumerBeat, c *Consumers) kmsg.Response {
+func (k *Kafka) consumerLeaves(q *consumerHeartbeatRequest, c *Consumers) kmsg.Response {
 	m, err := c.sender(q)
 	if err != nil {
 		return heartbeatError(err)
@@ -283,7 +287,7 @@ func (k *Kafka) consumerLeaves(q *consumerBeat, c *Consumers) kmsg.Response {
 	id := m.ID
 	response.MemberID, response.MemberEpoch = &id, q.MemberEpoch
 	if q.MemberEpoch == leaveEpoch {
-		k.expel(c, m.ID)
+		k.removeConsumers(c, m.ID)
 		return response
 	}
 	m.Epoch, m.GivesUp = staticLeaveEpoch, nil
@@ -299,9 +303,9 @@ func heartbeatError(err *apiError) kmsg.Response {
 	return response
 }
 
-// giveUp stops tracking a group and accepts the observed response.
-func (k *Kafka) giveUp(x *Exchange, group string) kmsg.Response {
-	k.unfollow(group)
+// acceptUntracked stops tracking a group and accepts the observed response.
+func (k *Kafka) acceptUntracked(x *Exchange, group string) kmsg.Response {
+	k.untrack(group)
 	k.GaveUp = true
 	if x.Seen != nil {
 		return x.Seen

@@ -17,14 +17,14 @@ type Consumers struct {
 	Members []*Consumer
 	// Topics holds the subscribed topics as of Epoch.
 	Topics []TopicSize
-	// AssignedFrom and AssignedUntil bound the broker's clock when the targets were computed. They are
-	// 0 before the first assignment.
+	// AssignedFrom and AssignedUntil bound the broker's wall-clock time when the target assignment was
+	// computed. They are 0 before the first assignment.
 	AssignedFrom, AssignedUntil kafka.Timestamp
-	// Waits is set if the next heartbeat must keep the targets because the assignment interval has not
-	// elapsed. It matters only if the clock bounds allow both outcomes.
+	// Waits is set if the assignment interval has not elapsed, so the next heartbeat must keep the
+	// current target assignment. It is used only if the clock bounds cannot decide that question.
 	Waits bool
-	// Silenced is set if the last change removed timed-out members. Others may have been removed in
-	// the same epoch bump.
+	// Silenced is set if the last change removed timed-out members. Further timed-out members may then
+	// have been removed in the same epoch bump.
 	Silenced bool
 }
 
@@ -39,12 +39,13 @@ type ConsumerState string
 
 // The states of a member.
 const (
-	// Reached means that the member owns its whole target.
+	// Reached means that the member owns all partitions of its target assignment.
 	Reached ConsumerState = ""
 	// Revoking means that the member has yet to acknowledge a revocation. It keeps its epoch until
 	// then.
 	Revoking ConsumerState = "revoking"
-	// Waiting means that other members have yet to release part of the member's target.
+	// Waiting means that other members have yet to release some partitions of the member's target
+	// assignment.
 	Waiting ConsumerState = "waiting"
 )
 
@@ -59,7 +60,7 @@ type Consumer struct {
 	// Epoch is the member epoch, and PreviousEpoch its value before the last reconciliation step.
 	Epoch, PreviousEpoch int32
 	State                ConsumerState
-	// Has holds the assigned partitions, and GivesUp those pending revocation.
+	// Has holds the assigned partitions, and GivesUp the partitions pending revocation.
 	Has, GivesUp []Held
 	// Target is the member's target assignment.
 	Target []Part
@@ -71,7 +72,7 @@ type Consumer struct {
 	RevokeEpoch int32
 }
 
-// Part is a partition.
+// Part identifies a partition by topic ID.
 type Part struct {
 	Topic     kafka.TopicID
 	Partition int32
@@ -114,26 +115,26 @@ func (c *Consumers) state() string {
 		return "Empty"
 	case c.Epoch > c.AssignmentEpoch:
 		return "Assigning"
-	case slices.ContainsFunc(c.Members, func(m *Consumer) bool { return !m.reached(c) }):
+	case slices.ContainsFunc(c.Members, func(m *Consumer) bool { return !m.isReconciled(c) }):
 		return "Reconciling"
 	}
 	return "Stable"
 }
 
-// reached reports whether a member is fully reconciled with the current target.
-func (m *Consumer) reached(c *Consumers) bool {
+// isReconciled reports whether a member is fully reconciled with the current target.
+func (m *Consumer) isReconciled(c *Consumers) bool {
 	return m.State == Reached && m.Epoch == c.AssignmentEpoch
 }
 
-// reads reports whether any member subscribes to a topic.
-func (c *Consumers) reads(topic string) bool {
+// subscribesTo reports whether any member subscribes to a topic.
+func (c *Consumers) subscribesTo(topic string) bool {
 	return slices.ContainsFunc(c.Members,
 		func(m *Consumer) bool { return slices.Contains(m.Topics, topic) })
 }
 
 // learnTopic fills in a topic ID that was unknown when the group subscribed to the topic.
 func (c *Consumers) learnTopic(t *Topic) {
-	if c == nil || !c.reads(t.Name) {
+	if c == nil || !c.subscribesTo(t.Name) {
 		return
 	}
 	at := slices.Index(c.Topics, TopicSize{Partitions: len(t.Partitions)})
@@ -165,8 +166,8 @@ func (k *Kafka) allTopics(c *Consumers) []TopicSize {
 	return k.topicsOf(names)
 }
 
-// expel removes members and bumps the group epoch.
-func (k *Kafka) expel(c *Consumers, ids ...string) {
+// removeConsumers removes members and bumps the group epoch.
+func (k *Kafka) removeConsumers(c *Consumers, ids ...string) {
 	c.Members = slices.DeleteFunc(c.Members,
 		func(m *Consumer) bool { return slices.Contains(ids, m.ID) })
 	c.Epoch++

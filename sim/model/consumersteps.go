@@ -11,7 +11,7 @@ import (
 )
 
 // reported returns the owned partitions listed in a heartbeat.
-func reported(q *consumerBeat) []Part {
+func reported(q *consumerHeartbeatRequest) []Part {
 	var all []Part
 	for _, t := range q.Topics {
 		for _, p := range t.Partitions {
@@ -25,17 +25,18 @@ func holds(all []Held, part Part) bool {
 	return slices.ContainsFunc(all, func(h Held) bool { return h.Part == part })
 }
 
-// mayHave reports whether the member may still own one of the partitions: the heartbeat lists one,
-// or omits the list.
-func mayHave(q *consumerBeat, all []Held) bool {
+// mayStillOwn reports whether the sender of a heartbeat may still own one of the given partitions.
+// That is the case if the heartbeat lists one of them or omits its owned partitions.
+func mayStillOwn(q *consumerHeartbeatRequest, all []Held) bool {
 	return q.Topics == nil || slices.ContainsFunc(reported(q),
 		func(p Part) bool { return holds(all, p) })
 }
 
 // reconcile moves a member one step towards its target. After a subscription change, partitions of
 // unsubscribed topics are revoked immediately.
-func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscribed bool) {
-	stays := m.reached(c) || m.State == Revoking && mayHave(q, m.GivesUp)
+func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerHeartbeatRequest,
+	resubscribed bool) {
+	stays := m.isReconciled(c) || m.State == Revoking && mayStillOwn(q, m.GivesUp)
 	if stays && !resubscribed {
 		return
 	}
@@ -49,7 +50,7 @@ func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscrib
 			return
 		}
 		m.PreviousEpoch, m.Has = m.Epoch, keeps
-		if loses = inOrder(append(loses, m.GivesUp...)); mayHave(q, loses) {
+		if loses = inOrder(append(loses, m.GivesUp...)); mayStillOwn(q, loses) {
 			m.State, m.GivesUp = Revoking, loses
 		}
 		return
@@ -57,7 +58,7 @@ func (k *Kafka) reconcile(c *Consumers, m *Consumer, q *consumerBeat, resubscrib
 	keeps, loses := splitHeld(m.Has,
 		func(p Part) bool { return isRead(p.Topic) && slices.Contains(m.Target, p) })
 	m.PreviousEpoch = m.Epoch
-	if len(loses) > 0 && mayHave(q, loses) {
+	if len(loses) > 0 && mayStillOwn(q, loses) {
 		m.State, m.Has, m.GivesUp = Revoking, keeps, loses
 		return
 	}
@@ -124,7 +125,7 @@ func (k *Kafka) learnTopicIDs(c *Consumers, x *Exchange) {
 	seen, _ := x.Seen.(*kmsg.ConsumerGroupHeartbeatResponse)
 	var unknown []*Topic
 	for _, t := range k.Topics {
-		if t.ID.IsZero() && c.reads(t.Name) {
+		if t.ID.IsZero() && c.subscribesTo(t.Name) {
 			unknown = append(unknown, t)
 		}
 	}
@@ -186,9 +187,9 @@ func (c *Consumers) classicCode(id string, instance *string) kafka.ErrorCode {
 	return kafka.ErrUnknownMemberID
 }
 
-// named finds a member of a LeaveGroup request by member ID or, for admin clients, by instance ID
-// alone. If there is none, it returns nil and *code holds the error.
-func (c *Consumers) named(requested *kmsg.LeaveGroupRequestMember,
+// findLeaving finds a member of a LeaveGroup request by member ID or, for admin clients, by
+// instance ID alone. If there is no such member, it returns nil and *code holds the error.
+func (c *Consumers) findLeaving(requested *kmsg.LeaveGroupRequestMember,
 	code *kafka.ErrorCode) *Consumer {
 	m := c.member(requested.MemberID)
 	if requested.InstanceID != nil {

@@ -16,7 +16,7 @@ func copyOf[T any](state T) T {
 	return to
 }
 
-// copyInto deep-copies from into to, which must be zero.
+// copyInto makes a deep copy of the second value in the first, which must be zero.
 func copyInto(to, from reflect.Value) {
 	if isConstant(from.Type()) {
 		to.Set(from)

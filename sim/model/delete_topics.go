@@ -49,7 +49,7 @@ func (k *Kafka) deleteTopics(x *Exchange, q *kmsg.DeleteTopicsRequest) kmsg.Resp
 			name == nil && slices.Contains(idsTwice, string(id[:])) {
 			continue
 		}
-		d.one(name, id)
+		d.handleEntry(name, id)
 	}
 	for i := range twice {
 		d.add(&twice[i], kafka.TopicID{}, errorf(kafka.ErrInvalidRequest, "Duplicate topic name."))
@@ -73,8 +73,8 @@ type deletion struct {
 	gone       []*Topic
 }
 
-// one handles a topic that is not duplicated.
-func (d *deletion) one(name *string, id kafka.TopicID) {
+// handleEntry handles a request entry that is not duplicated.
+func (d *deletion) handleEntry(name *string, id kafka.TopicID) {
 	switch {
 	case name == nil && id.IsZero():
 		d.add(nil, id, errorf(kafka.ErrInvalidRequest, "Neither topic name nor id were specified."))
@@ -85,7 +85,8 @@ func (d *deletion) one(name *string, id kafka.TopicID) {
 		t := d.topicByID(id)
 		if t == nil {
 			d.add(nil, id, errorf(kafka.ErrUnknownTopicID, idNotHosted))
-		} else if !slices.Contains(d.names, t.Name) { // otherwise the entry with the name covers both
+			// otherwise the entry by name reports the error for both
+		} else if !slices.Contains(d.names, t.Name) {
 			d.remove(t)
 		}
 	default:

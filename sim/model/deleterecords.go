@@ -33,7 +33,7 @@ func (k *Kafka) deleteRecords(x *Exchange, q *kmsg.DeleteRecordsRequest) kmsg.Re
 		}
 		response.Topics = append(response.Topics, one)
 	}
-	asSeen(response, x.Seen)
+	sortLikeObserved(response, x.Seen)
 	return response
 }
 
@@ -62,15 +62,16 @@ func (k *Kafka) deleteBefore(x *Exchange, t *Topic,
 	one, responded := resultFor[deletedRecords](x.Seen, t.Name, kafka.TopicID{}, requested.Partition)
 	seen := kafka.Offset(one.LowWatermark)
 	if before == kafka.NoOffset {
-		before = log.readable(seen)
+		before = log.learnHighWatermark(seen)
 	} else if x.Seen == nil || responded && one.ErrorCode == 0 {
-		log.readable(before) // without a response, the request may also never have been applied
+		// assume that an unanswered request succeeds; the judge also tries dropping it
+		log.learnHighWatermark(before)
 	}
 	if before < 0 || before > log.HighWatermark {
 		result.ErrorCode = int16(kafka.ErrOffsetOutOfRange)
 		return result
 	}
-	log.startsAt(seen)
+	log.learnStart(seen)
 	log.Start, log.StartTold = max(log.Start, before), max(log.StartTold, before)
 	result.LowWatermark = int64(log.reportedStart(seen))
 	return result

@@ -98,9 +98,9 @@ func (d *description) describeTopic(t *Topic) {
 	for i := range definitions {
 		definition := &definitions[i]
 		value := d.Value(t, definition.Name)
-		var sets []set
+		var sets []sourcedValue
 		if _, ok := valueIn(t.Settings, definition.Name); ok {
-			sets = append(sets, set{Setting{definition.Name, value}, config.FromTopic})
+			sets = append(sets, sourcedValue{Setting{definition.Name, value}, config.FromTopic})
 		} else if definition.Extension && len(d.requested.ConfigNames) == 0 {
 			continue
 		}
@@ -109,7 +109,7 @@ func (d *description) describeTopic(t *Topic) {
 			standIns = append(standIns, s.Name)
 		}
 		if len(standIns) > 0 {
-			sets = append(sets, from(d.Broker.synonyms(standIns...), standIns[0])...)
+			sets = append(sets, valuesFrom(d.Broker.synonyms(standIns...), standIns[0])...)
 		}
 		d.add(definition, &value, sets, false)
 	}
@@ -117,11 +117,11 @@ func (d *description) describeTopic(t *Topic) {
 
 // synonyms returns all values of a family of broker settings in order of precedence: by source,
 // then by position in the family, with defaults last.
-func (b *Broker) synonyms(family ...string) []set {
-	var all []set
+func (b *Broker) synonyms(family ...string) []sourcedValue {
+	var all []sourcedValue
 	for source := config.FromBroker; source <= config.FromStart; source++ {
 		for _, name := range family {
-			for _, s := range b.sets(name) {
+			for _, s := range b.explicitValues(name) {
 				if s.source == source {
 					all = append(all, s)
 				}
@@ -130,16 +130,16 @@ func (b *Broker) synonyms(family ...string) []set {
 	}
 	for _, name := range family {
 		if definition, known := config.Broker(name); known && !definition.Unset {
-			all = append(all, set{Setting{name, definition.Default}, config.FromDefault})
+			all = append(all, sourcedValue{Setting{name, definition.Default}, config.FromDefault})
 		}
 	}
 	return all
 }
 
-// from returns the values starting at the first one for name, or nil if there is none. Synonyms of
-// higher precedence are not reported.
-func from(sets []set, name string) []set {
-	at := slices.IndexFunc(sets, func(s set) bool { return s.Name == name })
+// valuesFrom returns the values starting at the first value of the named setting, or nil if there
+// is none. This drops the synonyms of higher precedence, which Kafka does not report.
+func valuesFrom(sets []sourcedValue, name string) []sourcedValue {
+	at := slices.IndexFunc(sets, func(s sourcedValue) bool { return s.Name == name })
 	if at < 0 {
 		return nil
 	}
@@ -167,23 +167,24 @@ func (d *description) describeBroker(ofAll bool) {
 				family = f
 			}
 		}
-		sets := from(d.Broker.synonyms(family...), definition.Name)
+		sets := valuesFrom(d.Broker.synonyms(family...), definition.Name)
 		if ofAll {
-			sets = slices.DeleteFunc(sets, func(s set) bool { return s.source != config.FromAllBrokers })
+			sets = slices.DeleteFunc(sets,
+				func(s sourcedValue) bool { return s.source != config.FromAllBrokers })
 			if len(sets) == 0 {
 				continue
 			}
 		}
 		var value *string
 		if len(sets) > 0 {
-			value = &sets[0].Value // the first is the setting's own
+			value = &sets[0].Value // the first value belongs to the setting itself, not to a synonym
 		}
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)
 	}
 	if d.Broker.Apache {
-		d.configs = nil // it has different and additional settings
+		d.configs = nil // Apache Kafka has different and additional settings
 	}
-	d.describeKept(ofAll)
+	d.describeUnknown(ofAll)
 	isOthers := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
 		_, known := config.Broker(c.Name)
 		return (!known || d.Broker.Apache || config.IsListenerSetting(c.Name)) && !d.Owns(c.Name)
@@ -198,9 +199,9 @@ func (d *description) describeBroker(ofAll bool) {
 	})
 }
 
-// describeKept describes unknown settings that were set. Their values are hidden because they may
-// be secrets.
-func (d *description) describeKept(ofAll bool) {
+// describeUnknown describes the settings that have been set but that the broker does not define.
+// Their values are hidden because they may be secrets.
+func (d *description) describeUnknown(ofAll bool) {
 	var names []string
 	for _, s := range slices.Concat(d.Broker.Dynamic, d.Broker.Defaults) {
 		if _, known := config.Broker(s.Name); !known && d.Owns(s.Name) {
@@ -209,12 +210,12 @@ func (d *description) describeKept(ofAll bool) {
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		var sets []set
+		var sets []sourcedValue
 		if _, ok := valueIn(d.Broker.Dynamic, name); ok && !ofAll {
-			sets = append(sets, set{Setting{Name: name}, config.FromBroker})
+			sets = append(sets, sourcedValue{Setting{Name: name}, config.FromBroker})
 		}
 		if _, ok := valueIn(d.Broker.Defaults, name); ok {
-			sets = append(sets, set{Setting{Name: name}, config.FromAllBrokers})
+			sets = append(sets, sourcedValue{Setting{Name: name}, config.FromAllBrokers})
 		}
 		if len(sets) == 0 || !d.wants(name) {
 			continue
@@ -233,7 +234,8 @@ func (d *description) wants(name string) bool {
 	return len(d.requested.ConfigNames) == 0 || slices.Contains(d.requested.ConfigNames, name)
 }
 
-func (d *description) add(definition *config.Definition, value *string, sets []set, readOnly bool) {
+func (d *description) add(definition *config.Definition, value *string, sets []sourcedValue,
+	readOnly bool) {
 	if !d.wants(definition.Name) {
 		return
 	}

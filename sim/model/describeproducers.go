@@ -34,7 +34,7 @@ func (k *Kafka) describeProducers(x *Exchange, q *kmsg.DescribeProducersRequest)
 		}
 		response.Topics = append(response.Topics, one)
 	}
-	asSeen(response, x.Seen)
+	sortLikeObserved(response, x.Seen)
 	return response
 }
 
@@ -44,7 +44,7 @@ type activeProducer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
 // active lists a log's producers in the observed order, because Kafka uses hash table order. A
 // producer missing from the response may have expired.
 func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []activeProducer {
-	l.learnEnds(seen)
+	l.learnMarkers(seen)
 	for _, p := range l.Producers {
 		missing := true
 		for _, one := range seen {
@@ -83,8 +83,9 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 	return all
 }
 
-// learnEnds writes the pending transaction markers that the observed producer states reveal.
-func (l *Log) learnEnds(seen []activeProducer) {
+// learnMarkers writes each pending transaction marker that the observed producer states show to
+// have been written.
+func (l *Log) learnMarkers(seen []activeProducer) {
 	for at := 0; at < len(l.Ending); at++ {
 		end := l.Ending[at]
 		p := l.producer(kafka.ProducerID(end.Producer))
@@ -106,8 +107,9 @@ func (e *End) shows(observed *activeProducer, p *Producer) bool {
 		!p.Latest.TimeUnknown && observed.LastTimestamp != p.Latest.MaxTimestamp
 }
 
-// learnProducer records the timestamp and coordinator epoch that the broker chose. While another
-// marker is pending, they could belong to either marker and are not recorded.
+// learnProducer records the timestamp and coordinator epoch that the broker chose for a producer's
+// last batch or marker. If another marker of that producer is pending, the values could belong to
+// either marker, so they are returned but not recorded.
 func (l *Log) learnProducer(p *Producer, seen *activeProducer) *Producer {
 	if p.Latest.TimeUnknown && p.Latest == p.Marker && slices.ContainsFunc(l.Ending,
 		func(e End) bool { return e.Producer == int64(p.ID) }) {

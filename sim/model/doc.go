@@ -7,9 +7,10 @@
 // nondeterministic (random IDs, timestamps, fetch sizes), the model accepts any valid observed
 // value.
 //
-// A request without a response may have been applied, may never be, or may be applied later. A
-// Judge therefore tracks all possible states. Each response eliminates the states inconsistent with
-// it; if none remain, the Judge reports the mismatch.
+// A request without a response may have been applied, may never be, or may be applied later. Such a
+// request is called late. Background events, such as timeouts and retention, also happen at unknown
+// times. A Judge therefore tracks all possible states. Each response eliminates the states
+// inconsistent with it; if none remain, the Judge reports the mismatch.
 //
 // The model requires exclusive access: the client's topics, groups and transactional IDs have a
 // unique prefix, and other resources are not checked. jepsen/check verifies ordering across

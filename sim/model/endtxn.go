@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// endTxn commits or aborts a transaction. The producer must be the current one. Until the previous
-// commit or abort completes, the result is CONCURRENT_TRANSACTIONS.
+// endTxn commits or aborts a transaction. The request must have the current producer ID and epoch.
+// Until the previous commit or abort completes, the result is CONCURRENT_TRANSACTIONS.
 //
 // Up to version 4 the producer keeps its epoch, and a retry gets the same result:
 //
@@ -44,7 +44,7 @@ func (k *Kafka) endTxn(x *Exchange, q *kmsg.EndTxnRequest) kmsg.Response {
 			response.ProducerID, response.ProducerEpoch = t.Producer, t.Epoch
 		}
 	}
-	response.ErrorCode = int16(beforeFencing(code, q.Version < 2))
+	response.ErrorCode = int16(legacyFencingCode(code, q.Version < 2))
 	return response
 }
 
@@ -55,7 +55,7 @@ func (k *Kafka) endKeepingEpoch(x *Exchange, t *Transaction, q *kmsg.EndTxnReque
 		return code
 	}
 	switch {
-	case k.awaits(t, responded, seen):
+	case k.stillCompleting(t, responded, seen):
 		return kafka.ErrConcurrentTransactions
 	case t.State == ended(q.Commit):
 		return kafka.None
@@ -69,7 +69,7 @@ func (k *Kafka) endKeepingEpoch(x *Exchange, t *Transaction, q *kmsg.EndTxnReque
 // endBumpingEpoch ends a transaction and bumps the producer epoch.
 func (k *Kafka) endBumpingEpoch(x *Exchange, t *Transaction, q *kmsg.EndTxnRequest, responded bool,
 	seen kafka.ErrorCode) kafka.ErrorCode {
-	if k.awaits(t, responded, seen) {
+	if k.stillCompleting(t, responded, seen) {
 		return kafka.ErrConcurrentTransactions
 	}
 	complete := (t.State == CompleteCommit || t.State == CompleteAbort) &&

@@ -11,14 +11,14 @@ type Exchange struct {
 	Request kmsg.Request
 	// Seen is the observed response, or nil if none has arrived.
 	Seen kmsg.Response
-	// Silent is set if the request expects no response and a later response proves that it was
-	// processed.
+	// Silent is set if the request expects no response (acks=0), and the response to a later request
+	// proves that it was processed.
 	Silent bool
-	// Overlapped is set for a Produce with another pipelined after it. The broker may append the
-	// second while the first waits for its transaction check.
+	// Overlapped is set for a Produce that has another Produce pipelined after it. The broker may
+	// append the second while the first waits for its transaction verification.
 	Overlapped bool
-	// Enters marks the first half of an unanswered request: its partitions are added to the
-	// transaction, but nothing is written.
+	// Enters is set to apply only the first half of an unanswered request: its partitions are added to
+	// the transaction, but nothing is written.
 	Enters bool
 	// Only restricts checking of the response to one group. If empty, all groups are checked.
 	Only string
@@ -27,8 +27,8 @@ type Exchange struct {
 	Called, Returned kafka.Instant
 	// WallFrom and WallUntil bound the broker's wall clock during the request.
 	WallFrom, WallUntil kafka.Timestamp
-	// Aged is the total forward movement of that clock in milliseconds, including jumps. It is 0 if
-	// the clock was never set back.
+	// Aged is the sum of that clock's forward movements so far, in milliseconds, including jumps. It
+	// can exceed the net change if the clock was set back. It is 0 if the caller does not track it.
 	Aged int64
 	// ClientID and Host identify the client as the broker sees it.
 	ClientID, Host string

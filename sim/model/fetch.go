@@ -28,7 +28,7 @@ func (k *Kafka) fetch(x *Exchange, q *kmsg.FetchRequest) kmsg.Response {
 		if k.Broker.Apache {
 			response.SessionID = q.SessionID
 		}
-		asSeen(response, x.Seen)
+		sortLikeObserved(response, x.Seen)
 		return response
 	}
 	if seen == nil {
@@ -47,7 +47,7 @@ func (k *Kafka) fetch(x *Exchange, q *kmsg.FetchRequest) kmsg.Response {
 		response.SessionID = session.ID
 	}
 	f.read(members)
-	k.recordViolation(f.limits())
+	k.recordViolation(f.checkLimits())
 	k.recordViolation(f.checkWait())
 	return response
 }
@@ -55,8 +55,8 @@ func (k *Kafka) fetch(x *Exchange, q *kmsg.FetchRequest) kmsg.Response {
 // failPartitions copies the top-level error to every requested partition.
 func failPartitions(response *kmsg.FetchResponse, q *kmsg.FetchRequest) {
 	var members []*Member
-	for _, m := range wantedIn(q) {
-		members = want(members, m)
+	for _, m := range requestedPartitions(q) {
+		members = upsertPartition(members, m)
 	}
 	for _, m := range members {
 		addFetched(response, m, failedFetch(m, kafka.ErrorCode(response.ErrorCode)))
@@ -88,7 +88,8 @@ type fetching struct {
 	known, failed, unfinished int
 	// maybeMore is set if some partition has more records, unless compaction removed them.
 	maybeMore bool
-	// records, batches and most hold each partition's returned bytes, batch count and byte limit.
+	// For each partition, records holds the returned bytes, batches the batch count, and most the byte
+	// limit.
 	records, batches, most []int
 }
 
@@ -126,8 +127,8 @@ func (f *fetching) read(members []*Member) {
 	}
 }
 
-// limits describes the size rule that the response violates, or returns "".
-func (f *fetching) limits() string {
+// checkLimits describes the size rule that the response violates, or returns "".
+func (f *fetching) checkLimits() string {
 	total, batches, over := 0, 0, 0
 	for i, bytes := range f.records {
 		total += bytes

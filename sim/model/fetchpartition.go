@@ -81,26 +81,27 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.Partition = m.Partition
 	if f.q.Version >= 5 {
-		log.startsAt(kafka.Offset(seen.LogStartOffset))
+		log.learnStart(kafka.Offset(seen.LogStartOffset))
 	}
-	// a future epoch yields the same error
-	toCome := m.LastFetchedEpoch > log.terms()[len(log.Later)].Least
-	if kafka.ErrorCode(seen.ErrorCode) == kafka.ErrOffsetOutOfRange && !toCome {
-		log.startIsAbove(m.Offset)
+	// A last fetched epoch that is in the future also yields OFFSET_OUT_OF_RANGE.
+	futureEpoch := m.LastFetchedEpoch > log.terms()[len(log.Later)].Least
+	if kafka.ErrorCode(seen.ErrorCode) == kafka.ErrOffsetOutOfRange && !futureEpoch {
+		log.tryAdvanceStartPast(m.Offset)
 	}
 	if p.LogStartOffset = int64(log.Start); f.q.Version >= 5 {
 		p.LogStartOffset = int64(log.reportedStart(kafka.Offset(seen.LogStartOffset)))
 	}
-	p.HighWatermark = int64(log.readable(kafka.Offset(seen.HighWatermark)))
+	p.HighWatermark = int64(log.learnHighWatermark(kafka.Offset(seen.HighWatermark)))
 	p.LastStableOffset = int64(log.learnStable(kafka.Offset(seen.LastStableOffset)))
 	end := log.HighWatermark
 	if f.q.IsolationLevel == readCommitted {
 		end = kafka.Offset(p.LastStableOffset)
 	}
 	if seen.DivergingEpoch.EndOffset >= 0 {
-		log.reaches(kafka.Offset(seen.DivergingEpoch.EndOffset)) // regardless of the fetch offset
+		// regardless of the fetch offset
+		log.writeMarkersUpTo(kafka.Offset(seen.DivergingEpoch.EndOffset))
 	} else if kafka.ErrorCode(seen.ErrorCode) == kafka.None {
-		log.reaches(m.Offset)
+		log.writeMarkersUpTo(m.Offset)
 	}
 	if m.LastFetchedEpoch > kafka.NoLeaderEpoch {
 		log.learnDivergence(m, seen)
@@ -142,8 +143,9 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 	return p
 }
 
-// learnDivergence records what a response reveals about the last fetched epoch: its end offset,
-// that it is a future epoch, or, if there is no divergence, that it occurs in this log.
+// learnDivergence updates the log's leader epochs from the response to a fetch with a last fetched
+// epoch. A diverging epoch gives that epoch's end offset. An error means that the epoch is in the
+// future. A normal response means that the epoch occurs in this log.
 func (l *Log) learnDivergence(m *Member, seen *fetched) {
 	requested, last := m.LastFetchedEpoch, len(l.Later)-1
 	switch {
@@ -152,7 +154,7 @@ func (l *Log) learnDivergence(m *Member, seen *fetched) {
 			kafka.Offset(seen.DivergingEpoch.EndOffset))
 	case last < 0 || m.Offset < l.Start || m.Offset > l.End:
 	case seen.ErrorCode != 0 && m.Offset < l.StartMost:
-		// The log may start above the offset by now.
+		// The error may instead mean that retention has removed the offset.
 	case seen.ErrorCode != 0:
 		l.learnEnd(requested, kafka.NoLeaderEpoch, kafka.NoOffset)
 	case m.Offset == l.Start:
@@ -173,7 +175,8 @@ func (l *Log) learnDivergence(m *Member, seen *fetched) {
 			}
 			end = l.Later[i].Start
 		}
-		if l.mayBeOfLeaderBefore(m.Offset - 1) { // an unobserved leader may have written that marker
+		// a leader that the client never saw may have written that marker
+		if l.isMarkerOfUnknownEpoch(m.Offset - 1) {
 			l.learnEnd(requested, requested, m.Offset)
 		}
 	}
@@ -311,7 +314,7 @@ func (l *Log) sameRecords(b *Batch, actual *kmsg.RecordBatch, epoch kafka.Leader
 			expected.Attributes &= meaningfulBits // rewriting the header clears unknown bits
 		}
 		expected.Attributes |= actual.Attributes & deleteHorizonBit
-		expected.NumRecords, expected.MaxTimestamp = actual.NumRecords, newestLeft(b, actual)
+		expected.NumRecords, expected.MaxTimestamp = actual.NumRecords, compactedMaxTimestamp(b, actual)
 		if actual.NumRecords == 0 {
 			expected.Attributes &^= codecBits // there is nothing to compress
 		}
@@ -344,10 +347,10 @@ func (l *Log) sameRecords(b *Batch, actual *kmsg.RecordBatch, epoch kafka.Leader
 	return ""
 }
 
-// newestLeft returns the expected maximum timestamp of a compacted batch: that of its remaining
-// records, or the log append time. An empty batch may have any original record's timestamp, because
-// the records may have been removed in several passes.
-func newestLeft(b *Batch, left *kmsg.RecordBatch) int64 {
+// compactedMaxTimestamp returns the expected maximum timestamp of a compacted batch: the maximum of
+// its remaining records, or the log append time. An empty batch may have any original record's
+// timestamp, because the records may have been removed in several passes.
+func compactedMaxTimestamp(b *Batch, left *kmsg.RecordBatch) int64 {
 	records, ok := unpack(left)
 	if !ok || b.Attributes&logAppendTimeBit != 0 {
 		return b.MaxTimestamp

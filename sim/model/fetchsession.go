@@ -55,8 +55,8 @@ func (k *Kafka) openSession(q *kmsg.FetchRequest, seen *kmsg.FetchResponse) (
 			k.Sessions = slices.Delete(k.Sessions, at, at+1)
 		}
 		var members []*Member
-		for _, m := range wantedIn(q) {
-			members = want(members, m)
+		for _, m := range requestedPartitions(q) {
+			members = upsertPartition(members, m)
 		}
 		if q.SessionEpoch == -1 || seen.SessionID == 0 {
 			return nil, members, kafka.None // sessionless, or the session cache is full
@@ -88,8 +88,8 @@ func (k *Kafka) openSession(q *kmsg.FetchRequest, seen *kmsg.FetchResponse) (
 
 // update applies an incremental request: first its partitions, then its forgotten topics.
 func (s *Session) update(q *kmsg.FetchRequest) {
-	for _, m := range wantedIn(q) {
-		s.Members = want(s.Members, m)
+	for _, m := range requestedPartitions(q) {
+		s.Members = upsertPartition(s.Members, m)
 	}
 	for _, topic := range q.ForgottenTopics {
 		for _, partition := range topic.Partitions {
@@ -100,8 +100,8 @@ func (s *Session) update(q *kmsg.FetchRequest) {
 	}
 }
 
-// wantedIn returns the partitions listed in a request.
-func wantedIn(q *kmsg.FetchRequest) []*Member {
+// requestedPartitions returns the partitions listed in a request.
+func requestedPartitions(q *kmsg.FetchRequest) []*Member {
 	var all []*Member
 	for i := range q.Topics {
 		for _, p := range q.Topics[i].Partitions {
@@ -115,8 +115,8 @@ func wantedIn(q *kmsg.FetchRequest) []*Member {
 	return all
 }
 
-// want adds a partition or updates its fetch parameters.
-func want(members []*Member, wanted *Member) []*Member {
+// upsertPartition adds a partition or updates its fetch parameters.
+func upsertPartition(members []*Member, wanted *Member) []*Member {
 	for _, m := range members {
 		if m.Topic == wanted.Topic && m.ID == wanted.ID && m.Partition == wanted.Partition {
 			wanted.ToldHighWatermark, wanted.ToldStart, wanted.Found =
@@ -129,8 +129,8 @@ func want(members []*Member, wanted *Member) []*Member {
 }
 
 // updateSent records a partition result and reports whether an incremental response must include
-// it: it has records, an error, a diverging epoch or a changed offset. The result after an error is
-// always included.
+// it. That is the case if the result has records, an error, a diverging epoch or a changed offset,
+// or if the previous result was an error.
 func (m *Member) updateSent(p *fetched) (changed bool) {
 	highWatermark, start := kafka.Offset(p.HighWatermark), kafka.Offset(p.LogStartOffset)
 	changed = p.ErrorCode != 0 || len(p.RecordBatches) > 0 || p.DivergingEpoch.EndOffset >= 0 ||

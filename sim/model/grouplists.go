@@ -26,11 +26,12 @@ func (k *Kafka) deleteGroups(x *Exchange, q *kmsg.DeleteGroupsRequest) kmsg.Resp
 			continue
 		}
 		observed := named(seen.Groups, one{Group: name}, func(g *one) string { return g.Group })
-		k.settle(name, x, func(g *Group) bool { return int16(g.mayDelete()) == observed.ErrorCode })
+		k.advanceGroupUntil(name, x,
+			func(g *Group) bool { return int16(g.mayDelete()) == observed.ErrorCode })
 		g := k.group(name)
 		code := g.mayDelete()
 		switch {
-		case !k.judges(x, name):
+		case !k.checksGroup(x, name):
 			response.Groups = append(response.Groups, observed)
 			continue
 		case code == kafka.None:
@@ -68,7 +69,7 @@ func (k *Kafka) listGroups(x *Exchange, q *kmsg.ListGroupsRequest) kmsg.Response
 		return response
 	}
 	for _, other := range seen.Groups {
-		if !k.judges(x, other.Group) {
+		if !k.checksGroup(x, other.Group) {
 			response.Groups = append(response.Groups, other)
 		}
 	}
@@ -91,11 +92,11 @@ func (k *Kafka) listGroups(x *Exchange, q *kmsg.ListGroupsRequest) kmsg.Response
 		return observed
 	}
 	for _, name := range k.groupNames() {
-		if !k.judges(x, name) {
+		if !k.checksGroup(x, name) {
 			continue
 		}
 		there := slices.IndexFunc(seen.Groups, func(g one) bool { return g.Group == name })
-		k.settle(name, x, func(g *Group) bool {
+		k.advanceGroupUntil(name, x, func(g *Group) bool {
 			observed := entriesFor(g)
 			if len(observed) == 0 || there < 0 {
 				return len(observed) == 0 && there < 0
@@ -122,13 +123,13 @@ func (k *Kafka) describeGroups(x *Exchange, q *kmsg.DescribeGroupsRequest) kmsg.
 	for _, name := range q.Groups {
 		expected := kmsg.NewDescribeGroupsResponseGroup()
 		expected.Group = name
-		if !k.judges(x, name) {
+		if !k.checksGroup(x, name) {
 			response.Groups = append(response.Groups, named(seen.Groups, expected,
 				func(g *one) string { return g.Group }))
 			continue
 		}
 		observed := named(seen.Groups, expected, func(g *one) string { return g.Group })
-		k.settle(name, x, func(g *Group) bool {
+		k.advanceGroupUntil(name, x, func(g *Group) bool {
 			if g == nil || g.Consumers != nil {
 				return observed.State == "Dead" &&
 					(observed.ErrorMessage == nil || *observed.ErrorMessage == g.notClassic(name))

@@ -16,8 +16,9 @@ type Group struct {
 	// first.
 	Offsets []*GroupOffset
 	Open    []*OpenOffset
-	// Since, SinceWall and SinceAged are the monotonic time, the broker's wall clock and Exchange.Aged
-	// when the group was created. They bound the age of its offsets for expiry.
+	// Since, SinceWall and SinceAged are the monotonic time, the broker's wall-clock time and
+	// Exchange.Aged when the group was created. They give an upper bound on the age of its offsets,
+	// which decides whether they may have expired.
 	Since     kafka.Instant
 	SinceWall kafka.Timestamp
 	SinceAged int64
@@ -85,23 +86,23 @@ func (k *Kafka) group(name string) *Group {
 	return nil
 }
 
-// follows reports whether the model tracks a group: the client owns it and has not lost track of
-// it. Responses about other groups are accepted unchecked.
-func (k *Kafka) follows(group string) bool {
+// tracks reports whether the model tracks a group: the client owns it, and it is not in Unfollowed.
+// Responses about other groups are accepted unchecked.
+func (k *Kafka) tracks(group string) bool {
 	return k.Owns(group) && !slices.Contains(k.Unfollowed, group)
 }
 
-// judges reports whether the part of x's response about a group is checked.
-func (k *Kafka) judges(x *Exchange, group string) bool {
-	return k.follows(group) && (x.Only == "" || x.Only == group)
+// checksGroup reports whether the part of x's response about a group is checked.
+func (k *Kafka) checksGroup(x *Exchange, group string) bool {
+	return k.tracks(group) && (x.Only == "" || x.Only == group)
 }
 
-// unfollow stops tracking a group.
-func (k *Kafka) unfollow(group string) {
+// untrack stops tracking a group.
+func (k *Kafka) untrack(group string) {
 	if g := k.group(group); g != nil {
 		k.removeGroup(g)
 	}
-	if k.follows(group) {
+	if k.tracks(group) {
 		k.Unfollowed = append(k.Unfollowed, group)
 	}
 }

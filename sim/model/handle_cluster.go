@@ -6,7 +6,7 @@ import "github.com/twmb/franz-go/pkg/kmsg"
 // membership. It assumes that a request whose response was lost changed nothing.
 func (k *Kafka) handleCluster(x *Exchange) kmsg.Response {
 	if x.Seen == nil {
-		return nil // and the client learns nothing
+		return nil // without a response there is nothing to check or learn
 	}
 	switch q := x.Request.(type) {
 	case *kmsg.ApiVersionsRequest:

@@ -10,7 +10,7 @@ import (
 // returns REBALANCE_IN_PROGRESS if the member must rejoin.
 func (k *Kafka) heartbeat(x *Exchange, q *kmsg.HeartbeatRequest) kmsg.Response {
 	response := kmsg.NewPtrHeartbeatResponse()
-	if q.Group != "" && !k.follows(q.Group) {
+	if q.Group != "" && !k.tracks(q.Group) {
 		return x.Seen
 	}
 	response.ErrorCode = int16(k.beat(x, q))
@@ -51,7 +51,7 @@ func (k *Kafka) leaveGroup(x *Exchange, q *kmsg.LeaveGroupRequest) kmsg.Response
 		response.ErrorCode = int16(kafka.ErrInvalidGroupID)
 		return response
 	}
-	if !k.follows(q.Group) {
+	if !k.tracks(q.Group) {
 		return x.Seen
 	}
 	members := q.Members
@@ -65,7 +65,7 @@ func (k *Kafka) leaveGroup(x *Exchange, q *kmsg.LeaveGroupRequest) kmsg.Response
 		g := k.group(q.Group)
 		switch {
 		case g != nil && g.Consumers != nil:
-			if m := g.Consumers.named(&members[i], &code); m != nil {
+			if m := g.Consumers.findLeaving(&members[i], &code); m != nil {
 				expelled = append(expelled, m.ID)
 			}
 		case g != nil:
@@ -80,7 +80,7 @@ func (k *Kafka) leaveGroup(x *Exchange, q *kmsg.LeaveGroupRequest) kmsg.Response
 			MemberID: members[i].MemberID, InstanceID: members[i].InstanceID, ErrorCode: int16(code)})
 	}
 	if len(expelled) > 0 {
-		k.expel(k.group(q.Group).Consumers, expelled...)
+		k.removeConsumers(k.group(q.Group).Consumers, expelled...)
 	}
 	if left {
 		k.afterLeaving(&k.group(q.Group).Membership, x.Called)

@@ -12,8 +12,8 @@ import (
 // initProducerID assigns a producer ID:
 //  1. An empty transactional ID is INVALID_REQUEST.
 //  2. A producer ID without an epoch, or an epoch without an ID, is INVALID_REQUEST.
-//  3. Without a transactional ID, the producer gets an unused ID with epoch 0, whatever it had
-//     before.
+//  3. Without a transactional ID, the producer gets an unused ID with epoch 0, regardless of its
+//     previous ID.
 //  4. A non-positive or excessive timeout is INVALID_TRANSACTION_TIMEOUT.
 //  5. The latest caller takes over the transactional ID; see initialize.
 func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.Response {
@@ -44,7 +44,7 @@ func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.
 		t := k.transactionOrNew(*q.TransactionalID)
 		for wanted := code; ; {
 			code = k.initialize(x, t, q)
-			if code != kafka.ErrConcurrentTransactions || k.awaits(t, responded, wanted) {
+			if code != kafka.ErrConcurrentTransactions || k.stillCompleting(t, responded, wanted) {
 				break
 			}
 		}
@@ -55,7 +55,7 @@ func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.
 			response.ProducerID, response.ProducerEpoch = t.Producer, t.Epoch
 		}
 	}
-	response.ErrorCode = int16(beforeFencing(code, q.Version < 4))
+	response.ErrorCode = int16(legacyFencingCode(code, q.Version < 4))
 	return response
 }
 
@@ -66,7 +66,7 @@ func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.
 //  3. If the caller supplies a different producer ID: PRODUCER_FENCED.
 //  4. If a transaction is open: it is aborted, and the caller must retry.
 //  5. If the caller supplies no producer ID, or the current epoch: the next epoch.
-//  6. If the caller supplies the previous epoch, it missed a response and gets the current one
+//  6. If the caller supplies the previous epoch, it missed a response and gets the current epoch
 //     (KIP-360).
 func (k *Kafka) initialize(x *Exchange, t *Transaction,
 	q *kmsg.InitProducerIDRequest) kafka.ErrorCode {

@@ -16,8 +16,8 @@ const newMemberMillis = 5 * 60 * 1000
 
 // joinGroup handles JoinGroup:
 //   - The group ID must be non-empty and the session timeout within bounds.
-//   - If the group does not exist, a request with a member ID fails with UNKNOWN_MEMBER_ID. One
-//     without creates the group, even if the join then fails.
+//   - If the group does not exist, a request with a member ID fails with UNKNOWN_MEMBER_ID. A
+//     request without a member ID creates the group, even if the join then fails.
 //   - The group must not be full, and all members must share the protocol type and a protocol.
 //   - A static member without a member ID replaces its previous incarnation.
 //   - From version 4, a new dynamic member first gets an ID and must rejoin with it (KIP-394).
@@ -30,10 +30,10 @@ func (k *Kafka) joinGroup(x *Exchange, q *kmsg.JoinGroupRequest) kmsg.Response {
 	case int64(q.SessionTimeoutMillis) < k.Broker.number("group.min.session.timeout.ms"),
 		int64(q.SessionTimeoutMillis) > k.Broker.number("group.max.session.timeout.ms"):
 		return joinError(q.MemberID, kafka.ErrInvalidSessionTimeout)
-	case !k.follows(q.Group):
+	case !k.tracks(q.Group):
 		return x.Seen
 	case k.group(q.Group) != nil && !k.group(q.Group).mayBeClassic():
-		return k.giveUp(x, q.Group) // members of both protocols
+		return k.acceptUntracked(x, q.Group) // the group would have members of both protocols
 	case (k.group(q.Group) == nil || k.group(q.Group).Consumers != nil) && q.MemberID != "":
 		return joinError(q.MemberID, kafka.ErrUnknownMemberID)
 	}
@@ -61,12 +61,12 @@ func (k *Kafka) joinGroup(x *Exchange, q *kmsg.JoinGroupRequest) kmsg.Response {
 	case m.invited(q.MemberID) && q.InstanceID != nil:
 		return joinError("", kafka.ErrUnknownServerError) // Kafka hits an internal error here
 	case m.invited(q.MemberID):
-		return k.joinFirst(x, q, m, q.MemberID)
+		return k.addMember(x, q, m, q.MemberID)
 	}
 	if code := m.validateMember(q.MemberID, q.InstanceID); code != kafka.None {
 		return joinError(q.MemberID, code)
 	}
-	return k.joinAgain(x, q, m, m.member(q.MemberID))
+	return k.rejoin(x, q, m, m.member(q.MemberID))
 }
 
 // mayBeClassic reports whether a classic member can join without mixing protocols.
@@ -110,12 +110,12 @@ func (k *Kafka) joinNew(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership) km
 	id := m.generatedID(name, x)
 	switch {
 	case q.InstanceID != nil && m.instance(*q.InstanceID) != nil:
-		return k.joinInPlace(x, q, m, m.instance(*q.InstanceID), id)
+		return k.replaceStaticMember(x, q, m, m.instance(*q.InstanceID), id)
 	case q.InstanceID == nil && q.Version >= 4:
 		m.Invited = append(m.Invited, &Invited{id, after(x.Called, q.SessionTimeoutMillis)})
 		return joinError(id, kafka.ErrMemberIDRequired)
 	}
-	return k.joinFirst(x, q, m, id)
+	return k.addMember(x, q, m, id)
 }
 
 // generatedID returns the member ID that the broker generated: name followed by a random UUID.
@@ -161,8 +161,8 @@ func protocolsOf(q *kmsg.JoinGroupRequest) []MemberProtocol {
 	return all
 }
 
-// joinFirst adds a new member. Its response waits for the rebalance.
-func (k *Kafka) joinFirst(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
+// addMember adds a new member. Its response waits for the rebalance.
+func (k *Kafka) addMember(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 	id string) kmsg.Response {
 	one := &GroupMember{ID: id, InstanceID: q.InstanceID, ClientID: x.ClientID, Host: x.Host,
 		New: true, Until: after(x.Called, newMemberMillis)}
@@ -174,13 +174,13 @@ func (k *Kafka) joinFirst(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 	}
 	m.Invited = slices.DeleteFunc(m.Invited, func(i *Invited) bool { return i.ID == id })
 	m.Members = append(m.Members, one)
-	one.joins(x, q)
+	one.recordJoin(x, q)
 	k.rebalance(m, x.Called)
-	return later{}
+	return deferredResponse{}
 }
 
-// joins stores a member's protocols and timeouts, and marks its JoinGroup as waiting.
-func (gm *GroupMember) joins(x *Exchange, q *kmsg.JoinGroupRequest) {
+// recordJoin stores a member's protocols and timeouts, and marks its JoinGroup as waiting.
+func (gm *GroupMember) recordJoin(x *Exchange, q *kmsg.JoinGroupRequest) {
 	gm.Protocols, gm.Join = protocolsOf(q), x
 	gm.SessionMillis, gm.RebalanceMillis = q.SessionTimeoutMillis, q.RebalanceTimeoutMillis
 	if q.Version == 0 {
@@ -188,9 +188,9 @@ func (gm *GroupMember) joins(x *Exchange, q *kmsg.JoinGroupRequest) {
 	}
 }
 
-// joinAgain handles a JoinGroup from an existing member. In a Stable group the leader always
-// triggers a rebalance, because it may have seen topic changes.
-func (k *Kafka) joinAgain(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
+// rejoin handles a JoinGroup from an existing member. In a Stable group the leader always triggers
+// a rebalance, because it may have seen topic changes.
+func (k *Kafka) rejoin(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 	one *GroupMember) kmsg.Response {
 	leads := m.Leader == one.ID
 	if one.hasProtocols(protocolsOf(q)) &&
@@ -198,34 +198,35 @@ func (k *Kafka) joinAgain(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
 		return m.joined(one, leads, x)
 	}
 	k.failWaiting(one, kafka.ErrRebalanceInProgress)
-	one.joins(x, q)
+	one.recordJoin(x, q)
 	k.rebalance(m, x.Called)
-	return later{}
+	return deferredResponse{}
 }
 
-// joinInPlace replaces a restarted static member's ID. No rebalance is needed if the group is
-// Stable and its protocol is unchanged.
-func (k *Kafka) joinInPlace(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership, one *GroupMember,
-	id string) kmsg.Response {
+// replaceStaticMember replaces a restarted static member's ID. No rebalance is needed if the group
+// is Stable and its protocol is unchanged.
+func (k *Kafka) replaceStaticMember(x *Exchange, q *kmsg.JoinGroupRequest, m *Membership,
+	one *GroupMember, id string) kmsg.Response {
 	k.failWaiting(one, kafka.ErrFencedInstanceID)
 	oldLeader := m.Leader
 	if m.Leader == one.ID {
 		m.Leader = id
 	}
 	one.ID, one.New = id, false
-	one.joins(x, q)
+	one.recordJoin(x, q)
 	one.renewSession(x.Called)
 	seen, _ := x.Seen.(*kmsg.JoinGroupResponse)
 	if best := m.best(); m.State != Stable || !slices.Contains(best, *m.Protocol) ||
 		len(best) > 1 && seen != nil && seen.Generation != m.Generation {
 		k.rebalance(m, x.Called)
-		return later{}
+		return deferredResponse{}
 	}
 	one.Join = nil
 	m.store()
 	leads := m.Leader == id
 	if q.Version < 9 {
-		response := m.joined(one, false, x) // as a non-leader it computes no assignment
+		// report the old leader, so that the member computes no assignment
+		response := m.joined(one, false, x)
 		response.LeaderID = oldLeader
 		return response
 	}

@@ -14,9 +14,9 @@ import (
 // responses.
 const statesMax = 256
 
-// triedMax limits the states tried, beyond one per response, before the judge must be reset. Most
-// clients need a few hundred. A client that never learns the outcome of some requests would take
-// ever longer without checking anything new.
+// triedMax limits the extra states that the judge may try, in addition to one per response, before
+// it must be reset. Most clients need a few hundred. Without the limit, checking would get slower
+// and slower for a client that never learns the outcome of some requests.
 const triedMax = 5000
 
 // Judge checks the responses that one client receives.
@@ -32,10 +32,11 @@ type Judge struct {
 	open []*Exchange
 	// moments holds the events that have not been checked yet.
 	moments []moment
-	// heard is the send time of the latest answered request, when the broker is known to have been up.
-	heard kafka.Instant
-	// begun is the value of heard at the last broker restart.
-	begun kafka.Instant
+	// lastAlive is the send time of the latest answered request, when the broker is known to have been
+	// up.
+	lastAlive kafka.Instant
+	// aliveAtRestart is the value of lastAlive at the last broker restart.
+	aliveAtRestart kafka.Instant
 	// past holds the most recently checked moments, for lookBack.
 	past []past
 	// tried counts the states tried beyond one per response.
@@ -48,13 +49,13 @@ type Judge struct {
 type moment struct {
 	kind momentKind
 	x    *Exchange
-	// after and before bound the time of a restart. again is set if the client never heard from the
-	// previous process, which may have done nothing.
+	// after and before bound the time of a restart. again is set if the client received no response
+	// from the previous process, which may therefore have done nothing.
 	after, before kafka.Instant
 	again         bool
 	// processes is the number of broker processes started in that interval.
 	processes int
-	// least and most are the lower and higher clock readings of a jump.
+	// least and most are the lower and the higher of the clock readings before and after a jump.
 	least, most kafka.Timestamp
 }
 
@@ -88,7 +89,7 @@ func (j *Judge) Some() *Kafka { return j.states[0] }
 // Copy returns an independent copy of the judge.
 func (j *Judge) Copy() *Judge {
 	other := &Judge{broker: j.broker, open: slices.Clone(j.open), moments: slices.Clone(j.moments),
-		heard: j.heard, begun: j.begun}
+		lastAlive: j.lastAlive, aliveAtRestart: j.aliveAtRestart}
 	for _, k := range j.states {
 		other.states = append(other.states, copyOf(k))
 	}
@@ -114,7 +115,7 @@ func (j *Judge) Sent(x *Exchange) {
 // whose check was deferred. The judge then continues as if the correct response had arrived.
 func (j *Judge) Answered(x *Exchange) error {
 	j.end(x)
-	j.heard = max(j.heard, x.Called)
+	j.lastAlive = max(j.lastAlive, x.Called)
 	j.moments = append(j.moments, moment{kind: answered, x: x})
 	return j.judge()
 }
@@ -137,8 +138,8 @@ func (j *Judge) Unanswered(x *Exchange) error {
 	return j.judge()
 }
 
-// end removes a request from open. A request not passed to Sent ran alone, so its sent moment is
-// recorded now.
+// end removes a request from open. A request that was not passed to Sent had no concurrent
+// requests, so end records its send event now.
 func (j *Judge) end(x *Exchange) {
 	if at := slices.Index(j.open, x); at >= 0 {
 		j.open = slices.Delete(j.open, at, at+1)
@@ -149,9 +150,9 @@ func (j *Judge) end(x *Exchange) {
 
 // Restarted records that the broker has restarted the given number of times by now.
 func (j *Judge) Restarted(now kafka.Instant, processes int) error {
-	j.moments = append(j.moments, moment{kind: settled}, moment{kind: restarted, after: j.heard,
-		before: now, again: j.begun == j.heard, processes: processes})
-	j.begun = j.heard
+	j.moments = append(j.moments, moment{kind: settled}, moment{kind: restarted, after: j.lastAlive,
+		before: now, again: j.aliveAtRestart == j.lastAlive, processes: processes})
+	j.aliveAtRestart = j.lastAlive
 	return j.judge()
 }
 
@@ -162,7 +163,8 @@ func (j *Judge) ClockJumped(least, most kafka.Timestamp) error {
 	return j.judge()
 }
 
-// Settled records that no late request can be applied any more.
+// Settled records that the unanswered requests can no longer be applied: each has either been
+// applied already or never will be.
 func (j *Judge) Settled() error {
 	j.moments = append(j.moments, moment{kind: settled})
 	return j.judge()
@@ -207,7 +209,7 @@ func (j *Judge) apply(m moment) error {
 	case settled:
 		s := search{}
 		s.from(j.states)
-		j.lost = j.lost || s.isCut()
+		j.lost = j.lost || s.overLimit()
 		var next stateSet
 		for _, k := range s.reached.all {
 			k.Late = nil
@@ -229,10 +231,11 @@ func (j *Judge) apply(m moment) error {
 	return nil
 }
 
-// afterJump returns the states after a clock jump. Data that is old by the later reading may have
-// expired, and an unanswered request may have been applied at either reading.
+// afterJump returns the states after a clock jump. Data may have expired according to the higher
+// clock reading, and an unanswered request may have been applied at either reading.
 func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
-	wider := map[*Exchange]*Exchange{} // equal states must share their exchanges
+	// digests compare exchanges by pointer, so states must share them
+	wider := map[*Exchange]*Exchange{}
 	for _, k := range states {
 		next := copyOf(k)
 		next.advanceClock(most)
@@ -257,7 +260,7 @@ func (j *Judge) explain(x *Exchange) error {
 	s := search{x: x}
 	s.explain(j.states)
 	j.tried += max(len(s.reached.all)-1, 0)
-	j.lost = j.lost || s.isCut()
+	j.lost = j.lost || s.overLimit()
 	if len(s.consistent.all) > 0 {
 		j.states = s.consistent.all
 		return nil
@@ -269,15 +272,15 @@ func (j *Judge) explain(x *Exchange) error {
 		return nil
 	}
 	j.past = nil
-	if s.instead != nil {
-		j.states = []*Kafka{s.instead}
+	if s.fallback != nil {
+		j.states = []*Kafka{s.fallback}
 	}
 	for _, k := range j.states {
 		k.drop(x)
 	}
-	if s.wrong == "" {
-		s.wrong = "answered too early: it has to wait, and nothing can have ended that"
+	if s.mismatch == "" {
+		s.mismatch = "answered too early: it has to wait, and nothing can have ended that"
 	}
 	return fmt.Errorf("%s v%d: %s\nasked: %s", kmsg.NameForKey(x.Request.Key()),
-		x.Request.GetVersion(), s.wrong, Show(x.Request))
+		x.Request.GetVersion(), s.mismatch, Show(x.Request))
 }

@@ -41,12 +41,13 @@ type Kafka struct {
 	Transactions []*Transaction
 	// OtherIDs holds transactional IDs that the client has used but does not own.
 	OtherIDs []string
-	// Late holds requests that were sent and may be applied at any time.
+	// Late holds the requests that have been sent but not applied in this state. Each may be applied
+	// at any time.
 	Late []*Exchange
 	// Told holds responses that the broker has sent and the judge has not consumed yet.
 	Told []Told
-	// Broken describes a rule that the last response violates in a part where Kafka is
-	// nondeterministic.
+	// Broken describes a rule that the last response violates, such as a fetch size limit. It covers
+	// the parts of a response for which there is no single expected value.
 	Broken string
 	// GaveUp is set if the last response concerns an untracked group, so that any response is
 	// accepted.
@@ -66,7 +67,7 @@ func (k *Kafka) recordViolation(rule string) {
 func New(prefix string, broker Broker) *Kafka { return &Kafka{Prefix: prefix, Broker: broker} }
 
 // Answer applies a request and returns the expected response. It returns nil for an API that is not
-// modelled, and a value of type later for a request that waits.
+// modelled, and a deferredResponse for a request that waits for other requests.
 func (k *Kafka) Answer(x *Exchange) kmsg.Response {
 	k.Broken, k.Now = "", max(k.Now, x.WallUntil)
 	k.advanceClock(x.WallUntil)
@@ -100,8 +101,8 @@ func (k *Kafka) Setting(name string) int64 { return k.Broker.number(name) }
 // Owns reports whether a name is one that only this client uses.
 func (k *Kafka) Owns(name string) bool { return strings.HasPrefix(name, k.Prefix) }
 
-// changes reports whether a request may modify state.
-func changes(request kmsg.Request) bool {
+// mayModify reports whether a request may modify state.
+func mayModify(request kmsg.Request) bool {
 	switch request.(type) {
 	case *kmsg.ApiVersionsRequest, *kmsg.MetadataRequest, *kmsg.FetchRequest,
 		*kmsg.ListOffsetsRequest, *kmsg.DescribeConfigsRequest, *kmsg.DescribeClusterRequest,

@@ -8,16 +8,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// offsetForLeaderEpoch returns the end offset of a leader epoch for each requested partition:
-//  1. The partition must exist, and the current leader epoch must match.
-//  2. No epoch, or a future one: epoch -1 and offset -1.
-//  3. The latest epoch: the log end offset.
-//  4. An older epoch: the highest epoch not above it, and the start of the next.
-//  5. An epoch older than all: that epoch, and the start of the first.
+// offsetForLeaderEpoch returns the end offset of a leader epoch for each requested partition. The
+// partition must exist, and the current leader epoch must match. The result depends on the
+// requested epoch:
+//   - For no epoch or a future epoch, it is epoch -1 and offset -1.
+//   - For the latest epoch, it is that epoch and the log end offset.
+//   - For an older epoch, it is the log's highest epoch not above the requested epoch, and the
+//     start offset of the following epoch.
+//   - For an epoch older than all epochs in the log, it is the requested epoch and the start offset
+//     of the first epoch.
 func (k *Kafka) offsetForLeaderEpoch(x *Exchange,
 	q *kmsg.OffsetForLeaderEpochRequest) kmsg.Response {
 	response := kmsg.NewPtrOffsetForLeaderEpochResponse()
-	named := mentions{}
+	named := occurrences{}
 	for i := range q.Topics {
 		one := kmsg.NewOffsetForLeaderEpochResponseTopic()
 		one.Topic = q.Topics[i].Topic
@@ -36,7 +39,7 @@ func (k *Kafka) offsetForLeaderEpoch(x *Exchange,
 		}
 		response.Topics = append(response.Topics, one)
 	}
-	asSeen(response, x.Seen)
+	sortLikeObserved(response, x.Seen)
 	return response
 }
 
@@ -52,23 +55,22 @@ func (l *Log) endOfEpoch(requested *kmsg.OffsetForLeaderEpochRequestTopicPartiti
 		result.ErrorCode = int16(code)
 		return
 	}
-	l.reaches(kafka.Offset(seen.EndOffset))
+	l.writeMarkersUpTo(kafka.Offset(seen.EndOffset))
 	l.learnEnd(kafka.LeaderEpoch(requested.LeaderEpoch), kafka.LeaderEpoch(seen.LeaderEpoch),
 		kafka.Offset(seen.EndOffset))
 	epoch, end := l.endOf(kafka.LeaderEpoch(requested.LeaderEpoch))
 	result.LeaderEpoch, result.EndOffset = int32(epoch), int64(end)
 }
 
-// learnEnd refines the log's epochs from an epoch lookup and its result. The result is the
-// requested epoch or an older one with its end offset, or no epoch if the requested one is in the
-// future. For an epoch older than the whole log it is that epoch with the log start offset. The
-// model is uncertain about both the epochs and retention, so it adopts the first combination that
-// explains the result.
+// learnEnd refines the log's leader epochs from the observed result of an epoch lookup; see
+// offsetForLeaderEpoch. The model is uncertain about both the epochs and the log start offset, so
+// it adopts the first combination that explains the result.
 func (l *Log) learnEnd(requested, returned kafka.LeaderEpoch, end kafka.Offset) {
 	if requested == kafka.NoLeaderEpoch {
 		return
 	}
-	if end > l.StartMost && end > l.Start { // otherwise end may be the log start, in any epoch
+	// otherwise end may be the log start offset, which fits any epoch
+	if end > l.StartMost && end > l.Start {
 		l.bound(end, returned)
 	}
 	explains := func(start kafka.Offset, later []Term) bool {
@@ -79,7 +81,7 @@ func (l *Log) learnEnd(requested, returned kafka.LeaderEpoch, end kafka.Offset) 
 	for _, start := range l.startsPossible() {
 		for _, later := range l.epochsPossible(requested, returned, start) {
 			if explains(start, later) {
-				l.startsAt(start)
+				l.learnStart(start)
 				l.Later = later
 				return
 			}
@@ -90,9 +92,10 @@ func (l *Log) learnEnd(requested, returned kafka.LeaderEpoch, end kafka.Offset) 
 	}
 }
 
-// endedAfterMarkers returns Later, adjusted so that an epoch that wrote only transaction markers
-// ends at end. It returns nil if the epoch wrote anything else. The client may never have seen that
-// epoch's leader, and a response about it may have been attributed to the current one.
+// endedAfterMarkers returns a copy of Later in which the term that contains offset end-1 ends at
+// end. It returns nil unless that term holds only transaction markers up to there. Such a term can
+// belong to a leader that the client never saw, and that the model confused with the current
+// leader.
 func (l *Log) endedAfterMarkers(end kafka.Offset) []Term {
 	i := l.termAt(end-1) - 1
 	if i < 0 || l.skipMarkers(l.Later[i].Start) < end {
@@ -116,8 +119,9 @@ func (l *Log) skipMarkers(from kafka.Offset) kafka.Offset {
 	return from
 }
 
-// learnSuccessor moves the start of the next term back if offset was written in that term's epoch
-// and the previous term may have ended after its markers; see endedAfterMarkers.
+// learnSuccessor handles evidence that offset was written in the epoch of the following term. If
+// the term that contains offset begins with transaction markers, the following term is moved back
+// to start after them; see endedAfterMarkers.
 func (l *Log) learnSuccessor(offset kafka.Offset, seen kafka.LeaderEpoch) {
 	term := l.termAt(offset)
 	if term == 0 || term == len(l.Later) || seen <= l.Later[term-1].Most || !l.mayBe(term+1, seen) {
@@ -140,8 +144,8 @@ func (l *Log) startsPossible() []kafka.Offset {
 	return all
 }
 
-// epochsPossible returns the candidates for Later given an epoch lookup, most likely first. The
-// leader epoch may have been bumped unobserved.
+// epochsPossible returns the possible values of Later after an epoch lookup, most likely first.
+// They include the case that the leader epoch was bumped without the client noticing.
 func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 	start kafka.Offset) (all [][]Term) {
 	again := *l
@@ -153,7 +157,8 @@ func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 				next := slices.Clone(later)
 				next[i].Least, next[i].Most = least, min(most, next[i].Most)
 				if i+1 < len(next) && least <= requested {
-					next[i+1].Least = max(next[i+1].Least, requested+1) // otherwise it would have been returned
+					// otherwise the lookup would return the next epoch
+					next[i+1].Least = max(next[i+1].Least, requested+1)
 				}
 				for j := i + 1; j < len(next); j++ {
 					next[j].Least = max(next[j].Least, next[j-1].Least+1)
@@ -164,8 +169,8 @@ func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 			}
 		}
 		last := len(later) - 1
-		// Without records, the newest epoch is indistinguishable from the previous one or from one older
-		// than the log. Retention may have deleted all records.
+		// If the newest epoch has no records, a lookup cannot distinguish it from the previous epoch or
+		// from an epoch older than the log. Retention may also have deleted all records.
 		empty := max(start, l.StartMost) >= l.End
 		if last >= 0 && (empty || later[last].Start == l.End && l.mayBe(last, requested)) {
 			with(last, max(requested, later[last].Least), later[last].Most)
@@ -184,7 +189,7 @@ func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 	return append(all, l.writersPossible(requested, returned)...)
 }
 
-// mayBe reports whether a term may have an epoch.
+// mayBe reports whether epoch is within the possible range for the term with the given index.
 func (l *Log) mayBe(term int, epoch kafka.LeaderEpoch) bool {
 	t := l.terms()[term]
 	return epoch >= t.Least && epoch <= t.Most

@@ -5,7 +5,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// Odradek's limits. Apache Kafka lacks them or only hits them when it writes.
+// These limits are specific to Odradek. Apache Kafka either has no such limit, or fails only when
+// it writes the value.
 const (
 	// valueBytesMax limits a setting's value to the length of a protocol string. Appending to a list
 	// can exceed it.

@@ -20,7 +20,7 @@ import (
 // a match the offset is -1.
 func (k *Kafka) listOffsets(x *Exchange, q *kmsg.ListOffsetsRequest) kmsg.Response {
 	response := kmsg.NewPtrListOffsetsResponse()
-	named := mentions{}
+	named := occurrences{}
 	for i := range q.Topics {
 		requested := &q.Topics[i]
 		badIsolation := q.IsolationLevel < 0 || q.IsolationLevel > 1
@@ -51,7 +51,7 @@ func (k *Kafka) listOffsets(x *Exchange, q *kmsg.ListOffsetsRequest) kmsg.Respon
 				p.ErrorCode = int16(kafka.ErrUnknownServerError)
 			case count > 1:
 				p.ErrorCode = int16(kafka.ErrInvalidRequest)
-			case q.Version < knownSince(kafka.Timestamp(from.Timestamp)):
+			case q.Version < firstVersionFor(kafka.Timestamp(from.Timestamp)):
 				p.ErrorCode = int16(kafka.ErrUnsupportedVersion)
 			default:
 				l.do(k.topic(requested.Topic), from)
@@ -60,7 +60,7 @@ func (k *Kafka) listOffsets(x *Exchange, q *kmsg.ListOffsetsRequest) kmsg.Respon
 		}
 		response.Topics = append(response.Topics, one)
 	}
-	asSeen(response, x.Seen)
+	sortLikeObserved(response, x.Seen)
 	return response
 }
 
@@ -93,7 +93,7 @@ func (l *lookup) do(t *Topic, requested *kmsg.ListOffsetsRequestTopicPartition) 
 	}
 	switch wanted {
 	case kafka.LatestTimestamp:
-		end := log.readable(kafka.Offset(l.seen.Offset))
+		end := log.learnHighWatermark(kafka.Offset(l.seen.Offset))
 		if l.committed {
 			end = log.learnStable(kafka.Offset(l.seen.Offset))
 		}
@@ -114,10 +114,10 @@ func (l *lookup) do(t *Topic, requested *kmsg.ListOffsetsRequestTopicPartition) 
 	case kafka.LatestTieredTimestamp, kafka.EarliestPendingUpload:
 		// nothing is tiered
 	case kafka.MaxTimestamp:
-		log.reaches(kafka.Offset(l.seen.Offset) + 1)
+		log.writeMarkersUpTo(kafka.Offset(l.seen.Offset) + 1)
 		l.newest(log)
 	default:
-		log.reaches(kafka.Offset(l.seen.Offset) + 1)
+		log.writeMarkersUpTo(kafka.Offset(l.seen.Offset) + 1)
 		if l.k.Broker.Apache && l.seen.Offset < 0 && log.hides(wanted) {
 			return
 		}
@@ -127,8 +127,8 @@ func (l *lookup) do(t *Topic, requested *kmsg.ListOffsetsRequestTopicPartition) 
 	}
 }
 
-// hides reports whether a batch below the log start offset has a timestamp at or after wanted.
-// While its segment exists, Apache Kafka searches only that segment and finds nothing.
+// hides reports whether a batch below the log start offset has a timestamp at or after wanted. As
+// long as that batch's segment exists, Apache Kafka searches only that segment and finds no offset.
 func (l *Log) hides(wanted kafka.Timestamp) bool {
 	for _, b := range l.Batches {
 		if b.Last() < l.Start && b.MaxTimestamp >= int64(wanted) {
@@ -161,10 +161,10 @@ func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) b
 					return false
 				}
 				if b.TimeUnknown || log.mayBeCompacted(b, r) ||
-					log.startIsAbove(at) || at < log.Start && log.startIsAbove(b.Last()) {
+					log.tryAdvanceStartPast(at) || at < log.Start && log.tryAdvanceStartPast(b.Last()) {
 					continue
 				}
-				// The response names another record and reveals nothing about this one.
+				// The response names a different record, so this is a mismatch. Learn nothing from it.
 				l.result.Offset, l.result.Timestamp = int64(at), int64(b.timeOf(r))
 				return true
 			}
@@ -227,8 +227,8 @@ func (l *lookup) newestIn(log *Log, b *Batch) int64 {
 	return newest
 }
 
-// knownSince returns the first version that supports a special timestamp.
-func knownSince(at kafka.Timestamp) int16 {
+// firstVersionFor returns the first version that supports a special timestamp.
+func firstVersionFor(at kafka.Timestamp) int16 {
 	switch {
 	case at >= kafka.EarliestTimestamp:
 		return 0
@@ -244,10 +244,10 @@ func knownSince(at kafka.Timestamp) int16 {
 	return math.MaxInt16 // no version supports it
 }
 
-// readable returns the high watermark: the observed value if that is possible, and otherwise the
-// known lower bound.
-func (l *Log) readable(seen kafka.Offset) kafka.Offset {
-	l.reaches(seen)
+// learnHighWatermark returns the high watermark. It first advances it to the observed value, if the
+// log can have reached that offset.
+func (l *Log) learnHighWatermark(seen kafka.Offset) kafka.Offset {
+	l.writeMarkersUpTo(seen)
 	if seen > l.HighWatermark && seen <= l.End {
 		l.HighWatermark = seen
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The model knows the logger "root". It does not track its level, which any restart resets.
+// logLevels are the valid log levels. The model knows only the logger "root", and does not track
+// its level, because any restart resets it.
 
 var logLevels = []string{"DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN"}
 

@@ -7,12 +7,13 @@ import (
 )
 
 // The judge assumes a background event, such as a session or transaction timeout, only when a
-// response requires it. A later response may prove that it happened earlier. The judge then looks
-// back: it replays the recent moments with every event possible in that group or transaction.
+// response requires it. A later response may prove that the event happened earlier. The judge then
+// looks back: it replays the recent history, trying every possible background event in the affected
+// group or transaction.
 
 const (
-	// pastMax is the minimum history kept, in moments. The history grows to twice that before it is
-	// trimmed.
+	// pastMax is the minimum number of moments kept in the history. The history grows to twice that
+	// before it is trimmed.
 	pastMax = 1024
 	// replayStatesMax limits the states tracked during a replay.
 	replayStatesMax = statesMax
@@ -60,7 +61,8 @@ func (j *Judge) lookBack(x *Exchange) bool {
 	return j.resume(x)
 }
 
-// lookBackInEach looks back in each of the groups that the response depends on, in turn.
+// lookBackInEach looks back for each named group in turn, checking only that group's part of the
+// response.
 func (j *Judge) lookBackInEach(names []string, x *Exchange) bool {
 	var groups []string
 	for _, name := range names {
@@ -127,9 +129,9 @@ func (j *Judge) relatedGroups(x *Exchange) []string {
 	return names
 }
 
-// lookBackAt replays ever longer parts of the history, with background events in the given groups,
-// until some states explain part of the last response. It then replaces the history with the
-// replayed one.
+// lookBackAt replays increasingly long suffixes of the history, trying background events in the
+// given groups, until some states are consistent with the last response. part is x, possibly
+// restricted to one group. On success, the replayed history replaces the original.
 func (j *Judge) lookBackAt(groups []string, x, part *Exchange) bool {
 	last := len(j.past) - 1
 	for back := 2; ; back *= 2 {
@@ -155,7 +157,8 @@ func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// explaining returns the states that explain part of x's response.
+// explaining returns the states that are consistent with x's response. It checks part, which is x
+// or a copy of x that is restricted to one group.
 func explaining(states []*Kafka, x, part *Exchange) (all []*Kafka) {
 	for i, k := range shallowCopies(states) {
 		for at := range k.Late {
@@ -187,36 +190,38 @@ func (j *Judge) replay(states []*Kafka, moments []past) []*Kafka {
 			if len(next) == 0 || !topicsChanged(states[0], next[0], groups) {
 				return next
 			}
-			end := *m.x // the change may have been as late as its response
+			end := *m.x // the topics may have changed as late as the response time
 			end.Called, end.WallFrom = m.x.Returned, m.x.WallUntil
-			states = allTimes(states, groups, &end)
+			states = withBackgroundEvents(states, groups, &end)
 		}
 		s := search{x: m.x, groups: groups}
 		s.from(states)
-		for before := -1; before < len(s.reached.all) && !s.isCut(); {
+		for before := -1; before < len(s.reached.all) && !s.overLimit(); {
 			before = len(s.reached.all)
-			s.afterTime()
+			s.tryBackgroundEvent()
 		}
 		s.withOtherLogs()
-		j.lost = j.lost || s.isCut()
+		j.lost = j.lost || s.overLimit()
 		return s.consistent.all
 	case settled:
 		states = interleaveLate(withMarkersFirst(states), groups, nextAnswered(moments))
 	case restarted:
-		states = allTimes(states, groups, nextAnswered(moments))
+		states = withBackgroundEvents(states, groups, nextAnswered(moments))
 	}
 	other := &Judge{states: states}
 	_ = other.apply(m)
 	return other.states
 }
 
-// nextAnswered returns the first answered exchange. Its times bound those of the moments before it.
+// nextAnswered returns the first answered exchange. Its times are an upper bound for the moments
+// that precede it.
 func nextAnswered(moments []past) *Exchange {
 	return moments[slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })].x
 }
 
-// interleaveLate adds the states reachable before next by interleaving late requests with
-// background events, where those requests concern the given groups or transactions.
+// interleaveLate adds the states that can be reached before the exchange next by interleaving late
+// requests with background events. It expands only states that have a late request about the given
+// groups or transactions.
 func interleaveLate(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	isAbout := func(x *Exchange) bool {
 		return slices.ContainsFunc(groups,
@@ -224,9 +229,9 @@ func interleaveLate(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	}
 	s := search{}
 	s.from(states)
-	for timed := 0; timed < len(s.reached.all) && !s.isCut(); timed++ {
+	for timed := 0; timed < len(s.reached.all) && !s.overLimit(); timed++ {
 		if k := s.reached.all[timed]; slices.ContainsFunc(k.Late, isAbout) {
-			s.from(allTimes([]*Kafka{k}, groups, next))
+			s.from(withBackgroundEvents([]*Kafka{k}, groups, next))
 		}
 	}
 	return s.reached.all
@@ -254,7 +259,8 @@ func topicsChanged(before, after *Kafka, names []string) bool {
 }
 
 // withMarkersFirst adds the states in which a pending transaction marker is written before the
-// batch of an unanswered Produce. No observed offset has fixed their order.
+// batch of an unanswered Produce. Either order is possible until the client observes one of their
+// offsets.
 func withMarkersFirst(states []*Kafka) []*Kafka {
 	set := stateSet{all: states}
 	for i := 0; i < len(set.all) && len(set.all) <= replayStatesMax; i++ {
@@ -275,8 +281,8 @@ func withMarkersFirst(states []*Kafka) []*Kafka {
 	return set.all
 }
 
-// eachExplained explains x from each state separately, assuming as few background events as
-// possible.
+// eachExplained checks x's response against each state separately, assuming as few background
+// events as possible, and returns the resulting consistent states.
 func eachExplained(states []*Kafka, x *Exchange) []*Kafka {
 	var consistent stateSet
 	for _, k := range states {
@@ -289,17 +295,17 @@ func eachExplained(states []*Kafka, x *Exchange) []*Kafka {
 	return consistent.all
 }
 
-// allTimes adds the states reachable before next through background events in the given groups or
-// transactions.
-func allTimes(states []*Kafka, groups []string, next *Exchange) []*Kafka {
+// withBackgroundEvents adds the states that background events in the given groups or transactions
+// can produce before the exchange next is sent.
+func withBackgroundEvents(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	before := *next
 	before.Returned, before.WallUntil = next.Called, next.WallFrom
 	set := stateSet{all: states}
 	for i := 0; i < len(set.all) && len(set.all) <= replayStatesMax; i++ {
 		for _, group := range groups {
 			named := func(t *Transaction) bool { return t.ID == group }
-			for _, k := range slices.Concat(set.all[i].timePassesIn(group, &before),
-				set.all[i].transactionsPass(&before, named)) {
+			for _, k := range slices.Concat(set.all[i].groupBackgroundStates(group, &before),
+				set.all[i].transactionBackgroundStates(&before, named)) {
 				set.add(k)
 			}
 		}

@@ -29,8 +29,8 @@ type End struct {
 	CoordinatorEpoch int32
 	// After is a lower bound on the marker's timestamp.
 	After kafka.Timestamp
-	// Again marks a possible duplicate. A restarted coordinator does not know which partitions already
-	// have the marker.
+	// Again marks a possible duplicate. A restarted coordinator resends markers, because it does not
+	// know which partitions already have them.
 	Again bool
 }
 
@@ -65,8 +65,8 @@ func (l *Log) write(end End) {
 	l.putProducer(now)
 }
 
-// writeEnd writes the pending marker of a transactional ID, if there is one.
-func (l *Log) writeEnd(transaction string) {
+// writeMarkerOf writes the pending marker of a transactional ID, if there is one.
+func (l *Log) writeMarkerOf(transaction string) {
 	at := slices.IndexFunc(l.Ending,
 		func(e End) bool { return e.Transaction == transaction && !e.Again })
 	if at >= 0 {
@@ -89,9 +89,9 @@ func (l *Log) writeAt(at int) {
 	l.write(end)
 }
 
-// recallEnds handles a restart. Trailing markers not known to be durable may be lost, so they
-// become pending again for the coordinator to rewrite.
-func (l *Log) recallEnds() {
+// requeueMarkers handles a restart. Markers at the end of the log that are not known to be durable
+// may be lost, so they become pending again, for the coordinator to rewrite.
+func (l *Log) requeueMarkers() {
 	for n := len(l.Batches) - 1; n >= 0 && l.Batches[n].isMarker() &&
 		l.Batches[n].FirstOffset >= int64(l.HighWatermark) && l.Batches[n].End.Transaction != ""; n-- {
 		b := l.Batches[n]
@@ -108,16 +108,16 @@ func (l *Log) recallEnds() {
 	}
 }
 
-// reaches writes pending markers until the log reaches an observed end offset.
-func (l *Log) reaches(end kafka.Offset) {
+// writeMarkersUpTo writes pending markers until the log reaches an observed end offset.
+func (l *Log) writeMarkersUpTo(end kafka.Offset) {
 	for len(l.Ending) > 0 && l.End < end {
 		l.writeNext()
 	}
 }
 
-// endsPass returns the states in which a log has a marker that is not yet readable. They can
-// explain a ListOffsets response that finds no offset.
-func (k *Kafka) endsPass(x *Exchange) []*Kafka {
+// unreadableMarkerStates returns the states in which a pending marker has been written but is still
+// above the high watermark. Such a state can explain a ListOffsets response that finds no offset.
+func (k *Kafka) unreadableMarkerStates(x *Exchange) []*Kafka {
 	response, is := x.Seen.(*kmsg.ListOffsetsResponse)
 	if !is {
 		return nil
@@ -152,10 +152,10 @@ func (l *Log) hidesNewest(now kafka.Timestamp) bool {
 	return hidden
 }
 
-// learnWriter records the observed leader epoch of a transaction marker. Until then, a marker at an
-// epoch boundary may belong to either leader.
+// learnWriter records the observed leader epoch of a transaction marker. Until its epoch is
+// observed, a marker at an epoch boundary may have been written by either leader.
 func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
-	if !l.mayBeOfLeaderBefore(kafka.Offset(b.FirstOffset)) || seen < 0 {
+	if !l.isMarkerOfUnknownEpoch(kafka.Offset(b.FirstOffset)) || seen < 0 {
 		return b
 	}
 	for i := len(l.Later) - 1; i >= 0; i-- {
@@ -171,16 +171,18 @@ func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
 	return l.learn(b, func(b *Batch) { b.PartitionLeaderEpoch = int32(seen) })
 }
 
-// writersPossible returns the candidates for Later in which markers attributed to one leader were
-// written by an earlier one: its known predecessor, or a newly observed leader in between.
-func (l *Log) writersPossible(requested, heard kafka.LeaderEpoch) (all [][]Term) {
+// writersPossible returns the possible values of Later in which the markers at the start of a term
+// were written by an earlier leader instead. That leader is either the previous term's, or a newly
+// observed leader between the two terms.
+func (l *Log) writersPossible(requested, returned kafka.LeaderEpoch) (all [][]Term) {
 	for i, t := range l.Later {
-		for ; l.mayBeOfLeaderBefore(t.Start); t.Start++ {
+		for ; l.isMarkerOfUnknownEpoch(t.Start); t.Start++ {
 			next := slices.Clone(l.Later)
 			next[i].Start = t.Start + 1
 			all = append(all, withRecords(slices.Clone(next)))
-			if heard > l.terms()[i].Most && requested < t.Most {
-				next = slices.Insert(slices.Clone(next), i, Term{Start: t.Start, Least: heard, Most: heard})
+			if returned > l.terms()[i].Most && requested < t.Most {
+				next = slices.Insert(slices.Clone(next), i,
+					Term{Start: t.Start, Least: returned, Most: returned})
 				next[i+1].Least = max(next[i+1].Least, requested+1)
 				all = append(all, withRecords(next))
 			}
@@ -189,9 +191,9 @@ func (l *Log) writersPossible(requested, heard kafka.LeaderEpoch) (all [][]Term)
 	return all
 }
 
-// mayBeOfLeaderBefore reports whether offset holds a transaction marker with an unknown leader
+// isMarkerOfUnknownEpoch reports whether offset holds a transaction marker with an unknown leader
 // epoch.
-func (l *Log) mayBeOfLeaderBefore(offset kafka.Offset) bool {
+func (l *Log) isMarkerOfUnknownEpoch(offset kafka.Offset) bool {
 	return slices.ContainsFunc(l.Batches, func(b *Batch) bool {
 		return b.FirstOffset == int64(offset) && b.isMarker() && b.PartitionLeaderEpoch < 0
 	})
@@ -248,10 +250,10 @@ func (l *Log) learnCoordinator(marker *Batch, seen int32) *Batch {
 	})
 }
 
-// learn replaces a batch with a copy that more has updated.
-func (l *Log) learn(b *Batch, more func(*Batch)) *Batch {
+// learn replaces a batch with a copy to which the function update has been applied.
+func (l *Log) learn(b *Batch, update func(*Batch)) *Batch {
 	known := *b
-	more(&known)
+	update(&known)
 	for i := range l.Batches {
 		if l.Batches[i] == b {
 			l.Batches[i] = &known

@@ -36,8 +36,8 @@ type Membership struct {
 	Members []*GroupMember
 	// Invited holds the pending member IDs, which were issued but not yet used to join (KIP-394).
 	Invited []*Invited
-	// Subscribed holds the topics that this generation's consumers subscribe to. ReadsAny is set if
-	// they are unknown.
+	// Subscribed holds the topics that this generation's consumers subscribe to. ReadsAny is set if a
+	// subscription could not be decoded, in which case every topic counts as subscribed.
 	Subscribed []string
 	ReadsAny   bool
 	// Delay is the initial rebalance delay of a previously empty group.
@@ -95,8 +95,8 @@ func (m *Membership) store() {
 	m.Stored = written
 }
 
-// restarted reloads the persisted state, no earlier than at. Members that left since it was written
-// are back, and all sessions restart.
+// restarted reloads the persisted state after a restart that happened no earlier than at. Members
+// that left after the state was persisted are restored, and all session timeouts restart.
 func (m *Membership) restarted(at kafka.Instant) {
 	if m.Stored == nil {
 		*m = Membership{State: Empty}
@@ -183,8 +183,8 @@ func (gm *GroupMember) hasProtocols(protocols []MemberProtocol) bool {
 	})
 }
 
-// remove removes a member or a pending member ID. If it was the leader, the next JoinGroup response
-// reveals the new one.
+// remove removes a member or a pending member ID. If the member was the leader, the next JoinGroup
+// response reveals the new leader.
 func (k *Kafka) remove(m *Membership, id string) {
 	m.Invited = slices.DeleteFunc(m.Invited, func(one *Invited) bool { return one.ID == id })
 	one := m.member(id)
@@ -227,7 +227,7 @@ func (m *Membership) describe(into, seen *kmsg.DescribeGroupsResponseGroup) {
 	for _, one := range m.Members {
 		member := kmsg.NewDescribeGroupsResponseGroupMember()
 		member.MemberID = one.ID
-		if one.Host == "" { // the client does not know its host as the broker sees it
+		if one.Host == "" { // the client does not know its own address, so take it from the response
 			one.Host = named(seen.Members, member, id).ClientHost
 		}
 		member.InstanceID = one.InstanceID

@@ -21,11 +21,11 @@ const metadataCharsMax = 4096
 //
 // Unknown partitions come first in the response.
 func (k *Kafka) offsetCommit(x *Exchange, q *kmsg.OffsetCommitRequest) kmsg.Response {
-	if !k.follows(q.Group) {
+	if !k.tracks(q.Group) {
 		return x.Seen
 	}
 	c := committing{k: k, x: x, q: q}
-	c.may = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
+	c.validate = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
 		return k.mayCommit(x, q, topics)
 	}
 	return c.run()
@@ -38,8 +38,8 @@ type committing struct {
 	q *kmsg.OffsetCommitRequest
 	// within is the commit's transaction, or nil.
 	within *Transaction
-	// may validates the committer, given the topics that exist.
-	may func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode
+	// validate validates the committer, given the topics that exist.
+	validate func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode
 }
 
 func (c *committing) run() *kmsg.OffsetCommitResponse {
@@ -69,8 +69,9 @@ func (c *committing) run() *kmsg.OffsetCommitResponse {
 	if len(left) == 0 {
 		return response
 	}
-	apart := len(response.Topics) == 0 // a duplicated topic gets two entries
-	code := c.may(left)
+	// unless some were rejected, a duplicated topic gets two entries
+	apart := len(response.Topics) == 0
+	code := c.validate(left)
 	if code == kafka.None && k.commitTooLarge(x, q, left) {
 		code = kafka.ErrUnknownServerError
 	}
@@ -91,8 +92,8 @@ func (c *committing) run() *kmsg.OffsetCommitResponse {
 
 // mayCommit validates the committer:
 //   - A client without a generation is not a member, and may commit only if the group is empty.
-//   - A member may commit in the current generation, except in CompletingRebalance. That renews its
-//     session.
+//   - A member may commit in the current generation, except in CompletingRebalance. The commit
+//     renews its session.
 func (k *Kafka) mayCommit(x *Exchange, q *kmsg.OffsetCommitRequest,
 	topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
 	g := k.group(q.Group)

@@ -25,7 +25,7 @@ func (k *Kafka) offsetDelete(x *Exchange, q *kmsg.OffsetDeleteRequest) kmsg.Resp
 		response.ErrorCode = int16(kafka.ErrInvalidGroupID)
 		return response
 	}
-	if !k.follows(q.Group) {
+	if !k.tracks(q.Group) {
 		return x.Seen
 	}
 	g := k.group(q.Group)
@@ -44,7 +44,8 @@ func (k *Kafka) offsetDelete(x *Exchange, q *kmsg.OffsetDeleteRequest) kmsg.Resp
 			code := kafka.None
 			if topic == nil || !topic.has(p.Partition) {
 				code = kafka.ErrUnknownTopicOrPartition
-			} else if g.reads(requested.Topic) || g.Consumers != nil && g.Consumers.reads(requested.Topic) {
+			} else if g.subscribesTo(requested.Topic) ||
+				g.Consumers != nil && g.Consumers.subscribesTo(requested.Topic) {
 				code = kafka.ErrGroupSubscribedToTopic
 			} else {
 				g.Offsets = slices.DeleteFunc(g.Offsets, func(o *GroupOffset) bool {
@@ -95,9 +96,9 @@ func (m *Membership) subscribe() {
 	}
 }
 
-// reads reports whether the consumers may subscribe to a topic. Before the first generation, any
-// topic counts.
-func (m *Membership) reads(topic string) bool {
+// subscribesTo reports whether the consumers may be subscribed to a topic. Before the first
+// generation, every topic counts as subscribed.
+func (m *Membership) subscribesTo(topic string) bool {
 	return m.ProtocolType == "consumer" &&
 		(m.ReadsAny || m.Generation == 0 || slices.Contains(m.Subscribed, topic))
 }

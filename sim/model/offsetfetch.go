@@ -85,7 +85,7 @@ func asGroupResult(seen *kmsg.OffsetFetchResponse) *fetchedGroup {
 // is null, it returns all of them.
 func (k *Kafka) fetchGroup(x *Exchange, q *kmsg.OffsetFetchRequest,
 	requested *kmsg.OffsetFetchRequestGroup, seen *fetchedGroup) fetchedGroup {
-	if !k.judges(x, requested.Group) {
+	if !k.checksGroup(x, requested.Group) {
 		return *seen
 	}
 	result := fetchedGroup{Group: requested.Group}
@@ -103,7 +103,7 @@ func (k *Kafka) fetchGroup(x *Exchange, q *kmsg.OffsetFetchRequest,
 		return result
 	}
 	var unknown []fetchedTopic
-	var returned []GroupOffset // offsets with metadata, whose duplicates the broker may omit
+	var returned []GroupOffset // offsets with metadata returned so far; the broker may omit repeats
 	for _, t := range requested.Topics {
 		name, id := t.Topic, kafka.TopicID(t.TopicID)
 		if q.Version >= 10 {

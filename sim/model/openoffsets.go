@@ -27,8 +27,8 @@ func (g *Group) open(topic string, partition int32) (all []*OpenOffset) {
 	return all
 }
 
-// commitOpen adds a transactional offset, replacing that transaction's earlier one for the
-// partition.
+// commitOpen adds a transactional offset. It replaces any earlier offset of the same transaction
+// for the partition.
 func (g *Group) commitOpen(transaction string, one GroupOffset) {
 	g.Open = slices.DeleteFunc(g.Open, func(o *OpenOffset) bool {
 		return o.Transaction == transaction && o.Offset.Topic == one.Topic &&
@@ -65,8 +65,10 @@ func (g *Group) endCommits(transaction string, commit bool) {
 	}
 }
 
-// learnCommits infers transaction markers from an observed offset (nil if absent). If it differs
-// from the result expected while the transactions are pending, their markers have been written.
+// learnCommits infers from an OffsetFetch result whether transaction markers have been written.
+// seen is the observed result, or nil if the response omits the partition. If it differs from the
+// result expected while a decided transaction is still pending, that transaction's marker has been
+// written.
 func (k *Kafka) learnCommits(g *Group, topic string, partition int32, stable bool,
 	seen *fetchedPartition) {
 	if g == nil {

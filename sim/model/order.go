@@ -46,18 +46,18 @@ func nthResultFor[P any](seen kmsg.Response, topic string, id kafka.TopicID, par
 	return p, false
 }
 
-// mentions counts the occurrences of each partition in a request so far. Some APIs return one
-// result per occurrence.
-type mentions map[mention]int
+// occurrences counts how often each partition has appeared in a request so far. Some APIs return
+// one result per occurrence.
+type occurrences map[partitionKey]int
 
-type mention struct {
+type partitionKey struct {
 	topicKey
 	partition int32
 }
 
 // count records an occurrence and returns the number of earlier ones.
-func (m mentions) count(topic string, id kafka.TopicID, partition int32) int {
-	one := mention{topicKey{topic, id}, partition}
+func (m occurrences) count(topic string, id kafka.TopicID, partition int32) int {
+	one := partitionKey{topicKey{topic, id}, partition}
 	m[one]++
 	return m[one] - 1
 }
@@ -76,8 +76,9 @@ func nameOf(topic reflect.Value) topicKey {
 	return key
 }
 
-// asSeen puts the expected topics and partitions in the observed order. Unobserved entries go last.
-func asSeen(expected, seen kmsg.Response) {
+// sortLikeObserved puts the expected topics and partitions in the observed order. Unobserved
+// entries go last.
+func sortLikeObserved(expected, seen kmsg.Response) {
 	if seen == nil {
 		return
 	}

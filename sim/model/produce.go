@@ -15,12 +15,12 @@ import (
 //  4. the records are one valid batch (accept.go);
 //  5. the batch follows its producer's previous one (producers.go).
 //
-// The result has the batch's base offset. For a duplicate it has the original offset, and the
-// maximum timestamp as LogAppendTime.
+// The result has the batch's base offset. For a duplicate batch it has the original base offset,
+// and LogAppendTime holds the original's maximum timestamp.
 func (k *Kafka) produce(x *Exchange, q *kmsg.ProduceRequest) kmsg.Response {
 	response := kmsg.NewPtrProduceResponse()
 	forbidden := hasTransactions(q) && q.TransactionID == nil
-	named := mentions{}
+	named := occurrences{}
 	for i := range q.Topics {
 		requested := &q.Topics[i]
 		if len(requested.Partitions) == 0 {
@@ -56,7 +56,7 @@ func (k *Kafka) produce(x *Exchange, q *kmsg.ProduceRequest) kmsg.Response {
 		}
 		response.Topics = append(response.Topics, one)
 	}
-	asSeen(response, x.Seen)
+	sortLikeObserved(response, x.Seen)
 	return response
 }
 
@@ -97,8 +97,8 @@ type appending struct {
 	topic   *Topic
 	at      *Partition
 	version int16
-	// transaction is the request's transactional ID. entered is set once the batch has passed the
-	// transaction check.
+	// transaction is the request's transactional ID. entered is set once the coordinator has added or
+	// verified the partition.
 	transaction *string
 	entered     bool
 	// result is the expected result being built. seen is the observed one, if responded is set.
@@ -109,7 +109,7 @@ type appending struct {
 func (a *appending) do(records []byte) {
 	log := &a.at.Log
 	if a.responded && a.seen.ErrorCode == int16(kafka.None) {
-		log.reaches(kafka.Offset(a.seen.BaseOffset))
+		log.writeMarkersUpTo(kafka.Offset(a.seen.BaseOffset))
 	}
 	v := a.accept(records)
 	if a.x.Enters {
@@ -121,13 +121,15 @@ func (a *appending) do(records []byte) {
 	}
 	b := v.batch
 	duplicate, code := a.checkProducer(b)
-	// A lost request may also never be applied, so here assume that its batch is written.
-	otherwise := !a.x.Silent && (code != kafka.None || duplicate != nil)
+	// Try expiring the producer if the result would otherwise differ from the observed one. For an
+	// unanswered request, prefer the outcome in which the batch is written, because the judge
+	// separately tries dropping the request.
+	tryExpiry := !a.x.Silent && (code != kafka.None || duplicate != nil)
 	if a.responded {
-		otherwise = !a.isAsSeen(duplicate, code)
+		tryExpiry = !a.matchesObserved(duplicate, code)
 	}
-	fits := func() bool { return !a.responded || a.isAsSeen(a.checkProducer(b)) }
-	if otherwise && a.k.expireToFit(log, kafka.ProducerID(b.ProducerID), a.k.Peak, fits) {
+	fits := func() bool { return !a.responded || a.matchesObserved(a.checkProducer(b)) }
+	if tryExpiry && a.k.expireToFit(log, kafka.ProducerID(b.ProducerID), a.k.Peak, fits) {
 		duplicate, code = a.checkProducer(b)
 	}
 	if code != kafka.None {
@@ -159,8 +161,8 @@ func (a *appending) do(records []byte) {
 	}
 }
 
-// isAsSeen reports whether the observed result agrees with the result of checkProducer.
-func (a *appending) isAsSeen(duplicate *Batch, code kafka.ErrorCode) bool {
+// matchesObserved reports whether the observed result agrees with the result of checkProducer.
+func (a *appending) matchesObserved(duplicate *Batch, code kafka.ErrorCode) bool {
 	if code != kafka.ErrorCode(a.seen.ErrorCode) {
 		return false
 	}

@@ -55,7 +55,8 @@ func (l *Log) producer(id kafka.ProducerID) *Producer {
 //  2. A batch with the same sequences as one of the last five is a duplicate.
 //  3. A non-transactional batch during an open transaction is INVALID_TXN_STATE.
 //  4. An older epoch is INVALID_PRODUCER_EPOCH.
-//  5. A newer epoch, or one that began with a marker, must start at sequence 0.
+//  5. A newer epoch, or an epoch that has only a transaction marker so far, must start at sequence
+//     0.
 //  6. Otherwise the sequence must follow the last one, wrapping from 2^31-1 to 0.
 func (l *Log) checkProducer(b *Batch) (duplicate *Batch, code kafka.ErrorCode) {
 	p := l.producer(kafka.ProducerID(b.ProducerID))
@@ -105,7 +106,8 @@ func (l *Log) remember(b *Batch) {
 
 // expireProducer expires a producer if that is possible, and reports whether it did. Kafka expires
 // a producer whose last batch has a timestamp older than producer.id.expiration.ms, unless it has
-// an open transaction. If it expired before writing again, only the earlier batches are dropped.
+// an open transaction. The producer may also have expired between two batches, in which case only
+// the earlier batches are dropped from its state.
 func (k *Kafka) expireProducer(l *Log, id kafka.ProducerID, now kafka.Timestamp) bool {
 	return k.expireToFit(l, id, now, func() bool { return true })
 }

@@ -29,7 +29,7 @@ type InitialDelay struct {
 // have joined.
 func (k *Kafka) rebalance(m *Membership, at kafka.Instant) {
 	if m.State == PreparingRebalance {
-		k.endJoinIfAll(m, at)
+		k.maybeCompleteJoin(m, at)
 		return
 	}
 	if m.State == CompletingRebalance {
@@ -54,7 +54,7 @@ func (k *Kafka) rebalance(m *Membership, at kafka.Instant) {
 		return
 	}
 	m.JoinUntil = after(at, m.rebalanceMillis())
-	k.endJoinIfAll(m, at)
+	k.maybeCompleteJoin(m, at)
 }
 
 // rebalanceMillis returns the members' largest rebalance timeout.
@@ -66,10 +66,11 @@ func (m *Membership) rebalanceMillis() int32 {
 	return longest
 }
 
-// endJoinIfAll completes the join phase if all members have joined and no initial delay is running.
-func (k *Kafka) endJoinIfAll(m *Membership, at kafka.Instant) {
+// maybeCompleteJoin completes the join phase if all members have joined and no initial delay is
+// running.
+func (k *Kafka) maybeCompleteJoin(m *Membership, at kafka.Instant) {
 	if !m.Delay.Running && m.allJoined() {
-		k.endJoin(m, at)
+		k.completeJoin(m, at)
 	}
 }
 
@@ -79,15 +80,15 @@ func (m *Membership) allJoined() bool {
 		!slices.ContainsFunc(m.Members, func(one *GroupMember) bool { return one.Join == nil })
 }
 
-// onSessionTimeout removes an expired member or pending member ID. If all others have joined, the
-// join phase completes. Unlike after LeaveGroup, that also cuts the initial delay short. Source:
-// Kafka, removeMemberAndUpdateClassicGroup.
+// onSessionTimeout removes an expired member or pending member ID. If all other members have
+// joined, the join phase completes, even during the initial delay. (LeaveGroup, in contrast, does
+// not end the initial delay.) Source: Kafka, removeMemberAndUpdateClassicGroup.
 func (k *Kafka) onSessionTimeout(m *Membership, id string, at kafka.Instant) {
 	wasMember := m.member(id) != nil
 	k.remove(m, id)
 	switch {
 	case m.allJoined():
-		k.endJoin(m, at)
+		k.completeJoin(m, at)
 	case wasMember && (m.State == CompletingRebalance || m.State == Stable):
 		k.rebalance(m, at)
 	}
@@ -103,19 +104,19 @@ func (k *Kafka) onJoinTimeout(m *Membership) {
 		m.JoinUntil = after(at, millis)
 		return
 	}
-	k.endJoin(m, at)
+	k.completeJoin(m, at)
 }
 
-// endJoin completes the join phase and starts the next generation. It removes members that have not
-// rejoined, except static members, which may be restarting.
-func (k *Kafka) endJoin(m *Membership, at kafka.Instant) {
+// completeJoin completes the join phase and starts the next generation. It removes members that
+// have not rejoined, except static members, which may be restarting.
+func (k *Kafka) completeJoin(m *Membership, at kafka.Instant) {
 	m.Delay = InitialDelay{}
 	for _, one := range append([]*GroupMember{}, m.Members...) {
 		if one.Join == nil && one.InstanceID == nil {
 			k.remove(m, one.ID)
 		}
 	}
-	if len(m.Members) > 0 && !m.leaderJoined() {
+	if len(m.Members) > 0 && !m.ensureJoinedLeader() {
 		m.JoinUntil = after(at, m.rebalanceMillis()) // only absent static members are left
 		return
 	}
@@ -145,9 +146,9 @@ func (k *Kafka) endJoin(m *Membership, at kafka.Instant) {
 	m.SyncUntil = after(at, m.rebalanceMillis())
 }
 
-// leaderJoined ensures that the leader has joined, and reports whether any member has. If the old
-// leader is absent, any joined member is a valid choice.
-func (m *Membership) leaderJoined() bool {
+// ensureJoinedLeader makes a member that has joined the leader, and reports whether there is such a
+// member. If the old leader has not joined, any joined member is a valid choice.
+func (m *Membership) ensureJoinedLeader() bool {
 	joined := func(id string) bool { return m.member(id) != nil && m.member(id).Join != nil }
 	if joined(m.Leader) {
 		return true

@@ -17,24 +17,24 @@ type Log struct {
 	Batches []*Batch
 	// Start is the log start offset and End the log end offset.
 	Start, End kafka.Offset
-	// StartMost is the furthest that retention may have advanced Start. StartTold is the last start
-	// offset that a response reported, which lags until it is durable. Below Compacted, compaction may
-	// have removed records.
+	// StartMost is the highest offset to which retention may have advanced the log start offset.
+	// StartTold is the last log start offset that a response reported; it lags behind Start until the
+	// deletion is durable. Compaction may have removed records below Compacted.
 	StartMost, StartTold, Compacted kafka.Offset
 	// StartAtRestart is Start at the last restart if no response had reported it, and otherwise 0.
 	StartAtRestart kafka.Offset
 	// HighWatermark is a lower bound on the real high watermark, which never decreases.
 	HighWatermark kafka.Offset
-	// Later holds the terms after the first, which has epoch 0 and starts at offset 0.
+	// Later holds all terms except the first. The first term has epoch 0 and starts at offset 0.
 	Later []Term
-	// Bounds holds observed limits on the epochs, which apply however the terms are divided.
-	// Acknowledged is the end of the last batch whose Produce was answered.
+	// Bounds holds the observed upper limits on leader epochs. They stay valid when terms are split or
+	// moved. Acknowledged is the offset after the last batch whose Produce was answered.
 	Bounds       []Bound
 	Acknowledged kafka.Offset
 	// Producers holds the producer states in order of first appearance.
 	Producers []*Producer
-	// Ending holds the pending transaction markers in the order of their decisions. Ended holds the
-	// transactions that have records and a marker.
+	// Ending holds the pending transaction markers, in the order in which their transactions were
+	// decided. Ended holds the transactions that have both records and a marker in this log.
 	Ending []End
 	Ended  []Ended
 }
@@ -67,7 +67,7 @@ func (k *Kafka) handleRecords(x *Exchange) kmsg.Response {
 
 // handleTransactions dispatches requests about producers and transactions.
 func (k *Kafka) handleTransactions(x *Exchange) kmsg.Response {
-	if changes(x.Request) && k.namesOthers(x.Request) {
+	if mayModify(x.Request) && k.hasForeignID(x.Request) {
 		return nil
 	}
 	switch q := x.Request.(type) {
@@ -132,16 +132,16 @@ func (l *Log) termAt(offset kafka.Offset) int {
 	return at
 }
 
-// epoch returns a term's epoch: the observed one if that is possible, and otherwise the lowest
-// possible. The last term may have ended unobserved, because a broker that stalls also gets a new
-// epoch.
+// epoch returns a term's leader epoch: the observed epoch if the term can have it, and otherwise
+// the lowest possible. If the observed epoch is too high for the last term, a new term begins,
+// because a broker that stalls gets a new epoch even without a restart.
 func (l *Log) epoch(term int, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 	t := l.terms()[term]
 	switch {
 	case seen >= t.Least && seen <= t.Most:
 		if term > 0 {
 			l.Later[term-1].Least, l.Later[term-1].Most = seen, seen
-			for i := term; i < len(l.Later); i++ { // later ones are higher
+			for i := term; i < len(l.Later); i++ { // later terms have higher epochs
 				l.Later[i].Least = max(l.Later[i].Least, l.Later[i-1].Least+1)
 			}
 		}
@@ -171,8 +171,9 @@ func (l *Log) epochAt(offset kafka.Offset, seen kafka.LeaderEpoch) kafka.LeaderE
 	return l.epoch(term, seen)
 }
 
-// checkEpoch validates a request's current leader epoch. Where the real epoch is uncertain, the
-// observed error code decides and narrows it.
+// checkEpoch validates a request's current leader epoch. If the partition's real epoch is
+// uncertain, checkEpoch accepts the observed error code and uses it to narrow the range of possible
+// epochs.
 func (l *Log) checkEpoch(requested kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.ErrorCode {
 	if requested == kafka.NoLeaderEpoch {
 		return kafka.None
@@ -203,8 +204,8 @@ func (l *Log) checkEpoch(requested kafka.LeaderEpoch, seen kafka.ErrorCode) kafk
 	return code
 }
 
-// compareEpochs returns the error for a requested epoch if the real one is in [least, most]. If
-// several results are possible, it picks the observed one.
+// compareEpochs returns the error code for a requested epoch, given that the real epoch is in
+// [least, most]. If several codes are possible, it picks the observed code.
 func compareEpochs(requested, least, most kafka.LeaderEpoch, seen kafka.ErrorCode) kafka.ErrorCode {
 	older, newer := requested < most, requested > least
 	switch {

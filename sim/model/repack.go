@@ -39,7 +39,7 @@ func (a *appending) tooLargeRepacked(b *Batch) bool {
 }
 
 // rejectRepacked rejects a batch that is too large only after re-encoding. Odradek adds a message,
-// because the client cannot know the cause. Apache Kafka sends none.
+// because the client could not otherwise know the cause. Apache Kafka sends none.
 func (a *appending) rejectRepacked() verdict {
 	v := verdict{code: kafka.ErrMessageTooLarge}
 	if !a.k.Broker.Apache {

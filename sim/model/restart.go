@@ -17,13 +17,13 @@ type Restart struct {
 	Else []*Group
 }
 
-// newLeaders gives every partition a new leader epoch after a restart. If again is set, the client
-// never heard from the previous process, which may not have led anything. A last term that is still
-// empty and unbounded then covers this restart too.
+// newLeaders gives every partition a new leader epoch after a restart. again means that the client
+// received no response from the previous process, which may never have become the leader. In that
+// case no term is added if the last term is still empty and its epoch has no upper bound.
 func (k *Kafka) newLeaders(again bool) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
-			p.Log.recallEnds()
+			p.Log.requeueMarkers()
 			last := p.Log.terms()[len(p.Log.Later)]
 			if !again || last.Most < math.MaxInt32 || last.Start < p.Log.End {
 				p.Log.newLeader()

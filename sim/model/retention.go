@@ -21,8 +21,8 @@ import (
 //   - it is a tombstone or has no key, or
 //   - it belongs to an aborted transaction or is a transaction marker.
 
-// advanceClock records what retention and compaction may have removed by now. It is called before
-// settings change.
+// advanceClock records which records retention and compaction may have removed by now. It runs
+// before each request, so that it sees the settings before the request changes them.
 func (k *Kafka) advanceClock(now kafka.Timestamp) {
 	k.Peak = max(k.Peak, now)
 	for _, t := range k.Transactions {
@@ -35,22 +35,22 @@ func (k *Kafka) advanceClock(now kafka.Timestamp) {
 				p.Log.Compacted = p.Log.End
 			}
 			if strings.Contains(policy, "delete") {
-				k.mayRetain(t, &p.Log, now)
+				k.advanceStartBound(t, &p.Log, now)
 			}
 		}
 	}
 }
 
-// updateRetention is like advanceClock for one log. It covers newly written records, whose
-// partition the same request may list again.
+// updateRetention is like advanceClock for one log. It runs after an append, because the same
+// request may list the partition again.
 func (k *Kafka) updateRetention(t *Topic, l *Log, now kafka.Timestamp) {
 	if strings.Contains(k.Value(t, "cleanup.policy"), "delete") {
-		k.mayRetain(t, l, now)
+		k.advanceStartBound(t, l, now)
 	}
 }
 
-// mayRetain advances StartMost as far as retention allows.
-func (k *Kafka) mayRetain(t *Topic, l *Log, now kafka.Timestamp) {
+// advanceStartBound advances StartMost as far as retention allows.
+func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 	ms, bytes := k.Number(t, "retention.ms"), k.Number(t, "retention.bytes")
 	if ms < 0 && bytes < 0 {
 		return
@@ -58,10 +58,10 @@ func (k *Kafka) mayRetain(t *Topic, l *Log, now kafka.Timestamp) {
 	l.StartMost = max(l.StartMost, l.Start)
 	stays := int64(0)
 	for _, b := range l.Batches {
-		stays += b.sizeMost()
+		stays += b.maxSize()
 	}
 	for _, b := range l.Batches {
-		stays -= b.sizeMost()
+		stays -= b.maxSize()
 		if b.Last() < l.StartMost {
 			continue
 		}
@@ -73,8 +73,8 @@ func (k *Kafka) mayRetain(t *Topic, l *Log, now kafka.Timestamp) {
 	}
 }
 
-// withEndRetained returns a copy of the log with just enough pending markers written for retention
-// to remove more by now, or nil if markers make no difference.
+// withEndRetained returns a copy of the log in which just enough pending markers are written to let
+// retention remove more batches by now. It returns nil if writing markers makes no difference.
 func (k *Kafka) withEndRetained(t *Topic, l *Log, now kafka.Timestamp) []*Log {
 	if len(l.Ending) == 0 {
 		return nil
@@ -90,7 +90,8 @@ func (k *Kafka) withEndRetained(t *Topic, l *Log, now kafka.Timestamp) []*Log {
 	return nil
 }
 
-// mayBeOld reports whether every record of a batch that compaction must keep is older than before.
+// mayBeOld reports whether a batch may be old enough for retention: every record that compaction
+// cannot have removed has a timestamp below before.
 func (l *Log) mayBeOld(b *Batch, before int64) bool {
 	if b.TimeUnknown || b.MaxTimestamp < before {
 		return true
@@ -100,8 +101,8 @@ func (l *Log) mayBeOld(b *Batch, before int64) bool {
 	})
 }
 
-// sizeMost returns an upper bound on a batch's size in the log.
-func (b *Batch) sizeMost() int64 {
+// maxSize returns an upper bound on a batch's size in the log.
+func (b *Batch) maxSize() int64 {
 	if b.isMarker() {
 		return markerBytes
 	}
@@ -111,9 +112,9 @@ func (b *Batch) sizeMost() int64 {
 	return int64(len(b.Whole))
 }
 
-// startsAt returns the log start offset, first advancing it to the observed value if retention
+// learnStart returns the log start offset, first advancing it to the observed value if retention
 // allows that.
-func (l *Log) startsAt(seen kafka.Offset) kafka.Offset {
+func (l *Log) learnStart(seen kafka.Offset) kafka.Offset {
 	if seen > l.Start && seen <= l.StartMost && slices.ContainsFunc(l.Batches,
 		func(b *Batch) bool { return b.Last()+1 == seen }) {
 		l.Start = seen
@@ -122,20 +123,20 @@ func (l *Log) startsAt(seen kafka.Offset) kafka.Offset {
 	return l.Start
 }
 
-// reportedStart returns the log start offset expected in a response: the observed one, if possible.
-// Retention hides records from readers before the deletion is durable, and responses report the new
-// start only afterwards.
+// reportedStart returns the log start offset expected in a response, which is the observed offset
+// if that is possible. It may lag behind Start: retention hides records from readers at once, but
+// responses report the new offset only when the deletion is durable.
 func (l *Log) reportedStart(seen kafka.Offset) kafka.Offset {
-	if l.startsAt(seen); seen < l.StartTold || seen > l.Start {
+	if l.learnStart(seen); seen < l.StartTold || seen > l.Start {
 		return l.Start
 	}
 	l.StartTold = seen
 	return seen
 }
 
-// startsFallBack returns the states in which a restart undid retention that was not yet durable.
-// The log start offset never falls below a reported one.
-func (k *Kafka) startsFallBack(x *Exchange) (all []*Kafka) {
+// revertedStartStates returns the states in which a restart undid retention that was not yet
+// durable. The log start offset never falls below an offset that a response has reported.
+func (k *Kafka) revertedStartStates(x *Exchange) (all []*Kafka) {
 	switch x.Request.(type) {
 	case *kmsg.FetchRequest, *kmsg.ListOffsetsRequest, *kmsg.OffsetForLeaderEpochRequest,
 		*kmsg.DeleteRecordsRequest:
@@ -155,15 +156,15 @@ func (k *Kafka) startsFallBack(x *Exchange) (all []*Kafka) {
 	return all
 }
 
-// startIsAbove reports whether retention may have removed an offset. If so, it advances the log
-// start offset past it.
-func (l *Log) startIsAbove(offset kafka.Offset) bool {
+// tryAdvanceStartPast reports whether retention may have removed an offset. If so, it advances the
+// log start offset past it.
+func (l *Log) tryAdvanceStartPast(offset kafka.Offset) bool {
 	if offset < l.Start || offset >= l.StartMost {
 		return false
 	}
 	for _, b := range l.Batches {
 		if b.Last() >= offset {
-			l.startsAt(b.Last() + 1)
+			l.learnStart(b.Last() + 1)
 			return true
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timesMax limits the number of background events assumed between two responses.
-const timesMax = 8
+// backgroundEventsMax limits the number of background events assumed between two responses.
+const backgroundEventsMax = 8
 
 // search finds the states that are consistent with a response.
 type search struct {
@@ -17,25 +17,26 @@ type search struct {
 	// reached holds the possible states before x's response. consistent holds the states after it in
 	// which the response is correct.
 	reached, consistent stateSet
-	// wrong describes the mismatch in the first state tried. instead is the state after the correct
-	// response.
-	wrong   string
-	instead *Kafka
-	// timed is the number of reached states that afterTime has expanded.
-	timed int
-	// certain is set if a consistent state really checked the response rather than accepting any.
+	// mismatch describes the mismatch in the first state tried. fallback is that state after the
+	// correct response; the judge continues from it if no state is consistent.
+	mismatch string
+	fallback *Kafka
+	// expanded is the number of reached states that tryBackgroundEvent has expanded.
+	expanded int
+	// certain is set if some consistent state has verified the response, rather than accepting it
+	// unchecked for an untracked group.
 	certain bool
 }
 
-// explain finds the states that explain the response with the fewest background events. States that
-// accept any response do not end the search.
+// explain finds the states that are consistent with the response, using the fewest background
+// events. A state that accepts the response unchecked does not end the search.
 func (s *search) explain(states []*Kafka) {
 	s.from(states)
-	for range timesMax {
-		if len(s.consistent.all) > 0 && (s.certain || s.wrong == "") {
+	for range backgroundEventsMax {
+		if len(s.consistent.all) > 0 && (s.certain || s.mismatch == "") {
 			break
 		}
-		s.afterTime()
+		s.tryBackgroundEvent()
 	}
 	s.withOtherLogs()
 }
@@ -43,12 +44,12 @@ func (s *search) explain(states []*Kafka) {
 // withOtherLogs tries unobserved log changes if nothing else explains the response.
 func (s *search) withOtherLogs() {
 	tried := 0
-	for range timesMax {
+	for range backgroundEventsMax {
 		var next stateSet
 		reached := s.reached.all
 		for ; len(s.consistent.all) == 0 && tried < len(reached) &&
-			len(reached)+len(next.all) <= s.most(); tried++ {
-			for _, k := range reached[tried].otherLogs(s.x) {
+			len(reached)+len(next.all) <= s.limit(); tried++ {
+			for _, k := range reached[tried].unobservedLogStates(s.x) {
 				next.add(k)
 			}
 		}
@@ -59,8 +60,8 @@ func (s *search) withOtherLogs() {
 	}
 }
 
-// most returns the limit on the states to try.
-func (s *search) most() int {
+// limit returns the limit on the states to try.
+func (s *search) limit() int {
 	if len(s.groups) > 0 {
 		return replayStatesMax
 	}
@@ -73,16 +74,16 @@ func (s *search) from(states []*Kafka) {
 	for _, k := range states {
 		s.classify(k)
 	}
-	for ; at < len(s.reached.all) && !s.isCut(); at++ {
+	for ; at < len(s.reached.all) && !s.overLimit(); at++ {
 		k := s.reached.all[at]
 		for i, x := range k.Late {
 			if x != s.x && s.x != nil && !(mayMatter(x, s.x) && k.mayMatterToLogs(x, s.x) &&
 				k.mayMatterToTransactions(x, s.x)) {
-				continue // it can equally be applied later
+				continue // x does not affect this response, so it can be applied later
 			}
 			next := copyOf(k)
 			next.Late = slices.Delete(next.Late, i, i+1)
-			ended := next.withLastEnded(x)
+			ended := next.withLastCompleted(x)
 			if x == s.x {
 				for _, one := range []*Kafka{next, ended, next.withMarkersOwed(x)} {
 					if one != nil {
@@ -93,14 +94,14 @@ func (s *search) from(states []*Kafka) {
 				continue
 			}
 			before := digestOf(next)
-			young := next.withYoungTargets(x)
+			young := next.withIntervalRunning(x)
 			if next.do(x); digestOf(next) != before {
 				if next.mayDoAgain(x) {
 					again := copyOf(next)
 					again.Late = append(again.Late, x)
 					s.classify(again)
 				}
-				s.classify(next) // a request that changes nothing can be applied later
+				s.classify(next) // otherwise x changed nothing, and can be applied later
 			}
 			for _, other := range []*Kafka{young, ended} {
 				if other != nil {
@@ -108,24 +109,25 @@ func (s *search) from(states []*Kafka) {
 					s.classify(other)
 				}
 			}
-			if entered := k.withOnlyEntered(x); entered != nil {
+			if entered := k.withOnlyPartitionsAdded(x); entered != nil {
 				s.classify(entered)
 			}
 		}
 	}
 }
 
-// isCut reports whether the search has exceeded its state limit.
-func (s *search) isCut() bool { return len(s.reached.all) > s.most() }
+// overLimit reports whether the search has exceeded its state limit.
+func (s *search) overLimit() bool { return len(s.reached.all) > s.limit() }
 
-// classify adds a state to consistent if it answered x correctly, and to reached if it has not
-// answered x. It drops a state with a mismatch.
+// classify files a state according to its response to x. The state goes to consistent if the
+// response was correct, and to reached if there is no response yet. A state with a mismatch is
+// dropped.
 func (s *search) classify(k *Kafka) {
 	found := false
 	for _, sentResponse := range k.Told {
 		if sentResponse.Wrong != "" {
-			if sentResponse.To == s.x && s.wrong == "" {
-				s.wrong, s.instead = sentResponse.Wrong, k
+			if sentResponse.To == s.x && s.mismatch == "" {
+				s.mismatch, s.fallback = sentResponse.Wrong, k
 				k.Told = slices.DeleteFunc(k.Told, func(t Told) bool { return t.Wrong != "" })
 			}
 			return
@@ -142,13 +144,14 @@ func (s *search) classify(k *Kafka) {
 	s.reached.add(k)
 }
 
-// afterTime tries one more background event. It is used only if nothing else explains a response,
-// because an unobserved event can equally happen later.
-func (s *search) afterTime() {
+// tryBackgroundEvent expands the reached states by one more background event. It is used only if
+// nothing else explains a response, because an event without a visible effect can just as well be
+// assumed later.
+func (s *search) tryBackgroundEvent() {
 	var next stateSet
 	reached := s.reached.all
-	for ; s.timed < len(reached) && len(reached)+len(next.all) <= s.most(); s.timed++ {
-		for _, k := range reached[s.timed].timePasses(s.x, s.groups) {
+	for ; s.expanded < len(reached) && len(reached)+len(next.all) <= s.limit(); s.expanded++ {
+		for _, k := range reached[s.expanded].backgroundStates(s.x, s.groups) {
 			next.add(k)
 		}
 	}
@@ -160,18 +163,18 @@ type Told struct {
 	To *Exchange
 	// Wrong describes how the observed response differs from the expected one.
 	Wrong string
-	// GaveUp is as in Kafka.
+	// GaveUp is the value of Kafka.GaveUp for this response.
 	GaveUp bool
 }
 
-// later is Answer's result for a request that waits for other requests. The response is sent when
-// they arrive.
-type later struct{ kmsg.Response }
+// deferredResponse is Answer's result for a request that waits for other requests, such as
+// JoinGroup. The response is sent when those requests arrive.
+type deferredResponse struct{ kmsg.Response }
 
 // do applies a request and responds to it, unless it waits.
 func (k *Kafka) do(x *Exchange) {
 	expected := k.Answer(x)
-	if _, waits := expected.(later); !waits {
+	if _, waits := expected.(deferredResponse); !waits {
 		k.respond(x, expected)
 	}
 }

@@ -32,7 +32,7 @@ func (k *Kafka) Value(t *Topic, name string) string {
 		return canonical(definition, own)
 	}
 	for _, synonym := range definition.Synonyms {
-		if set := k.Broker.sets(synonym.Name); len(set) > 0 {
+		if set := k.Broker.explicitValues(synonym.Name); len(set) > 0 {
 			return inUnitOf(synonym, set[0].Value)
 		}
 	}
@@ -45,7 +45,7 @@ func (k *Kafka) source(t *Topic, definition *config.Definition) config.Source {
 		return config.FromTopic
 	}
 	for _, synonym := range definition.Synonyms {
-		if set := k.Broker.sets(synonym.Name); len(set) > 0 {
+		if set := k.Broker.explicitValues(synonym.Name); len(set) > 0 {
 			return set[0].source
 		}
 	}
@@ -77,27 +77,27 @@ func inUnitOf(synonym config.Synonym, value string) string {
 	return strconv.FormatInt(number*synonym.Times, 10)
 }
 
-// set is a broker setting's value and its source.
-type set struct {
+// sourcedValue is a broker setting's value and its source.
+type sourcedValue struct {
 	Setting
 	source config.Source
 }
 
-// sets returns the explicit values of a broker setting in order of precedence: per-broker,
-// cluster-wide and static. If there are none, the default applies.
-func (b *Broker) sets(name string) []set {
+// explicitValues returns the explicit values of a broker setting in order of precedence:
+// per-broker, cluster-wide and static. If there are none, the default applies.
+func (b *Broker) explicitValues(name string) []sourcedValue {
 	definition, known := config.Broker(name)
 	if !known {
 		return nil
 	}
-	var all []set
+	var all []sourcedValue
 	for _, place := range []struct {
 		settings Settings
 		source   config.Source
 	}{{b.Dynamic, config.FromBroker}, {b.Defaults, config.FromAllBrokers},
 		{b.Static, config.FromStart}} {
 		if value, ok := valueIn(place.settings, name); ok {
-			all = append(all, set{Setting{name, canonical(definition, value)}, place.source})
+			all = append(all, sourcedValue{Setting{name, canonical(definition, value)}, place.source})
 		}
 	}
 	return all

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A read_committed consumer sees a log up to the start of the first undecided transaction. It also
-// gets the aborted transactions that overlap the returned records.
+// A read_committed consumer sees a log up to the start of the first undecided transaction. The
+// Fetch response also lists the aborted transactions that overlap the returned records.
 
 // readCommitted is the isolation level read_committed.
 const readCommitted = 1
@@ -34,7 +34,7 @@ func (l *Log) stable(highWatermark kafka.Offset) kafka.Offset {
 // learnStable returns the last stable offset, given the observed one. The observation may prove
 // that a marker was written and that the high watermark has passed it.
 func (l *Log) learnStable(seen kafka.Offset) kafka.Offset {
-	l.readable(seen)
+	l.learnHighWatermark(seen)
 	for l.stable(l.HighWatermark) < seen && seen <= l.End+kafka.Offset(len(l.Ending)) {
 		next := slices.IndexFunc(l.Ended, func(t Ended) bool { return t.Marker >= l.HighWatermark })
 		switch {
@@ -49,17 +49,18 @@ func (l *Log) learnStable(seen kafka.Offset) kafka.Offset {
 	return l.stable(l.HighWatermark)
 }
 
-// startsPass returns the states in which retention has advanced a log's start to the observed last
-// stable offset. Responses report the new start later, if at all. Alternatively, the transaction
-// that held the offset back may have ended.
-func (k *Kafka) startsPass(x *Exchange) []*Kafka {
+// advancedStartStates returns the states in which retention has advanced a log's start offset to
+// the observed last stable offset. That can raise the last stable offset before any response
+// reports the new start. The alternative explanation, that an open transaction has ended, is tried
+// elsewhere.
+func (k *Kafka) advancedStartStates(x *Exchange) []*Kafka {
 	var all []*Kafka
 	for i, t := range k.Topics {
 		for j, p := range t.Partitions {
 			seen := observedStable(x.Seen, t, int32(j))
 			if seen > p.Log.stable(seen) && seen <= p.Log.StartMost {
 				next := copyOf(k)
-				next.Topics[i].Partitions[j].Log.startsAt(seen)
+				next.Topics[i].Partitions[j].Log.learnStart(seen)
 				all = append(all, next)
 			}
 		}
@@ -91,9 +92,12 @@ func observedFetch(response *kmsg.FetchResponse, t *Topic, partition int32) *fet
 
 type abortedTransaction = kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// aborted lists the aborted transactions that overlap [from, to), in marker order. Apache Kafka may
-// also list some that start later. Fully compacted transactions may be omitted, and compacted
-// batches after the last returned one may count as read.
+// aborted lists the aborted transactions that overlap [from, to), in marker order. The observed
+// list decides the optional entries:
+//   - A transaction whose marker may have been compacted can be omitted.
+//   - If compaction may have removed the batches from offset to onwards, transactions that start in
+//     those batches can be listed.
+//   - Apache Kafka can list any transaction that starts after the range.
 func (k *Kafka) aborted(l *Log, from, to kafka.Offset,
 	seen []abortedTransaction) (list []abortedTransaction) {
 	most := to

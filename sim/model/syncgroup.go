@@ -19,7 +19,7 @@ func (k *Kafka) syncGroup(x *Exchange, q *kmsg.SyncGroupRequest) kmsg.Response {
 		return syncError(kafka.ErrInconsistentGroupProtocol)
 	case q.Group == "":
 		return syncError(kafka.ErrInvalidGroupID)
-	case !k.follows(q.Group):
+	case !k.tracks(q.Group):
 		return x.Seen
 	case k.group(q.Group) == nil:
 		return syncError(kafka.ErrUnknownMemberID)
@@ -43,7 +43,7 @@ func (k *Kafka) syncGroup(x *Exchange, q *kmsg.SyncGroupRequest) kmsg.Response {
 	if m.Leader == one.ID {
 		k.applyAssignment(x, q, m)
 	}
-	return later{}
+	return deferredResponse{}
 }
 
 func (m *Membership) maySync(q *kmsg.SyncGroupRequest) kafka.ErrorCode {

@@ -117,8 +117,9 @@ func repeated(names []string) []string {
 	return slices.Compact(twice)
 }
 
-// amongOthers returns the expected form of a list that includes other clients' entries. Those are
-// copied from seen and keep their positions. The client's own entries must all appear, in order.
+// amongOthers returns the expected form of a list that includes other clients' entries. Other
+// clients' entries are copied from seen and keep their positions. The client's own entries must all
+// appear, in order.
 func amongOthers[T any](seen, own []T, isOwn func(*T) bool) []T {
 	var list []T
 	for i := range seen {

@@ -163,17 +163,17 @@ func (k *Kafka) completeMeanwhile(t *Transaction) {
 	t.State, t.Partitions, t.Last = ended(t.State == PrepareCommit), nil, t.Partitions
 }
 
-// isEnded reports whether an observed error proves that a partition with the producer's open
-// transaction now has its marker, and writes the marker if so. The high watermark may still be
-// below it.
-func (k *Kafka) isEnded(t *Transaction, p TopicPartition, seen kafka.ErrorCode) bool {
+// markerWritten reports whether an observed Produce error proves that the producer's open
+// transaction has ended in a partition. If so, it writes the marker to the model's log. The marker
+// may still be above the high watermark.
+func (k *Kafka) markerWritten(t *Transaction, p TopicPartition, seen kafka.ErrorCode) bool {
 	if t == nil || !(t.prepared() && t.has(p)) && !slices.Contains(t.Owed, p) {
 		return false
 	}
 	switch seen {
 	case kafka.ErrInvalidProducerEpoch, kafka.ErrInvalidTxnState, kafka.ErrTransactionAbortable,
 		kafka.ErrConcurrentTransactions, kafka.ErrNotEnoughReplicas:
-		k.topic(p.Topic).partition(p.Partition).Log.writeEnd(t.ID)
+		k.topic(p.Topic).partition(p.Partition).Log.writeMarkerOf(t.ID)
 		return true
 	}
 	return false
@@ -182,7 +182,7 @@ func (k *Kafka) isEnded(t *Transaction, p TopicPartition, seen kafka.ErrorCode) 
 // applyMarker writes a transaction's marker to one partition and makes it visible.
 func (k *Kafka) applyMarker(t *Transaction, p TopicPartition) {
 	if at := k.topic(p.Topic).partition(p.Partition); at != nil {
-		at.Log.writeEnd(t.ID)
+		at.Log.writeMarkerOf(t.ID)
 		if one := at.Log.producer(kafka.ProducerID(t.Producer)); one != nil && one.Marker != nil {
 			at.Log.HighWatermark = max(at.Log.HighWatermark, one.Marker.Last()+1)
 		}
@@ -206,10 +206,11 @@ func ended(commit bool) TransactionState {
 	return CompleteAbort
 }
 
-// awaits reports whether a request fails with CONCURRENT_TRANSACTIONS because the last transaction
-// is still completing. Any other observed result proves that it has completed. An unanswered
-// request counts as failed, because it can equally be applied later.
-func (k *Kafka) awaits(t *Transaction, responded bool, seen kafka.ErrorCode) bool {
+// stillCompleting reports whether a request fails with CONCURRENT_TRANSACTIONS because the last
+// transaction is still completing. Any other observed result proves that the transaction has
+// completed, so the model completes it. An unanswered request counts as failed, because the judge
+// also tries applying it later.
+func (k *Kafka) stillCompleting(t *Transaction, responded bool, seen kafka.ErrorCode) bool {
 	if !t.prepared() {
 		return false
 	}
@@ -240,8 +241,8 @@ func (k *Kafka) isLoading(id string, seen kafka.ErrorCode) bool {
 	return isCoordinatorError(int16(seen)) && k.transaction(id) == nil
 }
 
-// beforeFencing maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for old request versions.
-func beforeFencing(code kafka.ErrorCode, old bool) kafka.ErrorCode {
+// legacyFencingCode maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for old request versions.
+func legacyFencingCode(code kafka.ErrorCode, old bool) kafka.ErrorCode {
 	if old && code == kafka.ErrProducerFenced {
 		return kafka.ErrInvalidProducerEpoch
 	}

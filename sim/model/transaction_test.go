@@ -35,7 +35,8 @@ func addToTxn(epoch int16) *Exchange {
 	return newExchange(q, response)
 }
 
-// finishTxn returns an EndTxn exchange whose response has the error code or else the next epoch.
+// finishTxn returns an EndTxn exchange. The response has the given error code or, on success, the
+// epoch next.
 func finishTxn(epoch int16, commit bool, code kafka.ErrorCode, next int16) *Exchange {
 	q, response := kmsg.NewPtrEndTxnRequest(), kmsg.NewPtrEndTxnResponse()
 	q.Version, q.TransactionalID, q.ProducerID, q.ProducerEpoch = 5, ownTransaction, 7, epoch
@@ -97,7 +98,8 @@ func TestCommitCompletesEventually(t *testing.T) {
 
 // A transaction is aborted after its timeout, and not before. Each exchange takes 3 seconds.
 func TestTransactionTimeout(t *testing.T) {
-	// the old epoch looks like a retry of the abort
+	// After the timeout's abort, the old epoch is treated as a retry, so a commit fails with
+	// INVALID_TXN_STATE.
 	fenced := finishTxn(0, true, kafka.ErrInvalidTxnState, 0)
 	for waits, legal := range map[int]bool{0: false, 1: false, 3: true} {
 		scenario := []*Exchange{initTxn(0), addToTxn(0)}
@@ -155,7 +157,7 @@ func TestTransactionOutcomeMayBeRevealedLater(t *testing.T) {
 	}
 }
 
-// An unanswered batch lies either just before or just after a pending marker.
+// The batch of an unanswered Produce may be written just before or just after a pending marker.
 func TestLostBatchMayFollowMarker(t *testing.T) {
 	for offset, legal := range []bool{true, true, false} {
 		builder := batch.NewBuilder()

@@ -17,7 +17,7 @@ import (
 func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	plain := plainCommit(q)
 	c := committing{k: k, x: x, q: plain, within: k.transactionOf(q.ProducerID)}
-	c.may = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
+	c.validate = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
 		seen, responded := resultFor[committedInTransaction](x.Seen, topics[0].Topic, kafka.TopicID{},
 			topics[0].Partitions[0].Partition)
 		code := kafka.ErrorCode(seen.ErrorCode)
@@ -27,12 +27,13 @@ func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kms
 		case responded && isCoordinatorError(seen.ErrorCode) && !k.Broker.Coordinates:
 			return code
 		}
-		if errorCode := k.enterOffsets(x, q, responded, code); errorCode != kafka.None || x.Enters {
+		if errorCode := k.checkOffsetsPartition(x, q, responded, code); errorCode != kafka.None ||
+			x.Enters {
 			return cmp.Or(errorCode, kafka.ErrRequestTimedOut) // nothing is committed
 		}
 		errorCode := k.mayCommitInTransaction(plain, topics)
 		if errorCode == kafka.None {
-			c.within.commits(k.offsetsPartition(q.Group), q.ProducerEpoch)
+			c.within.recordCommit(k.offsetsPartition(q.Group), q.ProducerEpoch)
 		}
 		return errorCode
 	}
@@ -45,10 +46,10 @@ func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kms
 		}
 		response.Topics = append(response.Topics, one)
 	}
-	if q.Group != "" && !k.follows(q.Group) {
+	if q.Group != "" && !k.tracks(q.Group) {
 		return x.Seen
 	}
-	asSeen(response, x.Seen)
+	sortLikeObserved(response, x.Seen)
 	return response
 }
 
@@ -83,16 +84,17 @@ func (k *Kafka) transactionOf(producer int64) *Transaction {
 	return nil
 }
 
-// commits records that the transaction has committed offsets to a __consumer_offsets partition.
-func (t *Transaction) commits(p TopicPartition, epoch int16) {
+// recordCommit records that the transaction has committed offsets to a __consumer_offsets
+// partition.
+func (t *Transaction) recordCommit(p TopicPartition, epoch int16) {
 	if t.CommittedEpoch = epoch; !slices.Contains(t.Committed, p) {
 		t.Committed = append(t.Committed, p)
 	}
 }
 
-// enterOffsets adds or verifies the group's offsets partition, unless the transaction has already
-// written to it.
-func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, responded bool,
+// checkOffsetsPartition adds or verifies the group's offsets partition, unless the transaction has
+// already written to it.
+func (k *Kafka) checkOffsetsPartition(x *Exchange, q *kmsg.TxnOffsetCommitRequest, responded bool,
 	seen kafka.ErrorCode) kafka.ErrorCode {
 	if q.Version < 5 && !k.verifies() {
 		return kafka.None
@@ -106,11 +108,12 @@ func (k *Kafka) enterOffsets(x *Exchange, q *kmsg.TxnOffsetCommitRequest, respon
 		k.applyMarker(t, place)
 	}
 	if responded &&
-		k.isOvertaken(x, q.TransactionalID, place, q.ProducerEpoch, q.Version >= 5, seen) {
+		k.markerArrivedDuringCheck(x, q.TransactionalID, place, q.ProducerEpoch, q.Version >= 5, seen) {
 		return kafka.ErrInvalidTxnState
 	}
-	code := k.enter(x, entering{id: q.TransactionalID, producer: q.ProducerID, epoch: q.ProducerEpoch,
-		places: []TopicPartition{place}, add: q.Version >= 5, responded: responded, seen: seen})
+	code := k.addOrVerify(x, partitionAddition{id: q.TransactionalID, producer: q.ProducerID,
+		epoch: q.ProducerEpoch, partitions: []TopicPartition{place}, add: q.Version >= 5,
+		responded: responded, seen: seen})
 	switch {
 	case code == kafka.ErrProducerFenced:
 		return kafka.ErrInvalidProducerEpoch

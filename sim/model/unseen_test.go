@@ -62,7 +62,7 @@ func TestClockJumpMayAbortTransaction(t *testing.T) {
 	}
 }
 
-// Each restarted process may repeat a transaction marker, but only once.
+// Each restarted broker process may write a transaction marker once more.
 func TestEachRestartMayRepeatMarker(t *testing.T) {
 	for processes := 1; processes <= 2; processes++ {
 		for markers := 1; markers <= 4; markers++ {

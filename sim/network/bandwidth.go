@@ -9,12 +9,13 @@ import (
 // A link with a bandwidth limit carries one segment of each stream at a time, and streams that send
 // at the same time share it equally.
 const (
-	// segmentsPerSecond sizes the segments of such a link, so that frames arrive gradually.
+	// A segment on a bandwidth-limited link holds 1/segmentsPerSecond of a second's data, so that
+	// frames arrive gradually.
 	segmentsPerSecond = 100
 	segmentMin        = 256
 )
 
-// LimitBandwidth bounds the bytes per second that one node sends another; 0 ends that.
+// LimitBandwidth limits the bytes per second from one node to another. Zero removes the limit.
 func (n *Network) LimitBandwidth(from, to int, bytesPerSecond int64) {
 	n.link(n.hosts[from], n.hosts[to]).bandwidth = bytesPerSecond
 }

@@ -10,7 +10,7 @@ import (
 
 // source is the interface that simulated files implement in addition to env.File.
 type source interface {
-	// PinRange keeps a range readable until UnpinRange, as Pin does the whole file.
+	// PinRange keeps a range readable until UnpinRange, as Pin does for the whole file.
 	PinRange(position kafka.Position, length int64)
 	UnpinRange(position kafka.Position, length int64)
 	// Pull reads data at transmission time, and returns how long the device took.

@@ -27,7 +27,7 @@ type endpoint struct {
 	stack    *Stack // nil once the process is dead
 	peer     *endpoint
 	number   uint64
-	place    int // in host.endpoints
+	place    int // index in host.endpoints
 	door     env.Door
 	listener *listener
 	options  env.Options
@@ -49,13 +49,13 @@ type endpoint struct {
 	closeAfter          bool
 	windowUpdatePending bool
 	// delayed is set while a slow-send fault blocks transmission. due is set when that delay has just
-	// ended.
+	// ended, so that the next flush is not delayed again.
 	delayed, due bool
 	out          stream
 
 	arrivals arrivals
 	frame    partial
-	// stuck is armed while heldByBytes is set.
+	// stuck is a timer that runs while the connection waits for memory (heldByBytes); see stuckTime.
 	stuck        *task.Timer
 	paused       bool
 	posted       bool
@@ -116,8 +116,8 @@ func (n *Network) newEndpoint(s *Stack, local, remote env.Address) *endpoint {
 	return e
 }
 
-// boundWindow limits the window to the socket buffer sizes configured on both sides. A real kernel
-// may hold their sum, but the minimum is the harder case for programs.
+// boundWindow limits the window to the smaller of the sender's and the receiver's socket buffer
+// sizes. A real kernel may buffer their sum, but the minimum is the harder case for programs.
 func (e *endpoint) boundWindow() {
 	for _, size := range []int{e.options.SendBufferBytes, e.peer.options.ReceiveBufferBytes} {
 		if size > 0 {
@@ -324,7 +324,7 @@ func (e *endpoint) sendReset() {
 	}
 }
 
-// Deliver calls the door for any pending open, frames and close.
+// Deliver calls the door's pending callbacks: Opened, Received for each frame, and Closed.
 func (e *endpoint) Deliver() {
 	e.posted = false
 	if e.hidden || e.state == ended {
@@ -372,8 +372,8 @@ func (e *endpoint) unlist() {
 	}
 }
 
-// die closes the endpoint when its process exits. notify is set if the kernel survives to notify
-// the peer.
+// die closes the endpoint when its process exits. notify is set if the kernel is still running and
+// can notify the peer.
 func (e *endpoint) die(notify bool, linger time.Duration) {
 	if notify && !e.broken {
 		how := fin

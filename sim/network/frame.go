@@ -64,7 +64,7 @@ const lengthSize = 4
 //	byte 0..3   length, big-endian, then length bytes
 type partial struct {
 	head   [lengthSize]byte
-	known  int // bytes of head
+	known  int // bytes of head received so far
 	frame  *env.Frame
 	filled int
 	// lender is set if the frame's buffer belongs to the door.
@@ -149,7 +149,7 @@ func (e *endpoint) admit(length int) bool {
 	}
 	if door, ok := e.door.(env.StreamingDoor); ok && e.options.BufferedBytesMax == 0 {
 		if buffer := door.FrameBuffer(length); buffer != nil {
-			spoil(buffer)
+			fillWithPoison(buffer)
 			e.frame.frame, e.frame.lender = env.NewFrame(buffer, nil), door
 			return true
 		}
@@ -191,7 +191,8 @@ func (s *Stack) wait(e *endpoint) {
 const stuckTime = 10 * time.Second
 
 // evictPartial closes the connections with incomplete frames, whose senders may have vanished.
-// Unlike netio it spares complete frames, so that a program that never releases them is caught.
+// Unlike netio, it does not close connections with complete frames, so that a program that never
+// releases its frames is detected.
 func (s *Stack) evictPartial() {
 	for _, e := range slices.Clone(s.host.endpoints) {
 		if e.stack == s && e.state == open && e.frame.frame != nil && e.frame.lender == nil {
@@ -223,8 +224,8 @@ func (s *Stack) wakeWaiting() {
 	}
 }
 
-// held is a frame in a pooled buffer that counts against its shard's limit.
-type held struct {
+// pooledFrame is a frame in a pooled buffer that counts against its shard's memory limit.
+type pooledFrame struct {
 	frame  env.Frame
 	stack  *Stack
 	from   *endpoint
@@ -235,7 +236,7 @@ type held struct {
 // poison overwrites a released frame's buffer, to expose use after release.
 const poison = 0xDB
 
-func spoil(p []byte) {
+func fillWithPoison(p []byte) {
 	if len(p) == 0 {
 		return
 	}
@@ -246,8 +247,8 @@ func spoil(p []byte) {
 }
 
 // Recycle returns a released frame to the pool.
-func (h *held) Recycle(*env.Frame) {
-	spoil(h.buffer[:h.length])
+func (h *pooledFrame) Recycle(*env.Frame) {
+	fillWithPoison(h.buffer[:h.length])
 	s := h.stack
 	s.buffered -= int64(h.length)
 	h.from.buffered -= int64(h.length)
@@ -257,14 +258,14 @@ func (h *held) Recycle(*env.Frame) {
 }
 
 // framePool reuses frames and their buffers, in power-of-two size classes.
-type framePool struct{ free [33][]*held }
+type framePool struct{ free [33][]*pooledFrame }
 
-func (p *framePool) take(length int, s *Stack) *held {
+func (p *framePool) take(length int, s *Stack) *pooledFrame {
 	class := classOf(length)
 	list := p.free[class]
 	n := len(list)
 	if n == 0 {
-		h := &held{stack: s, length: length, buffer: make([]byte, 1<<class)}
+		h := &pooledFrame{stack: s, length: length, buffer: make([]byte, 1<<class)}
 		h.frame = *env.NewFrame(h.buffer[:length], h)
 		return h
 	}
@@ -276,7 +277,7 @@ func (p *framePool) take(length int, s *Stack) *held {
 	return h
 }
 
-func (p *framePool) put(h *held) {
+func (p *framePool) put(h *pooledFrame) {
 	class := classOf(h.length)
 	if len(p.free[class]) < keptBuffersMax {
 		p.free[class] = append(p.free[class], h)

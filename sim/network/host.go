@@ -266,7 +266,7 @@ func (h *Host) linger() time.Duration {
 // Connections returns the number of open connections.
 func (h *Host) Connections() int { return len(h.endpoints) }
 
-// settle records a fault as fired or void, and adds a fired one to the story.
+// settle records whether a planned fault took effect. If it did, settle adds it to the event log.
 func (n *Network) settle(kind fault.Kind, fired bool, h *Host) {
 	n.plan.Settle(kind, fired)
 	if fired {

@@ -45,11 +45,11 @@ type link struct {
 	cuts  int
 	slow  int // latency multiplier, or 0 for none
 	noise chance.Stream
-	// added is a constant latency on top of the random one.
+	// added is a constant delay that is added to the random latency.
 	added time.Duration
 	// bandwidth is in bytes per second, 0 for no limit.
 	bandwidth int64
-	// resolvesTo, if set, is the host that the sender reaches by the receiver's name.
+	// resolvesTo, if set, is the host to which the receiver's name resolves on the sender.
 	resolvesTo *Host
 }
 
@@ -65,7 +65,8 @@ func (n *Network) link(from, to *Host) *link {
 	return l
 }
 
-// latencyMax caps a spike on a slow link. Longer outages are better modelled by a cut.
+// latencyMax caps the latency, which a spike on a slow link could make very long. Longer outages
+// are better modelled by Cut.
 const latencyMax = 10 * time.Second
 
 // latency returns a random delay from one host to another.
@@ -131,12 +132,13 @@ func (n *Network) retransmit(from, to *Host) time.Duration {
 	return n.link(from, to).noise.Between(time.Millisecond, time.Second)
 }
 
-// AddLatency delays everything from one node to another by a constant; 0 ends that.
+// AddLatency adds a constant delay to all traffic from one node to another. Zero removes the delay.
 func (n *Network) AddLatency(from, to int, d time.Duration) {
 	n.link(n.hosts[from], n.hosts[to]).added = d
 }
 
-// Slow makes everything between two nodes factor times slower; 0 ends that.
+// Slow multiplies the latency between two nodes by factor. A factor of 0 restores it. It returns
+// false unless a and b are distinct nodes.
 func (n *Network) Slow(a, b, factor int) bool {
 	if a == b || a >= len(n.hosts) || b >= len(n.hosts) {
 		return false
@@ -146,7 +148,8 @@ func (n *Network) Slow(a, b, factor int) bool {
 	return true
 }
 
-// PointName makes the name of one node resolve, on node from, to another or to itself again.
+// PointName simulates a stale DNS record on node from: the second node's name resolves to the third
+// node. Passing the same node twice restores the record.
 func (n *Network) PointName(from, of, at int) {
 	n.link(n.hosts[from], n.hosts[of]).resolvesTo = n.hosts[at]
 }
@@ -167,7 +170,7 @@ func (n *Network) Delay(from, to int, pick uint64, d time.Duration) bool {
 	return true
 }
 
-// Heal ends every cut, delay, slowness, bandwidth limit and stale name.
+// Heal undoes every Cut, Delay, Slow, AddLatency, LimitBandwidth and PointName.
 func (n *Network) Heal() {
 	for _, h := range n.hosts {
 		for _, e := range h.endpoints {

@@ -15,8 +15,8 @@ import (
 	"odradek/sim/fault"
 )
 
-// lab is a world with a server that listens and a client that has dialled.
-type lab struct {
+// fixture is a world with a server that listens and a client that can dial it.
+type fixture struct {
 	t              *testing.T
 	world          *sim.World
 	server, client *sim.Node
@@ -51,10 +51,10 @@ func framed(text string) []byte {
 
 func options() env.Options { return env.Options{FrameBytesMax: 1 << 20, UnsentBytesMax: 1 << 20} }
 
-func newLab(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
+func newFixture(t *testing.T, seed uint64, kinds ...fault.Kind) *fixture {
 	t.Helper()
 	w := sim.New(sim.Config{Seed: seed, Faults: fault.Set(0).With(kinds...), Intensity: 1_000_000})
-	l := &lab{t: t, world: w}
+	l := &fixture{t: t, world: w}
 	l.atServer.echo = true
 	l.server = w.AddNode("server", 1, func(w *env.World) {
 		if _, err := w.Network.Listen("server:9092", options(), &l.atServer); err != nil {
@@ -66,10 +66,10 @@ func newLab(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
 	return l
 }
 
-// connected is newLab with a connection.
-func connected(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
+// connected is newFixture with a connection.
+func connected(t *testing.T, seed uint64, kinds ...fault.Kind) *fixture {
 	t.Helper()
-	l := newLab(t, seed, kinds...)
+	l := newFixture(t, seed, kinds...)
 	if err := l.dial("server:9092", time.Minute); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func connected(t *testing.T, seed uint64, kinds ...fault.Kind) *lab {
 }
 
 // do runs body on the client to completion.
-func (l *lab) do(body func(t *task.Task, w *env.World)) {
+func (l *fixture) do(body func(t *task.Task, w *env.World)) {
 	l.t.Helper()
 	done := false
 	l.client.Spawn(0, "case", func(t *task.Task, w *env.World) {
@@ -90,7 +90,7 @@ func (l *lab) do(body func(t *task.Task, w *env.World)) {
 	}
 }
 
-func (l *lab) dial(to env.Address, timeout time.Duration) (err error) {
+func (l *fixture) dial(to env.Address, timeout time.Duration) (err error) {
 	l.t.Helper()
 	l.do(func(t *task.Task, w *env.World) {
 		l.conn, err = w.Network.Dial(t, to, options(), &l.atClient, t.Now().Plus(timeout))
@@ -98,32 +98,32 @@ func (l *lab) dial(to env.Address, timeout time.Duration) (err error) {
 	return err
 }
 
-func (l *lab) send(text string) {
+func (l *fixture) send(text string) {
 	l.do(func(*task.Task, *env.World) { l.conn.Send([]env.Chunk{{Bytes: framed(text)}}) })
 }
 
-func (l *lab) wait(d time.Duration) {
+func (l *fixture) wait(d time.Duration) {
 	l.t.Helper()
 	if !l.world.RunFor(d) {
 		l.t.Fatal(l.world.Failure())
 	}
 }
 
-func (l *lab) want(what string, got []string, want ...string) {
+func (l *fixture) want(what string, got []string, want ...string) {
 	l.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		l.t.Fatalf("%s: %q, want %q", what, got, want)
 	}
 }
 
-func (l *lab) end() {
+func (l *fixture) end() {
 	l.t.Helper()
 	if r := l.world.Close(); r.Failure != nil {
 		l.t.Fatalf("%s", r)
 	}
 }
 
-func TestCutHoldsBytesUntilItIsMended(t *testing.T) {
+func TestCutHoldsDataUntilMend(t *testing.T) {
 	l := connected(t, 1)
 	l.world.Cut(l.server, l.client)
 	for i := range 3 {
@@ -138,7 +138,7 @@ func TestCutHoldsBytesUntilItIsMended(t *testing.T) {
 	l.end()
 }
 
-func TestOneWayCutLetsTheOtherWayThrough(t *testing.T) {
+func TestOneWayCutBlocksOneDirection(t *testing.T) {
 	l := connected(t, 1)
 	l.world.CutOneWay(l.server, l.client)
 	l.send("question")
@@ -181,8 +181,8 @@ func TestKillDuringACutIsReportedAfterIt(t *testing.T) {
 	l.end()
 }
 
-// A power loss leaves the peer with a half-open connection, which is reset once the machine is back
-// and receives data on it.
+// A power loss leaves the peer with a half-open connection. The connection is reset once the
+// machine has rebooted and receives data on it.
 func TestPowerLossDoesNotNotifyPeers(t *testing.T) {
 	l := connected(t, 1)
 	l.server.KeepDown()
@@ -236,7 +236,7 @@ func TestDialFaults(t *testing.T) {
 		kind fault.Kind
 		want error
 	}{{fault.NetworkDialRefused, env.ErrRefused}, {fault.NetworkDialHang, env.ErrTimedOut}} {
-		l := newLab(t, 1, c.kind)
+		l := newFixture(t, 1, c.kind)
 		if err := l.dial("server:9092", time.Second); !errors.Is(err, c.want) {
 			t.Fatalf("%s: %v", c.kind, err)
 		}
@@ -245,7 +245,7 @@ func TestDialFaults(t *testing.T) {
 }
 
 func TestDialWaitsForACutToEnd(t *testing.T) {
-	l := newLab(t, 1)
+	l := newFixture(t, 1)
 	l.world.Cut(l.server, l.client)
 	if err := l.dial("server:9092", 2*time.Second); !errors.Is(err, env.ErrTimedOut) {
 		t.Fatalf("dial through a cut: %v", err)
@@ -265,7 +265,7 @@ func TestDialWaitsForACutToEnd(t *testing.T) {
 }
 
 func TestAddresses(t *testing.T) {
-	l := newLab(t, 1)
+	l := newFixture(t, 1)
 	l.do(func(t *task.Task, w *env.World) {
 		for _, c := range []struct {
 			at   env.Address
@@ -288,7 +288,7 @@ func TestAddresses(t *testing.T) {
 }
 
 func TestLoopbackIsNotReachedFromOutside(t *testing.T) {
-	l := newLab(t, 1)
+	l := newFixture(t, 1)
 	l.do(func(t *task.Task, w *env.World) {
 		if _, err := w.Network.Listen("127.0.0.1:7000", options(), &l.atClient); err != nil {
 			l.t.Error(err)
@@ -333,7 +333,7 @@ func TestRangesAreReadAtTransmission(t *testing.T) {
 }
 
 // A killed process's data can arrive after its successor has started.
-func TestOldIncarnationIsHeardAfterItsRestart(t *testing.T) {
+func TestKilledProcessDataArrivesAfterRestart(t *testing.T) {
 	for seed := range uint64(50) {
 		l := connected(t, seed, fault.NetworkLinger)
 		l.server.KeepDown()

@@ -39,7 +39,7 @@ type stream struct {
 	// held counts the arrivals postponed by a cut link, a host that is down, or heldUntil.
 	held      int
 	heldUntil kafka.Instant
-	// delayed is set while heldUntil comes from delay.
+	// delayed is set if the method delay set heldUntil, so that endDelay can clear it.
 	delayed bool
 	// silent is set if the stream drops everything without an error.
 	silent bool
@@ -132,7 +132,7 @@ type lingering stream
 // Act ends the hold.
 func (l *lingering) Act(*schedule.Event) { (*stream)(l).release(0) }
 
-// segmentMax is the largest segment. Real kernels also pass large buffers.
+// segmentMax is the largest segment. Real kernels also transfer data in large buffers.
 const segmentMax = 64 << 10
 
 // sendQueued transmits as much queued data as the window allows.
@@ -221,7 +221,7 @@ func (w *window) Act(*schedule.Event) {
 	e := (*endpoint)(w)
 	e.windowUpdatePending = false
 	if e.gone() || e.network().blocked(e.peer.host, e.host) {
-		return // Mend resends the update
+		return // Mend resends the window update
 	}
 	e.scheduleFlush()
 	e.stack.lane.Post(e.stack)

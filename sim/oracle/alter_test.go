@@ -9,8 +9,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// free lists the fields that have more than one correct value, each with the reason.
-var free = map[string]string{
+// ambiguousFields lists the fields that have more than one correct value, each with the reason.
+var ambiguousFields = map[string]string{
 	"CreateTopics.Topics.TopicID":                     drawn,
 	"Metadata.Topics.TopicID":                         drawn,
 	"DescribeCluster.Brokers.Host":                    firstObserved,
@@ -60,14 +60,14 @@ const (
 )
 
 // TestJudgeDetectsMutations mutates each field of correct responses in turn. The judge must detect
-// every mutation outside the free fields.
+// every mutation outside ambiguousFields.
 func TestJudgeDetectsMutations(t *testing.T) {
 	suite.LongOnly(t)
 	altered := &frames.Altered{Tried: map[string]int{}, Missed: map[string]int{}}
 	names := slices.Concat(judgedTopics, []string{"produce", "fetch", "listoffsets", "deleterecords",
 		"offsetforleaderepoch", "producers", "consumergroupheartbeat", "consumergroupdescribe",
 		"consumerassignors", "consumerstatic"}, judgedTransactions)
-	for _, name := range names { // separately, because other scripts' resources are not checked
+	for _, name := range names { // one run per script: the judge ignores other scripts' resources
 		if err := oracle.PlayAltered(1, []string{name}, altered); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestJudgeDetectsMutations(t *testing.T) {
 	}
 	slices.Sort(fields)
 	for _, field := range fields {
-		missed, reason := altered.Missed[field], free[field]
+		missed, reason := altered.Missed[field], ambiguousFields[field]
 		if missed > 0 && reason == "" {
 			t.Errorf("%s: %d of %d changes are not noticed", field, missed, altered.Tried[field])
 		} else if missed == 0 && reason != "" {

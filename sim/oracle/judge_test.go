@@ -38,7 +38,8 @@ func TestModelAcceptsKafkaResponses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A fetch session belongs to the shard of its connection, and this script uses several.
+	// A fetch session belongs to the shard of its connection. This script shares a session between
+	// connections, so it needs a single shard.
 	err = oracle.PlayJudged(1, 1, []string{"sessions"}, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,8 @@ import (
 const (
 	// bootPoll is the interval at which the client checks whether the broker is serving.
 	bootPoll = time.Millisecond
-	// runTimeout limits the simulated time for all scripts. Each waits only a few seconds.
+	// runTimeout limits the simulated time for all scripts together. Each script waits only a few
+	// seconds.
 	runTimeout = time.Hour
 )
 
@@ -86,7 +87,7 @@ func PlayJudged(seed uint64, shards int, names []string, wrong func(error)) erro
 // PlayAltered is like PlayJudged, but also has the judge check mutations of every response.
 func PlayAltered(seed uint64, names []string, altered *frames.Altered) error {
 	return playJudged(seed, 1, names, func(over *frames.Transport) {
-		over.Wrong = func(error) {} // covered by PlayJudged
+		over.Wrong = func(error) {} // PlayJudged reports mismatches
 		over.Before = func(x *model.Exchange) { altered.Alter(over.Judge, x) }
 	})
 }

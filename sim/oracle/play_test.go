@@ -11,8 +11,8 @@ import (
 )
 
 // The broker's responses match Kafka's except for the entries of differences.txt, all of which must
-// occur. That also holds with several shards. A fetch session belongs to its connection's shard, so
-// the script that shares one between two connections needs a single shard.
+// occur. This also holds with several shards. The exception is the script "sessions": it shares a
+// fetch session between two connections, and a session belongs to its connection's shard.
 func TestResponsesMatchKafka(t *testing.T) {
 	for _, shards := range suite.Sample([]int{1, 3}, 1) {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {
@@ -41,11 +41,11 @@ func TestResponsesMatchKafka(t *testing.T) {
 	}
 }
 
-// Like TestResponsesMatchKafka for three-node clusters, whichever node leads the quorum. With seed
-// 3 the leader is not the first node.
+// This is like TestResponsesMatchKafka for a three-node cluster. The result must not depend on
+// which node leads the quorum; with seed 3 the leader is not the first node.
 func TestClusterResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlayCluster, 1, 2, 3) }
 
-// Like TestResponsesMatchKafka with SASL and an authorizer.
+// This is like TestResponsesMatchKafka with SASL and an authorizer.
 func TestSecureResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlaySecure, 1, 2) }
 
 func compare(t *testing.T, play func(uint64, int, func(name, transcript string) error) error,

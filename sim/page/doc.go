@@ -14,8 +14,8 @@
 //
 // The modules are joined into one script, so their top-level names must be unique and imports must
 // not rename. The page's content security policy allows that script and the style by their hashes.
-// The web console sends the same policy as a header, and puts a link in place of the navigation
-// comment.
+// The web console sends the same policy as a header, and replaces the navigation comment in
+// page.html with a link.
 //
 // The page must not load external resources, and the package must not depend on the broker.
 //

@@ -74,7 +74,7 @@ func hashSource(text string) string {
 func read(name string) string {
 	text, err := files.ReadFile(name)
 	if err != nil {
-		panic(err) // embedded at build time
+		panic(err) // cannot happen: the files are embedded at build time
 	}
 	return string(text)
 }

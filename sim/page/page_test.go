@@ -91,7 +91,8 @@ func TestPolicyAllowsScriptAndStyle(t *testing.T) {
 	}
 }
 
-// The linters check each module alone, so they miss a name that two modules declare.
+// The bundled modules share one scope, so no two may declare the same name. The linters cannot
+// detect that, because they check each module separately.
 func TestBundleDeclaresEachNameOnce(t *testing.T) {
 	declared := map[string]bool{}
 	declaration := regexp.MustCompile(`(?m)^(?:const|let|function|class) (\w+)`)

@@ -11,7 +11,8 @@ import (
 
 // partition is a partition's history as history.js reads it.
 type partition struct {
-	// Name is unique in the run: that of a recreated topic ends in "~2", "~3" and so on.
+	// Name is unique in the run. The partitions of a recreated topic get the suffix "~2", "~3" and so
+	// on.
 	Name  string `json:"name"`
 	Steps []step `json:"steps"`
 }

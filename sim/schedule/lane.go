@@ -20,7 +20,8 @@ type Lane struct {
 	Name string
 	// Loop is the lane's task loop, driven by the scheduler.
 	Loop *task.Loop
-	// AfterTurn functions run at the very end of each turn. The network sends from there.
+	// AfterTurn functions run at the very end of each turn. The network uses one to transmit queued
+	// data.
 	AfterTurn []func()
 	// TurnCost is how long a turn keeps the lane busy.
 	TurnCost time.Duration
@@ -99,7 +100,7 @@ func (l *Lane) Post(n Notice) {
 	}
 	l.inbox = append(l.inbox, n)
 	if l.scheduler.running == l || l.stalls > 0 {
-		return // the end of the turn, or Resume, checks the inbox
+		return // the inbox is checked at the end of the turn or by Resume
 	}
 	if l.scheduler.running == nil && l.busyUntil <= l.scheduler.now {
 		l.turn()
@@ -108,7 +109,7 @@ func (l *Lane) Post(n Notice) {
 	l.rearm(false)
 }
 
-// Kick schedules a turn without a notice. Use it after spawning a task from outside.
+// Kick schedules a turn without a notice. Use it after spawning a task from outside the lane.
 func (l *Lane) Kick() {
 	if !l.Gone() {
 		l.scheduler.Set(l.wake, max(l.busyUntil, l.scheduler.now))
@@ -137,7 +138,7 @@ func (l *Lane) Doom(end func()) {
 	l.onDoom = end
 }
 
-// Kill unwinds the program's tasks and discards its notices. It must not be called while any lane
+// Kill cancels the program's tasks and discards its notices. It must not be called while any lane
 // is running.
 func (l *Lane) Kill() {
 	if l.state == dead {
@@ -192,7 +193,8 @@ func (l *Lane) turn() {
 	l.rearm(more)
 }
 
-// drain delivers the notices posted before the turn. Any that they post wait for the next turn.
+// drain delivers the notices that were posted before the turn. Notices posted during delivery wait
+// for the next turn.
 func (l *Lane) drain() {
 	batch := l.inbox
 	l.inbox = l.spare[:0]

@@ -12,7 +12,7 @@ import (
 
 // Actor handles events.
 type Actor interface {
-	// Act is called when the event is due. The event is reused after it.
+	// Act is called when the event is due. The event may be reused after Act returns.
 	Act(e *Event)
 }
 
@@ -92,7 +92,7 @@ func (s *Scheduler) Advance(to kafka.Instant) {
 	s.now = max(s.now, to)
 }
 
-// After schedules an event in d. lane is the associated lane, or nil.
+// After schedules an event after the delay d. lane is the associated lane, or nil.
 func (s *Scheduler) After(d time.Duration, kind Kind, actor Actor, lane *Lane, a, b uint64) {
 	s.At(s.now.Plus(max(0, d)), kind, actor, lane, a, b)
 }

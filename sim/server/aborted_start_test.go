@@ -65,7 +65,8 @@ func TestACrashedNodeStopsWithoutAQuorum(t *testing.T) {
 	s.world.RunFor(5 * time.Second)
 	n.Stop()
 	s.expectOpenableByKafka(n)
-	// A valid epoch would hide the crash from the controller.
+	// The marker must hold broker epoch -1, because a valid epoch would hide the crash from the
+	// controller.
 	if text, _ := n.Disk().Contents(".kafka_cleanshutdown"); !bytes.Contains(text, []byte(":-1,")) {
 		t.Errorf("marker: %s", text)
 	}

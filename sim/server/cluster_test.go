@@ -88,7 +88,7 @@ func (c *cluster) write(on *task.Task, w *env.World) {
 		on.Sleep(time.Millisecond)
 	}
 	c.readAll(on, of)
-	c.readNearby(on, of)
+	c.checkRackAwareFetch(on, of)
 	c.done = true
 }
 
@@ -187,8 +187,8 @@ func (c *cluster) fetch(on *task.Task, conn *client.Conn, offset kafka.Offset,
 	return &r.Topics[0].Partitions[0]
 }
 
-// reach retries connect until it succeeds.
-func reach(connect func() *client.Conn) *client.Conn {
+// mustConnect retries connect until it succeeds.
+func mustConnect(connect func() *client.Conn) *client.Conn {
 	for {
 		if conn := connect(); conn != nil {
 			return conn
@@ -196,12 +196,13 @@ func reach(connect func() *client.Conn) *client.Conn {
 	}
 }
 
-// readNearby checks that the leader redirects a consumer to the replica in its rack, and that this
-// replica serves it. A consumer in the leader's rack or an unknown one is not redirected.
-func (c *cluster) readNearby(on *task.Task, of *client.Client) {
+// checkRackAwareFetch checks that the leader redirects a consumer to the replica in the consumer's
+// rack, and that this replica serves the fetch. A consumer in the leader's rack or in an unknown
+// rack is not redirected.
+func (c *cluster) checkRackAwareFetch(on *task.Task, of *client.Client) {
 	leader := c.leader().ID
 	toLeader := func() *client.Conn {
-		return reach(func() *client.Conn { return of.Leader(on, c.topic) })
+		return mustConnect(func() *client.Conn { return of.Leader(on, c.topic) })
 	}
 	for _, n := range c.nodes {
 		response := c.fetch(on, toLeader(), 0, rackOf(n.ID))
@@ -215,7 +216,7 @@ func (c *cluster) readNearby(on *task.Task, of *client.Client) {
 			c.t.Errorf("in the rack of node %d, to read from node %d, with %d bytes", n.ID,
 				response.PreferredReadReplica, len(response.RecordBatches))
 		}
-		near := reach(func() *client.Conn { return of.Broker(on, n.ID) })
+		near := mustConnect(func() *client.Conn { return of.Broker(on, n.ID) })
 		if got := c.fetch(on, near, 0, rackOf(n.ID)); got == nil ||
 			len(got.RecordBatches) == 0 {
 			c.t.Errorf("node %d gives its rack nothing: %+v", n.ID, got)

@@ -18,19 +18,20 @@ import (
 )
 
 const (
-	rottingSegment = "orders-0/00000000000000000000.log"
-	rottingBatches = 20
+	firstSegment = "orders-0/00000000000000000000.log"
+	batchCount   = 20
 )
 
-// rotting is an idle cluster with one partition of equally large batches, all synced to disk.
-type rotting struct {
+// corruptionTest is an idle cluster with one partition of equally large batches, all synced to
+// disk.
+type corruptionTest struct {
 	*cluster
 	intact []byte
 	logged strings.Builder
 }
 
-func newRotting(t *testing.T, settings ...config.Entry) *rotting {
-	r := &rotting{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}}
+func newCorruptionTest(t *testing.T, settings ...config.Entry) *corruptionTest {
+	r := &corruptionTest{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}}
 	ids := []kafka.BrokerID{1, 2, 3}
 	for _, id := range ids {
 		n, err := server.Add(r.world, server.Config{ID: id, Cluster: ids, Shards: 1,
@@ -56,7 +57,7 @@ func newRotting(t *testing.T, settings ...config.Entry) *rotting {
 		b := batch.NewBuilder()
 		b.Append(-1, nil, make([]byte, 20_000))
 		records := b.Build()
-		for last := kafka.Offset(0); last < rottingBatches-1; {
+		for last := kafka.Offset(0); last < batchCount-1; {
 			last, _ = r.produce(on, of, records)
 		}
 	})
@@ -66,11 +67,11 @@ func newRotting(t *testing.T, settings ...config.Entry) *rotting {
 		r.await("a restart", func() bool { return n.Incarnations() > before && r.converged() })
 	}
 	r.world.RunFor(2 * time.Second)
-	r.intact, _ = r.leader().Disk().Contents(rottingSegment)
+	r.intact, _ = r.leader().Disk().Contents(firstSegment)
 	return r
 }
 
-func (r *rotting) asClient(name string, body func(*task.Task, *client.Client)) {
+func (r *corruptionTest) asClient(name string, body func(*task.Task, *client.Client)) {
 	done := false
 	r.world.AddClient(name, func(w *env.World) {
 		w.Loop.Spawn(name, func(on *task.Task) {
@@ -83,7 +84,7 @@ func (r *rotting) asClient(name string, body func(*task.Task, *client.Client)) {
 	r.await(name, func() bool { return done })
 }
 
-func (r *rotting) await(what string, holds func() bool) {
+func (r *corruptionTest) await(what string, holds func() bool) {
 	r.t.Helper()
 	for i := 0; !holds(); i++ {
 		if r.world.RunFor(200 * time.Millisecond); i == 200 {
@@ -93,9 +94,9 @@ func (r *rotting) await(what string, holds func() bool) {
 }
 
 // converged reports whether all nodes serve, are in the ISR and have the original bytes.
-func (r *rotting) converged() bool {
+func (r *corruptionTest) converged() bool {
 	for _, n := range r.nodes {
-		stored, _ := n.Disk().Contents(rottingSegment)
+		stored, _ := n.Disk().Contents(firstSegment)
 		if !n.Up() || !n.Serves() || len(n.Shards()[0].Metadata().Partition(r.topic).ISR) < 3 ||
 			r.intact != nil && !bytes.Equal(stored, r.intact) {
 			return false
@@ -104,22 +105,22 @@ func (r *rotting) converged() bool {
 	return true
 }
 
-func (r *rotting) flip(n *server.Node, number, at int) {
+func (r *corruptionTest) flip(n *server.Node, number, at int) {
 	r.t.Helper()
-	if !n.Disk().Corrupt(rottingSegment, int64(number*len(r.intact)/rottingBatches+at), 1) {
+	if !n.Disk().Corrupt(firstSegment, int64(number*len(r.intact)/batchCount+at), 1) {
 		r.t.Fatal("the batch is not on disk")
 	}
 }
 
-func (r *rotting) count(text string) int { return strings.Count(r.logged.String(), text) }
+func (r *corruptionTest) count(text string) int { return strings.Count(r.logged.String(), text) }
 
-func (r *rotting) follower() *server.Node { return r.nodes[int(r.leader().ID)%3] }
+func (r *corruptionTest) follower() *server.Node { return r.nodes[int(r.leader().ID)%3] }
 
 func TestNewFollowerOfCorruptLeader(t *testing.T) {
 	for field, at := range map[string]int{"base offset": 7, "high base offset": 1, "length": 10,
 		"leader epoch": 15, "magic": 16, "record": 200} {
 		t.Run(field, func(t *testing.T) {
-			r := newRotting(t)
+			r := newCorruptionTest(t)
 			follower := r.follower()
 			r.flip(r.leader(), 5, at)
 			follower.Kill()
@@ -133,20 +134,21 @@ func TestNewFollowerOfCorruptLeader(t *testing.T) {
 }
 
 func TestConsumerRetryTriggersRepair(t *testing.T) {
-	r := newRotting(t)
+	r := newCorruptionTest(t)
 	r.flip(r.leader(), 5, 200)
 	r.asClient("consumer", func(on *task.Task, of *client.Client) {
 		for range 2 {
-			r.fetch(on, reach(func() *client.Conn { return of.Leader(on, r.topic) }), 5, "")
+			r.fetch(on, mustConnect(func() *client.Conn { return of.Leader(on, r.topic) }), 5, "")
 			on.Sleep(100 * time.Millisecond)
 		}
 	})
 	r.await("the repair", r.converged)
 }
 
-// One fetch is enough, although the segment is in the page cache and was verified earlier.
+// A single fetch from a closed segment detects corruption, even if the segment is in the page cache
+// and was verified earlier.
 func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
-	r := newRotting(t, config.Entry{Name: "log.segment.bytes", Value: "1048576"},
+	r := newCorruptionTest(t, config.Entry{Name: "log.segment.bytes", Value: "1048576"},
 		config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
 	r.asClient("roller", func(on *task.Task, of *client.Client) {
 		b := batch.NewBuilder()
@@ -155,17 +157,17 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 	})
 	offset := kafka.Offset(5)
 	consume := func(on *task.Task, of *client.Client) {
-		r.fetch(on, reach(func() *client.Conn { return of.Leader(on, r.topic) }), offset, "")
+		r.fetch(on, mustConnect(func() *client.Conn { return of.Leader(on, r.topic) }), offset, "")
 	}
 	l := r.leader().Shards()[0].Replica(r.topic).Log
 	r.asClient("first", consume)
-	if l.NoteRead(5, 6, 0) || l.NoteRead(rottingBatches, rottingBatches+1, 0) {
+	if l.NoteRead(5, 6, 0) || l.NoteRead(batchCount, batchCount+1, 0) {
 		t.Error("a verified range and the active segment must not need verification")
 	}
 	if !l.NoteRead(4, 6, 0) {
 		t.Error("a partly verified range must need verification")
 	}
-	offset++ // a repeated offset would be verified anyway
+	offset++ // refetching the same offset would trigger verification anyway
 	r.flip(r.leader(), 6, 200)
 	r.world.RunFor(61 * time.Second)
 	r.asClient("second", consume)
@@ -174,13 +176,13 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 
 // Each replica has the only intact copy of one batch, and batch 15 is corrupt on all of them.
 func TestRepairKeepsTheLastCopy(t *testing.T) {
-	r := newRotting(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
+	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
 	for i, n := range r.nodes {
 		r.flip(n, 2+2*i, 9)
 		r.flip(n, 2+2*((i+1)%3), 300)
 		r.flip(n, 15, 100)
 	}
-	r.intact[15*len(r.intact)/rottingBatches+100] ^= 1
+	r.intact[15*len(r.intact)/batchCount+100] ^= 1
 	r.world.RunFor(time.Minute)
 	r.await("the repair of all other batches", r.converged)
 	if r.count("delete-records orders --partition 0 --before 16") != 3 ||
@@ -189,37 +191,39 @@ func TestRepairKeepsTheLastCopy(t *testing.T) {
 	}
 }
 
-// The follower's log is offline after a restart. It has the only intact copy of batch 2, and batch
-// 15 is corrupt on all replicas.
+// The follower's log is offline after a restart, but holds the only intact copy of batch 2, so the
+// leader must be repaired from it. Batch 15 is corrupt on all replicas, and the follower must keep
+// its log.
 func TestOfflineLogRepairsTheLeaderAndStays(t *testing.T) {
-	r := newRotting(t)
+	r := newCorruptionTest(t)
 	follower, half := r.follower(), r.intact[:len(r.intact)/2]
 	follower.Kill()
 	for _, n := range r.nodes {
 		r.flip(n, 2, 100)
 		r.flip(n, 15, 100)
 	}
-	follower.Disk().Put(rottingSegment, half)
+	follower.Disk().Put(firstSegment, half)
 	r.world.RunFor(15 * time.Second)
-	if stored, _ := follower.Disk().Contents(rottingSegment); !bytes.Equal(stored, half) {
+	if stored, _ := follower.Disk().Contents(firstSegment); !bytes.Equal(stored, half) {
 		t.Fatal("the follower deleted its log")
 	}
 	restored := r.leader()
-	if stored, _ := restored.Disk().Contents(rottingSegment); !bytes.HasPrefix(stored, half) {
+	if stored, _ := restored.Disk().Contents(firstSegment); !bytes.HasPrefix(stored, half) {
 		t.Fatal("the leader was not repaired from the offline log")
 	}
 	restored.Kill()
-	restored.Disk().Put(rottingSegment, r.intact)
+	restored.Disk().Put(firstSegment, r.intact)
 	r.await("the repair", r.converged)
 }
 
-// A pass takes 10 seconds, and the node never runs for more than 4.
+// The scrub must resume where it stopped, because a full pass takes 10 seconds and the node never
+// runs for more than 4.
 func TestScrubResumesAfterRestarts(t *testing.T) {
-	r := newRotting(t, config.Entry{Name: config.ScrubBytesPerSecond, Value: "65536"})
+	r := newCorruptionTest(t, config.Entry{Name: config.ScrubBytesPerSecond, Value: "65536"})
 	n := r.follower()
 	n.Kill()
 	n.Disk().RemoveAll("odradek.scrub-0")
-	r.flip(n, rottingBatches-1, 100)
+	r.flip(n, batchCount-1, 100)
 	restarts := 0
 	for ; restarts < 20 && r.count("found a corrupt batch") == 0; restarts++ {
 		r.await("a restart", func() bool { return n.Up() && n.Serves() })
@@ -235,7 +239,7 @@ func TestNewVoterOfCorruptMetadata(t *testing.T) {
 	const dir = kafka.MetadataTopic + "-0"
 	for suffix, snapshotBytes := range map[string]string{".log": "10000000", ".checkpoint": "500"} {
 		t.Run(suffix, func(t *testing.T) {
-			r := newRotting(t, config.Entry{Name: config.MetadataSnapshotBytes, Value: snapshotBytes})
+			r := newCorruptionTest(t, config.Entry{Name: config.MetadataSnapshotBytes, Value: snapshotBytes})
 			for _, n := range r.nodes[:2] {
 				for _, name := range n.Disk().Names(dir) {
 					if strings.HasSuffix(name, suffix) {
@@ -257,11 +261,12 @@ func TestNewVoterOfCorruptMetadata(t *testing.T) {
 	}
 }
 
-// ISR followers are sent new batches unverified. Here one is corrupt before they have fetched it.
+// The leader sends new batches to ISR followers without verifying them. Here a batch is corrupted
+// before the followers fetch it, and they must reject it.
 func TestFollowersRejectACorruptResponse(t *testing.T) {
 	for _, at := range []int{0, 7, 8, 11, 12, 15, 16, 17, 65} {
 		t.Run(fmt.Sprint("byte ", at), func(t *testing.T) {
-			r := newRotting(t)
+			r := newCorruptionTest(t)
 			leader, starts := r.leader(), 0
 			for _, n := range r.nodes {
 				if starts += n.Incarnations(); n != leader {
@@ -272,13 +277,13 @@ func TestFollowersRejectACorruptResponse(t *testing.T) {
 			b.Append(-1, nil, make([]byte, 20_000))
 			records := b.Build()
 			for _, name := range []string{"first", "second"} {
-				r.intact, _ = leader.Disk().Contents(rottingSegment)
+				r.intact, _ = leader.Disk().Contents(firstSegment)
 				r.world.AddClient(name, func(w *env.World) {
 					w.Loop.Spawn(name, func(on *task.Task) { r.produce(on, r.client(w), records) })
 				})
 				r.world.RunFor(200 * time.Millisecond)
 			}
-			leader.Disk().Corrupt(rottingSegment, int64(len(r.intact)+at), 0x80)
+			leader.Disk().Corrupt(firstSegment, int64(len(r.intact)+at), 0x80)
 			r.await("the truncation of the unacknowledged batch", r.converged)
 			for _, n := range r.nodes {
 				starts -= n.Incarnations()

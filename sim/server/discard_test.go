@@ -19,7 +19,7 @@ import (
 
 func (s *replicaSet) request(q kmsg.Request) {
 	s.do(func(on *task.Task, of *client.Client) {
-		reach(func() *client.Conn { return of.Any(on) }).Call(on, q)
+		mustConnect(func() *client.Conn { return of.Any(on) }).Call(on, q)
 	})
 	s.world.RunFor(3 * time.Second)
 }
@@ -44,7 +44,7 @@ func strayBytes(n *server.Node) (all []byte) {
 	for _, d := range n.Disks() {
 		for _, name := range d.Names("") {
 			if strings.HasSuffix(name, "-stray") {
-				content, _ := d.Contents(name + strings.TrimPrefix(rottingSegment, "orders-0"))
+				content, _ := d.Contents(name + strings.TrimPrefix(firstSegment, "orders-0"))
 				all = append(all, content...)
 			}
 		}
@@ -53,7 +53,8 @@ func strayBytes(n *server.Node) (all []byte) {
 }
 
 // loseLeaderWhileUnmounted restarts both followers with empty mount points while they cannot reach
-// the leader, which is then lost. mount restarts a follower with its disk.
+// the leader, and then kills the leader. The returned function restarts a follower with its
+// original disks.
 func loseLeaderWhileUnmounted(t *testing.T) (s *replicaSet, mount func(*server.Node)) {
 	s = newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	mounted := map[*server.Node][]sim.LogDir{}
@@ -91,7 +92,7 @@ func TestAReturningDiskWinsAnUncleanElection(t *testing.T) {
 
 func TestRecordsThatAnUncleanLeaderLacksAreSetAside(t *testing.T) {
 	s, mount := loseLeaderWhileUnmounted(t)
-	want, _ := s.first.Disk().Contents(rottingSegment)
+	want, _ := s.first.Disk().Contents(firstSegment)
 	s.electUncleanly()
 	mount(s.third)
 	s.expect(s.second, 2)
@@ -113,8 +114,9 @@ func (s *replicaSet) segmentWith(n *server.Node, text string) (name string, cont
 	return "", nil
 }
 
-// rot flips a bit in the first occurrence of a text, and returns the intact segment.
-func (s *replicaSet) rot(n *server.Node, text string) []byte {
+// corruptText flips a bit in the first occurrence of text in a node's log, and returns the intact
+// segment.
+func (s *replicaSet) corruptText(n *server.Node, text string) []byte {
 	s.t.Helper()
 	name, intact := s.segmentWith(n, text)
 	if !n.Disk().Corrupt(name, int64(bytes.Index(intact, []byte(text))), 1) {
@@ -127,7 +129,7 @@ func (s *replicaSet) expectSegment(want []byte, nodes ...*server.Node) {
 	s.t.Helper()
 	s.world.RunFor(10 * time.Second)
 	for _, n := range nodes {
-		if got, _ := n.Disk().Contents(rottingSegment); !bytes.HasPrefix(got, want) {
+		if got, _ := n.Disk().Contents(firstSegment); !bytes.HasPrefix(got, want) {
 			s.t.Errorf("node %d lacks the intact records", n.ID)
 		}
 	}
@@ -153,7 +155,7 @@ func TestARemovedReplicaStaysUntilTheLeaderIsVerified(t *testing.T) {
 		t.Error("the copy of an intact log was kept")
 	}
 	s.steps(s.first.Stop, s.first.Start)
-	intact := s.rot(s.first, "precious")
+	intact := s.corruptText(s.first, "precious")
 	if s.assignTo(s.first); !bytes.Equal(strayBytes(s.second), intact) {
 		t.Fatal("the last intact copy was deleted")
 	}
@@ -183,10 +185,11 @@ func compactWithoutFollower(t *testing.T, stop func(*server.Node), keys ...strin
 	return s
 }
 
-// The leader has fewer records of the corrupt batch, so it cannot be repaired in place.
+// The follower's corrupt batch cannot be repaired in place, because compaction has removed records
+// from the leader's copy. The follower must re-replicate the log.
 func TestRepairByReplicatingAgain(t *testing.T) {
 	s := compactWithoutFollower(t, (*server.Node).Stop, "churn", "precious")
-	s.rot(s.second, "precious")
+	s.corruptText(s.second, "precious")
 	s.steps(s.second.Start)
 	s.world.RunFor(30 * time.Second)
 	s.expect(s.first, 2)
@@ -196,15 +199,16 @@ func TestRepairByReplicatingAgain(t *testing.T) {
 	}
 }
 
-// The follower has to re-replicate, and has the only intact copy of a record. It has crashed before
-// it stored a high watermark.
+// The follower must re-replicate its log, but holds the only intact copy of a record. It must keep
+// the old log until the leader is repaired, even though it crashed before checkpointing a high
+// watermark.
 func TestACompactedLogStaysUntilTheLeaderIsVerified(t *testing.T) {
 	for name, keys := range map[string][]string{"same batch": {"precious"},
 		"compacted batch": {"churn", "precious"}} {
 		t.Run(name, func(t *testing.T) {
 			s := compactWithoutFollower(t, (*server.Node).Kill, keys...)
 			s.steps(s.first.Stop, s.first.Start)
-			intact := s.rot(s.first, "precious")
+			intact := s.corruptText(s.first, "precious")
 			s.second.Start()
 			s.world.RunFor(5 * time.Second)
 			s.expect(s.first, 2)

@@ -22,8 +22,9 @@ const (
 	aliceByToken = "\x00\x00\x05User\x06alice\x01\x00"
 )
 
-// envelope forwards a flexible request like a broker, which names its software unless that is
-// empty. It returns the error code of the Envelope, or else of the response in it.
+// envelope forwards a flexible-version request in an Envelope, as a broker does. If software is not
+// empty, it first sends that client software name in ApiVersions. It returns the Envelope's error
+// code or, if that is NONE, the inner response's.
 func (s *adminScript) envelope(to *server.Node, software, principal, host string,
 	q kmsg.Request) kafka.ErrorCode {
 	s.t.Helper()
@@ -91,7 +92,7 @@ func TestTheControllerAuthorizesForwardedRequests(t *testing.T) {
 		{java, alice, allowed, remove, kafka.ErrUnsupportedVersion},
 		{java, alice, denied, remove, unauthorized},
 		{java, alice, string([]byte{1: 1, 15: 1}), list, kafka.None},
-		{java, alice, "1::1", list, unauthorized}, // 49.58.58.49
+		{java, alice, "1::1", list, unauthorized}, // from Kafka, these 4 bytes mean 49.58.58.49
 		{"", alice, "1::1", list, kafka.None},
 		{"", alice, "10.0.0.7", list, kafka.None},
 		{"", alice, "10.0.0.8", list, unauthorized},

@@ -15,7 +15,7 @@ import (
 	"odradek/sim/server"
 )
 
-// commitAsNewProducer writes the first record of a producer that gets its ID from a broker.
+// commitAsNewProducer gets a new producer ID from the given broker, and writes one record with it.
 func (s *replicaSet) commitAsNewProducer(from *server.Node) {
 	s.t.Helper()
 	for range 10 {
@@ -29,8 +29,9 @@ func (s *replicaSet) commitAsNewProducer(from *server.Node) {
 	s.t.Fatalf("broker %d assigns no producer ID", from.ID)
 }
 
-// forkFromOutdatedController recovers the quorum from a controller that has missed elections and
-// assignments of producer IDs. The brokers get the flags, and keep running.
+// forkFromOutdatedController recovers the quorum from a controller that has missed leader elections
+// and producer ID allocations. The brokers are restarted with the given flags beforehand, and keep
+// running during the recovery.
 func forkFromOutdatedController(t *testing.T, flags ...config.Entry) *replicaSet {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	s.steps(s.all[3].Stop)
@@ -47,13 +48,15 @@ func forkFromOutdatedController(t *testing.T, flags ...config.Entry) *replicaSet
 	return s
 }
 
-// fork loses controllers 5 and 6, and recovers the quorum from controller 4, which is stopped.
+// fork kills controllers 5 and 6, and restarts the stopped controller 4 with --lost-voters. This
+// starts a new metadata history (a fork) from controller 4's log.
 func (s *replicaSet) fork() {
 	s.all[3].Lost = nodeIDs(5, 6)
 	s.steps(s.all[4].Kill, s.all[5].Kill, s.all[3].Start)
 }
 
-// expectBrokersExit waits until the brokers have found the recovered quorum.
+// expectBrokersExit checks that the brokers exit with ErrMetadataHistory once they find the
+// recovered quorum.
 func (s *replicaSet) expectBrokersExit() {
 	s.t.Helper()
 	s.world.RunFor(30 * time.Second)
@@ -100,7 +103,8 @@ func TestBrokersWithSnapshotsBeyondTheForkKeepTheirPartitions(t *testing.T) {
 	s.expectNothingReused()
 }
 
-// The fork's snapshot ends after, at or before the last record that the brokers have applied.
+// The cases vary whether the recovered controller's snapshot ends after, at or before the last
+// metadata record that the brokers have applied. The brokers must never keep the lost history.
 func TestRunningBrokersFollowTheSnapshotOfAForkOrExit(t *testing.T) {
 	for lost := range 9 {
 		t.Run(fmt.Sprint(lost, " lost changes"), func(t *testing.T) {
@@ -135,8 +139,9 @@ func TestRunningBrokersFollowTheSnapshotOfAForkOrExit(t *testing.T) {
 	}
 }
 
-// The survivor's ISR has a replica that lacks the last record. The others are killed before they
-// checkpoint their high watermarks.
+// In the surviving controller's outdated metadata, the ISR includes a replica that lacks the last
+// record. The other replicas are killed before they checkpoint their high watermarks, and must keep
+// that record in a stray directory.
 func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	s.world.RunFor(20 * time.Second)

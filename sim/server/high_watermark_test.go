@@ -15,7 +15,7 @@ func (s *replicaSet) expectHighWatermark(want int64) {
 	s.t.Helper()
 	got := int64(-1)
 	s.do(func(on *task.Task, of *client.Client) {
-		conn := reach(func() *client.Conn { return of.Leader(on, s.topic) })
+		conn := mustConnect(func() *client.Conn { return of.Leader(on, s.topic) })
 		if response := s.fetch(on, conn, 0, ""); response != nil {
 			got = response.HighWatermark
 		}

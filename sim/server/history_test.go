@@ -28,15 +28,17 @@ const (
 	metadataDir = "__cluster_metadata-0"
 )
 
-// historyCase is a kind of cluster with a fixed cluster ID.
+// historyCase is a cluster configuration for the tests of metadata histories. The cluster ID is
+// fixed, so a quorum that restarts on empty disks creates a second history with the same ID.
 type historyCase struct {
 	dynamic, snapshots bool
-	// released simulates an earlier release: directories lack the history file, and peers report no
-	// lineage.
+	// released simulates Odradek 0.3 and earlier: directories lack the history file, and peers do not
+	// report which history they have.
 	released bool
 }
 
-// untaggedNetwork gives probes a replica ID, so that peers respond as Apache Kafka would.
+// untaggedNetwork sets a replica ID in the Fetch requests that probe a peer's history, so that
+// peers respond as Apache Kafka would.
 type untaggedNetwork struct{ env.Network }
 
 type untaggedConn struct{ env.Conn }
@@ -74,7 +76,7 @@ func (c historyCase) start(t *testing.T, voters []kafka.BrokerID, ids ...kafka.B
 		}
 		n.ClusterID, m.node[id] = "fixedByTheDeployment0A", n
 		if len(voters) == 1 && id == voters[0] {
-			m.configure(id, c.dynamic, id) // or it would be standalone
+			m.configure(id, c.dynamic, id) // otherwise the node would be standalone
 		}
 	}
 	m.agree(len(voters), ids...)
@@ -94,7 +96,7 @@ func (m *members) createTopic(name string, on kafka.BrokerID) {
 			of := client.New(client.Options{World: w, ClientID: "test", Stamp: func() int64 { return 1 },
 				Complain: func(sentence string) { m.Error(sentence) }}, m.node[on].Address())
 			defer of.Close()
-			reach(func() *client.Conn { return of.Any(t) }).Call(t, creation(name, on))
+			mustConnect(func() *client.Conn { return of.Any(t) }).Call(t, creation(name, on))
 		})
 	})
 	m.world.RunFor(time.Second)
@@ -125,7 +127,8 @@ func (m *members) files(id kafka.BrokerID, prefix string) map[string][]byte {
 	return all
 }
 
-// unmount stops nodes and empties their disks. The result stops them again and restores the disks.
+// unmount stops nodes and empties their disks. The returned function stops them again and restores
+// the disks.
 func (m *members) unmount(ids ...kafka.BrokerID) (remount func()) {
 	m.stop(ids...)
 	disks := map[kafka.BrokerID]map[string][]byte{}
@@ -170,7 +173,7 @@ func (m *members) stopsUnchanged(id kafka.BrokerID) {
 	}
 }
 
-func TestEmptyMajorityReplacesNothing(t *testing.T) {
+func TestEmptyMajorityDoesNotOverwriteMetadata(t *testing.T) {
 	eachHistoryCase(t, func(t *testing.T, c historyCase) {
 		m := c.start(t, nodeIDs(1, 2, 3), 1, 2, 3, 4)
 		m.createTopic("orders", 3)
@@ -203,7 +206,8 @@ func TestEmptyMajorityReplacesNothing(t *testing.T) {
 	})
 }
 
-// Both histories have epoch 1, led by node 1, and the second is longer, so no log diverges.
+// Both histories have epoch 1, led by node 1, and the second is longer. The usual log divergence
+// check therefore finds nothing, but the broker must still reject the second history.
 func TestRunningBrokerRejectsCoincidingHistory(t *testing.T) {
 	eachHistoryCase(t, func(t *testing.T, c historyCase) {
 		m := c.start(t, nodeIDs(1), 1, 2)
@@ -236,7 +240,8 @@ func TestSecondHistoryYieldsToTheMajority(t *testing.T) {
 	m.agree(3, 1, 3)
 }
 
-// Node 3 lacks a committed topic, so the empty voters must neither elect it nor each other.
+// Node 3 lacks a committed topic, so the two voters with empty disks must elect neither node 3 nor
+// each other.
 func TestEmptyVotersElectNoLeader(t *testing.T) {
 	m := historyCase{}.start(t, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.stop(3)
@@ -256,7 +261,8 @@ func TestEmptyVotersElectNoLeader(t *testing.T) {
 	m.hasTopic("orders", 1)
 }
 
-// Two voters restart from old copies of their disks, and continue without a committed topic.
+// Two voters restart from old copies of their disks, and continue without a committed topic. The
+// third voter must exit instead of truncating its log.
 func TestCommittedTailIsNotTruncated(t *testing.T) {
 	suite.LongOnly(t)
 	m := historyCase{}.start(t, nodeIDs(1, 2, 3), 1, 2, 3)
@@ -303,7 +309,9 @@ func TestUncommittedFirstEpochIsNoHistory(t *testing.T) {
 	}
 }
 
-// Node 3 has no partitions. If it registered, the two histories would share a directory ID.
+// All nodes lose their metadata disks but keep their data directories, and must refuse to start.
+// That includes node 3, which has no partitions: if it registered, the two histories would share a
+// directory ID.
 func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
 	suite.LongOnly(t)
 	m, ids := newMembers(t), nodeIDs(1, 2, 3)

@@ -19,7 +19,8 @@ import (
 	"odradek/sim/disk"
 )
 
-// requestDir moves the first node's replica of a topic, or chooses the directory of a future one.
+// requestDir moves the first node's replica of a topic to dir. If the topic does not exist yet, it
+// chooses the directory for the future replica.
 func (s *replicaSet) requestDir(topic, dir string) {
 	s.call(s.first, &kmsg.AlterReplicaLogDirsRequest{Version: 2,
 		Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: dir,
@@ -67,9 +68,10 @@ func (s *replicaSet) expectLeads(topic string) {
 	}
 }
 
-// Wherever a disk stops during a change of partitions, later changes reach the other disks, and the
-// change completes when the disk returns.
-func TestPartitionChangesPassAHungDisk(t *testing.T) {
+// A disk hangs at various points while partitions are being created, moved or deleted. Later
+// changes must still reach the other disks, and the interrupted change must complete when the disk
+// recovers.
+func TestHungDiskDoesNotBlockPartitionChanges(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(s *replicaSet)
@@ -97,10 +99,11 @@ func TestPartitionChangesPassAHungDisk(t *testing.T) {
 				s := newReplicaSet(t, config.FlushDurable, "2", 4)
 				d := s.addDataDisk(s.first)
 				s.steps(func() { s.createIn("t-old", "/data") })
-				thaw := stop(d, spared)
+				thaw := hangDisk(d, spared)
 				c.change(s)
 				s.world.RunWhile(s.world.Now().Plus(time.Minute),
-					func() bool { return spared >= 0 && !d.Hung() }) // probes use up the spared calls
+					// disk probes use up the calls that precede the hang
+					func() bool { return spared >= 0 && !d.Hung() })
 				s.world.RunFor(stallNoticed)
 				s.steps(func() { s.createIn("other", "/spare") })
 				s.expectFenced(s.first, false)
@@ -113,7 +116,8 @@ func TestPartitionChangesPassAHungDisk(t *testing.T) {
 	}
 }
 
-// A change of several batches can be neither completed nor withdrawn while the disk hangs.
+// The active controller's disk hangs during a metadata transaction of several batches, which it can
+// then neither complete nor abort. The topic must end up complete or absent.
 func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
 	for spared := range suite.Size(2, 9) {
 		t.Run(fmt.Sprint(spared), func(t *testing.T) {
@@ -125,7 +129,7 @@ func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
 				s.steps(n.Kill, n.Start)
 			}
 			n := s.controller()
-			thaw := stop(n.Disk(), spared)
+			thaw := hangDisk(n.Disk(), spared)
 			s.driver.Spawn(0, "create", func(on *task.Task, w *env.World) {
 				of := s.client(w)
 				defer of.Close()
@@ -154,7 +158,8 @@ func oneRecordPerBatch(w *env.World) {
 	}
 }
 
-// Requests must not fail until the next periodic check has seen the disk's progress.
+// A disk that resumes must serve requests at once, without waiting for the next periodic check to
+// see its progress.
 func TestStalledDiskServesAsSoonAsItResumes(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "2", 4)
 	d := s.addDataDisk(s.first)
@@ -179,7 +184,7 @@ func TestStalledDiskServesAsSoonAsItResumes(t *testing.T) {
 	}
 }
 
-func stop(d *disk.Disk, spared int) (thaw func()) {
+func hangDisk(d *disk.Disk, spared int) (thaw func()) {
 	if spared < 0 {
 		d.Stall()
 		return d.Resume
@@ -188,7 +193,8 @@ func stop(d *disk.Disk, spared int) (thaw func()) {
 	return d.Thaw
 }
 
-// The metadata already names the directory of a replica whose creation a crash then loses.
+// A power loss discards a replica that was being created on a stalled disk, although the metadata
+// already names its directory. The broker must create the replica again.
 func TestPowerLossDuringADetachedCreation(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "2", 4)
 	d := s.addDataDisk(s.first)

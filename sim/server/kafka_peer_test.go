@@ -53,7 +53,8 @@ func (c kafkaConn) Send(chunks []env.Chunk) {
 		for _, topic := range q.Topics {
 			p := &topic.Partitions[0]
 			if !slices.ContainsFunc(p.NewEpochISR, func(m member) bool { return m.BrokerID == q.BrokerID }) {
-				p.NewEpochISR, p.UnknownTags = []member{{BrokerID: 99}}, kmsg.Tags{} // INVALID_REQUEST
+				// provokes INVALID_REQUEST, as from Kafka
+				p.NewEpochISR, p.UnknownTags = []member{{BrokerID: 99}}, kmsg.Tags{}
 			}
 		}
 	}
@@ -80,7 +81,7 @@ func newReplicaSetAmongKafka(t *testing.T) *replicaSet {
 func TestForwardingToKafka(t *testing.T) {
 	s := newReplicaSetAmongKafka(t)
 	s.do(func(on *task.Task, of *client.Client) {
-		conn := reach(func() *client.Conn { return of.Leader(on, s.topic) })
+		conn := mustConnect(func() *client.Conn { return of.Leader(on, s.topic) })
 		conn.Call(on, creation("payments", s.first.ID))
 		if s.first.Shards()[0].Metadata().Topic("payments") == nil {
 			t.Error("the broker responded before it knew the new topic")
@@ -99,7 +100,7 @@ func TestForwardingToKafka(t *testing.T) {
 func TestARejectedHandOverDoesNotFreezeTheISR(t *testing.T) {
 	s := newReplicaSetAmongKafka(t)
 	for _, n := range s.nodes {
-		if !n.Disk().Corrupt(rottingSegment, 100, 1) {
+		if !n.Disk().Corrupt(firstSegment, 100, 1) {
 			t.Fatal("the batch is not on disk")
 		}
 	}

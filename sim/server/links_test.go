@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// linkTest is an idle cluster with one partition. Its leader does not lead the quorum, and neither
-// does the follower.
+// linkTest is an idle cluster with one partition. head leads the partition, controller leads the
+// quorum, and follower leads neither.
 type linkTest struct {
 	*cluster
 	head, follower, controller *server.Node
@@ -59,7 +59,7 @@ func (l *linkTest) spawn(run func(*task.Task, *env.World, *client.Conn)) {
 		w.Loop.Spawn("run", func(on *task.Task) {
 			of := l.client(w)
 			of.Any(on)
-			run(on, w, reach(func() *client.Conn { return of.Broker(on, l.head.ID) }))
+			run(on, w, mustConnect(func() *client.Conn { return of.Broker(on, l.head.ID) }))
 		})
 	})
 }
@@ -119,7 +119,8 @@ func TestBackpressureKeepsFollowersInTheISR(t *testing.T) {
 	}
 }
 
-// The follower keeps its session with the controller, so only the leader can remove it.
+// The follower keeps its session with the controller, so only the partition leader can remove it
+// from the ISR.
 func TestStuckFollowerLeavesTheISROnTime(t *testing.T) {
 	l := newLinkTest(t)
 	l.world.Cut(l.head.Node, l.follower.Node)
@@ -132,7 +133,8 @@ func TestStuckFollowerLeavesTheISROnTime(t *testing.T) {
 	}
 }
 
-// One batch of metadata takes several fetch timeouts to reach either follower.
+// The links are so slow that one metadata batch takes several fetch timeouts to reach either
+// follower. The quorum must keep its leader anyway.
 func TestQuorumKeepsItsLeaderOverSlowLinks(t *testing.T) {
 	l := newLinkTest(t)
 	q, epoch := creation("large", l.head.ID), l.controller.Quorum().Epoch()

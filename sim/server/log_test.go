@@ -13,7 +13,7 @@ import (
 	"odradek/sim/server"
 )
 
-// newLoggedCluster is three brokers and a producer, after 5 seconds.
+// newLoggedCluster starts three brokers and a producer, and runs them for 5 seconds.
 func newLoggedCluster(t *testing.T, logs bool) *cluster {
 	c := &cluster{t: t, world: sim.New(sim.Config{Seed: 1, Log: logs}),
 		acknowledged: map[kafka.Offset]uint32{}}

@@ -127,7 +127,7 @@ func TestMemberDoesNotStartAlone(t *testing.T) {
 			m.stop(id)
 			restore := m.configure(id, false)
 			m.expectMembershipError(id)
-			m.editProperties(id, `odradek\..*\n`, "") // as an earlier release leaves it
+			m.editProperties(id, `odradek\..*\n`, "") // as in a directory written by Odradek 0.2 or earlier
 			m.expectMembershipError(id)
 			if !dynamic {
 				m.configure(id, true, id)
@@ -144,7 +144,8 @@ func TestMemberDoesNotStartAlone(t *testing.T) {
 	})
 }
 
-// The lost voters return freshly restarted, so they know no high watermark.
+// The voters that were declared lost restart and return, knowing no high watermark. They must not
+// merge with the recovered quorum (the fork).
 func TestForkAndOriginalStayApart(t *testing.T) {
 	eachQuorum(t, func(m *members, _ bool) {
 		m.stop(1, 2, 3)
@@ -226,7 +227,7 @@ func TestSingleNodeKeepsItsHistory(t *testing.T) {
 	m.expectMembershipError(1)
 }
 
-// The directories are as kafka-storage format --initial-controllers leaves them.
+// The directories have the contents that `kafka-storage format --initial-controllers` creates.
 func TestInitialControllers(t *testing.T) {
 	m, ids := newMembers(t), nodeIDs(1, 2, 3)
 	m.add(true, ids, ids...)
@@ -259,7 +260,8 @@ func TestInitialControllers(t *testing.T) {
 	}
 }
 
-// An earlier release let a member run alone, and recorded nothing.
+// Odradek 0.2 and earlier let a cluster member run alone without recording that in meta.properties.
+// Such a node must not be able to rejoin its cluster.
 func TestUnrecordedForkCannotReturn(t *testing.T) {
 	eachQuorum(t, func(m *members, _ bool) {
 		m.stop(1, 2, 3)

@@ -24,8 +24,8 @@ const (
 	lossFile        = "odradek.metadata-recovery"
 )
 
-// spoil applies one of spoilKinds to a file.
-func spoil(d *disk.Disk, name, kind string) {
+// corruptFile corrupts a file in one of the ways that corruptionKinds lists.
+func corruptFile(d *disk.Disk, name, kind string) {
 	text, _ := d.Contents(name)
 	switch kind {
 	case "empty":
@@ -40,7 +40,7 @@ func spoil(d *disk.Disk, name, kind string) {
 	}
 }
 
-func spoilKinds() []string { return []string{"empty", "truncated", "flipped", "missing"} }
+func corruptionKinds() []string { return []string{"empty", "truncated", "flipped", "missing"} }
 
 func hasName(d *disk.Disk, dir, suffix string) bool {
 	return slices.ContainsFunc(d.Names(dir),
@@ -77,7 +77,7 @@ func (m *members) failsToStart(id kafka.BrokerID, remedy string) string {
 func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
 	eachQuorum(t, func(m *members, _ bool) {
 		for i, name := range []string{metadataSegment, quorumState, metadataDir + "/partition.metadata"} {
-			for j, kind := range spoilKinds() {
+			for j, kind := range corruptionKinds() {
 				m.Log(kind, name)
 				id := kafka.BrokerID(2 + (i+j)%3) // voters and the observer
 				if m.shutDown(id); j%2 == 1 {     // after a crash, the journal has only the latest records
@@ -85,7 +85,7 @@ func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
 					m.world.RunFor(4 * time.Second)
 					m.stop(id)
 				}
-				spoil(m.node[id].Disk(), name, kind)
+				corruptFile(m.node[id].Disk(), name, kind)
 				m.start(id)
 				m.agree(3, 1, 2, 3, 4)
 				m.expectRecovered(id)
@@ -102,7 +102,8 @@ func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
 	})
 }
 
-// Voter 3 misses committed records. Voter 2 loses them, and must not elect it, restart or not.
+// Voter 3 has missed committed records, and voter 2 loses its copy of them. Voter 2 must not vote
+// for voter 3, even after a restart.
 func TestACorruptVoterElectsNoIncompleteLog(t *testing.T) {
 	suite.LongOnly(t)
 	for _, kind := range []string{"flipped", "missing"} {
@@ -112,7 +113,7 @@ func TestACorruptVoterElectsNoIncompleteLog(t *testing.T) {
 			committed := m.node[2].Quorum().HighWatermark()
 			m.stop(1)
 			m.shutDown(2)
-			spoil(m.node[2].Disk(), metadataSegment, kind)
+			corruptFile(m.node[2].Disk(), metadataSegment, kind)
 			for range 2 {
 				m.start(2, 3)
 				m.world.RunFor(10 * time.Second)
@@ -132,7 +133,8 @@ func TestACorruptVoterElectsNoIncompleteLog(t *testing.T) {
 	}
 }
 
-// The node knows where its log ended, so it can elect a voter that has all of it.
+// A voter with a corrupt log knows where that log ended, so it can vote for a candidate that has at
+// least as many records.
 func TestACorruptVoterCompletesAMajority(t *testing.T) {
 	eachQuorum(t, func(m *members, _ bool) {
 		m.shutDown(1)
@@ -153,7 +155,7 @@ func TestAllVotersLoseTheirQuorumState(t *testing.T) {
 		before := m.node[1].Quorum().Epoch()
 		m.stop(1, 2, 3, 4)
 		for _, id := range nodeIDs(1, 2, 3, 4) {
-			spoil(m.node[id].Disk(), quorumState, "empty")
+			corruptFile(m.node[id].Disk(), quorumState, "empty")
 		}
 		m.start(1, 2, 3, 4)
 		if now := m.agree(3, 1, 2, 3, 4); now <= before {
@@ -167,7 +169,7 @@ func TestTheFirstNodeWithoutVotersNeedsJoin(t *testing.T) {
 	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.agree(3, 1, 2, 3)
 	m.shutDown(1)
-	spoil(m.node[1].Disk(), metadataSegment, "empty")
+	corruptFile(m.node[1].Disk(), metadataSegment, "empty")
 	m.failsToStart(1, "start this node with --join")
 	m.configure(1, true, 2, 1, 3)
 	m.start(1)
@@ -190,8 +192,8 @@ func TestANodeWithoutOtherVotersNeedsABackup(t *testing.T) {
 		}
 		serves("the first start")
 		restore := backUpDisk(n)
-		for _, kind := range spoilKinds() {
-			spoil(n.Disk(), metadataSegment, kind)
+		for _, kind := range corruptionKinds() {
+			corruptFile(n.Disk(), metadataSegment, kind)
 			m.failsToStart(1, "replace the node's log directories with a backup")
 			if hasName(n.Disk(), "", "-stray") || hasName(n.Disk(), "", lossFile) {
 				t.Errorf("%s: the node has changed its directory: %v", kind, n.Disk().Names(""))
@@ -199,7 +201,7 @@ func TestANodeWithoutOtherVotersNeedsABackup(t *testing.T) {
 			restore()
 			serves("restoring the backup")
 			if voters != nil {
-				spoil(n.Disk(), quorumState, kind)
+				corruptFile(n.Disk(), quorumState, kind)
 				serves(kind + " quorum-state")
 			}
 			restore()
@@ -212,7 +214,7 @@ func TestTheOnlyVoterIsReplacedByAnObserver(t *testing.T) {
 	m.add(true, nodeIDs(1, 2), 1, 2)
 	m.agree(1, 1, 2)
 	m.shutDown(2, 1)
-	spoil(m.node[1].Disk(), metadataSegment, "flipped")
+	corruptFile(m.node[1].Disk(), metadataSegment, "flipped")
 	m.failsToStart(1, "--lost-voters 1")
 	m.node[2].Lost = nodeIDs(1)
 	m.start(2)
@@ -235,7 +237,7 @@ func TestMetaPropertiesAreCorrectedOrRewritten(t *testing.T) {
 			m.Fatalf("the file is %q, and was %q", now, before)
 		}
 		m.stop(2)
-		spoil(d, "meta.properties", "truncated")
+		corruptFile(d, "meta.properties", "truncated")
 		lines := regexp.MustCompile(`[a-z.]+=[\w-]+`).FindAllString(m.failsToStart(2, "the lines"), -1)
 		lines = append(lines, "cluster.id="+m.node[1].Quorum().ClusterID)
 		d.Put("meta.properties", []byte(strings.Join(lines, "\n")))
@@ -257,7 +259,7 @@ func TestACorruptSnapshotIsReplaced(t *testing.T) {
 	}
 	m.agree(3, 1, 2, 3)
 	d := m.node[2].Disk()
-	for _, kind := range spoilKinds() {
+	for _, kind := range corruptionKinds() {
 		for _, running := range []bool{true, false} {
 			at := m.node[2].Quorum().Machine.Snapshot()
 			name := fmt.Sprintf("%s/%020d-%010d.checkpoint", metadataDir, at.End, at.Epoch)
@@ -265,7 +267,7 @@ func TestACorruptSnapshotIsReplaced(t *testing.T) {
 			if !running {
 				m.stop(2)
 			}
-			if spoil(d, name, kind); !running {
+			if corruptFile(d, name, kind); !running {
 				m.start(2)
 			}
 			m.agree(3, 1, 2, 3)
@@ -282,7 +284,7 @@ func TestPartitionsSurviveTheMetadataLog(t *testing.T) {
 	const segment = "orders-0/00000000000000000000.log"
 	s.steps(s.first.Stop)
 	before, _ := s.first.Disk().Contents(segment)
-	spoil(s.first.Disk(), metadataSegment, "truncated")
+	corruptFile(s.first.Disk(), metadataSegment, "truncated")
 	s.steps(s.first.ComeBack, func() {})
 	now, _ := s.first.Disk().Contents(segment)
 	if !bytes.Equal(now, before) || len(s.partition().ISR) != 3 ||
@@ -293,7 +295,8 @@ func TestPartitionsSurviveTheMetadataLog(t *testing.T) {
 	}
 }
 
-// A standalone node has no quorum to recover from, so the scrub has to act before a restart.
+// A standalone node has no quorum to recover from, so the scrub must rewrite corrupt files before
+// the next restart.
 func TestTheScrubRestoresNodeFiles(t *testing.T) {
 	m := newMembers(t)
 	n, err := server.Add(m.world, server.Config{ID: 1, Shards: 1, Settings: config.Sources{
@@ -303,16 +306,16 @@ func TestTheScrubRestoresNodeFiles(t *testing.T) {
 	}
 	m.world.RunFor(3 * time.Second)
 	for _, name := range []string{"meta.properties", "odradek.journal-needed"} {
-		for _, kind := range spoilKinds() {
+		for _, kind := range corruptionKinds() {
 			before, _ := n.Disk().Contents(name)
-			spoil(n.Disk(), name, kind)
+			corruptFile(n.Disk(), name, kind)
 			m.world.RunFor(2 * time.Second)
 			if now, _ := n.Disk().Contents(name); !bytes.Equal(now, before) {
 				t.Errorf("the %s %s is %q, and was %q", kind, name, now, before)
 			}
 		}
 	}
-	spoil(n.Disk(), metadataSegment, "missing")
+	corruptFile(n.Disk(), metadataSegment, "missing")
 	m.world.RunFor(3 * time.Second)
 	m.shutDown(1)
 	m.start(1)
@@ -326,11 +329,11 @@ func TestAControllerNoticesACorruptLog(t *testing.T) {
 	s := newReplicaSetWithControllers(t, "durable", "2")
 	n := s.all[3]
 	for i, corrupt := range []func(){
-		func() { spoil(n.Disk(), metadataSegment, "empty") },
+		func() { corruptFile(n.Disk(), metadataSegment, "empty") },
 		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+12, 1) }, // the leader epoch
 		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+3, 1) },  // the base offset
 	} {
-		s.steps(n.Stop, corrupt, func() { spoil(n.Disk(), "cleaner-offset-checkpoint", "flipped") },
+		s.steps(n.Stop, corrupt, func() { corruptFile(n.Disk(), "cleaner-offset-checkpoint", "flipped") },
 			n.ComeBack)
 		n.KeepDown()
 		aside := strings.Count(fmt.Sprint(n.Disk().Names("")), "-stray")
@@ -350,14 +353,15 @@ func lastBatchAt(d *disk.Disk) int64 {
 	}
 }
 
-// Voters 1 and 3 start a second history on empty disks while voter 2 has no usable log.
+// Voters 1 and 3 start a second metadata history on empty disks while voter 2 has no usable log.
+// Voter 2 must refuse to join that history.
 func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
 	m := newMembers(t)
 	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
 	m.agree(3, 1, 2, 3)
 	m.shutDown(2)
 	m.stop(1, 3)
-	spoil(m.node[2].Disk(), metadataSegment, "flipped")
+	corruptFile(m.node[2].Disk(), metadataSegment, "flipped")
 	m.wipe(1)
 	m.wipe(3)
 	m.start(1, 3)
@@ -367,14 +371,15 @@ func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
 	}
 }
 
-// The voters' epochs are not all known, so the node follows the leader without a vote.
+// A node that has lost its quorum state cannot vote until it knows the epochs of all voters. Until
+// then it follows the leader and serves.
 func TestANodeServesBeforeItRecoversItsVote(t *testing.T) {
 	m := newMembers(t)
 	all := nodeIDs(1, 2, 3, 4, 5)
 	m.add(false, all, all...)
 	m.agree(5, all...)
 	m.stop(4, 5)
-	spoil(m.node[4].Disk(), quorumState, "empty")
+	corruptFile(m.node[4].Disk(), quorumState, "empty")
 	m.start(4)
 	if m.agree(5, 1, 2, 3, 4); !m.node[4].Quorum().Loss.Vote {
 		t.Error("the node votes without the epoch of voter 5")

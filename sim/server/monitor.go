@@ -7,8 +7,8 @@ import (
 	"odradek/core/env"
 )
 
-// monitor runs a shard's broker.Monitor about once a second. It uses turns that happen anyway,
-// since a timer would change the run.
+// monitor runs a shard's broker.Monitor about once a second. It runs at the end of existing turns,
+// because a timer would add events and so change the run.
 func (n *Node) monitor(w *env.World, shard *broker.Shard) {
 	if shard == nil {
 		return

@@ -13,7 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A client that creates a topic on one node can use it on its leader immediately, without a retry.
+// After a client creates a topic through any node, the topic's leader serves it immediately,
+// without a retry.
 func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 	c, done := newCluster(t, 3, false), false
 	c.world.RunFor(5 * time.Second)
@@ -23,8 +24,8 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 			defer of.Close()
 			of.Any(on)
 			for round := range 60 {
-				// A voter that is still flushing the previous topic, or the history that follows it by
-				// 200 ms, would not have received the next.
+				// Let the voters finish flushing the previous topic and saving their history file, which
+				// follows 200 ms later. A voter that is still busy would receive the next topic too late.
 				on.Sleep(300 * time.Millisecond)
 				creator, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
 				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)

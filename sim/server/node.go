@@ -61,7 +61,7 @@ type Node struct {
 	ID      kafka.BrokerID
 	config  Config
 	address env.Address
-	// Static holds the settings for the next start, and Lost its --lost-voters.
+	// Static holds the settings for the next start. Lost is the value of --lost-voters for that start.
 	Static *config.Static
 	Lost   []kafka.BrokerID
 	// ClusterID is passed to broker.Config.
@@ -73,8 +73,8 @@ type Node struct {
 	firstMonitor *broker.Monitor
 	// shards are the shards of the current process.
 	shards []*broker.Shard
-	// cutShort counts the consecutive processes that exited before serving.
-	cutShort int
+	// failedStarts counts the consecutive processes that exited before serving.
+	failedStarts int
 	// stopped is the last incarnation on which Stop was called.
 	stopped int
 	// notices holds the operator messages of the current or last process.
@@ -91,9 +91,9 @@ func Add(world *sim.World, c Config) (*Node, error) {
 	n.Node = world.AddNode(n.host(), c.Shards, func(w *env.World) {
 		first := w.Shards.Self() == 0
 		if first {
-			n.cutShort++
+			n.failedStarts++
 			if n.serves || n.Incarnations() == 1 {
-				n.cutShort = 0
+				n.failedStarts = 0
 			}
 			n.first, n.serves, n.shards, n.notices = nil, false, nil, nil
 		}
@@ -236,8 +236,8 @@ func (n *Node) Quorum() *quorum.Quorum {
 	return n.first.Quorum()
 }
 
-// WasStopped reports whether Stop was called on a process, which then releases its roles one by
-// one.
+// WasStopped reports whether Stop was called on the process with the given incarnation number. Such
+// a process gives up its roles one by one.
 func (n *Node) WasStopped(process int) bool { return n.stopped == process }
 
 // Tells reports whether an operator message of the current process contains text.
@@ -246,7 +246,7 @@ func (n *Node) Tells(text string) bool {
 }
 
 // CutShort returns how many consecutive processes before the current one exited before serving.
-func (n *Node) CutShort() int { return n.cutShort }
+func (n *Node) CutShort() int { return n.failedStarts }
 
 // Stop shuts the broker down cleanly and then halts its process. It does nothing if the node is
 // down.

@@ -11,14 +11,16 @@ import (
 	"odradek/sim/trace"
 )
 
-// sampler copies the state of one shard's partitions into the recording after each turn. It only
-// reads: an event, a timer or a random number would change the run.
+// sampler copies the state of one shard's partitions into the recording after each turn. It must
+// only read state: scheduling an event, setting a timer or drawing a random number would change the
+// run.
 type sampler struct {
 	world      *sim.World
 	node       *Node
 	shard      *broker.Shard
 	partitions *trace.Partitions
-	// hosted lists every partition that the shard has had, as of metadata and moves.
+	// hosted lists every partition that the shard has hosted. It is updated when the shard's metadata
+	// or Moves count differs from the last values seen, which metadata and moves hold.
 	hosted   []kafka.TopicPartition
 	metadata *image.Image
 	moves    int

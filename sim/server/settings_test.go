@@ -65,8 +65,8 @@ func TestControlledShutdownCanBeDisabled(t *testing.T) {
 	}
 }
 
-// If replica.fetch.min.bytes exceeds the record size, acks=all times out, unless the response size
-// limit is smaller still.
+// If replica.fetch.min.bytes exceeds the record size, the follower's fetch waits and acks=all times
+// out. That does not happen if the response size limit is below the record size.
 func TestReplicaFetchSizes(t *testing.T) {
 	for responseBytes, wantAcknowledged := range map[string]bool{"100000": false, "10": true} {
 		s := newAdminScript(t, config.Entry{Name: config.ReplicaFetchMinBytes, Value: "100000"},

@@ -17,7 +17,8 @@ import (
 	"odradek/sim/server"
 )
 
-// stallNoticed covers the default timeout twice, because an idle disk is probed first.
+// stallNoticed is long enough for a broker to detect a stalled disk. It covers the default timeout
+// twice, because an idle disk must be probed first.
 const stallNoticed = 20 * time.Second
 
 // addDataDisk moves a node's replicas to a disk of their own, which it returns, and adds a spare.
@@ -38,7 +39,7 @@ func (s *replicaSet) addDataDisk(n *server.Node) *disk.Disk {
 func (s *replicaSet) call(n *server.Node, q kmsg.Request) (response kmsg.Response) {
 	s.t.Helper()
 	s.do(func(on *task.Task, of *client.Client) {
-		_, response = reach(func() *client.Conn { return of.Broker(on, n.ID) }).Call(on, q)
+		_, response = mustConnect(func() *client.Conn { return of.Broker(on, n.ID) }).Call(on, q)
 	})
 	return response
 }
@@ -50,7 +51,7 @@ func (s *replicaSet) expectFenced(n *server.Node, want bool) {
 	}
 }
 
-// expectReturn checks that a node regains its roles in the same process.
+// expectReturn calls heal, and checks that the node regains its roles without a restart.
 func (s *replicaSet) expectReturn(n *server.Node, heal func()) {
 	s.t.Helper()
 	process := n.Incarnations()
@@ -153,7 +154,7 @@ func TestBrokerThatCannotStoreMetadataIsFenced(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	s.addDataDisk(s.first)
 	s.first.Disk().KeepFull()
-	for i := range 40 { // these use up the space that the metadata log has reserved
+	for i := range 40 { // these changes use up the space reserved for the metadata log
 		value := strings.Repeat(" ", 30_000+i) + "1000000000"
 		s.call(s.second, &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",

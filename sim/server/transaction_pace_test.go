@@ -14,12 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A transaction that begins while the previous one is completing waits for it and little longer,
-// wherever its coordinator is. The times are simulated and deterministic.
+// A transaction that begins while the previous one is completing waits only slightly longer than
+// that completion takes, even if the coordinator is on another broker. The times are simulated and
+// deterministic.
 func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)
-	// The highest mean transaction time, keyed by whether the coordinator was remote.
+	// longest holds the highest mean transaction time, keyed by whether the coordinator was remote.
 	longest, done := map[bool]time.Duration{}, false
 	c.world.AddClient("transactor", func(w *env.World) {
 		w.Loop.Spawn("transact", func(on *task.Task) {

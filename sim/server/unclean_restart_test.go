@@ -21,8 +21,8 @@ import (
 	"odradek/sim/server"
 )
 
-// replicaSet is a cluster of three brokers with one partition, driven step by step. With a
-// dedicated controller, any number of them can be down.
+// replicaSet is a cluster of three brokers with one partition, driven step by step. With dedicated
+// controllers, any number of the brokers can be down.
 type replicaSet struct {
 	*cluster
 	all    []*server.Node
@@ -116,7 +116,7 @@ func (s *replicaSet) partition() *image.Partition {
 	return s.controller().Shards()[0].Metadata().Partition(s.topic)
 }
 
-// steps lets the cluster settle after each step.
+// steps runs each step in turn, followed by 3 simulated seconds.
 func (s *replicaSet) steps(steps ...func()) {
 	for _, step := range steps {
 		step()
@@ -124,7 +124,7 @@ func (s *replicaSet) steps(steps ...func()) {
 	}
 }
 
-// expect checks the leader, nil for none, and the size of the ISR.
+// expect checks the partition's leader and ISR size. A nil leader means that there must be none.
 func (s *replicaSet) expect(leader *server.Node, isr int) {
 	s.t.Helper()
 	id := kafka.NoBroker
@@ -137,8 +137,9 @@ func (s *replicaSet) expect(leader *server.Node, isr int) {
 	}
 }
 
-// crashBackToNow returns a crash in which the node loses the records that it gets from now on.
-func crashBackToNow(n *server.Node) func() {
+// lossyCrash returns a function that kills the node and discards the records that it received after
+// this call.
+func lossyCrash(n *server.Node) func() {
 	const segment = "orders-0/00000000000000000000.log"
 	flushed, _ := n.Disk().Contents(segment)
 	return func() {
@@ -171,7 +172,7 @@ func backUpDisk(n *server.Node) func() {
 
 func TestUncleanRestartWaitsForTheELR(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushBackground, "2")
-	crash := crashBackToNow(s.first)
+	crash := lossyCrash(s.first)
 	s.steps(s.commit, s.second.Stop, s.third.Stop, crash, s.first.Start)
 	s.expect(nil, 1)
 	s.steps(s.third.Start)
@@ -183,8 +184,8 @@ func TestWholeClusterCrashElectsTheLongestLog(t *testing.T) {
 		for _, minISR := range []string{"1", "2"} {
 			t.Run(fmt.Sprint(complete, "/", minISR), func(t *testing.T) {
 				s := newReplicaSet(t, config.FlushBackground, minISR, 1, 2, 3)
-				crashes := []func(){crashBackToNow(s.all[0]), crashBackToNow(s.all[1]),
-					crashBackToNow(s.all[2])}
+				crashes := []func(){lossyCrash(s.all[0]), lossyCrash(s.all[1]),
+					lossyCrash(s.all[2])}
 				crashes[complete] = s.all[complete].Kill
 				s.commit()
 				for _, crash := range crashes {
@@ -199,10 +200,10 @@ func TestWholeClusterCrashElectsTheLongestLog(t *testing.T) {
 
 func TestUncleanRecoveryStopsWaitingForALostReplica(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushBackground, "1")
-	crash := crashBackToNow(s.first)
+	crash := lossyCrash(s.first)
 	s.steps(s.commit, s.second.Kill, s.third.Kill, crash, s.first.Start, s.third.Start)
 	s.expect(nil, 0)
-	s.steps(s.controller().Kill) // the reports are lost with it
+	s.steps(s.controller().Kill) // the controller's failure loses the brokers' log reports
 	s.world.RunFor(controller.RecoveryTimeout)
 	s.do(s.readAll)
 }
@@ -217,7 +218,8 @@ func TestOldDiskOfTheLastISRMemberIsDetected(t *testing.T) {
 	s.do(s.readAll)
 }
 
-// The last ISR member leads again at once, wherever a crash interrupts its registration.
+// With durable flushing, the last ISR member becomes the leader again as soon as it restarts, even
+// if a crash interrupted its previous registration.
 func TestDurableCrashKeepsEligibility(t *testing.T) {
 	const file = "odradek.broker-epoch"
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
@@ -247,7 +249,7 @@ func TestDurableCrashKeepsEligibility(t *testing.T) {
 			s.expect(n, 1)
 		}
 	}
-	// The directory of an older version has no such file.
+	// A directory written by Odradek 0.2 or earlier lacks this file.
 	s.steps(n.Kill, func() { n.Disk().RemoveAll(file) }, n.Start)
 	s.expect(n, 1)
 }

@@ -7,7 +7,8 @@ import (
 	"odradek/sim"
 )
 
-// The last ISR member starts with an outdated copy, and without the disk that has replaced it.
+// The last ISR member restarts with an outdated copy of the partition, and without the disk that
+// holds the current copy. It must not be elected.
 func TestOutdatedCopyOfTheLastISRMemberIsNotElected(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")

@@ -13,7 +13,7 @@ import (
 type StepKind uint8
 
 const (
-	// StepChange is any change without a kind of its own.
+	// StepChange is any change that the other kinds do not cover.
 	StepChange StepKind = iota
 	// StepElection is the controller's choice of a new leader.
 	StepElection
@@ -23,19 +23,20 @@ const (
 	StepLoss
 )
 
-// Step is one change of a partition, explained.
+// Step is one change of a partition, with an explanation.
 type Step struct {
 	trace.PartitionSample
 	Kind StepKind
-	// Text states what changed, and Why the rule of the protocol behind it. Why may be empty.
+	// Text states what changed. Why gives the protocol rule that caused the change, and may be empty.
 	Text, Why string
 }
 
-// partitionState is a partition before the sample that is being explained.
+// partitionState is a partition's state before the sample that is being explained.
 type partitionState struct {
 	assignment *trace.Assignment
 	replicas   map[kafka.BrokerID]*trace.ReplicaState
-	// committed is the highest high watermark within each replica's log. A restart does not reset it.
+	// committed is the highest high watermark that each replica has had, capped at its log end offset.
+	// A restart does not reset it.
 	committed map[kafka.BrokerID]kafka.Offset
 }
 

@@ -173,7 +173,7 @@ func (p *picker) weight(i int) int {
 		return weightConcerned
 	case e.Kind == Failure:
 		if len(p.labels) > 0 {
-			return 0 // the last operation already shows it
+			return 0 // the last operation's line already shows the failure
 		}
 		return weightConcerned
 	case e.From > p.ends || e.From < p.begins && len(p.labels) > 1:
@@ -196,8 +196,8 @@ func (p *picker) weight(i int) int {
 	return 0
 }
 
-// betweenClients reports whether a fault affects a link that no connection uses. The fault's note
-// names the other end as "to NODE".
+// betweenClients reports whether a fault affects a link that no connection uses, such as a link
+// between two clients. The fault's note names the other end as "to NODE".
 func (p *picker) betweenClients(e *Event) bool {
 	words := strings.Fields(e.note.Subject)
 	return len(words) > 1 && words[0] == "to" &&

@@ -67,7 +67,7 @@ func (p *partitionState) whyTruncated(old, r *trace.ReplicaState) string {
 	return why + "Unless an election was unclean, such records were never acknowledged with acks=all."
 }
 
-// epochEnd returns the end offset of the records that a log has from an epoch and earlier ones.
+// epochEnd returns the offset after the log's last record whose epoch is at most the given one.
 func epochEnd(r *trace.ReplicaState, epoch kafka.LeaderEpoch) kafka.Offset {
 	for _, e := range r.Epochs {
 		if e.Epoch > epoch {

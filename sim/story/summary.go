@@ -112,7 +112,7 @@ func (t *summariser) walk(v reflect.Value, topic string) {
 		case field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Struct:
 			inner = append(inner, field)
 		case name == "Timestamp" && v.FieldByName("Offset").IsValid():
-			// In a response this is a record's timestamp, not the latest or earliest sentinel.
+			// In a response, Timestamp is a record's timestamp rather than a special value, so omit it.
 		default:
 			p.addField(name, field, t.fieldFormats[name])
 		}

@@ -7,7 +7,8 @@ import (
 	"odradek/internal/gateway"
 )
 
-// compacted counts the partitions in which Reread found that records had been removed.
+// compacted is the name in Report.Reached that counts the partitions in which Reread found records
+// removed.
 const compacted = "log.compacted"
 
 // audit is a copy of the committed records of some partitions.
@@ -23,8 +24,8 @@ type partitionLog struct {
 	next    int64
 }
 
-// Follow has the auditor read a partition throughout the run, before its records can be deleted.
-// Call it before Run. The topic need not exist yet.
+// Follow makes the auditor, a background consumer, read a partition throughout the run, so that it
+// sees all records before they can be deleted. Call it before Run. The topic need not exist yet.
 func (b *Bed) Follow(p gateway.TopicPartition) {
 	if b.audit.find(p) == nil {
 		b.audit.logs = append(b.audit.logs, &partitionLog{TopicPartition: p})
@@ -95,7 +96,8 @@ func (a *audit) tail(g gateway.Gateway) error {
 	return a.read(g, 2*tick, func() bool { return false })
 }
 
-// read extends the logs until done, and sleeps between polls.
+// read appends newly committed records to the logs until done returns true. It sleeps for interval
+// between polls.
 func (a *audit) read(g gateway.Gateway, interval time.Duration, done func() bool) error {
 	r, err := g.NewReader(gateway.ReaderConfig{})
 	if err != nil {

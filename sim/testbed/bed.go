@@ -22,7 +22,7 @@ const (
 	TransactionTimeout = 1500 * time.Millisecond
 )
 
-// RecoveryTimeout is how long anything may take once the faults have ended.
+// RecoveryTimeout is the time limit for any operation once the faults have ended.
 const RecoveryTimeout = time.Minute
 
 // Config describes a run.
@@ -35,22 +35,22 @@ type Config struct {
 	// Main is one process of the program. It should return nil after gateway.ErrStopped. An error
 	// fails the run with RuleExit.
 	Main func(*Process) error
-	// Stretch, if set, makes the fault phase that many times longer, and the faults of instances
-	// that many times rarer. It suits a program that commits often or recovers in many steps.
+	// Stretch, if set, multiplies the length of the fault phase and divides the rate of instance
+	// faults. Use it for a program that commits often or recovers in many steps.
 	Stretch int
 	// Log adds the logs of brokers and instances to the report's story. It changes nothing else.
 	Log bool
 }
 
-// The rules of the testbed's own failures.
+// These rule names identify the failures that the testbed itself detects.
 const (
 	RuleExit    = "no-fatal-error" // Main returned an error
 	RuleCluster = "cluster-serves" // a request of the testbed failed permanently or hung
 	RuleOutcome = "commit-outcome" // the log contradicts the reported outcome of a commit
 )
 
-// Bed is one run. Its methods are called from outside the simulation. Once the run has failed,
-// those that would advance it return at once.
+// Bed is one run. Its methods are called from outside the simulation. Once the run has failed, the
+// methods that would advance it return at once.
 type Bed struct {
 	World     *sim.World
 	config    Config
@@ -104,9 +104,9 @@ func (b *Bed) Run(input []Input) {
 	b.require("produce the input", fed)
 }
 
-// feed spreads the remaining input over the fault phase. It commits its position with each
-// transaction. Idempotence would not suffice: brokers expire producer state by record timestamps,
-// and test input often has old ones.
+// feed produces the remaining input, spread over the fault phase. It commits its input position
+// with each transaction. An idempotent producer would not suffice, because brokers expire producer
+// state by record timestamps, and test input often has old timestamps.
 func (b *Bed) feed(g gateway.Gateway, input []Input) error {
 	const id = "testbed.input"
 	p, err := g.NewProducer(gateway.ProducerConfig{TransactionalID: id, Timeout: TransactionTimeout})
@@ -177,7 +177,8 @@ func (b *Bed) Options(w *env.World, name string) simgateway.Options {
 	return o
 }
 
-// Await advances the run until done, and reports whether that took less than RecoveryTimeout.
+// Await advances the run until done returns true. It returns false if the run fails or
+// RecoveryTimeout passes first.
 func (b *Bed) Await(done func() bool) bool {
 	for deadline := b.World.Now().Plus(RecoveryTimeout); !b.Failed() && !done(); {
 		if b.World.Now() > deadline {
@@ -202,7 +203,7 @@ func (b *Bed) fail(rule, who, format string, args ...any) {
 	b.World.FailWith(&sim.Failure{Rule: rule, Who: who, Reason: fmt.Sprintf(format, args...)})
 }
 
-// note counts an event and adds it to the story.
+// note counts an event and adds it to the run's event log.
 func (b *Bed) note(who, event string) {
 	b.reached[event]++
 	b.World.Trace().Alarm(trace.Note{At: b.World.Now(), Who: who, Kind: event})

@@ -10,7 +10,8 @@ import (
 	"odradek/sim/testbed"
 )
 
-// count commits consecutive numbers, one per transaction, whatever the outcomes are.
+// count writes consecutive numbers, one per transaction. It moves on to the next number even if a
+// commit fails.
 func count(p *testbed.Process, to gateway.TopicPartition, next *int64) error {
 	for p.Gateway.Sleep(time.Millisecond) == nil {
 		producer, err := p.Gateway.NewProducer(gateway.ProducerConfig{TransactionalID: p.ID,

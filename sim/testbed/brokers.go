@@ -37,7 +37,8 @@ func (b *Bed) startBrokers() {
 	})
 }
 
-// transitions lets the simulator aim faults at a broker's events.
+// transitions wraps a broker's env.Trace to report its events to the simulator, which can then
+// inject a fault right after one.
 type transitions struct {
 	env.Trace
 	node *server.Node
@@ -52,7 +53,8 @@ func (t transitions) Event(kind, subject string, a, b int64) {
 	}
 }
 
-// brokerSettings make failover and compaction fast, and keep clock jumps from expiring the input.
+// brokerSettings returns settings that make failover and compaction fast, and that keep clock jumps
+// from expiring the input.
 func brokerSettings(brokers int) (entries []config.Entry) {
 	set := func(name string, value any) {
 		entries = append(entries, config.Entry{Name: name, Value: fmt.Sprint(value)})
@@ -83,7 +85,8 @@ func brokerSettings(brokers int) (entries []config.Entry) {
 	return entries
 }
 
-// CompactEagerly makes a compacted topic roll every few batches and be cleaned at once.
+// CompactEagerly changes a compacted topic's config so that its segments roll every few batches and
+// are compacted promptly.
 func CompactEagerly(t gateway.TopicSpec) gateway.TopicSpec {
 	if !slices.ContainsFunc(t.Configs, func(c gateway.TopicConfig) bool {
 		return c.Name == config.CleanupPolicy && strings.Contains(c.Value, config.CleanupCompact)

@@ -9,7 +9,8 @@ import (
 	simgateway "odradek/sim/gateway"
 )
 
-// receipts returns the partition to which every transaction writes its index in Bed.commits.
+// receipts returns the partition to which every transaction writes a receipt, a record that holds
+// the transaction's index in Bed.commits.
 func receipts() gateway.TopicPartition { return gateway.TopicPartition{Topic: "testbed.receipts"} }
 
 // Commit is an attempt to commit a transaction.
@@ -23,7 +24,7 @@ type Commit struct {
 	// reported is the outcome that the process saw, if returned is set.
 	reported gateway.Outcome
 	returned bool
-	logged   bool // Committed has found its receipt
+	logged   bool // Bed.Committed has found the receipt in the log
 }
 
 // Committed returns the committed transactions in the order of their receipts in the log. The list
@@ -58,7 +59,7 @@ func (b *Bed) countOutcomes() {
 	}
 }
 
-// auditedGateway is the gateway of a process.
+// auditedGateway wraps a process's gateway to record its transactions.
 type auditedGateway struct {
 	gateway.Gateway
 	process *Process
@@ -95,7 +96,7 @@ func (g auditedGateway) NewProducer(c gateway.ProducerConfig) (gateway.Producer,
 	return &auditedProducer{Producer: p, process: g.process, sent: Records{}}, nil
 }
 
-// auditedProducer adds the receipts.
+// auditedProducer adds a receipt record to each transaction.
 type auditedProducer struct {
 	gateway.Producer
 	process *Process

@@ -11,7 +11,8 @@ import (
 	simgateway "odradek/sim/gateway"
 )
 
-// The faults of instances. A crash, pause or timeout at a gateway Point has its name as a suffix.
+// These are the names of the instance faults. For a crash, pause or timeout at a gateway Point, the
+// point's name is appended.
 const (
 	crash        = "instance.crash"
 	pause        = "instance.pause"
@@ -38,8 +39,9 @@ func Events() []string {
 
 func aimed(kind string, at simgateway.Point) string { return kind + "." + string(at) }
 
-// A fault without traffic tests little, so the fault phase is measured in progress, not in time.
-// A tick counts once while commits are stalled, and progressPerTick times otherwise.
+// Faults test little while there is no traffic, so the fault phase is measured in units of progress
+// rather than in time. A tick adds one unit while commits are stalled, and progressPerTick units
+// otherwise.
 const (
 	tick            = 50 * time.Millisecond
 	stallTime       = 300 * time.Millisecond
@@ -47,13 +49,13 @@ const (
 	progressEnd     = 80 * progressPerTick
 )
 
-// faults injects the faults of instances, and paces those of the cluster.
+// faults injects the instance faults, and limits the rate of cluster faults.
 type faults struct {
 	*Bed
 	random   chance.Stream
 	active   bool
 	progress int
-	resumes  []func() // end the pauses
+	resumes  []func() // functions that end the pauses
 }
 
 // inject runs the fault phase and heals everything.
@@ -110,8 +112,8 @@ func (f *faults) enabled(kind string) bool {
 	return !swarm.OneIn(3)
 }
 
-// strikes decides whether a fault happens now, and records it if so.
-func (f *faults) strikes(in *instance, kind string, oneIn uint64) bool {
+// shouldInject decides whether a fault happens now, and records it if so.
+func (f *faults) shouldInject(in *instance, kind string, oneIn uint64) bool {
 	if !f.active || !f.random.OneIn(oneIn*uint64(f.config.Stretch)) || !f.enabled(kind) {
 		return false
 	}
@@ -119,24 +121,24 @@ func (f *faults) strikes(in *instance, kind string, oneIn uint64) bool {
 	return true
 }
 
-// harmInstance is called once per unit of progress.
+// harmInstance may inject a fault into a random instance. It is called once per unit of progress.
 func (f *faults) harmInstance() {
 	const oneIn = progressEnd / 2
 	in := f.instances[f.random.Below(uint64(len(f.instances)))]
 	isOther := func(other *instance) bool { return other != in && other.wanted }
 	switch {
 	case !in.wanted:
-		if in.wanted = f.strikes(in, scaleOut, oneIn/3); in.wanted {
+		if in.wanted = f.shouldInject(in, scaleOut, oneIn/3); in.wanted {
 			in.node.Start()
 		}
 	case !in.node.Up():
-	case f.strikes(in, crash, oneIn):
+	case f.shouldInject(in, crash, oneIn):
 		f.exit(in, f.random.OneIn(2))
-	case f.strikes(in, pause, oneIn):
+	case f.shouldInject(in, pause, oneIn):
 		f.pause(in)
-	case f.strikes(in, restart, oneIn):
+	case f.shouldInject(in, restart, oneIn):
 		in.terminate()
-	case slices.ContainsFunc(f.instances, isOther) && f.strikes(in, scaleIn, oneIn):
+	case slices.ContainsFunc(f.instances, isOther) && f.shouldInject(in, scaleIn, oneIn):
 		in.wanted = false
 		in.terminate()
 	}
@@ -146,7 +148,7 @@ func (f *faults) harmInstance() {
 func (f *faults) atPoint(p *Process, t *task.Task, at simgateway.Point) (timesOut bool) {
 	const oneIn = 100
 	if !f.interrupt(p.instance, at, oneIn) {
-		return f.strikes(p.instance, aimed(timeout, at), oneIn)
+		return f.shouldInject(p.instance, aimed(timeout, at), oneIn)
 	}
 	t.Sleep(time.Microsecond) // a crash or pause takes effect when the task blocks
 	return false
@@ -155,9 +157,9 @@ func (f *faults) atPoint(p *Process, t *task.Task, at simgateway.Point) (timesOu
 // interrupt may crash or pause an instance, and reports whether it did.
 func (f *faults) interrupt(in *instance, at simgateway.Point, oneIn uint64) bool {
 	switch {
-	case f.strikes(in, aimed(crash, at), oneIn):
+	case f.shouldInject(in, aimed(crash, at), oneIn):
 		f.exit(in, f.random.OneIn(2))
-	case f.strikes(in, aimed(pause, at), oneIn):
+	case f.shouldInject(in, aimed(pause, at), oneIn):
 		f.pause(in)
 	default:
 		return false

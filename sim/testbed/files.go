@@ -12,7 +12,7 @@ import (
 // disk is the local storage of an instance. File contents are never modified in place.
 type disk struct {
 	files  map[string][]byte
-	backup map[string][]byte // files at an earlier time, or nil
+	backup map[string][]byte // a snapshot of files from an earlier time, or nil
 	losses int
 }
 
@@ -60,17 +60,17 @@ func (f Files) Remove(name string) error {
 
 func (f Files) fails() bool {
 	p := f.process
-	return !p.Alive() || p.bed.faults.strikes(p.instance, filesError, 40)
+	return !p.Alive() || p.bed.faults.shouldInject(p.instance, filesError, 40)
 }
 
 // harmDisk may lose, roll back or corrupt an instance's files before a restart.
 func (f *faults) harmDisk(in *instance) {
 	switch d := &in.disk; {
-	case f.strikes(in, filesLost, 5):
+	case f.shouldInject(in, filesLost, 5):
 		*d = disk{files: map[string][]byte{}, losses: d.losses + 1}
-	case d.backup != nil && f.strikes(in, filesStale, 3):
+	case d.backup != nil && f.shouldInject(in, filesStale, 3):
 		d.files = maps.Clone(d.backup)
-	case len(d.files) > 0 && f.strikes(in, filesCorrupt, 3):
+	case len(d.files) > 0 && f.shouldInject(in, filesCorrupt, 3):
 		for _, name := range slices.Sorted(maps.Keys(d.files)) {
 			data := bytes.Clone(d.files[name])
 			if at := f.random.Below(uint64(len(data))); len(data) == 0 || f.random.OneIn(3) {

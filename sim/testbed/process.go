@@ -25,19 +25,21 @@ type instance struct {
 type Process struct {
 	// Name identifies the process in reports, such as "instance-2 (process 3)".
 	Name string
-	// ID stands for an identity stored in the instance's files: it changes when they are lost.
+	// ID simulates a persistent identity stored in the instance's files. It changes when the files are
+	// lost.
 	ID      string
 	Gateway gateway.Gateway
 	Files   Files
 	Logger  *slog.Logger
-	// Note is moved to the Commit of the next transaction that the process tries to commit.
+	// Note is a value that the program can attach to its next commit attempt. It is then moved to
+	// Commit.Note.
 	Note any
 
 	bed        *Bed
 	instance   *instance
 	task       *task.Task
 	options    simgateway.Options
-	threads    int // running
+	threads    int // the number of running threads
 	threadExit task.Signal
 	client     *simgateway.Gateway
 }

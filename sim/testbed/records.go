@@ -19,7 +19,8 @@ func (all Records) Add(to gateway.TopicPartition, r gateway.Record) {
 	all[to] = append(all[to], r)
 }
 
-// Equal compares all but the offsets of two records. Null differs from empty.
+// Equal reports whether two records are equal, ignoring their offsets. Null and empty values are
+// different.
 func Equal(a, b gateway.Record) bool {
 	same := func(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 	return same(a.Key, b.Key) && same(a.Value, b.Value) && a.Timestamp == b.Timestamp &&

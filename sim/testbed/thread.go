@@ -16,7 +16,7 @@ type Thread struct {
 	task    *task.Task
 }
 
-// Go starts a thread. The result stops the thread's gateway.
+// Go starts a thread, and returns a function that stops the thread's gateway.
 func (p *Process) Go(name string, run func(Thread)) (stop func()) {
 	var client *simgateway.Gateway
 	stopped := false
@@ -46,8 +46,8 @@ func (p *Process) Wait() {
 // Sleep blocks the thread, even if its gateway has been stopped.
 func (t Thread) Sleep(d time.Duration) { t.task.Sleep(d) }
 
-// Reach marks a step of the program at which the process may crash or pause, each about once in
-// oneIn calls during the fault phase.
+// Reach marks a step of the program at which the process may crash or pause. During the fault
+// phase, each of the two happens about once in oneIn calls.
 func (t Thread) Reach(step string, oneIn uint64) {
 	if p := t.process; p.bed.faults.interrupt(p.instance, simgateway.Point(step), oneIn) {
 		t.Sleep(time.Microsecond)

@@ -9,8 +9,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Window is the number of events between two checkpoints. It is small enough to read the window in
-// which two runs diverge, and large enough to make checkpoints cheap.
+// Window is the number of events between two checkpoints. It is small enough that a person can read
+// the window in which two runs diverge, and large enough to make checkpoints cheap.
 const Window = 4096
 
 // Trace is the record of one run.

@@ -169,7 +169,7 @@ func (p *Partitions) setStatus(at kafka.Instant, h *PartitionHistory, broker kaf
 		return
 	}
 	if from == ReplicaClosed && !slices.Contains(h.assignment.Replicas, broker) {
-		return // the broker has left the partition
+		return // the partition is no longer assigned to this broker
 	}
 	next := *last
 	next.Status = to

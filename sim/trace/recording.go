@@ -169,7 +169,8 @@ func (r *Recording) End(at kafka.Instant, node string) {
 	}
 }
 
-// Stamp records the time of the next stamp. Clients number their requests and responses from 1.
+// Stamp records the time of the next stamp. A stamp is the sequence number, from 1, that clients
+// give to each request and response.
 func (r *Recording) Stamp(at kafka.Instant) {
 	if r != nil {
 		r.Stamps = append(r.Stamps, at)

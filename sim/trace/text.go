@@ -61,7 +61,7 @@ var wordings = map[string]wording{
 	"coordinator can't be loaded": {"coordinator load failed", " for partition $A: $S"},
 	"group-generation":            {"new group generation", " $A of $S (members: $B)"},
 
-	// Sometimes sites, which appear only as the transition that a fault follows.
+	// Names of env.Trace.Sometimes sites. They appear only as the transition that triggered a fault.
 	"a batch is looked at beside the shard": {"batch validated on a worker thread", ""},
 	"cleaner: a pass makes the log smaller": {"compaction shrinks a log", ""},
 	"produce waits for room in the journal": {"produce waits for journal space", ""},

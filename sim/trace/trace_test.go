@@ -26,7 +26,7 @@ func filled(events int, odd int) *trace.Trace {
 	return t
 }
 
-func TestEveryEventCounts(t *testing.T) {
+func TestEveryEventAffectsTheHash(t *testing.T) {
 	const events = 3*trace.Window + 100
 	whole := filled(events, -1)
 	if again := filled(events, -1); again.Sum() != whole.Sum() {

@@ -49,8 +49,8 @@ func (c *Control) ACLImage(controllerListener bool) *image.Image {
 	return c.Image
 }
 
-// Authorizer returns the authorizer for a listener. It has no ACLs during startup, because those on
-// disk may have been revoked.
+// Authorizer returns the authorizer for a listener. During startup the authorizer has no ACLs,
+// because the ACLs on disk may have been revoked.
 func (c *Control) Authorizer(controllerListener bool) acl.Authorizer {
 	a := acl.Authorizer{Settings: c.Node.Authorization.Settings}
 	if c.Serving || controllerListener && c.cluster.ControllerImage() != nil {

@@ -13,8 +13,8 @@ import (
 // Limits on repeated data in a response. A small request can list a partition 200,000 times, which
 // would otherwise exhaust memory.
 const (
-	// invalidNameBytesMax limits the total size of invalid-topic messages. Further partitions get only
-	// the error code.
+	// invalidNameBytesMax limits the total size of the INVALID_TOPIC_EXCEPTION messages. Further
+	// partitions get only the error code.
 	invalidNameBytesMax = 16 << 20
 	// repeatedProducersMax limits the producers returned for duplicate partitions. Further duplicates
 	// fail with INVALID_REQUEST.

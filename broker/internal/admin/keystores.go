@@ -94,8 +94,8 @@ func (h *Handler) isOwnResource(kind kmsg.ConfigResourceType, name string) bool 
 }
 
 // checkKeystores reports whether this broker's config records are valid, and sets code and message
-// if not. On entry these hold the controller's validation result, so no file is opened for an
-// unauthorized caller.
+// if not. On entry, code holds the controller's validation result. If that is an error, no file is
+// opened, so an unauthorized caller cannot probe the broker's files.
 //
 //sim:unreached the simulator has no TLS
 func (h *Handler) checkKeystores(t *task.Task, records []record.Record, code *int16,

@@ -37,8 +37,8 @@ func (h *Handler) addLogLevel(q *kmsg.DescribeConfigsRequest,
 	return response
 }
 
-// IncrementalAlterConfigs (key 44) is forwarded to the controller, except for loggers. Their level
-// belongs to this process, so it can be changed without a quorum. Source: KIP-412.
+// IncrementalAlterConfigs (key 44) is forwarded to the controller, except for logger resources. The
+// log level is local to this process, so it can be changed without a quorum. Source: KIP-412.
 func (h *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	body *kmsg.IncrementalAlterConfigsRequest) kmsg.Response {
 	loggers, others := *body, *body

@@ -11,9 +11,9 @@ import (
 )
 
 // GetTelemetrySubscriptions (key 71) returns the metrics to push and the push interval, and assigns
-// a client instance ID if needed. A repeat within the interval fails with
-// THROTTLING_QUOTA_EXCEEDED, unless a push error required it. It requests cumulative sums, as
-// Prometheus expects. Source: KIP-714.
+// a client instance ID if needed. A second request within the interval fails with
+// THROTTLING_QUOTA_EXCEEDED, unless a rejected push requires the client to refresh its
+// subscription. The response selects cumulative sums, as Prometheus expects. Source: KIP-714.
 func (h *Handler) getTelemetrySubscriptions(t *task.Task, q *session.Request,
 	body *kmsg.GetTelemetrySubscriptionsRequest) kmsg.Response {
 	response, id := kmsg.NewPtrGetTelemetrySubscriptionsResponse(), body.ClientInstanceID

@@ -105,8 +105,8 @@ func (h *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) 
 	return c
 }
 
-// telemetryWork runs work on a worker thread, one job at a time. Each connection queues at most
-// one.
+// telemetryWork runs work on a worker thread, one job at a time. Each connection queues at most one
+// job.
 func (h *Handler) telemetryWork(t *task.Task, work func()) {
 	for h.busy {
 		// Wait cannot fail without a deadline.

@@ -11,8 +11,8 @@ import (
 )
 
 // ListPartitionReassignments (key 46) lists the reassignments in progress. Tools take an empty list
-// to mean that a reassignment has completed, so a broker with stale metadata must not respond: it
-// first catches up with the quorum leader, or fails with REQUEST_TIMED_OUT. Source: KIP-455.
+// to mean that a reassignment has completed, so the response must not use stale metadata. The
+// broker first catches up with the quorum leader, or returns REQUEST_TIMED_OUT. Source: KIP-455.
 func (m *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
 	body *kmsg.ListPartitionReassignmentsRequest) kmsg.Response {
 	current := m.Image

@@ -17,7 +17,8 @@ import (
 const metadataTag = 10_000
 
 // Envelope (key 58) carries a client's request from a broker to the active controller, which
-// authorizes it as the client's. A Kafka broker forwards without authorizing. Source: KIP-590.
+// authorizes it with the client's principal. A Kafka broker forwards without authorizing. Source:
+// KIP-590.
 func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	body *kmsg.EnvelopeRequest) kmsg.Response {
 	reject := func(code kafka.ErrorCode) kmsg.Response {
@@ -31,7 +32,8 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	if err != nil {
 		return reject(kafka.ErrUnsupportedVersion)
 	}
-	// The quorum leader can be described before it is active, provided that it has loaded the ACLs.
+	// The quorum leader serves quorum requests even before its controller is active, provided that it
+	// has loaded the ACLs.
 	c := m.leadingController()
 	if c == nil && !(isQuorumRequest(header.Key) && m.quorum.Leads() && m.Serving) {
 		return reject(kafka.ErrNotController)

@@ -17,12 +17,12 @@ import (
 )
 
 // activeController handles metadata changes on shard 0 of the quorum leader. Package controller
-// turns a request into records and a response. This type appends the records and holds the response
-// until they are committed and applied.
+// turns a request into records and a response, which is called a decision. This type appends the
+// records and holds the response until they are committed and applied.
 //
-// Decisions are serialized, and each sees all earlier ones, committed or not. That state is
-// private: brokers see only the metadataLoader's images. A leader that steps down discards its
-// activeController, and the next starts from the committed metadata.
+// Decisions are serialized, and each sees all earlier ones, committed or not. Brokers never see the
+// uncommitted state, only the metadataLoader's images. A leader that steps down discards its
+// activeController, and the next leader starts from the committed metadata.
 type activeController struct {
 	manager *Manager
 	log     *metadataLog
@@ -158,7 +158,7 @@ func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
 // view returns the input for the next decision.
 func (c *activeController) view() controller.View {
 	if c.loader.image.Provenance().LastOffset == c.image.Provenance().LastOffset {
-		c.image = c.loader.image // equal, and shares memory with the shards
+		c.image = c.loader.image // same content, but shares memory with the shards
 	}
 	view := c.manager.View(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()

@@ -16,14 +16,14 @@ import (
 	"odradek/core/task"
 )
 
-// A broker proves that its logs are complete with the epoch of its previous registration. A clean
-// shutdown leaves it in .kafka_cleanshutdown, as in Apache Kafka. With flush.policy=durable a crash
-// loses nothing either, so the epoch is also stored at startup:
+// A broker proves that its logs are complete by sending the epoch of its previous registration. A
+// clean shutdown stores that epoch in .kafka_cleanshutdown, as in Apache Kafka. With
+// flush.policy=durable a crash loses nothing either, so the epoch is also stored at startup:
 //
 //	store the incarnation ID -> register -> store the new epoch -> replicate
 //
 // After a crash between the two writes, the next process repeats the registration with the stored
-// incarnation ID, and the controller returns the epoch that it has assigned to it.
+// incarnation ID, and the controller returns the epoch that it assigned to that ID.
 const (
 	epochFileName     = "odradek.broker-epoch"
 	epochFileFormat   = "epoch=%d pending=%x "

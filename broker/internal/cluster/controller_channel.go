@@ -86,8 +86,9 @@ func (m *Manager) activePeer(via channel) *peer.Peer {
 	return at.peer
 }
 
-// handleLocally passes a request to this node's controller, or returns NOT_CONTROLLER if it is not
-// active. It returns nil for quorum requests, which a node no longer needs to send once it leads.
+// handleLocally passes a request to this node's controller, or returns NOT_CONTROLLER if the
+// controller is not active. It returns nil for quorum requests, which a node no longer needs to
+// send once it is the quorum leader.
 func (m *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
 	if c := m.controller; c != nil {
 		if _, decides := c.decisions[q.Key()]; !decides {

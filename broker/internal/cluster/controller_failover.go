@@ -36,7 +36,7 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 		m.World.Loop.SpawnUrgent("watch over brokers", c.watchBrokers)
 		for b := range c.image.Brokers() {
 			if b.ID != m.Node.NodeID {
-				c.probeBroker(b.ID) // it may have exited with the previous controller
+				c.probeBroker(b.ID) // the broker may have exited during the failover
 			}
 		}
 	}

@@ -45,7 +45,8 @@ func (m *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 	return errors.New("the node was stopped while waiting for an active controller")
 }
 
-// awaitDynamicQuorum polls startVoterLoop, as a broker does between heartbeats.
+// awaitDynamicQuorum calls startVoterLoop periodically until the quorum is dynamic. A broker makes
+// the same call between heartbeats.
 func (m *Manager) awaitDynamicQuorum(t *task.Task) {
 	for m.startVoterLoop(); !m.voterLoopStarted && !m.Stopping; m.startVoterLoop() {
 		t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs))

@@ -99,8 +99,8 @@ func (c *activeController) watchBrokers(t *task.Task) {
 	}
 }
 
-// preferLeaders elects preferred leaders. It skips the scan if the last one found nothing, and
-// neither the metadata nor the state of a disk has changed since.
+// preferLeaders elects preferred leaders. It skips the scan if the metadata has not changed since
+// the last scan and no broker was impaired at that time.
 func (c *activeController) preferLeaders(t *task.Task) {
 	at := c.image.Provenance().LastOffset
 	if at != c.balancedAt && c.runDecision(t, controller.View.PreferLeaders) && c.impaired == nil {

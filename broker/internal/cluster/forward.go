@@ -104,8 +104,8 @@ func metadataOffsetIn(tags *kmsg.Tags) kafka.Offset {
 	return upTo
 }
 
-// lastCommittedOffset requests the quorum leader's last committed offset, in place of the
-// metadataTag that Kafka lacks. It returns NoOffset if that fails.
+// lastCommittedOffset requests the quorum leader's last committed offset, or returns NoOffset on
+// failure. It is needed because a Kafka controller sends no metadataTag.
 func (m *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
 	end, ok := m.committedEnd(t, access.Self())
 	m.World.Trace.Sometimes("a broker catches up after forwarding as to Kafka", ok)

@@ -25,8 +25,8 @@ import (
 // principal. With an Envelope, that principal needs only CLUSTER_ACTION.
 
 // forwardTo sends a request to a connected quorum leader, and returns the response and the tags of
-// its Envelope. The error is kafka.ErrNotController if the request can be retried. Any other leaves
-// the outcome unknown.
+// its Envelope. The error is kafka.ErrNotController if the request can be retried. After any other
+// error the outcome is unknown.
 func (m *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Caller, q kmsg.Request,
 	deadline kafka.Instant) (response kmsg.Response, tags kmsg.Tags, err error) {
 	version, err := leader.VersionFor(q)
@@ -90,8 +90,8 @@ func newEnvelope(caller *kafka.Caller, q kmsg.Request, version int16,
 
 var errEnvelope = errors.New("the response in the envelope is truncated")
 
-// openEnvelope decodes the response to a request that was sent in the given version, and converts
-// it to the request's own.
+// openEnvelope decodes the response to a request that was forwarded in the given version, and
+// converts it to the version of q.
 func openEnvelope(q kmsg.Request, version int16,
 	envelope *kmsg.EnvelopeResponse) (kmsg.Response, error) {
 	if envelope.ErrorCode != 0 {

@@ -23,7 +23,7 @@ const historySaveInterval = 200 * time.Millisecond
 
 const rebuildingHistory = "rebuilding a corrupt file from the metadata log"
 
-// quorumHistory tracks this node's metadata history beyond the loader's image.
+// quorumHistory tracks this node's metadata lineage and its file; see package lineage.
 type quorumHistory struct {
 	// known is the lineage at startup, when the loader has only the snapshot.
 	known lineage.Lineage
@@ -32,7 +32,7 @@ type quorumHistory struct {
 	// saving is set while the task of saveHistory runs, and writing during a write.
 	saving, writing bool
 	written         task.Signal
-	// leaderCommitted is the latest high watermark of a quorum leader on another node.
+	// leaderCommitted is the latest high watermark received from a remote quorum leader.
 	leaderCommitted kafka.Offset
 	// conflicts counts the rejected peers. conflictAt is the time of the last rejection.
 	conflicts  int64
@@ -123,7 +123,7 @@ func (m *Manager) hasUnsavedHistory() bool {
 }
 
 // isFlushed reports whether the log is flushed through the end of a lineage, so that a crash cannot
-// leave it shorter.
+// leave the log shorter than the lineage.
 func (m *Manager) isFlushed(l lineage.Lineage) bool {
 	return l.Last.LastOffset < m.MetadataLog().FlushedEndOffset()
 }
@@ -163,9 +163,9 @@ func (m *Manager) scrubHistory(t *task.Task) {
 	}
 }
 
-// checkDataHistory stops a node that has lost only its metadata directory from registering with a
-// quorum that has never known it. Registering would move all its partitions aside. Even with no
-// partitions, the two histories would then share a directory ID.
+// checkDataHistory prevents a node that has lost only its metadata directory from registering with
+// a quorum that has no record of the node. Registering would move all its partitions aside. Even
+// without partitions, two different metadata histories would then share a directory ID.
 func (m *Manager) checkDataHistory(t *task.Task) error {
 	used := slices.IndexFunc(m.store.Dirs, func(d *storage.Dir) bool {
 		return d != m.store.Metadata && d.Recovered != nil &&

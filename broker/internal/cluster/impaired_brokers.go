@@ -11,10 +11,12 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// The active controller moves partition roles away from full and stalled directories, and resigns
-// if its own node is affected. See controller/impaired.go, and progress.go for the broker's side.
+// A broker is impaired if one of its log directories is full or stalled. The active controller
+// moves partition leadership and ISR membership away from such directories, and resigns if its own
+// node is affected. See controller/impaired.go, and progress.go for the broker's side.
 
-// relieveBrokers moves roles away from impaired brokers, at most once per heartbeat interval.
+// relieveBrokers moves leadership and ISR membership away from impaired brokers, at most once per
+// heartbeat interval.
 func (c *activeController) relieveBrokers(t *task.Task) {
 	m := c.manager
 	if t.Now() < c.nextRelief {
@@ -74,7 +76,8 @@ func (m *Manager) resignIfImpaired() {
 		return
 	}
 	w.impaired++
-	// A slow or full directory still works, so it does not justify repeated elections.
+	// Resign immediately only if the node is stuck. A slow or full directory still works, so it does
+	// not justify repeated elections.
 	stuck := dir.IsBlocked() || m.MetadataStalled && dir.State() == 0
 	due := w.impaired >= checksBeforeResigning && (now >= w.notBefore || w.appendFailed)
 	if !stuck && !due || !m.controller.hasSuccessor(now) {

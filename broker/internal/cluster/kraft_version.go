@@ -30,7 +30,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesResponse {
 	response := q.ResponseKind().(*kmsg.UpdateFeaturesResponse)
 	update, now := q.FeatureUpdates[0], int16(0)
-	if c.manager.quorum.Reconfigurable() { // even if uncommitted, so that the record is written once
+	if c.manager.quorum.Reconfigurable() { // includes an uncommitted upgrade, to avoid a duplicate
 		now = membership.KRaftVersion
 	}
 	voters, reason := c.votersWithDirectories()

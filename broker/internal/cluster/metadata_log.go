@@ -128,9 +128,9 @@ func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 }
 
 // retryInTransaction retries a batch that failed with err after earlier batches of its transaction
-// were appended. No other change can follow those, so it waits while the disk is hung or full. On
-// any other disk error, or a full disk at shutdown, the node halts and the next active controller
-// aborts the transaction.
+// were appended. No other change can be appended while the transaction is open, so it waits while
+// the disk is hung or full. On any other disk error, or a full disk at shutdown, the node halts and
+// the next active controller aborts the transaction.
 func (l *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error) error {
 	m, epoch := l.manager, l.epoch()
 	for shard.IsFullDisk(err) && (!m.Stopping || errors.Is(err, env.ErrHung)) {

@@ -179,7 +179,7 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	l.image, l.delta = loaded, loaded.Begin()
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
-		// Publish deletions first, so that a recreated topic finds its name free; see publisher.
+		// Publish deletions first, so that the name of a recreated topic is free; see publisher.
 		removed := image.Changes{Topics: slices.Clone(changes.Topics)}
 		remains := func(c image.TopicChange) bool { return c.New != nil }
 		removed.Topics = slices.DeleteFunc(removed.Topics, remains)

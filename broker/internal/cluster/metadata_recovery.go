@@ -46,7 +46,7 @@ func metadataLogID() kafka.TopicPartition {
 func metadataLogDir() string { return log.DirName(kafka.MetadataTopic, 0) }
 
 // CheckMetadata handles a metadata log that log recovery has found offline or missing. It must run
-// before the journals start their new run, which discards their records for such a log.
+// before the journals are reopened for writing, which discards their records for such a log.
 func (m *Manager) CheckMetadata(t *task.Task) error {
 	r, found := &m.recovery, m.store.Metadata.Recovered
 	if err := m.loadLoss(t); err != nil {
@@ -196,7 +196,7 @@ func (m *Manager) replaceLog(t *task.Task, settings log.Config) (*log.Log, error
 	if err != nil {
 		return nil, fmt.Errorf("replace the corrupt metadata log: %w", err)
 	}
-	// a corrupt quorum-state has moved with the directory
+	// A corrupt quorum-state file was moved aside with the directory.
 	r.movedAside, r.stateErr = r.movedAside+1, nil
 	m.World.Log.Warn("the metadata log is corrupt; fetching it from the quorum", "error", r.logErr,
 		"moved_to", aside, "remedy", "check the disk; delete the old log once the node has recovered")

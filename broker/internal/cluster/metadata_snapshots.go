@@ -13,8 +13,8 @@ import (
 )
 
 // metadataSnapshots writes a snapshot in the background whenever the committed log has grown by the
-// configured size. A missing snapshot only slows the next startup, so on a full disk it is retried
-// after the same growth. Any other disk error halts the node.
+// configured size. A missing snapshot only slows the next startup, so a write that fails on a full
+// disk is not retried until the next snapshot is due. Any other disk error halts the node.
 type metadataSnapshots struct {
 	manager *Manager
 	// bytes is the amount of log that a startup would replay.

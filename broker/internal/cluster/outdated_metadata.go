@@ -13,11 +13,13 @@ import (
 // and dropped.
 
 const (
-	// producerIDsPerGeneration exceeds the Unix time in milliseconds. All generations together stay
-	// below 2^53, so JavaScript represents their IDs exactly.
+	// producerIDsPerGeneration is the size of the producer ID range of one quorum generation; every
+	// fork starts a new generation. It exceeds the Unix time in milliseconds, which catchUpWithLogs
+	// uses as an offset into the range. All IDs stay below 2^53, so JavaScript represents them
+	// exactly.
 	producerIDsPerGeneration = 1 << 42
-	// skippedProducerIDs is the margin after a restore, for a wrong clock or a burst of producers.
-	// The clock needs five hours to overtake it.
+	// skippedProducerIDs is the number of extra IDs skipped after a restore, to allow for a wrong
+	// clock or a burst of producers. At one ID per millisecond it corresponds to almost five hours.
 	skippedProducerIDs = 1 << 24
 )
 
@@ -62,7 +64,7 @@ func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record
 			}
 		}
 	}
-	// Producer IDs follow the clock, because the same backup may be restored twice.
+	// Derive the next producer ID from the clock, because the same backup may be restored twice.
 	next := firstProducerID(m.metadataLog.epoch()) + kafka.ProducerID(m.World.Clock.Wall())
 	switch {
 	case len(records) > 0:
@@ -71,7 +73,8 @@ func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record
 			"remedy", "repeat any newer changes of topics, configs, users and ACLs")
 		next = max(next, current.NextProducerID()) + skippedProducerIDs
 	case len(m.store.All) > 1 && current.TopicCount() > 0 && next > current.NextProducerID():
-		// A restore may go unnoticed, for example while the directory with the newer logs is absent.
+		// Skip IDs anyway: a restore may go unnoticed, for example while the directory with the newer
+		// logs is absent.
 	default:
 		return nil
 	}

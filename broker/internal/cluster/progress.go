@@ -15,8 +15,10 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// A broker reports its impaired directories in its heartbeats, and the controller moves their
-// roles. A broker that cannot apply metadata would not see those changes, so it withdraws entirely:
+// A broker reports its impaired directories in its heartbeats, and the controller moves leadership
+// and ISR membership away from them. A broker that cannot apply metadata would not see those
+// changes, so it withdraws from service:
+//
 //	metadata stalls -> request fencing -> fenced: disconnect clients, which would get stale data
 //	metadata is applied again, including the fencing -> accept clients, request unfencing
 
@@ -25,7 +27,7 @@ type metadataProgress struct {
 	// applied is the offset that all shards had applied at the last check.
 	applied kafka.Offset
 	// behind counts the consecutive checks at which a shard had an image to apply but made no
-	// progress. outOfSpace counts those at which the quorum was waiting for disk space.
+	// progress. outOfSpace counts the checks at which the quorum was waiting for disk space.
 	behind, outOfSpace int
 	// fencedForKafka is set while a stalled directory keeps the broker fenced; see needsKafkaFence.
 	fencedForKafka bool
@@ -70,7 +72,7 @@ func (m *Manager) metadataStallCause() string {
 		w.applied, w.behind = applied, 0
 	}
 	// Another program may take every block that is freed, so the stall lasts while the disk is full.
-	// It ends earlier if the broker has no healthy directory that could receive roles.
+	// It ends earlier if the broker has no healthy directory to serve partitions from.
 	if m.quorum != nil && m.quorum.OutOfSpace() {
 		w.outOfSpace++
 	} else if w.outOfSpace <= timeout || m.store.Metadata.State() == 0 || !m.store.HasHealthyDir() {
@@ -132,7 +134,8 @@ func (m *Manager) needsKafkaFence() bool {
 // addProgress adds the state of the directories to a heartbeat.
 func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	report := m.store.HeartbeatReport()
-	// An older controller understands only this flag, and then moves the roles of all directories.
+	// An Odradek 0.3 controller ignores the per-directory report. It reads only this flag, and then
+	// treats all directories as full.
 	if !m.store.HasHealthyDir() || slices.ContainsFunc(m.store.Dirs, (*storage.Dir).IsStalled) {
 		controller.ReportFullDisk(q)
 	}

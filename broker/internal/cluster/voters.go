@@ -36,7 +36,7 @@ func (c *activeController) initializeVoters(t *task.Task) error {
 	if moved >= 0 {
 		voters[moved] = self
 	}
-	for i := range voters { // survivors of a static quorum
+	for i := range voters { // voters from a static quorum have no directory ID yet
 		if v := &voters[i]; v.DirectoryID == (record.UUID{}) {
 			v.DirectoryID, v.KRaftMax = record.UUID(q.DirectoryHeard(v.ID)), membership.KRaftVersion
 		}

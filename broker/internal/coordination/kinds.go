@@ -23,8 +23,8 @@ type Kind struct {
 	Creation func(controller.View) *kmsg.CreateTopicsRequest
 	// Options returns the runtime options. The router fills in the partition and its log.
 	Options func() coordinators.Options
-	// Reject builds an error response from a code that coordinators.Caller.Refused can receive.
-	// Only Send, SendEach and Call use it.
+	// Reject builds the error response for a code that is passed to coordinators.Caller.Refused. Only
+	// Send, SendEach and Call use it.
 	Reject func(kmsg.Request, kafka.ErrorCode) kmsg.Response
 }
 

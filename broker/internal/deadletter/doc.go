@@ -1,5 +1,5 @@
-// Package deadletter writes the records that a share group has rejected or exhausted to the group's
-// dead-letter topic.
+// Package deadletter writes a record to a share group's dead-letter topic when a consumer rejects
+// the record or it reaches the delivery limit.
 //
 // A dead letter has six __dlq.errors.* headers that identify the record and the cause, and
 // optionally a copy of its key, value and headers. The copy is omitted if the record has left the

@@ -39,14 +39,16 @@ type encoder struct {
 	group, topic string
 	partition    kafka.Partition
 	now          kafka.Timestamp
-	// bytesGoal limits a batch of several dead letters, and bytesMax a batch of one copy.
+	// bytesGoal limits a batch of several dead letters. bytesMax limits a batch with a single copied
+	// record.
 	bytesGoal, bytesMax int
 
 	builder *batch.Builder
 	full    bool
 	// single is the finished batch if one copy fills it.
 	single batch.Batch
-	// uncopied counts the dead letters without a copy, and oversized those whose record is too large.
+	// uncopied counts the dead letters without a copy. oversized counts the records that were too
+	// large to copy.
 	uncopied, oversized int
 }
 
@@ -79,7 +81,7 @@ func (e *encoder) addBatch(b batch.Batch, codecs *batch.Codecs) {
 }
 
 // addCopy adds a copy of the record at the cursor. Diagnostic headers from an earlier dead letter
-// are replaced, so that they do not accumulate when a record is redriven.
+// are replaced, so that they do not accumulate when a record is dead-lettered again.
 func (e *encoder) addCopy(r batch.Record, codec batch.Codec) {
 	diagnostics := e.diagnostics()
 	r.Headers = append(slices.DeleteFunc(r.Headers, func(h batch.Header) bool {

@@ -52,7 +52,7 @@ func (w *Writer) resolve(t *task.Task, name string, source kafka.Partition) (tar
 }
 
 // createTopic creates a dead-letter topic with the default partition count and replication factor.
-// Its settings accept records without keys, from brokers whose clocks differ.
+// Its configs allow records without keys and tolerate clock differences between brokers.
 func (w *Writer) createTopic(t *task.Task, name string) kafka.ErrorCode {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.Version, q.TimeoutMillis = 7, int32(requestTimeout.Milliseconds())
@@ -94,7 +94,7 @@ type outgoing struct {
 type produceResult = kmsg.ProduceResponseTopicPartition
 
 // produceProtocol batches the partitions of one topic. It addresses the topic by ID, so a topic
-// that was re-created without the opt-in receives nothing.
+// that was re-created without dead letters enabled receives nothing.
 func produceProtocol() dial.Protocol[outgoing, kafka.TopicPartition, produceResult] {
 	return dial.Protocol[outgoing, kafka.TopicPartition, produceResult]{
 		Name: "dead-letters", Timeout: requestTimeout + time.Second, ConnectionsMax: connectionsMax,

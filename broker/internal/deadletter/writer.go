@@ -69,11 +69,11 @@ type Writer struct {
 	cluster     coordination.Controller
 	remote      dial.Channel[outgoing, produceResult]
 
-	// writing counts the writes in progress, and finished signals the end of one.
+	// writing counts the writes in progress. finished is notified when a write ends.
 	writing  int
 	finished task.Signal
-	// written counts acknowledged dead letters, uncopied those that lack a requested copy, and
-	// failures the failed writes.
+	// written counts acknowledged dead letters, and uncopied counts those written without the
+	// requested copy. failures counts failed writes.
 	written, uncopied, failures int64
 }
 
@@ -84,8 +84,8 @@ func New(ctx *shard.Context, d Dependencies) *Writer {
 }
 
 // Write writes dead letters and waits for their acknowledgement. It must run on the source's shard.
-// Every requested offset below end has a dead letter. If others remain, it logs and returns the
-// error, and the caller must retry them after a delay.
+// Every requested offset below end has a dead letter. On failure it logs and returns the error, and
+// the caller must retry the remaining offsets after a delay.
 func (w *Writer) Write(t *task.Task, source *partitions.Hosted, q Request) (
 	end kafka.Offset, err error) {
 	if len(q.Ranges) == 0 {

@@ -30,7 +30,7 @@ type Protocol[Q any, K comparable, A any] struct {
 	ConnectionsMax int
 	// Key identifies an item. Items with equal keys go in separate requests.
 	Key func(*Q) K
-	// Compatible, if set, reports whether an item may share a request with its first item.
+	// Compatible, if set, reports whether item may join a request that starts with first.
 	Compatible func(first, item *Q) bool
 	// Size, if set, measures an item. A request of several items does not exceed SizeMax.
 	Size    func(*Q) int

@@ -55,8 +55,8 @@ type fetch struct {
 	bytesMax    int64
 	// number identifies this use of the pooled instance, so that late messages are ignored.
 	number uint64
-	// waiting is set while the fetch watches its partitions, woken while it is in wokenFetches, and
-	// expired after its deadline.
+	// waiting is set while the fetch watches its partitions. woken is set while it is in wokenFetches.
+	// expired is set after its deadline.
 	waiting, woken, expired bool
 	// rejected counts the entries that route has not assigned to a leg.
 	rejected int

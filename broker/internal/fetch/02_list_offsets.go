@@ -125,8 +125,8 @@ func listOffset(t *task.Task, p *partitions.Hosted, q kmsg.ListOffsetsRequestTop
 		return noListedOffset(), code
 	}
 	if p.HasFollower(from) && kafka.Timestamp(q.Timestamp) == kafka.LatestTimestamp {
-		// A Kafka follower truncates to this after OFFSET_OUT_OF_RANGE, and the high watermark may be
-		// waiting for that follower.
+		// A Kafka follower truncates to this offset after OFFSET_OUT_OF_RANGE. Return the log end offset,
+		// because the high watermark may be held back by that follower.
 		return listedOffset{p.Log.LogEndOffset(), kafka.NoTimestamp, p.Epoch()}, kafka.None
 	}
 	if !p.IsSettled() && kafka.Timestamp(q.Timestamp) != kafka.EarliestTimestamp {

@@ -7,13 +7,13 @@ import (
 	"odradek/core/task"
 )
 
-// When responses already pin their share of a shard's open files, further records are copied into
-// the response; see log.Range.Lend. Such a response has a lower size limit, so that a paused client
-// holds little memory.
+// A response pins its segment files until it is sent. Once responses pin the allowed share of a
+// shard's open files, further records are copied into the response instead; see log.Range.Lend.
+// Such a response has a lower size limit, so that a paused client holds little memory.
 
 const (
-	// copiedBytesMax is that limit. It is divided among the shards, each of which gets at least
-	// copiedPerLegMin.
+	// copiedBytesMax limits the copied records of a response. It is divided among the shards, each of
+	// which gets at least copiedPerLegMin.
 	copiedBytesMax  = 1 << 20
 	copiedPerLegMin = 64 << 10
 )

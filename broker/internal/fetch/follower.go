@@ -58,7 +58,8 @@ func (f *fetch) shortenFollowerWait() {
 
 // divergesInGap handles a follower whose last epoch is older than any that the leader knows, when
 // the leader's log starts in a compaction gap. The epoch may have ended anywhere in the gap, so the
-// follower must discard its records there. An electable follower has the batch after the gap.
+// follower must discard its records there. A follower that can be elected is exempt, because it has
+// the batch after the gap.
 func (p *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 	start := p.Log.LogStartOffset()
 	if e.lastFetchedEpoch < 0 || limits.follower == kafka.NoBroker || e.offset <= start ||
@@ -75,8 +76,9 @@ func (p *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 }
 
 // awaitsLogStart reports whether a follower must retry after the log start offset is flushed. The
-// leader has no epochs below that offset, so it cannot check the follower's records there. It may
-// send the new log start offset, which deletes them, only after the flush.
+// leader has no epochs below that offset, so it cannot check the follower's earlier records. The
+// follower deletes those records when it receives the new log start offset, which the leader may
+// send only after the flush.
 func (p *partition) awaitsLogStart(e *fetchEntry) bool {
 	start := p.Log.LogStartOffset()
 	return e.offset == start && p.Log.FlushedStartOffset() < start &&

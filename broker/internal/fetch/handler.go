@@ -52,7 +52,7 @@ type Handler struct {
 	consumerSessions, followerSessions *fetchsession.Cache
 	sessionIDs                         env.Random
 	omissionsBeforeIdle                int
-	// copiedPerLeg, copyOrder and copiedBytes belong to copy.go.
+	// copiedPerLeg, copyOrder and copiedBytes are used in copy.go.
 	copiedPerLeg int64
 	copyOrder    env.Random
 	copiedBytes  int64

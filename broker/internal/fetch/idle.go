@@ -48,8 +48,8 @@ type fetchContext struct {
 	aclVersion int
 }
 
-// joinSession makes the fetch the latest of its session. An earlier one, which can only be on
-// another connection, completes because it no longer learns of changes.
+// joinSession makes the fetch the latest of its session. If an earlier fetch is still waiting on
+// another connection, that fetch is completed, because it would no longer be notified of changes.
 func (f *fetch) joinSession(joined *fetchsession.Session) {
 	if joined.State == nil {
 		joined.State = &sessionState{handler: f.handler, subscribers: make([]*subscriber, len(f.legs))}

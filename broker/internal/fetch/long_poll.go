@@ -8,9 +8,9 @@ import (
 )
 
 // emptyFetchDelay is added to the max_wait of a fetch without records. Apache Kafka's timers fire 1
-// to 3 ms late, and clients depend on that: node-rdkafka polls for as long as its fetches wait, and
-// disconnect() hangs if it is called after the fetch returns but before the poll does. The delay
-// adds no latency, because records wake a fetch immediately.
+// to 3 ms late, and clients depend on that delay. For example, node-rdkafka uses the same timeout
+// for polls and fetches, and its disconnect() hangs if called after the fetch returns but before
+// the poll does. The delay adds no latency, because records wake a fetch immediately.
 const emptyFetchDelay = 5 * time.Millisecond
 
 // wait parks the fetch until a partition advances or the deadline passes. A partition that has
@@ -123,7 +123,8 @@ type watchRequest struct {
 	origin int
 	fetch  uint64
 	ids    []kafka.TopicPartition
-	// seen holds the marks from the last read, which used limits.
+	// seen holds each partition's fetchLimits.mark at the last read. limits are the limits of that
+	// read.
 	seen   []kafka.Offset
 	limits fetchLimits
 }

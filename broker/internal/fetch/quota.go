@@ -10,8 +10,8 @@ import (
 // admit applies quotas to a parsed fetch. It returns false if it has already responded.
 //
 // A response is limited to one quota window, and the connection is then muted for the throttle
-// time. A new connection has not waited out the throttle time of earlier ones, so it gets no
-// records until that time has passed.
+// time. A new connection gets no records until the client's remaining throttle time has passed, so
+// reconnecting does not bypass the quota.
 func (f *fetch) admit() bool {
 	h, c := f.handler, f.ticket.Session
 	c.ExemptNode(&f.raw, f.request.ReplicaID >= 0)

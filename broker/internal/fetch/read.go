@@ -57,7 +57,7 @@ type fetchOutcome struct {
 	// redirected is set if the consumer should fetch from the preferred read replica.
 	redirected bool
 	preferred  kafka.BrokerID
-	// unread is set if the entry failed before reaching a partition.
+	// unread is set if the entry failed before its partition was read.
 	unread bool
 	// cold is set if the read needs a task, for disk I/O or verification.
 	cold bool

@@ -7,7 +7,7 @@ package fetch
 //	read        |  shard 0  |       shard 1           |     shard 0     |
 //	sent        |  shard 0  | fewer batches   |
 //
-// The shard of the first partition that does not fit rereads it and its later partitions, with the
+// When a partition does not fit, its shard rereads that partition and the rest of the leg, with the
 // remaining bytes as the limit. This repeats for the next partition that does not fit.
 
 // rereadsMax limits the rereads of a fetch. One per shard is nearly always enough, and trim handles

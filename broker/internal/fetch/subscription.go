@@ -14,10 +14,10 @@ type subscriber struct {
 	// These fields are immutable.
 	origin, owner int
 	limits        fetchLimits
-	// These belong to the origin. idle counts the subscriptions.
+	// Only the origin shard uses these fields. idle counts the subscriptions.
 	state *sessionState
 	idle  int
-	// lastFetch belongs to the owner. It is the time of a follower's last heartbeat.
+	// lastFetch is the time of a follower's last heartbeat. Only the owner shard uses it.
 	lastFetch kafka.Instant
 }
 
@@ -28,9 +28,10 @@ type subscription struct {
 	id                            kafka.TopicPartition
 	wanted                        fetchsession.Wanted
 	highWatermark, logStartOffset kafka.Offset
-	// member belongs to the origin, and is nil after the subscription has ended there.
+	// member is used only by the origin shard, and is nil after the subscription has ended there.
 	member *fetchsession.Partition
-	// These belong to the owner. While hosted is set, this is hosted.subscriptions[index].
+	// Only the owner shard uses these fields. Invariant: while hosted is set,
+	// hosted.subscriptions[index] is this subscription.
 	hosted *partition
 	index  int
 }
@@ -74,7 +75,7 @@ func (e subscribe) apply(h *Handler) {
 	if len(p.subscriptions) == 0 {
 		p.watch.Owner = p
 		p.WatchChange(&p.watch)
-		if !p.Leads() { // only a leader reports the events of its log
+		if !p.Leads() { // a follower does not report log changes to watchers
 			p.unwatchLog = p.Log.OnFlushed(func() { p.Moved(nil) })
 		}
 	}
@@ -121,8 +122,8 @@ func (p *partition) Moved(*replica.Watch) {
 	}
 }
 
-// removeSubscription ends a subscription. Until now, each fetch in a follower's session has
-// confirmed that the follower is caught up.
+// removeSubscription ends a subscription. For a follower, it records the last heartbeat as the
+// caught-up time, because the follower was caught up while the partition was idle.
 func (p *partition) removeSubscription(sub *subscription) {
 	p.CaughtUpAt(sub.subscriber.limits.follower, sub.subscriber.lastFetch)
 	last := len(p.subscriptions) - 1

@@ -25,7 +25,7 @@ const (
 // lastRead is the offset of a reader's last read, and the time after which a repeat is verified.
 type lastRead struct {
 	// reader is a follower, or NoBroker for all consumers. Consumers have two entries, distinguished
-	// by lags, so that those at the log end do not hide a lagging one.
+	// by lags, so that consumers at the log end do not overwrite the entry of a lagging consumer.
 	reader   kafka.BrokerID
 	lags     bool
 	offset   kafka.Offset

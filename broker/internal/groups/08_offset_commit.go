@@ -28,7 +28,7 @@ import (
 // never overlap.
 type commit struct {
 	// handler belongs to the connection's shard. The coordinator's shard owns the commit until it
-	// returns it.
+	// sends commitDone.
 	handler *Handler
 	ticket  session.Ticket
 	// correlationID is copied from the request header.
@@ -104,7 +104,7 @@ func (c *commit) Answered(response kmsg.Response) {
 }
 
 // Refused implements coordinators.Caller. If the commit is too large, only existing partitions get
-// that error; unknown ones keep their own.
+// that error. Unknown partitions are still reported as unknown.
 func (c *commit) Refused(code kafka.ErrorCode) {
 	if code == kafka.ErrMessageTooLarge {
 		existing := offset.NewCommit(groupTopics{c.owner.Image, c.owner.topicVersions}, &c.request)

@@ -6,9 +6,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// A client may commit to a partition that another shard has applied but the coordinator's shard has
-// not. Only such partitions are retried. The others are already written, and since then the member
-// may have been removed or another member may have committed later offsets.
+// A client may commit offsets for a new partition before the coordinator's shard has applied its
+// metadata. Only such partitions are retried. Repeating the other commits would be unsafe: the
+// member may have been removed since, or another member may have committed later offsets.
 
 // partitionKey identifies a partition by topic name or ID, depending on the request version. A
 // response has both only if the topic exists.

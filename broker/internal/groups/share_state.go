@@ -22,9 +22,9 @@ type Persister interface {
 	Summary(t *task.Task, keys []persister.Key) []persister.Summary
 }
 
-// shareOperation changes a group's share state. It runs on the group coordinator's shard, and
-// commits its intent there, calls the share coordinators and commits the result. A group has at
-// most one operation at a time.
+// shareOperation changes a group's share state. It runs on the group coordinator's shard in three
+// steps: it commits the intended change, calls the share coordinators, and commits the result. A
+// group has at most one operation at a time.
 type shareOperation struct {
 	*Handler
 	coordinator *coordinators.Coordinator
@@ -67,7 +67,8 @@ func (h *Handler) administerShareGroup(t *task.Task, id string,
 		})
 }
 
-// awaitShareOperations waits until a group has no operation, or no exclusive one.
+// awaitShareOperations waits until a group has no running operation. With onlyExclusive, it waits
+// only for an exclusive operation.
 func (h *Handler) awaitShareOperations(t *task.Task, c *coordinators.Coordinator, id string,
 	onlyExclusive bool) *share.Rejection {
 	deadline := t.Now().Plus(c.WriteTimeout)
@@ -122,8 +123,9 @@ func (o *shareOperation) deleteState(t *task.Task, ids []kafka.TopicPartition) *
 	return o.finish(t, "delete", ids, results, (*share.Group).StateDeleted)
 }
 
-// initializeMissing initializes the partitions that have no start offset. The others keep their
-// state, which comes from an attempt or an offset reset whose result was not recorded.
+// initializeMissing initializes the partitions that have no start offset. The other partitions keep
+// their state, which was written by an earlier initialization or offset reset whose result the
+// group did not record.
 func (o *shareOperation) initializeMissing(t *task.Task, work share.Work) *share.Rejection {
 	if len(work.Initialize) == 0 {
 		return nil
@@ -158,8 +160,8 @@ func (o *shareOperation) initialize(t *task.Task, starts []share.Start,
 	return o.persister.Initialize(t, all)
 }
 
-// finish reports the successful partitions to the group. If any has failed, it logs the first error
-// and returns a retriable one.
+// finish reports the successful partitions to the group. If any partition has failed, it logs the
+// first error and returns a retriable error.
 func (o *shareOperation) finish(t *task.Task, action string, ids []kafka.TopicPartition,
 	results []persister.Result, report func(*share.Group, *share.Call, []kafka.TopicPartition),
 ) *share.Rejection {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// creationsMax bounds a shard's topics that are being created or have failed recently, and
-	// creationTopicsMax the topics of one request. Later heartbeats create the rest.
+	// creationsMax limits the topics that a shard is creating or has recently failed to create.
+	// creationTopicsMax limits the topics of one request. Later heartbeats create the rest.
 	creationsMax      = 10_000
 	creationTopicsMax = 1000
 	// creationPartitionsMax is the controller's limit for one request.
@@ -28,7 +28,8 @@ const (
 )
 
 // createStreamsTopics starts to create a group's internal topics with the member's permissions, and
-// adds recent failures to the response. It creates none unless the member may create all.
+// adds recent failures to the response. It creates no topics unless the member is authorized to
+// create all of them.
 func (h *Handler) createStreamsTopics(q *session.Request, response *streams.MissingTopics) {
 	if denied := q.UncreatableTopics(response.Topics); len(denied) > 0 {
 		response.Explain("Unauthorized to CREATE on topics " + strings.Join(denied, ", ") + ".")

@@ -1,7 +1,7 @@
-// Package lineage identifies the history of a metadata log, which differs between two quorums that
-// share a cluster ID.
+// Package lineage identifies the history of a metadata log, so that two quorums with the same
+// cluster ID can be told apart.
 //
-// The identity is derived from committed records alone. Nothing is added to the log, so directories
-// and peers of Apache Kafka and of earlier releases have one too. Package quorum compares it with
-// the peers'. See docs/membership.md.
+// A Lineage is derived from committed records alone. Nothing is added to the log, so it can also be
+// computed for a log written by Apache Kafka or by any Odradek release. Package quorum compares a
+// node's Lineage with those of its peers. See docs/membership.md.
 package lineage

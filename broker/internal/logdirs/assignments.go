@@ -18,7 +18,8 @@ import (
 const (
 	// assignmentsMax limits the partitions in one AssignReplicasToDirs request.
 	assignmentsMax = 2000
-	// The delay before a request batches assignments. It doubles after each failure.
+	// These bound the delay before each request, during which assignments accumulate. The delay
+	// doubles after each failure.
 	reportBackoffMin, reportBackoffMax = 20 * time.Millisecond, time.Second
 )
 

@@ -33,14 +33,14 @@ type Manager struct {
 	// conditions collects the node's faults from all shards.
 	conditions func(*task.Task) dirstate.Conditions
 
-	// moves has at most one entry for each partition. A task runs them while moving is set.
+	// moves has at most one entry for each partition. moving is set while moveLoop runs.
 	moves    opaque.Map[kafka.TopicPartition, *move]
 	moving   bool
 	throttle throttle
 	// preferred has the requested directories of replicas that do not exist yet.
 	preferred map[namedPartition]*storage.Dir
-	// unreported are the replicas whose directory in the metadata may be outdated. A task reports
-	// them while reporting is set.
+	// unreported holds the replicas whose directory in the metadata may be outdated. reporting is set
+	// while reportLoop runs.
 	unreported opaque.Map[kafka.TopicPartition, struct{}]
 	reporting  bool
 }

@@ -36,9 +36,9 @@ type move struct {
 	running bool
 }
 
-// requestMove starts moving a replica to target and cancels any other move of it. If the replica is
-// already in target, it only cancels. The caller has called BeginChange, so only a detached switch
-// can be running.
+// requestMove starts moving a replica to target and cancels any other move of that replica. If the
+// replica is already in target, it only cancels. The caller has called BeginChange, so a directory
+// switch can be running only if it was detached because a directory is unresponsive.
 func (m *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
 	if old, found := m.moves.Get(h.Partition); found {
 		if old.hosted == h && old.target == target {
@@ -85,8 +85,8 @@ func (m *Manager) run(t *task.Task, mv *move) {
 	mv.running = true
 	attrs := h.LogAttrs("from", source.Path, "to", mv.target.Path)
 	err := m.copyAndSwitch(t, mv)
-	// A failed source directory may come back with the old log, which must not be elected after
-	// further appends. Wait until the metadata has the new directory.
+	// A failed source directory may come back after a restart with an outdated log, which must not
+	// become the leader's. Wait until the metadata has the new directory.
 	for err == nil && source.Failed() != nil && m.unreported.Has(h.Partition) && !m.Stopping {
 		t.Sleep(reportBackoffMin)
 	}

@@ -8,7 +8,7 @@ import (
 	"odradek/core/task"
 )
 
-// Resume restarts the moves that the previous process, ours or Apache Kafka's, did not complete.
+// Resume restarts the moves that the previous Odradek or Apache Kafka process did not complete.
 // Their incomplete copies are discarded. It is called when the shard starts serving.
 func (m *Manager) Resume() {
 	for _, d := range m.store.Dirs {

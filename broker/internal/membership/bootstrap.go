@@ -17,8 +17,9 @@ import (
 	"odradek/core/wire"
 )
 
-// The first node of a cluster has no setting that names the others. On a new disk it can only learn
-// of them from the requests that they keep sending to its controller listener.
+// The first node of a cluster is not configured with the addresses of the other nodes. After its
+// disk is replaced, it can discover them only from the requests that they keep sending to its
+// controller listener.
 
 // chooseCluster returns the cluster ID and membership of a new log directory. An empty ID means
 // that the caller generates a random one.

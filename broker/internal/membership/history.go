@@ -17,7 +17,8 @@ import (
 )
 
 // quorumHistory describes a directory's quorum, as derived from the metadata log and quorum-state.
-// Directories written by Apache Kafka or earlier releases have no other record of it.
+// These are the only sources if meta.properties has no membership keys, as in a directory written
+// by Apache Kafka.
 type quorumHistory struct {
 	self kafka.BrokerID
 	// voters is the latest voter set, and dynamic whether the log contains it.
@@ -31,8 +32,8 @@ type quorumHistory struct {
 	epoch    kafka.LeaderEpoch
 	// ranStandalone is set if a standalone node wrote the latest epoch, outside any quorum.
 	ranStandalone bool
-	// empty is set if the log has no records, and fromKafka if only Apache Kafka has run it in a
-	// quorum.
+	// empty is set if the log has no records. fromKafka is set if only Apache Kafka has used the log
+	// in a quorum.
 	empty, fromKafka bool
 }
 

@@ -36,7 +36,7 @@ func (m *Member) reasonNotToFork(t *task.Task, voters []record.VoterNode) string
 	switch {
 	case state.forkCause == forkRequested &&
 		!slices.ContainsFunc(m.lost, func(id kafka.BrokerID) bool { return !state.hasLost(id) }):
-		// Replacements may have these IDs by now, and merely be down.
+		// Replacement nodes may be using these IDs by now, and be only temporarily down.
 		return "it has already been applied; start once without it"
 	case len(left) == len(voters):
 		return "it names no voter"

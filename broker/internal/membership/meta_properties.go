@@ -26,8 +26,8 @@ const metaPropertiesBytesMax = 64 << 10
 // dataOnlyProperty marks a directory that was formatted while another one held the metadata log.
 const dataOnlyProperty = membershipPrefix + "data.only"
 
-// checksumProperty is a key, not a comment, so that earlier releases drop it when they rewrite the
-// file.
+// checksumProperty is a key, not a comment, so that Odradek 0.3 drops the checksum when it rewrites
+// the file.
 const checksumProperty = membershipPrefix + "checksum"
 
 // MetaProperties identify a log directory. Source: Kafka, MetaProperties v1.
@@ -41,7 +41,8 @@ type MetaProperties struct {
 	text   string
 }
 
-// formattedByKafka reports whether kafka-storage has written the file: it adds a date comment.
+// formattedByKafka reports whether the file was written by kafka-storage, which adds a date
+// comment.
 func (p *MetaProperties) formattedByKafka() bool {
 	return !strings.HasPrefix(p.text, "#\ncluster.id=")
 }
@@ -111,7 +112,8 @@ func (m *Member) metaFile(d *storage.Dir) *nodefile.File {
 	return m.metaFiles[d.Disk]
 }
 
-// sealProperties puts a new checksum before directory.id, where no valid truncation can remove it.
+// sealProperties adds a new checksum before directory.id. A truncation that removes the checksum
+// also removes that required key, and is therefore detected.
 func sealProperties(text string) []byte {
 	sealed, sum := "", checksumProperty+"="+textsum.Placeholder+"\n"
 	for line := range strings.Lines(text) {

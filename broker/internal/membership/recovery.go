@@ -17,7 +17,7 @@ func (m *Member) HasBeenMember() bool { return m.identity.member.origin != "" }
 
 // RecoverySources returns the voters from which a node can fetch its corrupt metadata log again, or
 // nil if the settings list them. salvaged is the last voter set that is still readable, and may be
-// outdated. If there is no such voter, the error is the remedy.
+// outdated. If no voter can supply the log, the error describes the remedy.
 func (m *Member) RecoverySources(t *task.Task, salvaged []record.VoterNode) ([]record.VoterNode,
 	error) {
 	state, c, self := m.identity.member, m.Node.Cluster, m.Node.NodeID

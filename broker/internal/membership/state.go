@@ -21,7 +21,8 @@ type membership struct {
 	peers []kafka.BrokerID
 	// rejoin is the address of the leader that found this node on a new disk.
 	rejoin string
-	// lost are the voters that this directory has forked from, at forkEpoch and for forkCause.
+	// lost lists the voters that were dropped when the quorum forked. forkEpoch and forkCause are the
+	// epoch and cause of that fork.
 	lost      []record.Voter
 	forkEpoch kafka.LeaderEpoch
 	forkCause string

@@ -17,9 +17,10 @@ import (
 	"odradek/core/task"
 )
 
-// A cluster that was formatted by kafka-storage or started with --cluster-id does not have the ID
-// that its static voter list implies. An empty node therefore polls the other voters. It assumes a
-// new cluster only if a majority of them is empty and none is known to have another ID.
+// An empty node normally derives the cluster ID from the static voter list. A cluster that was
+// formatted by kafka-storage or started with --cluster-id has a different ID, so the node first
+// polls the other voters. It assumes a new cluster only if a majority of the voters is empty and
+// none is known to have another ID.
 
 // surveyBackoff is the delay between two requests to a voter.
 const surveyBackoff = 25 * time.Millisecond
@@ -28,7 +29,7 @@ var errOtherVoters = errors.New("its cluster has a different voter set; correct 
 	config.QuorumVoters + ", or use --join for a dynamic quorum")
 
 // survey is the state of surveyVoters. As an env.Door, it recognizes the requests of other empty
-// voters by their client ID, which precedes authentication.
+// voters by their client ID, which is sent before authentication.
 type survey struct {
 	dial.SilentDoor
 	derived, found string
@@ -75,7 +76,8 @@ func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
 			m.World.Log.Warn("the log directory is empty and the cluster ID is unknown", "error",
 				m.discoveryErr, "remedy", "start the other voters, or set --cluster-id")
 		}
-		_ = s.changed.Wait(t, t.Now().Plus(discoveryBackoff), "the cluster ID") // polls Stopping
+		// times out to check Stopping
+		_ = s.changed.Wait(t, t.Now().Plus(discoveryBackoff), "the cluster ID")
 	}
 	return "", errors.New("the node was stopped before it found its cluster")
 }

@@ -60,8 +60,9 @@ func (m *Member) errDisplaced() error {
 		m.Node.NodeID)
 }
 
-// Watch starts the background membership checks. A previously displaced node waits for the other
-// cluster's requests, so that a restart loop acknowledges no writes.
+// Watch starts the background membership checks. If the node was displaced before (see
+// isDisplaced), Watch first waits for the other cluster's requests, so that the node acknowledges
+// no writes while it restarts repeatedly.
 func (m *Member) Watch(t *task.Task, cluster Cluster) {
 	m.cluster = cluster
 	m.World.Loop.Spawn("watch the membership", m.watchMembership)

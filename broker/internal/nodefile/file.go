@@ -48,8 +48,8 @@ func New(disk env.Disk, name, suffix string) *File {
 	return &File{disk: disk, name: name, temporary: name + suffix}
 }
 
-// Expect records the contents found at startup and the expected contents. Scrub replaces the former
-// with the latter, and reports corruption only if a bit had flipped.
+// Expect records the contents found at startup and the expected contents. If they differ, Scrub
+// rewrites the file, but reports corruption only if found had a flipped bit.
 func (f *File) Expect(found, contents []byte) {
 	f.contents, f.outdated = contents, found
 	if _, status := textsum.Verify(found); status == textsum.Corrected {
@@ -114,7 +114,7 @@ func (f *File) syncDir(t *task.Task) error {
 
 func (f *File) lock(t *task.Task) (unlock func()) {
 	for f.busy {
-		_ = f.idle.Wait(t, kafka.Never, "a node file") // it has no deadline
+		_ = f.idle.Wait(t, kafka.Never, "a node file") // cannot fail without a deadline
 	}
 	f.busy = true
 	return func() {

@@ -10,8 +10,8 @@ import (
 )
 
 // Metadata is applied without waiting for an unresponsive directory. Opening, removing or changing
-// the role of a partition in such a directory is deferred, and the partition then catches up with
-// the latest image.
+// the role of a partition in such a directory is detached: it continues in the background, and the
+// partition then catches up with the latest image.
 
 // reopenInterval is the interval between checks for a directory that accepts new logs.
 const reopenInterval = 250 * time.Millisecond
@@ -35,7 +35,7 @@ func (h *Hosted) IsBusy() bool { return h.Truncating || h.switchesTo != nil }
 // awaitIdle waits until IsBusy is false.
 func (h *Hosted) awaitIdle(t *task.Task) {
 	for h.IsBusy() {
-		_ = h.truncated.Wait(t, kafka.Never, "a truncation") // it has no deadline
+		_ = h.truncated.Wait(t, kafka.Never, "a truncation") // cannot fail without a deadline
 	}
 }
 
@@ -127,8 +127,8 @@ func (tbl *Table) reopenLater() {
 	})
 }
 
-// Switch runs the switch of a replica to another directory. If a directory is unresponsive, it
-// returns early, and work continues after the caller's EndChange.
+// Switch calls work, which switches a replica to another directory. If a directory is unresponsive,
+// Switch returns early and work continues after the caller's EndChange.
 func (h *Hosted) Switch(t *task.Task, target *storage.Dir, work func(t *task.Task)) {
 	h.switchesTo = target
 	h.table.store.Change(t, storage.Step{Name: "switch directories", Dirs: h.dirs(),

@@ -20,16 +20,17 @@ import (
 )
 
 // A restarted leader cannot compute its high watermark until every ISR and ELR member has fetched,
-// so a broker of a cluster checkpoints it. One file covers all shards: big-endian watermarkEntry
-// values, then their CRC-32. It is only a lower bound, and may be stale or missing.
+// so a broker of a cluster checkpoints the high watermarks. The main file covers all shards. It
+// holds big-endian watermarkEntry values followed by their CRC-32. A checkpoint is only a lower
+// bound, and may be stale or missing.
 //
-// While few of many partitions change, only their entries are written, to a second file of the same
-// format that overrides the first.
+// If only a few partitions have changed, their entries are written to the recent file instead. It
+// has the same format and overrides the main file.
 const (
 	recentFileName     = watermarksFileName + "-recent"
 	watermarksFileName = "odradek.high-watermarks"
 	watermarksInterval = 5 * time.Second
-	// The second file is used while the first has at least recentDivisor times as many entries.
+	// The recent file is used while the main file has at least recentDivisor times as many entries.
 	recentDivisor = 4
 )
 
@@ -42,11 +43,10 @@ type watermarkEntry struct {
 type watermarks struct {
 	// loaded is the checkpoint at startup. All shards share it, read-only.
 	loaded map[kafka.TopicPartition]replica.Checkpoint
-	// The remaining fields are used only on shard 0. stored is the number of entries in the first
-	// file, or 0 if the next checkpoint must replace it.
+	// The remaining fields are used only on shard 0. stored is the number of entries in the main file,
+	// or 0 if the next checkpoint must replace it.
 	stored int
-	// recent holds the changes since the first file was written. dirty is set while some are
-	// unwritten.
+	// recent holds the changes since the main file was written. dirty is set while some are unwritten.
 	recent opaque.Map[kafka.TopicPartition, replica.Checkpoint]
 	dirty  bool
 	// writing locks the files.
@@ -121,7 +121,8 @@ func (tbl *Table) scrubWatermarks(t *task.Task) (corrupt bool, _ error) {
 
 func (w *watermarks) awaitIdle(t *task.Task) {
 	for w.writing {
-		_ = w.written.Wait(t, kafka.Never, "the high watermark checkpoint") // it has no deadline
+		// cannot fail without a deadline
+		_ = w.written.Wait(t, kafka.Never, "the high watermark checkpoint")
 	}
 }
 
@@ -156,7 +157,7 @@ func (tbl *Table) StoreWatermarks(t *task.Task) error {
 
 func (tbl *Table) writeWatermarks(t *task.Task) error {
 	w := &tbl.watermarks
-	if tbl.Stopping { // an older version reads only the first file
+	if tbl.Stopping { // a clean shutdown leaves only the main file
 		return tbl.writeAllWatermarks(t)
 	}
 	changed := tbl.collectWatermarks(t, (*Table).changedWatermarks)
@@ -183,8 +184,8 @@ func (tbl *Table) writeWatermarks(t *task.Task) error {
 	return nil
 }
 
-// writeAllWatermarks replaces the first file and then removes the second. A crash in between leaves
-// each partition with its previous checkpoint or the new one.
+// writeAllWatermarks replaces the main file and then removes the recent file. A crash in between
+// leaves each partition with its previous checkpoint or the new one.
 func (tbl *Table) writeAllWatermarks(t *task.Task) error {
 	w, disk := &tbl.watermarks, tbl.World.Disk
 	w.stored = 0

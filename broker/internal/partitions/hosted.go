@@ -17,8 +17,8 @@ type Hosted struct {
 	Dir *storage.Dir
 	// Rules validate produced batches. The time and request version are set for each batch.
 	Rules batch.Rules
-	// minISR is min.insync.replicas, and ReplicaCount the replication factor. acks=all requires an ISR
-	// of at least the smaller one.
+	// minISR is min.insync.replicas, and ReplicaCount is the replication factor. acks=all requires an
+	// ISR of at least min(minISR, ReplicaCount).
 	minISR, ReplicaCount int
 	// Throttled lists the replicas that replication throttles apply to.
 	Throttled config.Throttled

@@ -42,8 +42,9 @@ func (tbl *Table) retain(t *task.Task, hosted *Hosted) error {
 }
 
 // retentionLimit returns the offset below which retention may delete. A follower takes its log
-// start from the leader. Its own retention only deletes an active segment below that offset and
-// expires producers. Otherwise compaction would keep their last batches and markers forever.
+// start offset from the leader, so its own retention only deletes an active segment below that
+// offset and expires producers. Without that expiry, compaction would keep each producer's last
+// batch and marker forever.
 func (h *Hosted) retentionLimit() kafka.Offset {
 	if h.Leads() {
 		return h.HighWatermark()

@@ -171,8 +171,8 @@ func (tbl *Table) Owns(id kafka.TopicPartition) bool {
 }
 
 // MetadataMayLag reports whether an error may be caused by metadata that this node has not applied
-// yet. Either this shard does not know the partition, or it knows that the node leads it and the
-// owning shard does not.
+// yet. Either this shard does not know the partition, or its image names this node as the leader
+// but the owning shard has not applied that change.
 func (tbl *Table) MetadataMayLag(id kafka.TopicPartition, code kafka.ErrorCode) bool {
 	switch {
 	case tbl.Node.Cluster == nil: // a standalone node applies changes before it responds

@@ -16,7 +16,7 @@ import (
 
 // sweep is a periodic job that visits only the partitions that are due. Any change to a partition
 // makes it due for every sweep. After a visit, the sweep sets the wall time at which the unchanged
-// partition next needs one.
+// partition is due again.
 type sweep int
 
 const (
@@ -26,7 +26,8 @@ const (
 	sweepCount
 )
 
-// visit is a key in the schedule of a sweep, which has at most one for each hosted partition.
+// visit is an entry in the schedule of a sweep. A schedule has at most one entry for each hosted
+// partition.
 type visit struct {
 	at     kafka.Timestamp
 	hosted *Hosted

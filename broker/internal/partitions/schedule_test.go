@@ -19,8 +19,8 @@ func (silentObserver) BecameLeader(*Hosted)      {}
 func (silentObserver) LostLeadership(*Hosted)    {}
 func (silentObserver) AssignmentChanged(*Hosted) {}
 
-// ledPartitions returns a table that leads 20 partitions with one record each. Every limit has its
-// lowest value.
+// ledPartitions returns a table that leads 20 partitions with one record each. Every World.Limit is
+// set to its lowest value.
 func ledPartitions(t *testing.T) (*shardtest.Shard, *Table) {
 	node := shardtest.New(t)
 	tbl := New(node.Context, node.OpenStore(), silentObserver{})
@@ -91,7 +91,7 @@ func TestOnlyChangedPartitionsAreAssignedRoles(t *testing.T) {
 	}
 }
 
-func TestFewChangedWatermarksGoToTheSecondFile(t *testing.T) {
+func TestFewChangedWatermarksGoToTheRecentFile(t *testing.T) {
 	node, tbl := ledPartitions(t)
 	tbl.World.Lower, tbl.Node.Cluster = nil, &config.Cluster{}
 	tbl.Node.Cluster.Roles.Broker = true

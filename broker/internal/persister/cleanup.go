@@ -12,11 +12,12 @@ import (
 	"odradek/core/task"
 )
 
-// The state topic has no retention and no compaction. Its leader prunes it:
+// The state topic has no retention and no compaction, so its leader prunes it. The leader appends a
+// snapshot of every live key, waits until the snapshots are committed, and advances the log start
+// offset to the first of them:
 //
 //	| snapshots, updates, tombstones | a snapshot of every live key, and new updates |
-//	                                 ^ the new log start offset ...                  ^ once this
-//	                                                                                   is committed
+//	                                 ^ the new log start offset
 
 const (
 	// redundantRecordsMax is the number of redundant records that triggers pruning before the interval
@@ -31,7 +32,7 @@ const (
 )
 
 // cleaner is the task that removes the state of deleted topics and prunes the logs of a shard's
-// share coordinators. The next pass retries whatever fails.
+// share coordinators. Failures are retried in the next pass.
 type cleaner struct {
 	*Client
 	redundantMax int
@@ -111,7 +112,8 @@ func (c *cleaner) clean(t *task.Task, coord *coordinators.Coordinator, periodic 
 	return nil
 }
 
-// prune writes a snapshot of every key, and deletes the log before them once they are committed.
+// prune writes a snapshot of every key. Once the snapshots are committed, it deletes the earlier
+// records.
 func (c *cleaner) prune(t *task.Task, coord *coordinators.Coordinator,
 	machine *sharestate.Coordinator, hosted *partitions.Hosted) error {
 	start, scan := hosted.Log.LogEndOffset(), machine.BeginScan()

@@ -98,7 +98,7 @@ const updatesPerSnapshotMax = 500
 
 // leadsInImage reports whether the shard's image has the coordinator's leader epoch. The
 // coordinator creates state only in that case. Every later leader therefore has newer metadata than
-// the one that created the state, and can treat an unknown topic as deleted.
+// the leader that created the state, and can treat an unknown topic as deleted.
 func (c *Client) leadsInImage(coord *coordinators.Coordinator) bool {
 	hosted := c.hostedOf(coord)
 	return hosted != nil && hosted.Metadata() != nil && hosted.Metadata().LeaderEpoch == hosted.Epoch()

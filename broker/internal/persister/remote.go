@@ -83,7 +83,8 @@ func outcomesOf(response kmsg.Response) outcomes {
 	return summaryOutcomes(response.(*kmsg.ReadShareGroupStateSummaryResponse))
 }
 
-// serve runs the operations of another broker's request once, on this broker's coordinators.
+// serve runs the operations of another broker's request on this broker's coordinators, without
+// retries.
 func (c *Client) serve(t *task.Task, ops []operation) []outcome {
 	seen := map[kafka.TopicPartition]bool{}
 	return runAll(t, len(ops), t.Now().Plus(c.timeout()), func(t *task.Task, i int) outcome {

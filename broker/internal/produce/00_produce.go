@@ -83,7 +83,7 @@ type produceEntry struct {
 	// unverified is set if the append must wait for a transaction verification, and verified after
 	// that has succeeded.
 	unverified, verified bool
-	// verifiedIn is the partition's LeadershipsLost at that time.
+	// verifiedIn is the partition's LeadershipsLost at the time of the verification.
 	verifiedIn int
 }
 
@@ -100,8 +100,8 @@ type produceLeg struct {
 	index       int
 	deadline    kafka.Instant
 	timeoutSent bool
-	// returned is set, only by the connection's shard, when the leg is done. late holds its outcomes
-	// as of the timeout.
+	// returned is set when the leg is done. Only the connection's shard sets it. late holds the leg's
+	// outcomes as of the timeout.
 	returned bool
 	late     []lateOutcome
 }

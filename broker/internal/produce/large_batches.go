@@ -18,9 +18,9 @@ import (
 // A shard validates one large batch at a time, so it needs at most one extra thread and one extra
 // set of codec buffers.
 
-// deferredBytesMax limits the size of Handler.deferred. The in-flight limit of a connection does
-// not, because timed-out requests stay queued. The value exceeds what a partition receives during
-// one validation.
+// deferredBytesMax limits the size of Handler.deferred. The in-flight limit of a connection is not
+// enough, because timed-out requests stay queued. The value exceeds the bytes that a partition
+// receives during one validation.
 const deferredBytesMax = 64 << 20
 
 // deferredEntry is an element of Handler.deferred.

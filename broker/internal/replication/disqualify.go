@@ -13,8 +13,9 @@ import (
 )
 
 // An eligible replica whose log is corrupt or missing must not be elected, and cannot re-replicate
-// while it is eligible. Its shard reports it to the controller until the metadata shows the
-// removal. A starting node does this before it requests unfencing.
+// while it is eligible. Its shard therefore disqualifies it: the shard reports the replica to the
+// controller until the metadata shows that it is no longer eligible. A starting node does this
+// before it requests unfencing.
 
 // DisqualifyCorrupt starts reporting a topic's corrupt replicas on this shard. The shard's image
 // must already include the topic.

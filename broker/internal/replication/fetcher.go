@@ -90,9 +90,10 @@ func (f *fetcher) deadline() kafka.Instant {
 	return m.World.Loop.Now().Plus(kafka.Milliseconds(m.Node.Cluster.FetchWaitMs) + fetchTimeout)
 }
 
-// awaitDurable waits until the changed partitions are durable, because the next request's fetch
-// offsets claim that they are. Unflushed records can remain from a term as leader or a partly
-// applied response. A DeleteRecords request at the leader waits for the log start offset.
+// awaitDurable waits until the changed partitions are durable, because the leader takes the next
+// request's fetch offsets as flushed. Unflushed records can remain from an earlier leadership or a
+// partly applied response. The log start offset must be durable too, because a DeleteRecords
+// request at the leader waits for it.
 func (f *fetcher) awaitDurable(t *task.Task) {
 	for _, e := range f.session.changed {
 		if h := f.partition(e.id); h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset() {

@@ -16,14 +16,14 @@ import (
 // leaves the transaction open. Two rules prevent this:
 //  1. No tombstone or marker expires while an assigned replica lags
 //     (replica.Replica.HoldsTombstones). So after a follower's first fetch in a leader epoch, that
-//     leader retains all that the follower needs.
+//     leader retains every tombstone and marker that the follower needs.
 //  2. Before a follower skips compacted offsets for the first time in a leader epoch, it verifies
 //     that nothing has already expired at or above its log end offset. Otherwise it re-replicates
 //     the log.
 //
 // The second rule covers the cases that the first misses: an old disk, a replica that was
 // unassigned for a while, a leader change during catch-up, and a cleaner with stale metadata. Only
-// committed records are compacted, so the rule never discards a log that has all of them.
+// committed records are compacted, so the rule never discards a log that has all committed records.
 
 // ExpiredEndTag is a private tagged field of a partition in OffsetForLeaderEpoch. It is empty in
 // the request. In the response it is the leader's log.Log.ExpiredEndOffset, an int64.
@@ -82,8 +82,9 @@ func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	return end, true
 }
 
-// replicateAgain discards the log once that is safe. It restarts at offset 0 and not at the
-// leader's log start, where it would keep the transactions that were open there.
+// replicateAgain discards the log once that is safe. The log restarts at offset 0, because a
+// restart at the leader's log start offset would keep the state of the transactions that were open
+// there.
 func (f *fetched) replicateAgain(t *task.Task, reason string) error {
 	h := f.hosted
 	if err := f.mayDiscard(0); err != nil {

@@ -12,8 +12,8 @@ import (
 )
 
 // discard is a follower's pending decision to discard its records from an offset onwards. Fetching
-// pauses until a task has made that safe (replacement.go). The next response then triggers the
-// discard again.
+// pauses until a task has verified the leader's log (replacement.go). The next fetch response
+// requires the same discard, which then proceeds.
 type discard struct {
 	replacement
 	// The discard is valid only while the replica has this leader epoch and log end offset.
@@ -53,8 +53,9 @@ func (f *fetched) mayTruncate(to kafka.Offset) error {
 }
 
 // committedEnd returns the end of the records that may be committed, before a truncation to an
-// offset. The checkpointed high watermark may be missing, and does not cover a disk that was
-// temporarily absent. After a fork of the quorum, the leader may lack committed records beyond it.
+// offset. This is normally the high watermark. Until the log has matched a leader's, it is the log
+// end offset in three cases: the high watermark checkpoint is missing, the disk was temporarily
+// absent, or the quorum has forked.
 func (p *partition) committedEnd(to kafka.Offset) kafka.Offset {
 	start := p.Log.LogStartOffset()
 	forked := p.Epoch()-p.Log.LastLeaderEpoch() >= quorum.GenerationGap

@@ -106,7 +106,7 @@ func (f *fetcher) plan(id kafka.TopicPartition, bytesMax int) fetchPlan {
 	case h.mustDelayFetch():
 		return fetchPlan{revisit: true}
 	case h.isFollowerThrottled() || h.isThrottledByLeader() || h.savesSpace():
-		bytesMax = f.sizer.partition.bytes // a throttle can be overdrawn by one response
+		bytesMax = f.sizer.partition.bytes // keep responses small, since one can overdraw a throttle
 	}
 	return fetchPlan{fetch: true, state: h.fetchState(bytesMax),
 		revisit: h.isFollowerThrottled() || h.savesSpace() || h.awaitsCommit()}

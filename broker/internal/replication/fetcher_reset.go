@@ -45,7 +45,7 @@ func (p *partition) startAt(t *task.Task, start, from kafka.Offset) error {
 	} else if err != nil {
 		return err
 	}
-	p.leaderStart = from // only after the reset: a fetch offset claims all earlier records
+	p.leaderStart = from // only after the reset: a fetch acknowledges all earlier records
 	return nil
 }
 
@@ -75,7 +75,7 @@ func (f *fetched) leaderStart(t *task.Task) (start, base kafka.Offset, ok bool) 
 }
 
 // baseAt returns the base offset of the leader's batch that contains offset. It fetches as a
-// consumer, because a follower fetch would claim all earlier records.
+// consumer, because a follower fetch would acknowledge all earlier records.
 func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool) {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.SessionEpoch, q.MaxBytes = fetchVersion, -1, 1
@@ -94,7 +94,8 @@ func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool)
 		return 0, false
 	}
 	if code := kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode); code != kafka.None {
-		return offset, code == kafka.ErrTopicAuthorizationFailed // a Kafka broker needs no READ
+		// a Kafka leader may deny READ to brokers
+		return offset, code == kafka.ErrTopicAuthorizationFailed
 	}
 	b, _, err := batch.Next(result.Topics[0].Partitions[0].RecordBatches)
 	if err != nil {

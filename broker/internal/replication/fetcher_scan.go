@@ -34,7 +34,7 @@ func (s *responseScanner) next(body []byte) bool {
 			return false
 		}
 	} else {
-		c.Tags() // of the previous partition
+		c.Tags() // the tagged fields of the previous partition
 	}
 	for inTopic := n.found > 0; n.partitionsLeft == 0; inTopic = true {
 		if inTopic {

@@ -11,14 +11,15 @@ import (
 )
 
 // A fetcher has one request in flight, so its link is idle for one round trip per response. It
-// therefore requests a window of several times the bandwidth-delay product. On a local network that
-// is below the default sizes, which then apply: a larger response would only delay other
-// partitions.
+// therefore requests a window of several times the bandwidth-delay product. On a local network the
+// window is below the default fetch sizes, so the defaults apply: a larger response would only
+// delay other partitions.
 //
-// A long poll hides the network delay, so the request after a large response is a probe, which the
-// leader may hold for only a fraction of the delay. A probe also raises MinBytes so that the leader
-// waits that long. The fetch acknowledges records, and producers respond with a burst. If the
-// response had only the burst's first batch, the rest would wait for another round trip.
+// The network delay cannot be measured with a long poll. The request after a large response is
+// therefore a probe, whose maximum wait is only a fraction of the delay. A probe also raises
+// MinBytes so that the leader uses the whole wait. The reason is that the fetch acknowledges
+// records, and producers respond with a burst. If the response had only the burst's first batch,
+// the rest would wait for another round trip.
 const (
 	// windowRoundTrips is how many round trips receiving and flushing a window should take, up to
 	// windowTimeMax. With 6, the link is busy about 85% of the time.
@@ -57,8 +58,7 @@ type fetchSizer struct {
 	delays [delaySamples]time.Duration
 	// probing is set if the current or next request is a probe.
 	probing bool
-	// skipped counts down the probes to skip. backoff is its value after the next probe that returns
-	// little data.
+	// skipped counts down the probes to skip. It is set to backoff when a probe returns little data.
 	skipped, backoff int
 	sentAt           kafka.Instant
 }

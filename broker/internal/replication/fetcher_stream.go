@@ -62,8 +62,9 @@ func (f *fetcher) receive(body []byte) {
 	r, world := &f.stream, f.manager.World
 	r.firstByte = min(r.firstByte, world.Loop.Now())
 	step := world.Limit("bytes of a streamed append", 1, streamStepBytes)
-	// Where the network is faster than the disk, one flush per response is fastest. The simulator's
-	// smaller steps shorten the interval too.
+	// Take at most one step per flushTime: if the network is faster than the disk, one flush per
+	// response is fastest. When the simulator lowers the step size, the interval shrinks in
+	// proportion.
 	interval := r.flushTime / time.Duration(streamStepBytes/step)
 	if len(body)-r.handled < step || world.Loop.Now().Since(max(r.firstByte, r.handledAt)) < interval {
 		return

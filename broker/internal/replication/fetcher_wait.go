@@ -2,10 +2,11 @@ package replication
 
 import "odradek/core/kafka"
 
-// commitPollMs is the first wait of a follower that expects its high watermark to advance.
+// commitPollMs is the initial maximum wait of a fetch while the follower expects its high watermark
+// to advance.
 const commitPollMs = 5
 
-// commitPoll is the backoff of that wait.
+// commitPoll is the backoff state of those fetches.
 type commitPoll struct {
 	// ends is the sum of the uncommitted log end offsets at the last fetch. A change resets the
 	// backoff.
@@ -14,8 +15,9 @@ type commitPoll struct {
 }
 
 // maxWaitMs returns how long the leader may hold the next fetch. A leader completes a fetch for new
-// records but not for a new high watermark. So where consumers read from followers, a follower with
-// uncommitted records polls; otherwise they see the last record replica.fetch.wait.max.ms late.
+// records but not for a new high watermark. If consumers read from followers, a follower with
+// uncommitted records therefore polls with a short wait. Otherwise consumers would see the last
+// record replica.fetch.wait.max.ms late.
 func (f *fetcher) maxWaitMs() int64 {
 	cluster := f.manager.Node.Cluster
 	if !cluster.NearbyReads {

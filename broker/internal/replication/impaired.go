@@ -9,9 +9,10 @@ import (
 
 // The controller keeps a follower in a full or stalled directory out of the ISR.
 
-// impairedFetchInterval is the fetch interval of such a follower. It still needs the leader's log
-// start offset, so that DeleteRecords frees its disk space. Each fetch at the log end offset makes
-// the leader propose it for the ISR.
+// impairedFetchInterval is the fetch interval of a follower in a full or stalled directory. The
+// follower keeps fetching to learn the leader's log start offset, so that DeleteRecords frees its
+// disk space. It fetches rarely, because each fetch at the log end offset makes the leader propose
+// it for the ISR.
 const impairedFetchInterval = time.Second
 
 // savesSpace reports whether a follower discards the records that it fetches. Outside the ISR they

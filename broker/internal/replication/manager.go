@@ -55,8 +55,8 @@ type Manager struct {
 	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
 	followerThrottle, leaderThrottle throttle
 	repairs                          repairs
-	// verifications has slots separate from repairs, because a verification may wait for a leader's
-	// repair.
+	// verifications limits the concurrent verifications of a leader's log. It is separate from
+	// repairs, because a verification may wait for a leader's repair.
 	verifications slots
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition

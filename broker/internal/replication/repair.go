@@ -34,8 +34,8 @@ const (
 	concurrentRepairsMax = 4
 	// repairReminder is the interval at which unrepaired corruption is logged again.
 	repairReminder = 10 * time.Minute
-	// handOverPauseMax bounds the pause between two hand-overs of one replica. Without a pause,
-	// leadership would circulate when all replicas are corrupt.
+	// handOverPauseMax bounds the pause between two leadership hand-overs of one replica. Without a
+	// pause, leadership would keep moving when all replicas are corrupt.
 	handOverPauseMax = time.Hour
 	// handOverRejectedPause is the pause after a controller has rejected a hand-over.
 	handOverRejectedPause = time.Minute

@@ -113,7 +113,8 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 	return copies, unconfirmed
 }
 
-// identify returns the batches of a corrupt range if its bytes identify them, and otherwise nil.
+// identify returns the source's batches for a corrupt range if the stored bytes identify them, and
+// otherwise nil; see salvage.Identify.
 func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
 	source batchSource) (found []batch.Batch) {
 	file, err := p.Dir.Disk.Open(c.File)

@@ -26,8 +26,9 @@ import (
 // resignTimeout is how long a follower stops fetching while it tries to leave the ISR.
 const resignTimeout = 2 * time.Second
 
-// ReplaceMissing releases a topic's replicas on this shard whose directories are missing and whose
-// records other brokers have. They are created when the topic is opened.
+// ReplaceMissing clears the recovery error of a topic's replicas on this shard whose directories
+// are missing and whose records other brokers have. Opening the topic then creates empty logs for
+// them.
 func (m *Manager) ReplaceMissing(_ *task.Task, change image.TopicChange) {
 	topic := change.New
 	for i, p := range partitions.Changed(change) {
@@ -133,8 +134,8 @@ func (r *repair) leaveISR(t *task.Task) bool {
 }
 
 // resign requests that the controller remove this follower from the ISR and the ELR, in a new
-// leader epoch. The metadata shows the result. It returns false if the controller rejects the
-// request, as older versions do.
+// leader epoch. The metadata shows the result. It returns false if the controller does not support
+// the request.
 func (p *partition) resign(t *task.Task) bool {
 	m := p.manager
 	q := kmsg.NewPtrAlterPartitionRequest()

@@ -11,8 +11,9 @@ import (
 )
 
 // A replica discards committed records only after it has read the same offsets from the leader,
-// which verifies them as it responds. A corrupt leader thereby finds its corruption, and repairs it
-// from the waiting replica. Records that the leader does not have are set aside instead.
+// which verifies them as it responds. A leader with a corrupt log thereby detects the corruption,
+// and repairs it from the waiting replica. Records that the leader does not have are set aside
+// instead. This applies in three cases:
 //
 //	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
 //	repair_replicate.go   a replica cannot be repaired in place
@@ -73,7 +74,7 @@ func (r *replacement) probe(t *task.Task, leader repairSource) (start, end kafka
 	return start, end, err
 }
 
-// verify reads the leader's log below limit, and fails unless that is intact. It reports whether
+// verify reads the leader's log below limit, and fails if any of it is corrupt. It reports whether
 // the leader has, or has deleted, every committed record of the local log.
 func (r *replacement) verify(t *task.Task, leader repairSource, local extent, limit kafka.Offset,
 	ended func() bool) (covered bool, err error) {
@@ -94,7 +95,7 @@ func (r *replacement) verify(t *task.Task, leader repairSource, local extent, li
 		} else if len(batches) == 0 && offset < highWatermark {
 			return false, fmt.Errorf("no records at offset %d", offset)
 		} else if len(batches) == 0 {
-			break // an older leader returns only committed records
+			break // the leader may return only committed records
 		}
 		offset = batches[len(batches)-1].NextOffset()
 	}

@@ -99,8 +99,8 @@ func (m *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, byte
 	}
 }
 
-// isLeaderThrottled reports whether the leader throttle applies to a follower. Kafka's tools list
-// the leader's replica; listing the follower's selects that follower alone.
+// isLeaderThrottled reports whether the leader throttle applies to a follower. Kafka's tools put
+// the leader in the list of throttled replicas. A follower in that list is throttled individually.
 func (m *Manager) isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
 	listed, p := h.Throttled.Leader, h.Partition.Partition
 	return follower != kafka.NoBroker && !slices.Contains(h.ISR(), follower) &&

@@ -41,8 +41,9 @@ func resembles(stored, b batch.Batch) bool {
 }
 
 // restoreCompacted restores a batch that compaction has rewritten here but not on the other
-// replica. That replica's version cannot take its place, because it could resurrect deleted keys.
-// If only one byte is wrong, the CRC locates it, and the other version confirms every record.
+// replica. The other replica's version cannot replace it, because that could resurrect deleted
+// keys. If only one byte is wrong, the CRC locates it, and every corrected record is checked
+// against the other version.
 func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
 	if len(stored) < batch.HeaderSize {
 		return nil
@@ -52,7 +53,7 @@ func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
 		fixed[c.at] ^= c.mask
 		for _, b := range copies {
 			if b.BaseOffset() != stored.BaseOffset() && (c.mask != 0 || stored.RecordCount() == 0) {
-				// a wrong base offset is accepted only if the rest is intact and has records to compare
+				// Accept a wrong base offset only if the rest is intact and has records to compare.
 				continue
 			}
 			copy(fixed, b[:crcAt])
@@ -72,8 +73,9 @@ type correction struct {
 }
 
 // corrections lists the changes of at most one byte after which a batch matches its CRC. A CRC is
-// linear, so the difference between the stored and the computed one is the CRC of the error alone.
-// Running that backwards leaves a single byte at the position of the error.
+// linear, so the XOR of the stored and the computed CRC is the CRC of the error alone. Reversing
+// the CRC computation byte by byte reduces that value to a single byte at the position of the
+// error.
 func corrections(b batch.Batch) (all []correction) {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	difference := b.CRC() ^ crc32.Checksum(b[bodyAt:], table)
@@ -118,7 +120,8 @@ func isSubset(part, whole batch.Batch) bool {
 	return some.Err() == nil
 }
 
-// absolute makes a record independent of its batch's base timestamp, which a delete horizon moves.
+// absolute returns a record with its absolute timestamp in TimestampDelta. Compaction changes a
+// batch's base timestamp when it sets a delete horizon.
 func absolute(b batch.Batch, r batch.Record) batch.Record {
 	r.TimestampDelta = int64(b.Timestamp(r))
 	return r

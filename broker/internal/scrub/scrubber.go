@@ -164,7 +164,7 @@ func (s *Scrubber) pace(t *task.Task, started kafka.Instant, bytes int64) {
 func (s *Scrubber) scrubFile() string { return fmt.Sprint("odradek.scrub-", s.Index()) }
 
 func (s *Scrubber) loadScrubPosition(t *task.Task) (at scrubPosition) {
-	// after a read error, parsing fails below
+	// After a read error, parsing fails below.
 	text, _ := nodefile.Read(t, s.World.Disk, s.scrubFile(), env.BlockSize)
 	text, status := textsum.Verify(text)
 	if status == textsum.Mismatch || json.Unmarshal(text, &at) != nil {
@@ -193,8 +193,8 @@ func (s *Scrubber) saveScrubPosition(t *task.Task) {
 // CountScrubbed records bytes that a pass verified outside ScrubLog.
 func (s *Scrubber) CountScrubbed(bytes int) { s.bytes += int64(bytes) }
 
-// VerifiesReads reports whether fetches verify records at all. A single node has no replica to
-// protect, so disabling the scrub disables this too.
+// VerifiesReads reports whether fetches verify records at all. A standalone node has no other
+// replica that corruption could spread to, so disabling its scrub also disables this verification.
 func (s *Scrubber) VerifiesReads() bool {
 	return s.Node.Cluster != nil || s.config.BytesPerSecond > 0
 }

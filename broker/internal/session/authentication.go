@@ -64,7 +64,8 @@ type authShared struct {
 	nonces env.Random
 	keys   sasl.KeySource
 	counts authCounts
-	// nextReport is the earliest time to log another failure. unreported counts the suppressed ones.
+	// nextReport is the earliest time to log another failure. unreported counts the failures that were
+	// not logged.
 	nextReport kafka.Instant
 	unreported int
 }

@@ -11,13 +11,13 @@ import (
 //
 //	window = windowBytesMin + the connection's bytes that were replicated in the last horizon
 //
-// On a fast link the window doubles with each round trip and soon stops limiting the producer. On a
-// slow link it keeps followers about one horizon behind, however many partitions share the link.
-// TCP flow control slows the client: no request is rejected or reordered, and other connections are
-// unaffected.
+// The horizon is a short period; see WindowHorizon. On a fast link the window doubles with each
+// round trip and soon stops limiting the producer. On a slow link it keeps followers about one
+// horizon behind, however many partitions share the link. TCP flow control slows the client: no
+// request is rejected or reordered, and other connections are unaffected.
 //
 // Only sampled requests are tracked until the high watermark passes them. Each sample represents
-// all bytes since the previous one.
+// all bytes since the previous sample.
 const (
 	// windowBytesMin is the window of a connection that was idle.
 	windowBytesMin = 256 << 10
@@ -26,7 +26,7 @@ const (
 	windowBytesMax = 30 << 20
 	// samplesPerWindow is the minimum number of samples in a full window of small requests.
 	samplesPerWindow = 8
-	// The horizon is this fraction of replica.lag.time.max.ms, and at most horizonMax.
+	// The horizon is replica.lag.time.max.ms / horizonsPerLag, and at most horizonMax.
 	horizonsPerLag = 8
 	horizonMax     = 2 * time.Second
 	// backpressureLogInterval is the period over which a connection's pauses are summed and logged.
@@ -64,7 +64,8 @@ func (s *Session) EnterWindow(bytes int) (sample WindowSample) {
 		return sample
 	}
 	w := &s.window
-	// The distance varies, so that a client that cycles through partitions has all of them sampled.
+	// Vary the distance between samples, so that every partition is sampled even if a client writes to
+	// them in a fixed cycle.
 	distance := w.size() / (samplesPerWindow + w.samples%7)
 	if w.unsampled += int64(bytes); w.unsampled < distance {
 		return sample

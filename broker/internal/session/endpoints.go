@@ -63,7 +63,7 @@ func (s *Session) reachableBroker(id kafka.BrokerID) (ReachableBroker, bool) {
 	endpoint, ok := b.Endpoint(s.Caller.Listener)
 	if id == server.Node.NodeID && server.Node.Cluster != nil && server.Image.BrokerCount() == 1 &&
 		server.Node.Listener(s.Caller.Listener).AdvertisedHost == "" {
-		// the registered host is only a default; use the host that the client connected to
+		// The registered host is only a default. Use the host that the client connected to.
 		endpoint.Host = ""
 	}
 	return ReachableBroker{ID: int32(b.ID), Host: s.AdvertisedHost(endpoint.Host),

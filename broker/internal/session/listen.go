@@ -109,8 +109,8 @@ func (s *Server) queuedBytesMax() int64 {
 	if configured := s.Node.QueuedMaxRequestBytes; configured > 0 {
 		return configured / int64(shards)
 	}
-	// Below this, the reserve no longer guarantees 4 KiB per connection, and a few long polls can
-	// starve the requests of other nodes.
+	// With a smaller share, the reserved request memory no longer guarantees 4 KiB per connection, and
+	// a few long polls can starve the requests of other nodes.
 	const shareMin = 16 << 10
 	return int64(max(shareMin, s.MemoryShare(shard.RequestMemoryDivisor, queuedBytesDefault/shards)))
 }

@@ -21,7 +21,8 @@ const ThrottleMin = time.Millisecond
 type sessionQuota struct {
 	session  *Session
 	bindings [quota.Kinds]quotaBinding
-	// mutedUntil is the end of the mute for each kind of quota. unmute fires at the latest one.
+	// mutedUntil is the end of the mute for each kind of quota. unmute fires at the latest of these
+	// times.
 	mutedUntil [quota.Kinds]kafka.Instant
 	unmute     *task.Timer
 	// rejected is set if the connection is to be closed when the mute ends.

@@ -6,11 +6,12 @@ import (
 	"odradek/core/task"
 )
 
-// Siblings runs functions on the instances of one component, one per shard. A function may use the
-// variables of its caller, which waits, and the instance it is given; it must not use the calling
-// shard's instance.
+// Siblings runs functions on the instances of one component, of which each shard has one. A
+// function may use the instance that it is given. It may also use the caller's variables, because
+// the caller waits. It must not use the calling shard's instance.
 //
-// It is an interface so that importers do not compile its methods again; see internal/base/opaque.
+// Siblings is an interface so that importers do not compile its methods again; see
+// internal/base/opaque.
 type Siblings[T any] interface {
 	// On runs fn on one shard and waits for it. On the calling shard, fn runs in t.
 	On(t *task.Task, shard int, name string, fn func(*task.Task, T))

@@ -17,15 +17,16 @@ type Context struct {
 	Node   *config.Node
 	// MemoryBytes is the memory available to the node, or 0 without a limit; see MemoryShare.
 	MemoryBytes int64
-	// Image is the metadata that this shard has applied: the partitions it owns are open.
+	// Image is the metadata that this shard has applied. The shard's partitions in it have been
+	// opened.
 	Image *image.Image
 	// ClusterID and DirectoryID come from meta.properties, and are unset early in startup.
 	ClusterID   string
 	DirectoryID kafka.TopicID
 	// Serving is set once the node is ready, and Stopping once it has stopped accepting connections.
 	Serving, Stopping bool
-	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set once the node is
-	// fenced for that reason, until its image shows the fencing. It serves no clients meanwhile.
+	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set from when the node
+	// is fenced for that reason until its image shows the fencing. A withdrawn node serves no clients.
 	MetadataStalled, Withdrawn bool
 	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
 	DiskError error

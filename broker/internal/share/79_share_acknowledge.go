@@ -44,10 +44,11 @@ func (r *request) shareAcknowledge(t *task.Task,
 type ack struct {
 	id      kafka.TopicPartition
 	batches []sharepartition.Acknowledgement
-	// shard owns the partition and the remaining fields. It is -1 if there is nothing to apply.
+	// shard is the shard of the partition, or -1 if there is nothing to apply. That shard sets the
+	// remaining fields.
 	shard  int
 	result sharepartition.Result
-	// The acknowledgements are durable once state write number write of partition completes.
+	// write is the number of the partition's state write that makes the acknowledgements durable.
 	partition *partition
 	write     uint64
 }
@@ -83,7 +84,7 @@ func (r *request) acknowledge(t *task.Task, renews bool) {
 			shards = append(shards, owner)
 		}
 	}
-	if len(shards) == 0 { // Kafka then reports only the errors
+	if len(shards) == 0 { // nothing to apply: like Kafka, report only the errors
 		r.acks = slices.DeleteFunc(r.acks, func(a ack) bool { return a.result.Code == kafka.None })
 		return
 	}

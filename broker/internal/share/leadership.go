@@ -7,10 +7,11 @@ import (
 	"odradek/core/task"
 )
 
-// Locks are not stored, so a deposed leader could deliver records that its successor has finished.
-// In a cluster, a fetch therefore acquires only after a state write that began after the request
-// arrived. The successor's first read fences that write, and a deposed coordinator cannot commit
-// it. Any write qualifies, whether for the request's own acknowledgements or for another request.
+// Record locks are not stored, so a deposed leader could deliver records that were already
+// acknowledged at its successor. In a cluster, a fetch therefore first confirms the leadership: it
+// acquires records only after a state write that began after the request arrived. The successor's
+// first read fences that write, and a deposed coordinator cannot commit it. Any write qualifies,
+// whether for the request's own acknowledgements or for another request.
 
 // confirmation is the state write that an entry needs in the current fetch.
 type confirmation struct {
@@ -18,7 +19,8 @@ type confirmation struct {
 	write uint64
 }
 
-// requestConfirmation starts an empty state write if the entry has records and needs one.
+// requestConfirmation starts an empty state write if the entry has records and no write that
+// confirms the leadership has begun.
 func (r *request) requestConfirmation(e *entry) {
 	p := e.partition
 	if p.handler.Node.Cluster == nil {

@@ -13,8 +13,8 @@ type entry struct {
 	id kafka.TopicPartition
 	// unreported is set if the entry is new or has failed, so that a response must include it.
 	unreported bool
-	// partition is used only on its shard. The entry acquires no records until state read number read
-	// has succeeded.
+	// partition is used only on its shard. read is the number of the state read that must succeed
+	// before the entry acquires records.
 	partition *partition
 	read      uint64
 	outcome
@@ -26,8 +26,8 @@ type outcome struct {
 	// records is pinned, if it has a file.
 	records  env.Chunk
 	acquired []sharepartition.Range
-	// bound is set once the fetch has reached the share partition, served once it was allowed to
-	// acquire records, and queued while it waits in the partition's queue.
+	// bound is set once the fetch has found the share partition. served is set once the fetch was
+	// allowed to acquire records. queued is set while it waits in the partition's queue.
 	bound, served, queued bool
 	confirmation          confirmation
 }

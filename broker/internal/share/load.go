@@ -39,7 +39,7 @@ func (p *partition) load(t *task.Task, stored persister.State) {
 	h := p.handler
 	p.stateEpoch, p.config = stored.StateEpoch, h.configOf(p.key.Group)
 	if stored.StartOffset < 0 {
-		// The choice is stored before any delivery. The next leader could otherwise choose a later
+		// Store the initial offset before any delivery. The next leader could otherwise choose a later
 		// offset and skip records.
 		stored.StartOffset = p.initialOffset(t)
 		if !p.write(t, persister.Update{StartOffset: stored.StartOffset}) {

@@ -15,7 +15,7 @@ import (
 // in turn.
 
 // minBytesInterval is the polling interval of a fetch with min_bytes above 1. Such a fetch does not
-// queue until min_bytes is reached, because it would block the others.
+// queue until min_bytes is reached, because it would block the fetches behind it.
 const minBytesInterval = 20 * time.Millisecond
 
 // waiter is a position in the queue of a share partition. read is a copy of entry.read.

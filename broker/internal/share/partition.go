@@ -95,7 +95,7 @@ func (p *partition) isClosed() bool {
 	} else if p.hosted.Log.Failed() != nil {
 		p.close(kafka.ErrKafkaStorageError)
 	} else if p.hosted.Epoch() > p.leaderEpoch+1 {
-		p.reset() // one image can span another broker's leadership, which changed the state
+		p.reset() // another broker may have led in between and changed the state
 	}
 	return p.code != kafka.None
 }

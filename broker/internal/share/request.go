@@ -16,8 +16,8 @@ import (
 // memberIDLengthMax is the length of a UUID in text form.
 const memberIDLengthMax = 36
 
-// request is a ShareFetch or ShareAcknowledge in flight. It belongs to the connection's shard,
-// which lends it to the partitions' shards.
+// request is a ShareFetch or ShareAcknowledge in flight. It belongs to the connection's shard. A
+// partition's shard uses it only while the connection's shard waits.
 type request struct {
 	handler    *Handler
 	ticket     session.Ticket

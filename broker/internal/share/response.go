@@ -73,7 +73,7 @@ func (r *request) addLeaders(resp *response) {
 			w.leader = hints.LeaderOf(w.id)
 			resp.endpoints = endpoints
 		} else if w.code != kafka.None {
-			// Kafka sends zeros, which franz-go follows to broker 0 even if there is none.
+			// Kafka sends leader ID 0 here, which makes franz-go contact broker 0 even if it does not exist.
 			w.leader = wire.CurrentLeader{LeaderID: kafka.NoBroker, LeaderEpoch: kafka.NoLeaderEpoch}
 		}
 	}

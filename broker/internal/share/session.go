@@ -47,8 +47,8 @@ type shareSession struct {
 	ended   bool
 }
 
-// registry lists the node's sessions on shard 0, to limit their number and to find the one that a
-// member replaces from another connection.
+// registry lists the node's sessions on shard 0. It limits their number, and finds a member's
+// previous session when the member opens a new one on another connection.
 type registry struct {
 	sessions map[sessionKey]*shareSession
 	opened   uint64
@@ -72,8 +72,8 @@ func (h *Handler) connectionOf(client *session.Session) *connection {
 	return c
 }
 
-// onClose ends the connection's sessions. A request in flight may still acquire records, so it
-// calls onClose again when it finishes.
+// onClose ends the connection's sessions. A request in flight may still acquire records, so the
+// sessions end only when that request finishes and calls onClose again.
 func (c *connection) onClose() {
 	c.closed = true
 	c.wake.Notify()

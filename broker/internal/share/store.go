@@ -38,7 +38,8 @@ type store struct {
 type sequence struct {
 	// wanted is the last operation that a request needs. Invariant: done <= begun <= done + 1.
 	wanted, begun, done uint64
-	// signals are for the operation in flight and the next one, by parity.
+	// signals[n%2] is notified when operation n completes. Only the operation in flight and the next
+	// one have waiters.
 	signals [2]task.Signal
 }
 
@@ -95,7 +96,8 @@ func (p *partition) startStoring() {
 
 func (p *partition) runStore(t *task.Task) {
 	for !p.isClosed() && (p.reads.wanted > p.reads.done || p.state.Dirty()) {
-		// A write that no consumer waits for may belong to a group that has been recreated since.
+		// Read first if a read was requested, or before a stale partition makes a write that no consumer
+		// waits for: the group may have been recreated since.
 		if p.reads.wanted > p.reads.done || p.isStale() && p.writes.wanted <= p.writes.done {
 			p.readState(t)
 		}
@@ -122,7 +124,7 @@ func (p *partition) writeChanges(t *task.Task) {
 	p.handler.World.Trace.Sometimes("share state changes during a write", p.state.Dirty())
 	p.state.EndWrite()
 	p.stalled = false
-	p.wakeNext() // ahead of the consumers that have just acknowledged
+	p.wakeNext() // serve queued fetches before the consumers that just acknowledged
 	p.writes.complete()
 	p.startArchiving()
 }

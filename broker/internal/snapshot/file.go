@@ -180,8 +180,9 @@ func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 	return loaded, err
 }
 
-// lastTimestamp returns the timestamp of the last log batch that a snapshot covers, if Batches has
-// written the header. Apache Kafka stamps its batches with the time of writing.
+// lastTimestamp returns the timestamp of the last log batch that a snapshot covers, if the header
+// was written by Batches. It returns NoTimestamp for a header from Apache Kafka, which stamps its
+// batches with the time of writing.
 func lastTimestamp(header batch.Batch) kafka.Timestamp {
 	if records := header.Records(batch.Limits{}); header.IsControl() && records.Next() {
 		control, _ := record.ParseControl(records.Record().Key, records.Record().Value) // nil if invalid

@@ -132,6 +132,7 @@ func (d *Dir) tryCreate(t *task.Task, topic string, id kafka.TopicPartition, set
 // AwaitChanges waits until no Change is detached.
 func (s *Store) AwaitChanges(t *task.Task) {
 	for slices.ContainsFunc(s.All, (*Dir).HasDetachedChanges) {
-		_ = s.changesCounted.Wait(t, kafka.Never, "a change in a stalled directory") // no deadline
+		// cannot fail without a deadline
+		_ = s.changesCounted.Wait(t, kafka.Never, "a change in a stalled directory")
 	}
 }

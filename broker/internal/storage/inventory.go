@@ -16,13 +16,15 @@ import (
 
 // The controller learns a replica's directory some time after its creation, so the metadata cannot
 // prove that a replica without a log is new. A node that has had several directories therefore
-// lists them next to the metadata log, one "ID state" per line, before it opens any partition.
+// lists them in an inventory file before it opens any partition. The file is next to the metadata
+// log, and has one "ID state" line per directory.
 const (
 	inventoryName = "odradek.log-dirs"
 	// inventoryEntriesMax is the inventory length at which retired directories are no longer listed.
 	inventoryEntriesMax = 1024
 	inventoryBytesMax   = 1 << 20
-	// inventoryChecksum is the first line. Earlier releases read it as a retired directory.
+	// inventoryChecksum is the first line. Odradek 0.3 does not know the checksum, and reads the line
+	// as a retired directory.
 	inventoryChecksum = textsum.Placeholder + "AAAAAAA " + dirRetired + "\n"
 )
 
@@ -96,8 +98,8 @@ func (s *Store) MarkInventoryLost(t *task.Task) error {
 	return s.writeInventory(t, []inventoryEntry{unknownEntry()})
 }
 
-// IsInventoryLost reports whether the node has directories from before its inventory, and has not
-// accounted for their replicas since.
+// IsInventoryLost reports whether the inventory was lost or corrupt, and the replicas of the
+// directories that it may have listed are not yet accounted for.
 func (s *Store) IsInventoryLost() bool {
 	return slices.ContainsFunc(s.inventory.entries,
 		func(e inventoryEntry) bool { return !e.id.IsAssigned() && e.state != dirRetired })

@@ -59,7 +59,8 @@ func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *
 	}
 	if best != nil && newest.Err == nil && newest.LogEndOffset() == 0 &&
 		best.isUnconfirmed(newest, p) {
-		// an empty log may have no directory in which an operator could create the release file
+		// Ignore an empty unconfirmed log. It may have no directory in which an operator could create the
+		// file that releases it; see unconfirmed.go.
 		return nil
 	}
 	return best

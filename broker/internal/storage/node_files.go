@@ -31,8 +31,8 @@ type guardedFile struct {
 	scrub func(*task.Task) (corrupt bool, err error)
 }
 
-// Guard registers a file of the directory with the scrub. The function has the contract of
-// nodefile.File.Scrub.
+// Guard registers a file of the directory with the background scrub. The scrub argument has the
+// contract of nodefile.File.Scrub.
 func (d *Dir) Guard(name string, scrub func(*task.Task) (corrupt bool, err error)) {
 	d.store.files.all = append(d.store.files.all, guardedFile{d, name, scrub})
 }

@@ -122,8 +122,8 @@ func (s *Store) WatchProgress(t *task.Task, checked func()) {
 	}
 }
 
-// probeAfter returns the argument of check on shard 0. An idle directory is probed only in a
-// cluster, where another node can take over.
+// probeAfter returns the probeAfter argument of Dir.check on shard 0. An idle directory that is not
+// stalled is probed only in a cluster, where another node can take over.
 func (d *Dir) probeAfter() int {
 	switch {
 	case d.IsStalled():

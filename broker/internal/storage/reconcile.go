@@ -143,8 +143,8 @@ func checkMissingLog(found *log.Recovered, r assignedReplica) {
 			"symbolic link, restore its target; otherwise write the lines \"version: 0\" and \"topic_id: "+
 			"%s\" to that file to recover the records", dir, topic.ID)
 	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && (found.FromKafka || r.LeaderEpoch > 0):
-		// In leader epoch 0, the recovery point belongs to a deleted topic of the same name, and a crash
-		// interrupted the creation.
+		// Leader epoch 0 is excluded: the recovery point then belongs to a deleted topic of the same
+		// name, and a crash interrupted the creation of the new topic.
 		found.Miss(topic.Name, id, "the directory %s is missing but had records up to offset %d; "+
 			"restore it or, to start with an empty log, remove its line from "+
 			"recovery-point-offset-checkpoint", dir,
@@ -152,9 +152,9 @@ func checkMissingLog(found *log.Recovered, r assignedReplica) {
 	}
 }
 
-// EndsFirstEpochOfLost reports whether a record of a standalone node's registration would only end
-// leader epoch 0 of a replica that stays offline. checkMissingLog needs that epoch once all
-// directories are back.
+// EndsFirstEpochOfLost reports whether a record of a standalone node's registration has no effect
+// other than to end leader epoch 0 of a replica that stays offline. Such a record must be dropped,
+// because checkMissingLog relies on epoch 0 once all directories are back.
 func (s *Store) EndsFirstEpochOfLost(r record.Record) bool {
 	change, ok := r.(*record.PartitionChangeRecord)
 	if !ok {

@@ -11,8 +11,8 @@ import (
 // concurrentClosesMax limits the logs that a shard closes concurrently in one directory.
 const concurrentClosesMax = 128
 
-// Setup runs a step of startup that changes the directories, on shard 0. A shutdown waits for the
-// step, and fails those that have not finished.
+// Setup runs a step of startup that changes the directories, on shard 0. A shutdown waits for a
+// running step. Once the node is stopping, Setup returns an error.
 func (s *Store) Setup(step func() error) (err error) {
 	if !s.Stopping {
 		s.setups++
@@ -29,7 +29,7 @@ func (s *Store) Setup(step func() error) (err error) {
 // AwaitSetup waits until no Setup is running.
 func (s *Store) AwaitSetup(t *task.Task) {
 	for s.setups > 0 {
-		_ = s.setupDone.Wait(t, kafka.Never, "a step of startup") // it has no deadline
+		_ = s.setupDone.Wait(t, kafka.Never, "a step of startup") // cannot fail without a deadline
 	}
 }
 
@@ -144,15 +144,15 @@ func (d *Dir) finalState(shards [][]Closed) (logs []log.Left, ok bool) {
 		unrepaired = unrepaired || closed[d.Index].unopened && !found.Clean
 	}
 	if unrepaired && !found.FromKafka && found.Journal.Run.Number > 0 {
-		return nil, false // it had journals before this startup
+		return nil, false // keep the journals of the previous run for recovery
 	}
 	if d.store.Serving {
 		logs = append(logs, found.LeftMissing(logs)...)
 	} else {
 		logs = found.LeftWith(logs)
 	}
-	// Kafka removes the marker only from a broker's log.dirs. Anywhere else it would outlive a run of
-	// Kafka, and mark a stale state as clean.
+	// Kafka removes the clean shutdown marker only from a broker's log.dirs. In any other directory
+	// the marker would survive a run of Kafka, and mark a stale state as clean.
 	if unrepaired || !d.holdsPartitions() || !d.store.IsBroker() {
 		log.RequireRecovery(logs)
 	}

@@ -17,8 +17,9 @@ import (
 // absent directory, so that the file cannot apply to a later loss.
 const lostDirPrefix = "odradek.lost-"
 
-// isUnconfirmed reports whether an election could mistake a log for a newer copy that is absent. A
-// log that an operator has put here, or whose directory has a new ID, is a deliberate replacement.
+// isUnconfirmed reports whether a log could be elected in place of a newer copy in an absent
+// directory. It is false for a deliberate replacement: a log that an operator has put here, or
+// whose directory has a new ID.
 func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
 	s := d.store
 	assigned := p.Directory(s.Node.NodeID)

@@ -63,8 +63,9 @@ func (h *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 // concurrentTransactionsMax limits the transactions of one request that are handled concurrently.
 const concurrentTransactionsMax = 100
 
-// addPartitions calls the coordinator. A client's request waits for its previous transaction to
-// complete. A broker retries instead, so that it does not block its other requests.
+// addPartitions calls the coordinator. If waits is set, it waits for the producer's previous
+// transaction to complete. A remote broker retries instead, so that its other requests are not
+// blocked.
 func (h *Handler) addPartitions(t *task.Task, from coordinator.Client,
 	item *kmsg.AddPartitionsToTxnRequestTransaction,
 	waits bool) kmsg.AddPartitionsToTxnResponseTransaction {

@@ -143,7 +143,7 @@ func (h *Handler) ownersOf(writes []markerWrite) (shards []int) {
 }
 
 // writeMarker appends the marker. If the partition has a coordinator, the marker is appended and
-// applied between two of its steps.
+// applied while that coordinator handles no other request.
 func (h *Handler) writeMarker(t *task.Task, w *markerWrite) (code kafka.ErrorCode) {
 	if w.hosted = h.partitions.Get(w.id); w.hosted == nil {
 		return kafka.ErrUnknownTopicOrPartition // as in Kafka, whether offline or not assigned here

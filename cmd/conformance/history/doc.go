@@ -16,9 +16,9 @@
 // commits, so the history also contains the committed offsets that an observer polls from the
 // coordinator.
 //
-// A line that is printed late must never cause a violation. The lines of one member are in order.
-// Across members, the rules compare times only where the protocol guarantees that a response
-// precedes a request.
+// A delay between an event and its line must never be reported as a violation. The lines of one
+// member are in order. Across members, the rules compare times only where the protocol guarantees
+// that a response precedes a request.
 //
 // Read event.go first, then rules.go.
 package history

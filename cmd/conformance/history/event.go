@@ -104,11 +104,11 @@ type Observation struct {
 	Offsets map[int32]Offset
 }
 
-// History is the record of one group that consumes one topic.
+// History records the events of one group that consumes one topic.
 type History struct {
 	// Log holds the topic's final values by partition and offset, starting at offset 0.
 	Log [][]string
-	// Members includes those that have exited.
+	// Members lists every member, including members that have exited.
 	Members []Member
 	// Observations is in time order.
 	Observations []Observation

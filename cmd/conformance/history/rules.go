@@ -58,28 +58,28 @@ func (h *History) Judge() error {
 type ownership struct {
 	member    string
 	partition int32
-	// from is a time before the member fetched its starting offset.
+	// from is the start of the period. It precedes the member's fetch of its starting offset.
 	from Millis
-	// guessed is set if no Assigned event marks the start, which is therefore uncertain.
+	// guessed is set if the period has no Assigned event, so that from is only an estimate.
 	guessed  bool
 	consumed []Event
 	commits  []Event
 }
 
-// begin returns the first offset that the owner consumed, if any.
-func (o *ownership) begin() (Offset, bool) {
+// firstOffset returns the first offset that the owner consumed, if any.
+func (o *ownership) firstOffset() (Offset, bool) {
 	if len(o.consumed) == 0 {
 		return 0, false
 	}
 	return o.consumed[0].Offset, true
 }
 
-// floor is a lower bound on a partition's committed offset, with the time and source of that
-// knowledge.
+// floor is a lower bound on a partition's committed offset. It records when the bound became known,
+// and which member or observer reported it.
 type floor struct {
-	known  Millis
-	offset Offset
-	by     string
+	knownAt Millis
+	offset  Offset
+	source  string
 }
 
 // checker indexes a history for the rules.
@@ -108,10 +108,10 @@ func newChecker(h *History) *checker {
 		}
 	}
 	for _, floors := range c.floors {
-		slices.SortStableFunc(floors, func(a, b floor) int { return int(a.known - b.known) })
+		slices.SortStableFunc(floors, func(a, b floor) int { return int(a.knownAt - b.knownAt) })
 		for i := 1; i < len(floors); i++ {
 			if floors[i-1].offset > floors[i].offset {
-				floors[i].offset, floors[i].by = floors[i-1].offset, floors[i-1].by
+				floors[i].offset, floors[i].source = floors[i-1].offset, floors[i-1].source
 			}
 		}
 	}
@@ -123,7 +123,7 @@ func newChecker(h *History) *checker {
 func (c *checker) floorBefore(partition int32, at Millis) floor {
 	floors := c.floors[partition]
 	n, _ := slices.BinarySearchFunc(floors, at, func(f floor, at Millis) int {
-		return int(f.known - at)
+		return int(f.knownAt - at)
 	})
 	if n == 0 {
 		return floor{offset: -1}
@@ -131,9 +131,9 @@ func (c *checker) floorBefore(partition int32, at Millis) floor {
 	return floors[n-1]
 }
 
-// ownershipsOf splits a member's events into ownerships. For a silent member, an ownership starts
-// at each record that does not directly follow the previous one. Its from is the time of the
-// previous record, or the start of the process.
+// ownershipsOf splits a member's events into ownerships. For a silent member, a new ownership
+// starts at each record whose offset does not follow the previous record's. That ownership is dated
+// from the previous record, or else from the start of the process.
 func ownershipsOf(m Member) []*ownership {
 	var all []*ownership
 	open := map[int32]*ownership{}
@@ -157,8 +157,9 @@ func ownershipsOf(m Member) []*ownership {
 				o = start(e.Partition, max(m.Started, before.At))
 			}
 			if o == nil {
-				// The record was in flight when the partition was revoked. NotAgain cannot tell when its
-				// ownership began, but Every and Value still check it.
+				// The record was in flight when the partition was revoked. The start of its ownership is
+				// unknown, so the NotAgain rule uses the start of the process. The Every and Value rules apply
+				// as usual.
 				o = start(e.Partition, m.Started)
 				o.guessed = true
 			}
@@ -209,15 +210,15 @@ func (c *checker) order() {
 
 func (c *checker) notAgain() {
 	for _, o := range c.ownerships {
-		begin, ok := o.begin()
+		begin, ok := o.firstOffset()
 		if !ok {
 			continue
 		}
 		highest := c.floorBefore(o.partition, o.from)
 		if begin < highest.offset {
 			c.report("%s, assigned partition %d at %d, began at offset %d, and %s knew before, at %d,"+
-				" that %d was committed", o.member, o.partition, o.from, begin, highest.by,
-				highest.known, highest.offset)
+				" that %d was committed", o.member, o.partition, o.from, begin, highest.source,
+				highest.knownAt, highest.offset)
 		}
 	}
 }
@@ -227,7 +228,7 @@ func (c *checker) ownCommits() {
 		if o.guessed {
 			continue
 		}
-		begin, ok := o.begin()
+		begin, ok := o.firstOffset()
 		for _, commit := range o.commits {
 			// Find the offset after the last record consumed before the commit.
 			next := begin
@@ -253,7 +254,7 @@ func (c *checker) neverBack() {
 			}
 			if f := c.floorBefore(partition, o.Asked); f.offset > offset {
 				c.report("the coordinator, asked at %d, said that %d is committed of partition %d,"+
-					" and %s knew before, at %d, of %d", o.Asked, offset, partition, f.by, f.known, f.offset)
+					" and %s knew before, at %d, of %d", o.Asked, offset, partition, f.source, f.knownAt, f.offset)
 			}
 		}
 	}
@@ -296,14 +297,14 @@ func (c *checker) every() {
 		for offset, was := range offsets {
 			if !was {
 				c.report("nobody consumed offset %d of partition %d (%q)%s", offset, p,
-					c.history.Log[p][offset], c.around(int32(p), Offset(offset)))
+					c.history.Log[p][offset], c.describeNeighbours(int32(p), Offset(offset)))
 			}
 		}
 	}
 }
 
-// around describes which members consumed the records next to an offset.
-func (c *checker) around(partition int32, offset Offset) string {
+// describeNeighbours describes which members consumed the records next to an offset.
+func (c *checker) describeNeighbours(partition int32, offset Offset) string {
 	text := ""
 	for _, o := range c.ownerships {
 		for _, e := range o.consumed {

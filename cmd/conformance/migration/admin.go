@@ -11,10 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// route is the path of a forwarded request.
+// route is the path of a forwarded request: the programs that run the broker and the active
+// controller.
 type route struct{ broker, controller program }
 
-// checkAdmin checks the feature levels of a broker, and sends it requests that it must forward.
+// checkAdmin checks a broker's feature levels, and sends the broker admin requests that it must
+// forward to the controller.
 func (r *run) checkAdmin(ctx context.Context, n *node) error {
 	broker := r.client.Broker(int(n.id))
 	features, err := featureLevels(ctx, broker)

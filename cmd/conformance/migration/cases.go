@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// testCase is a sequence of steps on a loaded cluster that Kafka created.
+// testCase is a sequence of steps that runs under client load, on a cluster that Kafka created.
 type testCase struct {
 	name string
 	// secured selects dynamic voters, dedicated controllers, SASL_SSL, ACLs and two log directories.
@@ -66,8 +66,9 @@ func (r *run) addBroker(ctx context.Context) error {
 		phase{"remove", func() error { return r.command(ctx, "cluster", "remove", id) }})
 }
 
-// killRounds kills the active controller and the others in turn, and two nodes in every fifth
-// round. One node runs Odradek at first. From the middle on, a killed Kafka node becomes a second.
+// killRounds alternates between killing the active controller and killing another node. Every fifth
+// round kills both. One node runs Odradek from the start. After half of the rounds, the next Kafka
+// node to be killed also restarts as Odradek.
 func (r *run) killRounds(ctx context.Context) error {
 	if err := r.replace(ctx, r.nodes[0], odradek); err != nil {
 		return err
@@ -87,7 +88,7 @@ func (r *run) killRounds(ctx context.Context) error {
 		}
 		restart := phase{"restart", func() error { return r.start(ctx, victims...) }}
 		phases := []phase{restart}
-		if round%3 == 0 && len(victims) == 1 { // stay down until the others have taken over
+		if round%3 == 0 && len(victims) == 1 { // delay the restart until the other nodes have taken over
 			phases = []phase{{"down", func() error { return nil }}, restart}
 		}
 		if err := r.step(ctx, what, phases...); err != nil {

@@ -25,7 +25,8 @@ const (
 
 const clusterID = "migrationTestClusterIQ"
 
-// commonProperties makes snapshots frequent, so that each program loads some of the other's.
+// commonProperties makes metadata snapshots frequent, so that Kafka and Odradek each load snapshots
+// that the other wrote.
 const commonProperties = `controller.listener.names=CONTROLLER
 inter.broker.listener.name=INTERNAL
 default.replication.factor=3
@@ -40,9 +41,10 @@ type node struct {
 	id                 int32
 	broker, controller bool
 	program            program
-	// internal is the address of the inter-broker listener. Self has the others.
+	// internal is the address of the inter-broker listener. Self holds the client and controller
+	// addresses.
 	internal string
-	// inherited is the latest snapshot at the time when Odradek replaced Kafka.
+	// inherited names the node's latest metadata snapshot at the time when Odradek replaced Kafka.
 	inherited string
 }
 
@@ -166,12 +168,13 @@ func (r *run) start(ctx context.Context, nodes ...*node) error {
 			return withLog(err, n)
 		}
 	}
-	// The command times out first, so that it can list the problems.
+	// Give the command a shorter timeout than the step, so that it has time to list the problems.
 	return withLog(r.command(ctx, "cluster", "wait", "--healthy", "--nodes", strings.Join(ids, ","),
 		"--timeout", (stepTimeout-5*time.Second).String()), nodes[0])
 }
 
-// withLog adds the end of a running node's log to an error. An exit error already has it.
+// withLog adds the end of a running node's log to an error. If the node has exited, the error
+// already includes the log.
 func withLog(err error, n *node) error {
 	if err == nil || n.PID() == 0 {
 		return err

@@ -5,7 +5,7 @@
 //	secured     the same with dynamic voters, three dedicated controllers, SASL_SSL, ACLs
 //	            and two log directories
 //	add-broker  add an Odradek broker to Kafka, reassign partitions to it, and remove it
-//	new-disks   start each program on an empty directory under the other's controller
+//	new-disks   start Odradek on an empty directory under a Kafka controller, and vice versa
 //	kill        kill -9 nodes of a mixed cluster, and put Kafka back
 //
 // The class path selects Kafka's version. Share groups and KIP-848 groups are part of the load if

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// javaArguments runs a class in a JVM that is tuned for a short life on a small machine.
+// javaArguments returns the JVM arguments that run a class. They tune the JVM for a short run on a
+// small machine.
 func (r *run) javaArguments(arguments ...string) []string {
 	return append([]string{"-Xms192m", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-XX:-UsePerfData", "-Dlog4j2.configurationFile=" + r.path("log4j2.properties"),

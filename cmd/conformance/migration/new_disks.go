@@ -6,8 +6,9 @@ import (
 	"os"
 )
 
-// newDisks makes each program fetch a snapshot and all replicas from the other. Odradek also has to
-// discover the cluster ID, and Kafka finally opens the directory that Odradek created.
+// newDisks starts an Odradek node and later a Kafka node on an empty directory. Each must fetch a
+// metadata snapshot and all its replicas from nodes that run the other program. Odradek must also
+// discover the cluster ID. Finally, Kafka opens the directory that Odradek created.
 func (r *run) newDisks(ctx context.Context) error {
 	first := r.nodes[int(r.active.id+1)%len(r.nodes)]
 	if err := r.replaceDisk(ctx, first, odradek); err != nil {

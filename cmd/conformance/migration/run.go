@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// stepTimeout limits each wait. It exceeds replica.lag.time.max.ms and a share record's lock.
+	// stepTimeout limits each wait. It exceeds replica.lag.time.max.ms and the record lock duration of
+	// share groups.
 	stepTimeout  = time.Minute
 	pollInterval = 100 * time.Millisecond
 )
@@ -28,7 +29,8 @@ type Options struct {
 	Binary, ClassPath string
 	// Only selects cases by name.
 	Only *regexp.Regexp
-	// Keep, if set, is a directory in which data and logs stay. Otherwise only failures keep them.
+	// Keep, if set, is the directory in which data and logs are kept. Otherwise they are kept only
+	// after a failure.
 	Keep string
 	// Rounds is the number of rounds of the kill case.
 	Rounds int
@@ -59,7 +61,7 @@ type run struct {
 	dir     string
 	nodes   []*node
 	traffic live.Traffic
-	// client has the permissions of the traffic's clients.
+	// client authenticates as the same user as the clients that generate the traffic.
 	client *kgo.Client
 	// features holds the levels that Kafka finalized when it created the cluster.
 	features map[string]int16
@@ -144,7 +146,8 @@ func (r *run) close() (err error) {
 	return err
 }
 
-// watch calls do with a timeout, and fails at once if a node exits. do must not start or stop one.
+// watch calls do with a timeout, and fails at once if a node exits. do must not start or stop
+// nodes.
 func (r *run) watch(ctx context.Context, what string, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
@@ -184,7 +187,7 @@ func (r *run) retry(ctx context.Context, what string, do func(context.Context) e
 	})
 }
 
-// report prints a line with the time of day, by which it can be found in the nodes' logs.
+// report prints a line with the time of day, so that it can be matched with the nodes' logs.
 func (r *run) report(format string, args ...any) {
 	fmt.Fprintf(r.Out, "%s %s: %s\n", time.Now().Format(time.TimeOnly), r.name,
 		fmt.Sprintf(format, args...))

@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// operator is the super user, as which the nodes and the commands authenticate.
+	// operator is the super user. The nodes and the commands authenticate as this user.
 	operator = "operator"
-	// application may do everything, but only from the loopback address.
+	// application is allowed all operations, but only from the loopback address.
 	application = "application"
-	// outsider may do everything, except from the loopback address.
+	// outsider is allowed all operations from other hosts, and is denied on the loopback address.
 	outsider = "outsider"
 	password = "migration-test"
 
@@ -82,7 +82,7 @@ func (r *run) newClient(user string) (*kgo.Client, error) {
 	return kgo.NewClient(options...)
 }
 
-// createACLs sets the permissions of application and outsider. It can be repeated.
+// createACLs sets the permissions of the users application and outsider. It is idempotent.
 func (r *run) createACLs(ctx context.Context) error {
 	client, err := r.newClient(operator)
 	if err != nil {

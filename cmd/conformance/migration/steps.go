@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// phase is a part of a step for which the longest pause is reported.
+// phase is a part of a step. The longest pause in producing is reported for each phase.
 type phase struct {
 	name string
 	do   func() error
@@ -32,7 +32,8 @@ func (r *run) step(ctx context.Context, what string, phases ...phase) error {
 	return nil
 }
 
-// verify makes every broker a leader, and checks that admin requests and all clients work.
+// verify elects the preferred leaders. It then checks that every broker leads a partition, and that
+// admin requests and all clients work.
 func (r *run) verify(ctx context.Context) error {
 	if err := r.retry(ctx, "elect the preferred leaders", r.electPreferred); err != nil {
 		return err
@@ -67,8 +68,8 @@ func (r *run) replace(ctx context.Context, n *node, with program) error {
 		}})
 }
 
-// checkOthersLead fails if a broker that kept running has lost all its leaderships, as a fenced
-// broker does.
+// checkOthersLead fails if a broker other than the restarted one leads no partition, which
+// indicates that it was fenced.
 func (r *run) checkOthersLead(ctx context.Context, restarted *node) error {
 	for _, n := range r.brokers() {
 		if n == restarted {
@@ -101,9 +102,9 @@ func (r *run) startAs(ctx context.Context, n *node, with program) error {
 	return err
 }
 
-// replaceAll replaces every node that runs the other program. Brokers and controllers alternate. A
-// standby controller goes first and the active one second, so that both programs serve under the
-// old controller and take part in the next election.
+// replaceAll switches every node to the given program, alternating between brokers and controllers.
+// A standby controller is replaced first and the active controller second, so that both programs
+// run under the old active controller and take part in the next election.
 func (r *run) replaceAll(ctx context.Context, with program) error {
 	for round := range 3 {
 		if broker := r.nodes[round]; !broker.controller {

@@ -45,8 +45,9 @@ func (w *walker) binary(n *ast.BinaryExpr) {
 	}
 }
 
-// otherValues replaces one side of a comparison with other values of the same integer type: a
-// variable with others in scope, and a field or getter with its siblings.
+// otherValues replaces one side of a comparison with other values of the same integer type. It
+// replaces a variable with other variables in scope, and a field or getter with other fields or
+// getters of the same value.
 func (w *walker) otherValues(side, against ast.Expr) {
 	if !w.isInteger(side) {
 		return
@@ -93,7 +94,7 @@ func (w *walker) variablesLike(n *ast.Ident) []string {
 	return names
 }
 
-// siblings returns the receiver's other fields or methods that have the same type as n.
+// siblings returns the other fields or methods of n's operand that have the same type as n.
 func (w *walker) siblings(n *ast.SelectorExpr) []string {
 	selection := w.info.Selections[n]
 	if selection == nil {

@@ -166,9 +166,9 @@ func outline(original *ast.File) *ast.File {
 	return &without
 }
 
-// Compiles reports whether the package still compiles with a mutation. Mutations stay within a
-// function body, so only errors in the mutated file count. The outlines of the other files have
-// unused imports.
+// Compiles reports whether the package still compiles with a mutation. It ignores errors outside
+// the mutated file, because a mutation stays within a function body, and the other files are
+// checked as outlines, which report unused imports.
 func (p *Package) Compiles(m *Mutation) bool {
 	var syntax []*ast.File
 	for _, f := range p.files {

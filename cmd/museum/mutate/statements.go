@@ -83,7 +83,7 @@ func (w *walker) calls(s ast.Stmt) (found bool) {
 	return found
 }
 
-// sets reports whether the text of b mentions a target that a assigns.
+// sets reports whether statement b mentions an expression that statement a assigns to.
 func (w *walker) sets(a, b ast.Stmt) bool {
 	var targets []ast.Expr
 	switch a := a.(type) {

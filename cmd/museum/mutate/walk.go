@@ -63,8 +63,8 @@ func (w *walker) visit(n ast.Node) bool {
 	return true
 }
 
-// replace adds a mutation that replaces [from, to) with text. at is code that must execute for the
-// mutation to have an effect.
+// replace adds a mutation that replaces [from, to) with text. at is the position of code that must
+// execute for the mutation to have an effect.
 func (w *walker) replace(kind Kind, at, from, to token.Pos, text string) {
 	declaration := w.stack[0].(*ast.FuncDecl)
 	w.found = append(w.found, &Mutation{

@@ -3,7 +3,7 @@
 //
 // Each line of standard input requests one run and has these fields: the seed, the CPU limit in
 // milliseconds, the mutation numbers or 0, the number of nodes or 0 to let the seed decide, the
-// workload, and the rules that count or "all". Lists are comma-separated. The result is one line of
+// workload, and the rules to check or "all". Lists are comma-separated. The result is one line of
 // JSON; see row.
 //
 // If a run exceeds its CPU limit or the heap limit, the program reports that and exits.

@@ -132,8 +132,8 @@ func (c *Coordinator) putConsumer(created *consumer.Group) consumerGroup {
 // applyConsumer applies a consumer group record. The consumer group replaces a group that has only
 // offsets. A tombstone may arrive after the group has become classic again.
 //
-// The group exists as long as it has any record. It is removed only at the epoch tombstone, which
-// is written last: while its only member is being replaced, it briefly has no records.
+// A group is removed only at its epoch tombstone, which is written last. Having no records is not
+// enough, because that is briefly the case while the only member is being replaced.
 func (c *Coordinator) applyConsumer(id string, r record.Record, tombstone bool) {
 	g, ok := c.consumer(id)
 	if !ok {

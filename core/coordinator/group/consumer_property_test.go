@@ -23,7 +23,7 @@ type fakeConsumer struct {
 }
 
 // consumer picks a random consumer-protocol member, creating it if needed.
-func (p *play) consumer(t *rapid.T) *fakeConsumer {
+func (p *randomRun) consumer(t *rapid.T) *fakeConsumer {
 	i := rapid.IntRange(0, 3).Draw(t, "consumer")
 	for len(p.consumers) <= i {
 		m := fakeConsumer{group: drawGroup(t), id: string(rune('p' + len(p.consumers)))}
@@ -37,7 +37,7 @@ func (p *play) consumer(t *rapid.T) *fakeConsumer {
 }
 
 // beat sends a ConsumerGroupHeartbeat, which may be invalid.
-func (p *play) beat(t *rapid.T) {
+func (p *randomRun) beat(t *rapid.T) {
 	m := p.consumer(t)
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.InstanceID = 1, m.group, m.id, m.instance
@@ -82,7 +82,7 @@ func (m *fakeConsumer) onResponse(response kmsg.Response) {
 }
 
 // commitAsConsumer commits an offset with a member epoch.
-func (p *play) commitAsConsumer(t *rapid.T) {
+func (p *randomRun) commitAsConsumer(t *rapid.T) {
 	m := p.consumer(t)
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 9, m.group, m.id, m.epoch
@@ -94,7 +94,7 @@ func (p *play) commitAsConsumer(t *rapid.T) {
 }
 
 // changePolicy changes the migration policy, the assignment interval and the maximum group size.
-func (p *play) changePolicy(t *rapid.T) {
+func (p *randomRun) changePolicy(t *rapid.T) {
 	p.settings.Consumer.MigrationPolicy = rapid.SampledFrom([]consumer.MigrationPolicy{
 		consumer.MigrationBidirectional, consumer.MigrationBidirectional, consumer.MigrationDisabled,
 		consumer.MigrationUpgrade, consumer.MigrationDowngrade}).Draw(t, "policy")
@@ -107,7 +107,7 @@ func (p *play) changePolicy(t *rapid.T) {
 // protocol. Classic members rejoin when a heartbeat fails.
 func TestMixedGroupConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p := newPlay(t)
+		p := newRandomRun(t)
 		p.badLeaders = 1
 		p.settings.Classic.GroupMaxSize = 10
 		p.settings.Consumer.AssignmentInterval = 0
@@ -139,7 +139,7 @@ func TestMixedGroupConverges(t *testing.T) {
 	})
 }
 
-func (p *play) validHeartbeat(t *rapid.T, m *fakeConsumer) {
+func (p *randomRun) validHeartbeat(t *rapid.T, m *fakeConsumer) {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.MemberEpoch = 1, m.group, m.id, m.epoch
 	q.Topics = m.owned
@@ -154,7 +154,7 @@ func (p *play) validHeartbeat(t *rapid.T, m *fakeConsumer) {
 
 // stepClassicMember sends a heartbeat and, if it fails, rejoins and syncs. The member owns no
 // partitions when it joins.
-func (p *play) stepClassicMember(t *rapid.T, m *fakeMember) {
+func (p *randomRun) stepClassicMember(t *rapid.T, m *fakeMember) {
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 4, m.group, m.id, m.generation
 	_, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)

@@ -45,7 +45,8 @@ func (c *Coordinator) notClassic(id string) string {
 	return "Group " + id + " is not a classic group."
 }
 
-// notOfKind returns the error for describing an ID that no share or streams group has.
+// notOfKind returns the describe error for an ID that has no group of the given kind ("share" or
+// "streams").
 func (c *Coordinator) notOfKind(id, kind string) (code int16, message *string) {
 	switch {
 	case id == "":

@@ -40,7 +40,8 @@ type Group interface {
 	MayDeleteOffsets() kafka.ErrorCode
 	// MayDelete checks that the group can be deleted.
 	MayDelete() kafka.ErrorCode
-	// SubscribedTo reports whether the group is subscribed to a topic, as far as is known.
+	// SubscribedTo reports whether the group is subscribed to a topic. A group of consumers with
+	// unknown subscriptions counts as subscribed.
 	SubscribedTo(topic string) bool
 	// Expiry returns the start of the offsets' retention period. ok is false if no offset can expire
 	// at present.

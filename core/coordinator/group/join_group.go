@@ -23,7 +23,7 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 			s.Decision.Write(g.Tombstones()...)
 		}
 	}
-	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // empty, as validateJoin checked
+	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // validateJoin checked it is empty
 		g.Retire()
 		s.Decision.Write(g.Tombstones()...)
 	}

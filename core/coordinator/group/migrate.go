@@ -16,8 +16,8 @@ func (c *Coordinator) finishConsumerStep(s *Step, g consumerGroup, d coordinator
 	if down != nil {
 		created = c.downgradeToClassic(s, g, &d, down)
 	}
-	// Steps stop at half a batch, so a small decision always fits. Skipping its check avoids
-	// remeasuring all earlier records for each of thousands of groups that expire together.
+	// A decision below half a batch always fits, so only larger ones are passed to fits. Otherwise the
+	// step's earlier records would be remeasured for each of thousands of groups that expire together.
 	if d.Volatile && c.room(&d).Full() && !s.fits(d) {
 		if created != nil {
 			created.Retire()
@@ -81,11 +81,11 @@ func (c *Coordinator) forConsumer(s *Step, id string) (*consumer.Group, kafka.Er
 			RebalanceTimeoutMs: m.RebalanceTimeoutMs, SessionTimeoutMs: m.SessionTimeoutMs,
 			Protocols: m.Protocols, Assignment: m.Assignment})
 	}
-	created, d, fault := consumer.Upgrade(call, id, old.Generation(), old.State() == classic.Stable,
+	created, d, reason := consumer.Upgrade(call, id, old.Generation(), old.State() == classic.Stable,
 		converted)
-	if fault != "" {
+	if reason != "" {
 		return nil, kafka.ErrGroupIDNotFound,
-			"Cannot upgrade classic group " + id + " to consumer group because " + string(fault)
+			"Cannot upgrade classic group " + id + " to consumer group because " + string(reason)
 	}
 	s.Decision.Write(old.Tombstone())
 	s.Decision.Add(d)

@@ -29,7 +29,8 @@ func (c *Coordinator) commit(m coordinator.Moment,
 }
 
 // batchableCommits returns the number of leading OffsetCommits whose records are certain to fit in
-// one batch. The first one always counts, although it may then be rejected as too large.
+// one batch. A leading commit is counted even if it exceeds the limit on its own, and is later
+// rejected as too large.
 func (c *Coordinator) batchableCommits(requests []coordinator.Request) int {
 	bytes, bytesMax := 0, c.batchBytesMax()
 	for i := range requests {

@@ -20,7 +20,7 @@ import (
 func TestReplayMatchesLiveState(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
-		p := newPlay(t)
+		p := newRandomRun(t)
 		t.Repeat(map[string]func(*rapid.T){
 			"join":      p.join,
 			"sync":      p.sync,
@@ -44,14 +44,14 @@ func TestReplayMatchesLiveState(t *testing.T) {
 	})
 }
 
-// play applies random operations to a world. Members mostly follow the protocol, but sometimes send
-// wrong generations and member IDs.
-type play struct {
+// randomRun applies random operations to a world. Members mostly follow the protocol, but sometimes
+// send wrong generations and member IDs.
+type randomRun struct {
 	*world
 	members   []fakeMember
 	consumers []fakeConsumer
-	// badLeaders selects the worst assignment a leader may send: 0 a valid one, 1 a partition assigned
-	// twice, 2 unparsable bytes.
+	// badLeaders selects the worst assignment that a leader may send: 0 is valid, 1 assigns a
+	// partition twice, and 2 is unparsable.
 	badLeaders int
 }
 
@@ -66,8 +66,8 @@ type fakeMember struct {
 	pending coordinator.Ticket
 }
 
-func newPlay(t *rapid.T) *play {
-	p := &play{world: newWorld(), badLeaders: 2}
+func newRandomRun(t *rapid.T) *randomRun {
+	p := &randomRun{world: newWorld(), badLeaders: 2}
 	p.settings.Classic.GroupMaxSize = 4
 	p.topics.create("t", 2)
 	p.topics.create("u", 2)
@@ -75,7 +75,7 @@ func newPlay(t *rapid.T) *play {
 }
 
 // applyDecision writes the records and delivers the responses to the members.
-func (p *play) applyDecision(t *rapid.T, d coordinator.Decision) {
+func (p *randomRun) applyDecision(t *rapid.T, d coordinator.Decision) {
 	_, responses := p.write(t, d)
 	for _, a := range responses {
 		for i := range p.members {
@@ -113,7 +113,7 @@ func (m *fakeMember) onResponse(response kmsg.Response) {
 func drawGroup(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "b"}).Draw(t, "group") }
 
 // member picks a random member, creating it if needed.
-func (p *play) member(t *rapid.T) *fakeMember {
+func (p *randomRun) member(t *rapid.T) *fakeMember {
 	i := rapid.IntRange(0, 6).Draw(t, "member")
 	for len(p.members) <= i {
 		m := fakeMember{group: drawGroup(t), generation: -1}
@@ -126,13 +126,13 @@ func (p *play) member(t *rapid.T) *fakeMember {
 	return &p.members[i]
 }
 
-func (p *play) sendAs(m *fakeMember, t *rapid.T, q kmsg.Request) {
+func (p *randomRun) sendAs(m *fakeMember, t *rapid.T, q kmsg.Request) {
 	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
 	m.pending = ticket
 	p.applyDecision(t, d)
 }
 
-func (p *play) join(t *rapid.T) {
+func (p *randomRun) join(t *rapid.T) {
 	m := p.member(t)
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version = rapid.SampledFrom([]int16{0, 3, 5, 8, 9}).Draw(t, "version")
@@ -155,13 +155,13 @@ func (p *play) join(t *rapid.T) {
 	p.sendAs(m, t, q)
 }
 
-func (p *play) sync(t *rapid.T) {
+func (p *randomRun) sync(t *rapid.T) {
 	m := p.member(t)
 	lag := int32(rapid.IntRange(0, 9).Draw(t, "generations behind") / 9)
 	p.syncMember(t, m, rapid.SampledFrom([]int16{0, 4}).Draw(t, "version"), m.generation-lag)
 }
 
-func (p *play) syncMember(t *rapid.T, m *fakeMember, version int16, generation int32) {
+func (p *randomRun) syncMember(t *rapid.T, m *fakeMember, version int16, generation int32) {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = version, m.group, m.id, generation
 	if m.leader {
@@ -183,12 +183,12 @@ func (p *play) syncMember(t *rapid.T, m *fakeMember, version int16, generation i
 
 // stabilise makes all members of a group join and sync correctly. Without it a group would rarely
 // become Stable.
-func (p *play) stabilise(t *rapid.T) {
+func (p *randomRun) stabilise(t *rapid.T) {
 	p.member(t)
 	p.stabiliseGroup(t, drawGroup(t))
 }
 
-func (p *play) stabiliseGroup(t *rapid.T, group string) {
+func (p *randomRun) stabiliseGroup(t *rapid.T, group string) {
 	for range 3 {
 		for i := range p.members {
 			m := &p.members[i]
@@ -213,14 +213,14 @@ func (p *play) stabiliseGroup(t *rapid.T, group string) {
 	}
 }
 
-func (p *play) heartbeat(t *rapid.T) {
+func (p *randomRun) heartbeat(t *rapid.T) {
 	m := p.member(t)
 	q := kmsg.NewPtrHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 4, m.group, m.id, m.generation
 	p.sendAs(m, t, q)
 }
 
-func (p *play) leave(t *rapid.T) {
+func (p *randomRun) leave(t *rapid.T) {
 	m := p.member(t)
 	q := kmsg.NewPtrLeaveGroupRequest()
 	q.Version, q.Group, q.MemberID = rapid.SampledFrom([]int16{0, 5}).Draw(t, "version"), m.group, m.id
@@ -232,7 +232,7 @@ func (p *play) leave(t *rapid.T) {
 	p.sendAs(m, t, q)
 }
 
-func (p *play) commit(t *rapid.T) {
+func (p *randomRun) commit(t *rapid.T) {
 	m := p.member(t)
 	q := kmsg.NewPtrOffsetCommitRequest()
 	q.Version = rapid.SampledFrom([]int16{2, 8, 9}).Draw(t, "version")
@@ -255,7 +255,7 @@ func (p *play) commit(t *rapid.T) {
 	p.sendAs(m, t, q)
 }
 
-func (p *play) delete(t *rapid.T) {
+func (p *randomRun) delete(t *rapid.T) {
 	if rapid.Bool().Draw(t, "a group") {
 		q := kmsg.NewPtrDeleteGroupsRequest()
 		q.Groups = []string{drawGroup(t), drawGroup(t)}
@@ -272,7 +272,7 @@ func (p *play) delete(t *rapid.T) {
 }
 
 // readOnly sends read-only requests and checks that they write nothing.
-func (p *play) readOnly(t *rapid.T) {
+func (p *randomRun) readOnly(t *rapid.T) {
 	describe := kmsg.NewPtrDescribeGroupsRequest()
 	describe.Version, describe.Groups = 6, []string{drawGroup(t)}
 	fetch := kmsg.NewPtrOffsetFetchRequest()
@@ -290,20 +290,20 @@ func (p *play) readOnly(t *rapid.T) {
 	}
 }
 
-func (p *play) passTime(t *rapid.T) {
+func (p *randomRun) passTime(t *rapid.T) {
 	p.pass(time.Duration(rapid.SampledFrom([]int{0, 1, 2999, 3000, 6000, 300000}).Draw(t, "ms")) *
 		time.Millisecond)
 	p.expire(t)
 }
 
-func (p *play) expire(t *rapid.T) {
+func (p *randomRun) expire(t *rapid.T) {
 	for p.coordinator.NextDeadline() <= p.now {
 		p.applyDecision(t, p.coordinator.Expire(p.moment()))
 		p.check(t)
 	}
 }
 
-func (p *play) cleanUp(t *rapid.T) {
+func (p *randomRun) cleanUp(t *rapid.T) {
 	if rapid.Bool().Draw(t, "after a week") {
 		p.wall += 7 * 24 * 3600 * 1000
 	}
@@ -314,7 +314,7 @@ func (p *play) cleanUp(t *rapid.T) {
 	}
 }
 
-func (p *play) changeTopics(t *rapid.T) {
+func (p *randomRun) changeTopics(t *rapid.T) {
 	p.topics.drop("u")
 	if rapid.Bool().Draw(t, "again") {
 		p.topics.create("u", 1)
@@ -328,7 +328,7 @@ func (p *play) changeTopics(t *rapid.T) {
 }
 
 // restart loads a new coordinator from the log. In-memory state is lost.
-func (p *play) restart(t *rapid.T) {
+func (p *randomRun) restart(t *rapid.T) {
 	if rapid.Bool().Draw(t, "compacted") {
 		p.log = compact(p.log, rapid.Bool().Draw(t, "tombstones too"))
 	}
@@ -336,14 +336,14 @@ func (p *play) restart(t *rapid.T) {
 	p.applyDecision(t, p.load(p.log))
 }
 
-func (p *play) changeSettings(t *rapid.T) {
+func (p *randomRun) changeSettings(t *rapid.T) {
 	p.settings.Classic.GroupMaxSize = rapid.Int32Range(1, 4).Draw(t, "max size")
 	delay := rapid.SampledFrom([]int32{0, 3000}).Draw(t, "delay")
 	p.settings.Classic.GroupInitialRebalanceDelayMs = delay
 }
 
 // check asserts that replaying the log reproduces the live state.
-func (p *play) check(t *rapid.T) {
+func (p *randomRun) check(t *rapid.T) {
 	p.coordinator.Verify()
 	live := stored(t, p.coordinator)
 	for name, log := range map[string][]entry{

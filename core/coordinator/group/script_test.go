@@ -20,28 +20,28 @@ import (
 
 // TestScripts runs the scripts in testdata. The output lines are:
 //
-//	log:    the records that were written
-//	answer: what was answered, to the step's request or to one that has waited
-//	next:   in how many milliseconds the coordinator wants to be woken, if that changed
+//	log:    a record that was written
+//	answer: a response to this step's request or to a pending request
+//	next:   the time until the coordinator's next deadline, if it changed
 //
 // A command is "CLIENT: REQUEST ..." (see parse), or one of:
 //
 //	settings NAME=VALUE ...     initial-delay, max-size, metadata, retention-minutes,
-//	                            interval (of targets, ms), consumers (the most of a group),
+//	                            interval (assignment interval, ms), consumers (maximum group size),
 //	                            migration (0 to 3: disabled, upgrade, downgrade, both),
-//	                            record (the longest that the log takes, bytes)
-//	topic NAME PARTITIONS       is made
-//	drop NAME                   is deleted, which the coordinator does not hear yet
-//	hear NAME                   the coordinator hears that it was deleted
-//	advance MS                  time passes, and what becomes due is expired in between
-//	clean-up                    offsets and groups that are too old go
-//	open PRODUCER GROUP T/P:N   an offset is committed in the producer's open transaction
-//	end PRODUCER commit|abort   that is ended
-//	restart                     another coordinator is loaded from the log
-//	compact, compact all        the log is cleaned, tombstones included
-//	refuse CODE                 who waits, and who comes before the restart, is refused
+//	                            record (batch size limit, bytes)
+//	topic NAME PARTITIONS       create or resize a topic
+//	drop NAME                   delete a topic without notifying the coordinator
+//	hear NAME                   notify the coordinator of the deletion
+//	advance MS                  advance the clock, firing timers on the way
+//	clean-up                    delete expired offsets and unused groups
+//	open PRODUCER GROUP T/P:N   commit an offset in the producer's open transaction
+//	end PRODUCER commit|abort   end the producer's transaction
+//	restart                     load a new coordinator from the log
+//	compact, compact all        compact the log; "all" also drops tombstones
+//	refuse CODE                 fail pending requests, and new ones until the restart
 //
-// Members are called after their client (or instance) and how many it had: a1, a2.
+// A member's label is its client ID (or instance ID) followed by a counter: a1, a2.
 func TestScripts(t *testing.T) {
 	format := script.Format{Prefixes: []string{"log:", "answer:", "next:"}}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
@@ -158,7 +158,7 @@ func (s *scenario) runEvent(t *testing.T, c *script.Command) {
 	}
 }
 
-// unload simulates an unloaded coordinator, which fails all requests with code.
+// refuse simulates an unloaded coordinator, which fails all requests with code.
 func (s *scenario) refuse(t *testing.T, code string) {
 	s.rejectCode = kafka.ErrNotCoordinator
 	if code != s.rejectCode.String() {

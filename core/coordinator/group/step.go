@@ -27,7 +27,7 @@ type Step struct {
 	tooLarge bool
 
 	coordinator *Coordinator
-	// classicStep backs the result of classic.
+	// classicStep is the storage for the pointer that the classic method returns.
 	classicStep classic.Step
 }
 

@@ -7,7 +7,8 @@ import (
 )
 
 // Stored yields the contents of the fully compacted log: the latest record of each key, without
-// tombstones. Replaying them restores the persistent state. It is for tests, Verify and inspection.
+// tombstones. Replaying these records restores the persistent state. Stored is for tests, Verify
+// and inspection.
 func (c *Coordinator) Stored() iter.Seq[record.Record] {
 	return func(yield func(record.Record) bool) {
 		for id, g := range c.groups.Entries() {

@@ -17,7 +17,7 @@ const Streams Type = "streams"
 type streamsGroup struct {
 	*streams.Group
 	timers *timer.Queue
-	// due is no later than the group's next deadline.
+	// due fires at or before the group's next deadline.
 	due *timer.Timer
 }
 
@@ -33,8 +33,8 @@ func (g streamsGroup) Begin(s *Step) {
 	g.scheduleTimer(s)
 }
 
-// Expired implements Group. Records that do not fit in the batch are dropped, so that they cannot
-// fail those of other groups. The group retries them.
+// Expired implements Group. Records that do not fit in the batch are dropped, so that the write
+// does not fail for other groups too. The group retries the dropped records.
 func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	d := coordinator.Decision{Records: g.Expire(s.streams(g.ID()))}
 	if !s.coordinator.room(&d).Full() || s.fits(d) {
@@ -43,8 +43,8 @@ func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	g.scheduleTimer(s)
 }
 
-// scheduleTimer schedules the group's next deadline, for a step after this one's records are
-// applied.
+// scheduleTimer sets the timer to the group's next deadline. A deadline that has already passed is
+// deferred to the next step, because this step's records must be applied first.
 func (g streamsGroup) scheduleTimer(s *Step) {
 	if next := g.NextDeadline(); next != kafka.Never {
 		g.timers.Start(g.due, max(next, s.Now+1))

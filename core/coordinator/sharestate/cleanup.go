@@ -12,7 +12,7 @@ import (
 // be discarded if the records of a step cannot be written.
 type Scan struct {
 	next record.Key
-	// records is the number of records that preceded the pass.
+	// records is the number of log records when the pass started.
 	records int
 }
 

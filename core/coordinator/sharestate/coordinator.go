@@ -32,7 +32,7 @@ type Coordinator struct {
 	written map[record.Key]bool
 }
 
-// partition is the state of a share partition. It shares its ranges with no record or response.
+// partition is the state of a share partition. Its ranges never alias a record or a response.
 type partition struct {
 	record.State
 	// updates counts the update records since the last snapshot.
@@ -79,7 +79,8 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 	}
 }
 
-// apply merges an update. Kafka 4.3 can log reordered writes, whose lower start offset is ignored.
+// apply merges an update. Kafka 4.3 can log writes out of order, so a lower start offset is
+// ignored.
 func (p *partition) apply(u *record.Progress) {
 	p.updates++
 	if u.StartOffset == kafka.NoOffset || u.StartOffset >= p.StartOffset {
@@ -91,7 +92,7 @@ func (p *partition) apply(u *record.Progress) {
 }
 
 // Handle implements coordinator.Machine for bodies of type *Request. It takes requests until the
-// batch is full or one depends on a record in it.
+// batch is full, or until a request has the same key as a record in the batch.
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	clear(c.written)

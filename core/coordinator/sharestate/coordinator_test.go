@@ -93,11 +93,11 @@ func span(first, last kafka.Offset, state int8, count int16) record.Range {
 	return record.Range{First: first, Last: last, State: state, DeliveryCount: count}
 }
 
-func TestLifeOfASharePartition(t *testing.T) {
+func TestSharePartitionLifecycle(t *testing.T) {
 	const available, accepted = record.Available, record.Acknowledged
 	overwrite := initializeOp(3, 1)
 	overwrite.Overwrite = true
-	w := newWorld(t, 500, 240) // a snapshot has room for four ranges
+	w := newWorld(t, 500, 240) // a snapshot fits four ranges
 	for _, step := range []struct {
 		name string
 		op   Operation

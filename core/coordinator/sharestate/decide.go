@@ -101,8 +101,11 @@ func summary(p *partition) Outcome {
 		DeliveryCompleteCount: p.DeliveryCompleteCount}
 }
 
-// write returns an update, or a snapshot if one is due or an update would replay to another state.
-// A higher state epoch is fenced too: its leader read the state of a group that was since deleted.
+// write returns an update record. It returns a snapshot instead if one is due, or if replaying the
+// update would give a different state.
+//
+// Any state epoch mismatch is fenced. A higher epoch comes from a leader that read the state of a
+// group that has since been deleted.
 func (c *Coordinator) write(now kafka.Timestamp, p *partition, op *Operation) (
 	coordinator.Record, Outcome) {
 	switch {
@@ -123,7 +126,7 @@ func (c *Coordinator) write(now kafka.Timestamp, p *partition, op *Operation) (
 	next.Ranges = trim(normalize(op.Ranges, writeOrder), next.StartOffset)
 
 	limit := c.rangeLimit(op.Key)
-	// Each boundary between merged ranges is a boundary of one of the inputs.
+	// Every merged boundary comes from an input, so merging at most doubles the number of ranges.
 	mayOverflow := 2*(len(p.Ranges)+len(next.Ranges)) > limit
 	snapshot := p.updates >= c.options.UpdatesPerSnapshot() || len(next.Ranges) > limit ||
 		ordersDisagree(p.Ranges, next.Ranges)

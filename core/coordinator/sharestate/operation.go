@@ -13,7 +13,7 @@ const NoStateEpoch = -1
 // Operation is the part of a share state request that concerns one share partition. The partitions
 // of a request usually have different coordinators, so the machine accepts only operations.
 type Operation struct {
-	// API is one of the keys 83 to 87.
+	// API is the key of a share state API (83 to 87).
 	API kmsg.Key
 	Key record.Key
 	// StateEpoch and StartOffset are for Initialize and Write, and LeaderEpoch for Read and Write.
@@ -45,7 +45,7 @@ type Request struct {
 	Operation Operation
 }
 
-// Response carries an Outcome in the same way.
+// Response carries an Outcome through the coordinator runtime.
 type Response struct {
 	kmsg.Response
 	Outcome Outcome

@@ -14,8 +14,9 @@ type precedence func(record.Range) int
 // replayOrder is how Kafka merges an update record: by delivery count, then by state.
 func replayOrder(r record.Range) int { return int(r.DeliveryCount)<<8 + int(r.State) }
 
-// writeOrder also ranks Available below all other states. A leader that has reloaded its state may
-// repeat a delivery count, and a delayed release with a higher count must not undo its accept.
+// writeOrder is like replayOrder, but ranks Available below all other states. A leader that has
+// reloaded its state may reuse a delivery count. A delayed release with a higher count must not
+// undo an acknowledgement from that leader.
 func writeOrder(r record.Range) int {
 	if r.State == record.Available {
 		return replayOrder(r) - 1<<25
@@ -82,7 +83,7 @@ func continues(a, b record.Range) bool {
 }
 
 // mergeInPlace merges normalized changes into stored in replay order. It visits only the stored
-// ranges that the span of the changes overlaps or adjoins.
+// ranges that overlap or adjoin the offsets from the first change to the last.
 func mergeInPlace(stored, changes []record.Range) []record.Range {
 	if len(changes) == 0 {
 		return stored

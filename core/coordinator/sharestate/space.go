@@ -23,7 +23,7 @@ func (c *Coordinator) newSpace() space {
 	return space{limit: min(stepBytesMax, c.options.BatchBytesMax()-batch.HeaderSize)}
 }
 
-// take reports whether a record fits. The first one always does.
+// take adds a record's size and reports whether the record fits. The first record always fits.
 func (s *space) take(r coordinator.Record) bool {
 	first := s.used == 0
 	s.used += recordBytesMax

@@ -66,8 +66,8 @@ func mayVerify(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) ka
 	return kafka.None
 }
 
-// mayAdd checks for a prepared transaction first, because the producer may already use its next ID,
-// which takes effect on completion (KAFKA-18464).
+// mayAdd validates a request to add partitions. It checks for a prepared transaction first, because
+// the producer may already use its next ID, which takes effect on completion (KAFKA-18464).
 func mayAdd(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) kafka.ErrorCode {
 	if v != nil && v.State.Prepared() {
 		return kafka.ErrConcurrentTransactions

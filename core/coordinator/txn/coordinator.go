@@ -234,8 +234,8 @@ func (c *Coordinator) valueOf(id string) *record.Value {
 	return nil
 }
 
-// lastClientEpoch is the highest epoch given to a client. The next one is reserved for the marker
-// that fences it, after which the producer ID changes.
+// lastClientEpoch is the highest epoch given to a client. The epoch above it is reserved for the
+// marker that fences the client. After that, the producer gets a new ID.
 const lastClientEpoch kafka.ProducerEpoch = math.MaxInt16 - 1
 
 // exhausted reports whether a producer ID has run out of client epochs.

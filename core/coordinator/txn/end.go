@@ -81,11 +81,11 @@ func (c *Coordinator) endWithoutEpochBump(v *record.Value, q *kmsg.EndTxnRequest
 func (c *Coordinator) endWithEpochBump(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
 	kafka.ErrorCode) {
 	id, epoch := kafka.ProducerID(q.ProducerID), kafka.ProducerEpoch(q.ProducerEpoch)
-	// If an old client ended the last transaction without a bump, the previous epoch belongs to a
-	// zombie, not to a retry.
+	// A retry is possible only if the last transaction bumped the epoch. If an old client ended it
+	// without a bump, the previous epoch belongs to a zombie.
 	ended := (v.State == record.CompleteCommit || v.State == record.CompleteAbort) &&
 		v.Version >= epochBumpVersion
-	// The producer missed the response to its last EndTxn.
+	// A retry comes from a producer that missed the response to its last EndTxn.
 	retry := ended && (id == v.ProducerID && epoch == v.Epoch-1 && v.Epoch <= lastClientEpoch ||
 		id == v.PreviousProducerID && epoch == lastClientEpoch && v.Epoch == 0 && id != v.ProducerID)
 	switch {
@@ -117,8 +117,8 @@ func (c *Coordinator) endWithEpochBump(v *record.Value, q *kmsg.EndTxnRequest) (
 // epochBumpVersion is the first transaction.version in which each transaction bumps the epoch.
 const epochBumpVersion = 2
 
-// prepared returns v in PrepareCommit or PrepareAbort. Without an ongoing transaction, it prepares
-// an empty one.
+// prepared returns a copy of v in PrepareCommit or PrepareAbort. If no transaction is ongoing, it
+// prepares an empty transaction.
 func (c *Coordinator) prepared(v *record.Value, commit bool) *record.Value {
 	next := *v
 	next.State, next.Updated = record.PrepareAbort, c.moment.Wall

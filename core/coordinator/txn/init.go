@@ -10,8 +10,9 @@ import (
 )
 
 // initProducerID handles an InitProducerId. It bumps the epoch, which fences the previous producer.
-// An open transaction is aborted first, and the request gets CONCURRENT_TRANSACTIONS until then. A
-// producer that sends its current ID and epoch can resume, unless another has fenced it (KIP-360).
+// An open transaction is aborted first, and the request gets CONCURRENT_TRANSACTIONS until the
+// abort completes. A producer that sends its current ID and epoch can resume, unless another
+// producer has fenced it (KIP-360).
 func (c *Coordinator) initProducerID(q *kmsg.InitProducerIDRequest) (*record.Value, kmsg.Response) {
 	response := kmsg.NewPtrInitProducerIDResponse()
 	response.Version = q.Version

@@ -16,28 +16,28 @@ import (
 
 // TestScripts runs the scripts in testdata. A producer is written as id/epoch. The commands are:
 //
-//	init ID [PRODUCER]               whoever has the id from now on, or the one who had it
-//	add ID PRODUCER PARTITION...     the transaction writes to partitions; verify only asks
-//	commit ID PRODUCER, abort        EndTxn 5; with 4 at its end, as commit4, EndTxn 4
-//	tell [PARTITION...]              partitions get their end markers: all, or some
-//	describe ID, list [FILTER=...]
-//	pass DURATION                    time passes
-//	reload                           another coordinator reads the log, of which compaction has
-//	                                 left the last record of each id
-//	version N                        transaction.version is finalized
+//	init ID [PRODUCER]               InitProducerId, for a new producer or to resume PRODUCER
+//	add ID PRODUCER PARTITION...     AddPartitionsToTxn; "verify" sets VerifyOnly
+//	commit ID PRODUCER, abort        EndTxn version 5; commit4 and abort4 use version 4
+//	tell [PARTITION...]              write the markers of the given partitions, or of all
+//	describe ID, list [STATE...]     DescribeTransactions, ListTransactions
+//	pass DURATION                    advance the clock
+//	clean                            delete idle transactional IDs
+//	reload                           load a new coordinator from the compacted log
+//	version N                        finalize transaction.version at level N
 func TestScripts(t *testing.T) {
 	format := script.Format{Prefixes: []string{"log:", "answer:", "marker:"}}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
 		w := newWorld(t)
 		for c := range commands {
-			w.play(c)
+			w.execute(c)
 			c.Printf("%s", &w.out)
 			w.out.Reset()
 		}
 	})
 }
 
-func (w *world) play(c *script.Command) {
+func (w *world) execute(c *script.Command) {
 	switch c.Name {
 	case "pass":
 		w.pass(c.Duration(0))

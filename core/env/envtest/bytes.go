@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// byteCases test reading and writing at positions.
+// byteCases test positional reads and writes.
 func byteCases() []Case {
 	cases := slices.Concat(writeCases(), readCases())
 	// Test within and across every page, block and sector boundary.
@@ -21,7 +21,7 @@ func byteCases() []Case {
 	return cases
 }
 
-// writeCases test writing at positions.
+// writeCases test WriteAt.
 func writeCases() []Case {
 	return []Case{
 		one("write extends the file", func(s *Scene) {
@@ -74,7 +74,7 @@ func writeCases() []Case {
 	}
 }
 
-// readCases test reading at positions.
+// readCases test ReadAt and reading back earlier writes.
 func readCases() []Case {
 	return []Case{
 		one("read at the end", func(s *Scene) {

@@ -11,18 +11,18 @@ import (
 // anyPort selects a free port.
 const anyPort env.Address = "127.0.0.1:0"
 
-// roomy returns limits that no case reaches by accident.
-func roomy() env.Options {
+// ample returns limits that no case reaches by accident.
+func ample() env.Options {
 	return env.Options{FrameBytesMax: 16 << 20, UnsentBytesMax: 64 << 20}
 }
 
-// door is a Door that records its events.
+// door is an env.Door, the handler for connection events, that records every event.
 type door struct {
 	s      *Scene
 	opened []env.Conn
 	// frames are the payloads received on all connections, in order.
 	frames []string
-	// held are frames not yet released, when hold is set.
+	// held collects the received frames while hold is set. The test must release them.
 	held  []*env.Frame
 	hold  bool
 	ended []ending
@@ -149,7 +149,7 @@ func (s *Scene) listen(options env.Options) *pair {
 
 func (p *pair) dial() env.Conn {
 	p.s.tb.Helper()
-	c, err := p.s.World.Network.Dial(p.s.T, p.listener.Address(), roomy(), p.client, p.s.deadline())
+	c, err := p.s.World.Network.Dial(p.s.T, p.listener.Address(), ample(), p.client, p.s.deadline())
 	p.s.Must(err)
 	return c
 }

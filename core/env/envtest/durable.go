@@ -161,7 +161,7 @@ func writeWhileSyncing(s *Scene) {
 
 // throughCases test WriteThrough.
 func throughCases() []Case {
-	return slices.Concat(bufferCases(), throughAgainCases())
+	return slices.Concat(bufferCases(), repeatedThroughCases())
 }
 
 // bufferCases test buffers and single blocks.
@@ -212,8 +212,8 @@ func bufferCases() []Case {
 	}
 }
 
-// throughAgainCases test repeated and concurrent WriteThrough calls.
-func throughAgainCases() []Case {
+// repeatedThroughCases test repeated and concurrent WriteThrough calls.
+func repeatedThroughCases() []Case {
 	return []Case{
 		one("write through the same block again", func(s *Scene) {
 			f := s.journal(2)
@@ -234,8 +234,8 @@ func throughAgainCases() []Case {
 			s.holds(f, blocks("1", "2"))
 			s.close(f)
 		}),
-		one("two files are written through side by side", throughSideBySide),
-		one("one file is written through twice at once", throughTwiceAtOnce),
+		one("two files are written through side by side", writeThroughTwoFiles),
+		one("one file is written through twice at once", concurrentWriteThrough),
 		one("a large write through", func(s *Scene) {
 			f := s.journal(512)
 			p := s.disk().Buffer(512 * env.BlockSize)
@@ -269,14 +269,14 @@ func (s *Scene) journalNamed(name string, count int) env.File {
 	return f
 }
 
-// through fills one block with a text and writes it through.
+// through fills one block with text and writes it with WriteThrough.
 func (s *Scene) through(f env.File, text string, block int) {
 	p := s.disk().Buffer(env.BlockSize)
 	fill(p, text)
 	s.Must(f.WriteThrough(s.T, p, kafka.Position(block)*env.BlockSize))
 }
 
-func throughSideBySide(s *Scene) {
+func writeThroughTwoFiles(s *Scene) {
 	f, g := s.journalNamed("f", 2), s.journalNamed("g", 2)
 	done := false
 	s.World.Loop.Spawn("second", func(t *taskOf) {
@@ -292,7 +292,7 @@ func throughSideBySide(s *Scene) {
 	s.close(f, g)
 }
 
-func throughTwiceAtOnce(s *Scene) {
+func concurrentWriteThrough(s *Scene) {
 	f := s.journal(4)
 	done := 0
 	for i := range 3 {

@@ -8,19 +8,19 @@ import (
 	"odradek/core/env"
 )
 
-// Exhauster uses up the resources of the world under test. Each method returns a function that
-// restores them and returns once the disk has detected that.
+// Exhauster exhausts resources in the implementation under test. Each method returns a restore
+// function, which frees the resources and waits until the disk detects that they are available.
 type Exhauster interface {
 	// TakeDescriptors leaves only the given number of descriptors free.
 	TakeDescriptors(left int) (restore func())
-	// TakeInodes leaves only the disk's reserve, which is at least 4 and at most 1,000 inodes.
+	// TakeInodes uses up all inodes except the disk's reserve of 4 to 1,000.
 	TakeInodes() (restore func())
 }
 
 // Exhaustion returns a body that checks how a disk runs out of descriptors and of inodes. It is not
 // part of Suite, because on a real machine it needs a process and a file system of its own.
 func Exhaustion(tb testing.TB, x Exhauster) Body {
-	return onStage(tb, func(s *Scene) {
+	return inScene(tb, func(s *Scene) {
 		s.withoutDescriptors(x)
 		s.withoutInodes(x)
 	})

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// settle is long enough for an unwanted event to occur.
+// settle is how long a case waits to confirm that an event does not occur.
 const settle = 20 * time.Millisecond
 
 // limitCases test Options and Pause.
@@ -21,7 +21,7 @@ func limitCases() []Case {
 func pauseCases() []Case {
 	return []Case{
 		one("a paused connection delivers nothing", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.accepted.Pause(true)
 			send(p.dialled, "a", "b")
 			s.T.Sleep(settle)
@@ -31,7 +31,7 @@ func pauseCases() []Case {
 			p.done()
 		}),
 		one("pause inside received", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.server.onFrame = func(c env.Conn, _ []byte) { c.Pause(true) }
 			send(p.dialled, "1", "2", "3")
 			for count := 1; count <= 3; count++ {
@@ -43,7 +43,7 @@ func pauseCases() []Case {
 			p.done()
 		}),
 		one("pause and resume in one turn", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			send(p.dialled, "a")
 			p.accepted.Pause(true)
 			p.accepted.Pause(false)
@@ -52,14 +52,14 @@ func pauseCases() []Case {
 			p.done()
 		}),
 		one("a paused connection still sends", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.accepted.Pause(true)
 			send(p.accepted, "down")
 			p.client.received("down")
 			p.done()
 		}),
 		one("a paused connection does not block others", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			other := p.dial()
 			p.server.awaitOpened(2)
 			p.accepted.Pause(true)
@@ -79,7 +79,7 @@ func pauseCases() []Case {
 func boundCases() []Case {
 	return []Case{
 		one("a paused receiver blocks the sender", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.accepted.Pause(true)
 			send(p.dialled, pattern(1, 12<<20))
 			s.T.Sleep(settle)
@@ -91,7 +91,7 @@ func boundCases() []Case {
 		}),
 		one("unread responses stop request delivery", unreadResponses),
 		one("the send buffer limits data sent to a paused receiver", func(s *Scene) {
-			options := roomy()
+			options := ample()
 			options.SendBufferBytes = 16 << 10
 			p := s.connect(options)
 			p.dialled.Pause(true)
@@ -105,7 +105,7 @@ func boundCases() []Case {
 		one("everything gets through small socket buffers", smallBuffers),
 		one("a connection limit", func(s *Scene) {
 			s.World.Network.LimitConnections(env.ConnectionLimits{Max: 2, PerHostMax: 100})
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			second := p.dial()
 			p.server.awaitOpened(2)
 			third := p.dial()
@@ -131,7 +131,7 @@ func boundCases() []Case {
 // smallBuffers sends bytes and file ranges in both directions, each much larger than the server's
 // socket buffers.
 func smallBuffers(s *Scene) {
-	options := roomy()
+	options := ample()
 	options.SendBufferBytes, options.ReceiveBufferBytes = 8<<10, 32<<10
 	p := s.connect(options)
 	content := pattern(3, 1<<20)
@@ -152,7 +152,7 @@ func changedLimits(s *Scene) {
 		s.World.Network.LimitConnections(env.ConnectionLimits{Max: all, PerHostMax: perHost})
 	}
 	limit(100, 2)
-	p := s.connect(roomy())
+	p := s.connect(ample())
 	second := p.dial()
 	p.server.awaitOpened(2)
 	s.closedOrReset(p.client.awaitEnd(p.dial()))
@@ -169,7 +169,7 @@ func changedLimits(s *Scene) {
 	third.Close()
 	s.Must(p.server.awaitEnd(p.server.opened[1]))
 	s.Must(p.server.awaitEnd(p.server.opened[2]))
-	s.closedOrReset(p.client.awaitEnd(p.dial())) // one remains, which is the limit
+	s.closedOrReset(p.client.awaitEnd(p.dial())) // the one open connection reaches the limit
 	limit(2, 100)
 	fourth := p.dial()
 	send(fourth, "b")
@@ -184,7 +184,7 @@ func bufferedCases() []Case {
 	return []Case{
 		one("a limit of buffered bytes", bufferedBytes),
 		one("one frame over the limit of buffered bytes is let in", func(s *Scene) {
-			options := roomy()
+			options := ample()
 			options.BufferedBytesMax = 1000
 			p := s.connect(options)
 			send(p.dialled, pattern(1, 5000), "next")
@@ -192,7 +192,7 @@ func bufferedCases() []Case {
 			p.done()
 		}),
 		one("a half received frame holds its bytes", func(s *Scene) {
-			options := roomy()
+			options := ample()
 			options.BufferedBytesMax = 1000
 			p := s.connect(options)
 			whole := framed(pattern(1, 900))
@@ -211,7 +211,7 @@ func bufferedCases() []Case {
 			p.done()
 		}),
 		one("closing a connection frees its buffered bytes", func(s *Scene) {
-			options := roomy()
+			options := ample()
 			options.BufferedBytesMax = 1000
 			p := s.connect(options)
 			p.dialled.Send([]env.Chunk{{Bytes: framed(pattern(1, 900))[:500]}})
@@ -231,7 +231,7 @@ func bufferedCases() []Case {
 // unreadResponses uses a client that sends requests but never reads. Once its unsent responses
 // exceed UnsentBytesMax, no more requests are delivered.
 func unreadResponses(s *Scene) {
-	options := roomy()
+	options := ample()
 	options.UnsentBytesMax = 1 << 20
 	p := s.connect(options)
 	response := pattern(9, 512<<10)
@@ -269,7 +269,7 @@ func (s *Scene) settled(count func() int) int {
 // has a 1000-byte limit. One or two frames are delivered, because an implementation may check the
 // limit before or after reading.
 func bufferedBytes(s *Scene) {
-	options := roomy()
+	options := ample()
 	options.BufferedBytesMax = 1000
 	p := s.listen(options)
 	p.server.hold = true
@@ -304,14 +304,14 @@ func bufferedBytes(s *Scene) {
 func sendCases() []Case {
 	return []Case{
 		one("all queued data is eventually sent", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			send(p.dialled, "x", pattern(1, 100000))
 			p.server.awaitFrames(2)
 			s.until("unsent bytes to leave", func() bool { return p.dialled.Unsent() == 0 })
 			p.done()
 		}),
 		one("unsent counts file ranges", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", pattern(1, 1<<20))
 			p.accepted.Pause(true)
 			for range 12 {
@@ -329,7 +329,7 @@ func sendCases() []Case {
 			p.done()
 		}),
 		one("both sides send concurrently", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			for i := range 200 {
 				send(p.dialled, fmt.Sprint("up ", i))
 				send(p.accepted, fmt.Sprint("down ", i))
@@ -351,7 +351,7 @@ func rangeCases() []Case {
 func mixCases() []Case {
 	return []Case{
 		one("a frame of a file range", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", "0123456789")
 			p.dialled.Send([]env.Chunk{{Bytes: framed("xxxx")[:4]}, {File: f, Position: 3, Length: 4}})
 			p.server.received("3456")
@@ -359,7 +359,7 @@ func mixCases() []Case {
 			p.done()
 		}),
 		one("ranges and bytes mixed", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f, g := s.file("a", "aaaabbbb"), s.file("b", "ccccdddd")
 			p.dialled.Send([]env.Chunk{
 				{Bytes: framed(zeros(22))[:4]}, {Bytes: []byte("<")}, {File: f, Position: 2, Length: 4},
@@ -372,7 +372,7 @@ func mixCases() []Case {
 			p.done()
 		}),
 		one("an empty range", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", "abc")
 			p.dialled.Send([]env.Chunk{
 				{File: f, Position: 1, Length: 0}, {Bytes: framed("x")}, {File: f, Position: 3, Length: 0},
@@ -382,7 +382,7 @@ func mixCases() []Case {
 			p.done()
 		}),
 		one("a large range", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			content := pattern(5, 7<<20+123)
 			f := s.file("a", content)
 			p.dialled.Send([]env.Chunk{
@@ -399,7 +399,7 @@ func mixCases() []Case {
 func outliveCases() []Case {
 	return []Case{
 		one("many ranges of one file", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			content := pattern(6, 100000)
 			f := s.file("a", content)
 			var want []string
@@ -416,7 +416,7 @@ func outliveCases() []Case {
 			p.done()
 		}),
 		one("a queued range outlives close and remove of its file", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			content := pattern(7, 6<<20)
 			f := s.file("a", content)
 			p.accepted.Pause(true)
@@ -430,7 +430,7 @@ func outliveCases() []Case {
 			p.done()
 		}),
 		one("a range of a file that was renamed", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", "moved bytes")
 			p.dialled.Send([]env.Chunk{{Bytes: framed(zeros(11))[:4]}, {File: f, Length: 11}})
 			s.Must(s.disk().Rename("a", "b"))
@@ -445,7 +445,7 @@ func outliveCases() []Case {
 func lostRangeCases() []Case {
 	return []Case{
 		one("a range past the end of its file ends the connection", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", "short")
 			send(p.dialled, "before")
 			p.dialled.Send([]env.Chunk{{Bytes: framed(zeros(10))[:4]}, {File: f, Length: 10}})
@@ -456,7 +456,7 @@ func lostRangeCases() []Case {
 			p.done()
 		}),
 		one("a closed connection unpins its ranges", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", pattern(8, 8<<20))
 			p.accepted.Pause(true)
 			p.dialled.Send([]env.Chunk{
@@ -469,7 +469,7 @@ func lostRangeCases() []Case {
 			p.done()
 		}),
 		one("a range sent after close is not kept", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			f := s.file("a", "abc")
 			p.dialled.Close()
 			p.dialled.Send([]env.Chunk{{File: f, Length: 3}})

@@ -18,26 +18,26 @@ func frameCases() []Case {
 func pieceCases() []Case {
 	return []Case{
 		one("one frame", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			send(p.dialled, "hello")
 			p.server.received("hello")
 			p.done()
 		}),
 		one("frames both ways", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.server.onFrame = func(c env.Conn, payload []byte) { send(c, "re: "+string(payload)) }
 			send(p.dialled, "a", "b")
 			p.client.received("re: a", "re: b")
 			p.done()
 		}),
 		one("an empty frame", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			send(p.dialled, "", "x", "", "")
 			p.server.received("", "x", "", "")
 			p.done()
 		}),
 		one("a frame byte by byte", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			for _, b := range framed("byte by byte") {
 				sendRaw(p.dialled, b)
 			}
@@ -45,7 +45,7 @@ func pieceCases() []Case {
 			p.done()
 		}),
 		one("a frame byte by byte over time", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			for _, b := range framed("slowly") {
 				sendRaw(p.dialled, b)
 				s.T.Sleep(200 * time.Microsecond)
@@ -54,14 +54,14 @@ func pieceCases() []Case {
 			p.done()
 		}),
 		one("a frame in two chunks of one send", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			whole := framed("in two chunks")
 			p.dialled.Send([]env.Chunk{{Bytes: whole[:7]}, {Bytes: whole[7:]}})
 			p.server.received("in two chunks")
 			p.done()
 		}),
 		one("several frames in one chunk", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			var all []byte
 			for _, payload := range []string{"one", "two", "", "three"} {
 				all = append(all, framed(payload)...)
@@ -78,7 +78,7 @@ func pieceCases() []Case {
 func wholeCases() []Case {
 	return []Case{
 		one("empty sends", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.dialled.Send(nil)
 			p.dialled.Send([]env.Chunk{{}})
 			p.dialled.Send([]env.Chunk{{Bytes: []byte{}}, {Bytes: framed("x")}, {}})
@@ -86,7 +86,7 @@ func wholeCases() []Case {
 			p.done()
 		}),
 		one("the sender keeps its bytes", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			raw := framed("unchanged")
 			p.dialled.Send([]env.Chunk{{Bytes: raw}})
 			copy(raw[4:], "CHANGED!!")
@@ -94,7 +94,7 @@ func wholeCases() []Case {
 			p.done()
 		}),
 		one("frames of every size in order", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			var want []string
 			for _, size := range []int{1, 3, 4, 5, 1023, 1024, 1448, 4096, 16384, 65535, 65536, 200000} {
 				want = append(want, pattern(size, size))
@@ -104,13 +104,13 @@ func wholeCases() []Case {
 			p.done()
 		}),
 		one("a frame much larger than a socket's buffer", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			send(p.dialled, pattern(1, 8<<20), "after")
 			p.server.received(pattern(1, 8<<20), "after")
 			p.done()
 		}),
 		one("many frames in order", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			for i := range 5000 {
 				send(p.dialled, fmt.Sprint(i))
 			}
@@ -127,7 +127,7 @@ func wholeCases() []Case {
 func lengthCases() []Case {
 	return []Case{
 		one("a frame of the largest length", func(s *Scene) {
-			options := roomy()
+			options := ample()
 			options.FrameBytesMax = 1000
 			p := s.connect(options)
 			send(p.dialled, pattern(1, 1000), "next")
@@ -135,7 +135,7 @@ func lengthCases() []Case {
 			p.done()
 		}),
 		one("a frame over the largest length", func(s *Scene) {
-			options := roomy()
+			options := ample()
 			options.FrameBytesMax = 1000
 			p := s.connect(options)
 			send(p.dialled, "before", pattern(1, 1001))
@@ -148,7 +148,7 @@ func lengthCases() []Case {
 		one("a negative length", func(s *Scene) { badLength(s, 0xffffffff) }),
 		one("the most negative length", func(s *Scene) { badLength(s, 0x80000000) }),
 		one("text of another protocol", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.dialled.Send([]env.Chunk{{Bytes: []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n")}})
 			s.Want(p.server.awaitEnd(p.accepted), env.ErrFrameTooLarge)
 			s.closedOrReset(p.client.awaitEnd(p.dialled))
@@ -161,7 +161,7 @@ func lengthCases() []Case {
 func ownerCases() []Case {
 	return []Case{
 		one("other connections outlive a bad frame", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			other := p.dial()
 			p.server.awaitOpened(2)
 			sendRaw(p.dialled, 0xff, 0xff, 0xff, 0xff)
@@ -173,7 +173,7 @@ func ownerCases() []Case {
 			p.done()
 		}),
 		one("the receiver may write to a frame", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.server.onFrame = func(c env.Conn, payload []byte) {
 				copy(payload, "CHANGED")
 				send(c, string(payload))
@@ -184,7 +184,7 @@ func ownerCases() []Case {
 		}),
 		one("held frames keep their bytes", heldFrames),
 		one("a frame with two holders", func(s *Scene) {
-			p := s.connect(roomy())
+			p := s.connect(ample())
 			p.server.hold = true
 			send(p.dialled, "first")
 			p.server.awaitFrames(1)
@@ -203,7 +203,7 @@ func ownerCases() []Case {
 }
 
 func badLength(s *Scene, length uint32) {
-	p := s.connect(roomy())
+	p := s.connect(ample())
 	sendRaw(p.dialled, binary.BigEndian.AppendUint32(nil, length)...)
 	s.Want(p.server.awaitEnd(p.accepted), env.ErrFrameTooLarge)
 	s.That(len(p.server.frames) == 0, "a frame came in")
@@ -213,7 +213,7 @@ func badLength(s *Scene, length uint32) {
 
 // cutEverywhere sends three frames, splitting the stream at each possible position.
 func cutEverywhere(s *Scene) {
-	p := s.connect(roomy())
+	p := s.connect(ample())
 	var stream []byte
 	for _, payload := range []string{"alpha", "", "omega!"} {
 		stream = append(stream, framed(payload)...)
@@ -233,7 +233,7 @@ func cutEverywhere(s *Scene) {
 
 // heldFrames holds 200 frames of various sizes while others are received and released.
 func heldFrames(s *Scene) {
-	p := s.connect(roomy())
+	p := s.connect(ample())
 	p.server.hold = true
 	var want []string
 	for i := range 200 {

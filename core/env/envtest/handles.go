@@ -10,10 +10,11 @@ import (
 	"odradek/core/task"
 )
 
-// taskOf keeps the bodies of spawned tasks short.
+// taskOf is an alias of task.Task, for files that do not import package task.
 type taskOf = task.Task
 
-// until waits for a condition that tasks or events of this shard make true.
+// until polls a condition while the shard's other tasks and events run. It fails the case after
+// waitTimeout.
 func (s *Scene) until(what string, holds func() bool) {
 	s.tb.Helper()
 	limit := s.deadline()
@@ -179,7 +180,7 @@ func manyHandleCases() []Case {
 		one("many open files", func(s *Scene) {
 			var handles []env.File
 			for i := range 200 {
-				handles = append(handles, s.file(pattern26(i), pattern(i, 100)))
+				handles = append(handles, s.file(shortName(i), pattern(i, 100)))
 			}
 			for i, f := range handles {
 				s.holds(f, pattern(i, 100))
@@ -195,7 +196,7 @@ func manyHandleCases() []Case {
 	}
 }
 
-// pattern26 returns a distinct short name for each number.
-func pattern26(n int) string {
+// shortName returns a distinct short name for each number.
+func shortName(n int) string {
 	return string([]byte{'a' + byte(n/26%26), 'a' + byte(n%26)}) + "-file"
 }

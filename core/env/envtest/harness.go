@@ -70,11 +70,11 @@ func Run(t *testing.T, h Harness, c Case) {
 	directory := h.Directory(t)
 	bodies := make([]Body, len(c.Bodies))
 	for i, body := range c.Bodies {
-		bodies[i] = onStage(t, body)
+		bodies[i] = inScene(t, body)
 	}
 	h.Run(t, directory, bodies...)
 	if c.Again != nil && !t.Failed() {
-		h.Run(t, directory, onStage(t, c.Again))
+		h.Run(t, directory, inScene(t, c.Again))
 	}
 }
 

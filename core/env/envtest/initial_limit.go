@@ -34,7 +34,7 @@ func initialCases() []Case {
 
 func limited(name string, body func(s *Scene, p *pair, lift func())) Case {
 	return one(name, func(s *Scene) {
-		options := roomy()
+		options := ample()
 		options.InitialFrameBytesMax, options.BufferedBytesMax = initialBytes, 16*initialBytes
 		p := s.connect(options)
 		if limiter, ok := p.accepted.(env.FrameLimiter); ok {

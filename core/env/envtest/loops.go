@@ -69,7 +69,7 @@ func timeCases() []Case {
 	}
 }
 
-// turnCases test turns.
+// turnCases test scheduling within and across event loop iterations (turns).
 func turnCases() []Case {
 	return []Case{
 		one("a timer in the past fires at once", func(s *Scene) {
@@ -119,8 +119,8 @@ func turnCases() []Case {
 	}
 }
 
-// workerThread checks that other tasks run during World.Beside, and that the caller then sees the
-// work's writes.
+// workerThread checks that other tasks keep running while World.Beside runs a function on a worker
+// thread, and that the caller sees the function's writes afterwards.
 func workerThread(s *Scene) {
 	turns, over := 0, false
 	s.World.Loop.Spawn("another", func(t *task.Task) {
@@ -143,7 +143,7 @@ func workerThread(s *Scene) {
 
 // callbackClock checks that a network callback after an idle period sees the current time.
 func callbackClock(s *Scene) {
-	p := s.connect(roomy())
+	p := s.connect(ample())
 	var at kafka.Instant
 	p.server.onFrame = func(env.Conn, []byte) { at = s.World.Clock.Now() }
 	s.T.Sleep(30 * time.Millisecond)

@@ -6,13 +6,14 @@ import (
 	"odradek/core/env"
 )
 
-// overriddenLimits lifts the node's and the host's limit, and sets one for the listener.
+// overriddenLimits tests exempting a listener from the node's connection limit, raising the limit
+// of one host, and setting a per-listener limit.
 func overriddenLimits(s *Scene) {
 	network, supported := s.World.Network.(env.ConnectionOverrider)
 	if !supported {
 		return
 	}
-	options := roomy()
+	options := ample()
 	options.Listener = "A"
 	p := s.connect(options)
 	remote := string(p.accepted.Remote())

@@ -69,7 +69,7 @@ func randomDisk(t *testing.T, r *rapid.T, h Harness) {
 	operations := drawOperations(r)
 	directory := h.Directory(t)
 	model := &diskModel{files: map[string]*[]byte{}, open: map[string]openFile{}}
-	h.Run(t, directory, onStage(t, func(s *Scene) {
+	h.Run(t, directory, inScene(t, func(s *Scene) {
 		for i, op := range operations {
 			if !model.step(s, op) {
 				s.Fatalf("step %d of %+v", i, operations)
@@ -82,7 +82,7 @@ func randomDisk(t *testing.T, r *rapid.T, h Harness) {
 	if t.Failed() {
 		r.FailNow()
 	}
-	h.Run(t, directory, onStage(t, func(s *Scene) {
+	h.Run(t, directory, inScene(t, func(s *Scene) {
 		s.names("", model.names()...)
 		for _, name := range model.names() {
 			s.stored(name, string(*model.files[name]))
@@ -211,7 +211,7 @@ func (m *diskModel) onFile(s *Scene, name string, o openFile, op operation) bool
 	case opTruncate:
 		size := min(op.position, len(*content))
 		if o.file.Size() != int64(len(*content)) {
-			return true // another handle of a renamed file changed it
+			return true // the file was renamed and resized through another handle
 		}
 		s.Must(o.file.Truncate(int64(size)))
 		*content = slices.Clone((*content)[:size])
@@ -248,12 +248,12 @@ func grown(p []byte, size int) []byte {
 func randomStream(t *testing.T, r *rapid.T, h Harness) {
 	sizes := rapid.SliceOfN(rapid.IntRange(0, 3000), 1, 40).Draw(r, "sizes")
 	cuts := rapid.SliceOfN(rapid.IntRange(1, 5000), 1, 20).Draw(r, "cuts")
-	options := roomy()
+	options := ample()
 	options.BufferedBytesMax = rapid.Int64Range(0, 4000).Draw(r, "buffered bytes")
 	options.UnsentBytesMax = rapid.IntRange(1, 10000).Draw(r, "unsent bytes")
 	options.SendBufferBytes = rapid.SampledFrom([]int{0, 5000, 100000}).Draw(r, "send buffer")
 	echo := rapid.Bool().Draw(r, "echo")
-	h.Run(t, h.Directory(t), onStage(t, func(s *Scene) {
+	h.Run(t, h.Directory(t), inScene(t, func(s *Scene) {
 		p := s.connect(options)
 		if echo {
 			p.server.onFrame = func(c env.Conn, payload []byte) { send(c, string(payload)) }

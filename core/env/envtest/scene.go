@@ -23,10 +23,10 @@ type Scene struct {
 	tb    testing.TB
 }
 
-// abandoned is the panic value that aborts a failed body; onStage recovers it.
+// abandoned is the panic value that aborts a failed body; inScene recovers it.
 type abandoned struct{}
 
-func onStage(tb testing.TB, body func(s *Scene)) Body {
+func inScene(tb testing.TB, body func(s *Scene)) Body {
 	return func(t *task.Task, w *env.World) {
 		defer func() {
 			if r := recover(); r != nil {
@@ -39,8 +39,8 @@ func onStage(tb testing.TB, body func(s *Scene)) Body {
 	}
 }
 
-// Fatalf fails the case and ends this body. FailNow would end the harness's
-// goroutine instead of the task, so it isn't used.
+// Fatalf fails the case and aborts this body. It does not call FailNow, which would end the
+// harness's goroutine instead of the task.
 func (s *Scene) Fatalf(format string, args ...any) {
 	s.tb.Helper()
 	s.tb.Errorf(format, args...)
@@ -74,7 +74,6 @@ func (s *Scene) That(ok bool, format string, args ...any) {
 // deadline returns the deadline for a wait that starts now.
 func (s *Scene) deadline() kafka.Instant { return s.World.Clock.Now().Plus(waitTimeout) }
 
-// disk is short for the world's disk.
 func (s *Scene) disk() env.Disk { return s.World.Disk }
 
 func (s *Scene) create(name string) env.File {

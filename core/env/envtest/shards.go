@@ -10,17 +10,17 @@ import (
 // mailbox collects the messages of a shard.
 type mailbox struct {
 	s     *Scene
-	queue task.Queue[letter]
+	queue task.Queue[envelope]
 }
 
-type letter struct {
+type envelope struct {
 	from    int
 	message any
 }
 
 func (s *Scene) mailbox() *mailbox {
 	m := &mailbox{s: s}
-	s.World.Shards.Receive(func(from int, message any) { m.queue.Put(letter{from, message}) })
+	s.World.Shards.Receive(func(from int, message any) { m.queue.Put(envelope{from, message}) })
 	return m
 }
 
@@ -32,7 +32,7 @@ func (m *mailbox) take() (from int, message any) {
 	return l.from, l.message
 }
 
-// takeFrom waits for the next message, which must come from one shard.
+// takeFrom waits for the next message, which must come from the given shard.
 func (m *mailbox) takeFrom(shard int) any {
 	m.s.tb.Helper()
 	from, message := m.take()
@@ -44,12 +44,12 @@ func (m *mailbox) takeFrom(shard int) any {
 func shardCases() []Case {
 	return []Case{
 		{Name: "shards report their index", Bodies: []func(*Scene){
-			func(s *Scene) { placed(s, 0, 3) },
-			func(s *Scene) { placed(s, 1, 3) },
-			func(s *Scene) { placed(s, 2, 3) },
+			func(s *Scene) { checkIndex(s, 0, 3) },
+			func(s *Scene) { checkIndex(s, 1, 3) },
+			func(s *Scene) { checkIndex(s, 2, 3) },
 		}},
 		{Name: "messages between two shards arrive in order", Bodies: []func(*Scene){
-			func(s *Scene) { counts(s, 1, 2000) }, func(s *Scene) { counts(s, 0, 2000) },
+			func(s *Scene) { exchangeNumbers(s, 1, 2000) }, func(s *Scene) { exchangeNumbers(s, 0, 2000) },
 		}},
 		{Name: "request and reply", Bodies: []func(*Scene){
 			func(s *Scene) {
@@ -85,7 +85,7 @@ func shardCases() []Case {
 		{Name: "a connection from shard to shard", Bodies: []func(*Scene){
 			func(s *Scene) {
 				m := s.mailbox()
-				p := s.listen(roomy())
+				p := s.listen(ample())
 				p.server.onFrame = func(c env.Conn, payload []byte) { send(c, string(payload)+"?") }
 				s.World.Shards.Send(1, p.listener.Address())
 				m.takeFrom(1)
@@ -93,7 +93,7 @@ func shardCases() []Case {
 			},
 			func(s *Scene) {
 				d := s.door()
-				c, err := s.World.Network.Dial(s.T, s.mailbox().takeFrom(0).(env.Address), roomy(), d,
+				c, err := s.World.Network.Dial(s.T, s.mailbox().takeFrom(0).(env.Address), ample(), d,
 					s.deadline())
 				s.Must(err)
 				send(c, "other shard", pattern(1, 1<<20))
@@ -112,13 +112,13 @@ func shardCases() []Case {
 	}
 }
 
-func placed(s *Scene, self, count int) {
+func checkIndex(s *Scene, self, count int) {
 	s.That(s.World.Shards.Self() == self && s.World.Shards.Count() == count, "%d of %d",
 		s.World.Shards.Self(), s.World.Shards.Count())
 }
 
-// counts sends numbers to another shard and expects the same from it.
-func counts(s *Scene, other, count int) {
+// exchangeNumbers sends numbers to another shard and expects the same from it.
+func exchangeNumbers(s *Scene, other, count int) {
 	m := s.mailbox()
 	for i := range count {
 		s.World.Shards.Send(other, i)
@@ -180,11 +180,11 @@ func sharesDirectory(s *Scene) {
 	m.takeFrom(1 - self)
 }
 
-// dialsMany runs on shard 0 of three that share an address. It opens 64 connections, so that each
-// shard accepts some.
+// dialsMany runs on shard 0 while three shards listen on the same address. It opens 64 connections
+// and checks that each shard accepts some of them.
 func dialsMany(s *Scene) {
 	m := s.mailbox()
-	p := s.listen(roomy())
+	p := s.listen(ample())
 	p.server.onFrame = func(c env.Conn, _ []byte) { send(c, "0") }
 	for shard := 1; shard <= 2; shard++ {
 		s.World.Shards.Send(shard, p.listener.Address())
@@ -216,7 +216,7 @@ func listensToo(s *Scene) {
 	m := s.mailbox()
 	d := s.door()
 	d.onFrame = func(c env.Conn, _ []byte) { send(c, fmt.Sprint(s.World.Shards.Self())) }
-	l, err := s.World.Network.Listen(m.takeFrom(0).(env.Address), roomy(), d)
+	l, err := s.World.Network.Listen(m.takeFrom(0).(env.Address), ample(), d)
 	s.Must(err)
 	s.World.Shards.Send(0, "listening")
 	m.takeFrom(0)
@@ -224,14 +224,14 @@ func listensToo(s *Scene) {
 	l.Close()
 }
 
-// ownsFile writes a file, lends it to shard 1, and receives its contents over a connection to that
-// shard.
+// ownsFile writes a file and passes its handle to shard 1, which sends the contents back over a
+// connection.
 func ownsFile(s *Scene) {
 	m := s.mailbox()
 	content := pattern(11, 3<<20)
 	f := s.file("lent", content)
 	d := s.door()
-	c, err := s.World.Network.Dial(s.T, m.takeFrom(1).(env.Address), roomy(), d, s.deadline())
+	c, err := s.World.Network.Dial(s.T, m.takeFrom(1).(env.Address), ample(), d, s.deadline())
 	s.Must(err)
 	s.World.Shards.Send(1, f)
 	d.received(content)
@@ -244,7 +244,7 @@ func ownsFile(s *Scene) {
 
 func sendsRange(s *Scene) {
 	m := s.mailbox()
-	p := s.listen(roomy())
+	p := s.listen(ample())
 	s.World.Shards.Send(0, p.listener.Address())
 	c := p.server.awaitOpened(1)
 	f := m.takeFrom(0).(env.File)

@@ -88,22 +88,22 @@ func copyInode(from *inode, choose Choose, seen map[*inode]*inode) *inode {
 	seen[from] = to
 	if choose == nil {
 		to.cache = append(to.cache, from.cache...)
-		to.platter = append(to.platter, from.platter...)
+		to.stable = append(to.stable, from.stable...)
 		to.dirty = append(to.dirty, from.dirty...)
 		return to
 	}
-	size := len(from.platter)
+	size := len(from.stable)
 	if len(from.cache) != size && choose(2) == 1 {
 		size = len(from.cache)
 	}
 	to.cache = make([]byte, size)
-	copy(to.cache, from.platter)
+	copy(to.cache, from.stable)
 	for b, dirty := range from.dirty {
 		if dirty {
 			surviveBlock(to.cache, from.cache, b*env.BlockSize, choose)
 		}
 	}
-	to.platter = append(to.platter, to.cache...)
+	to.stable = append(to.stable, to.cache...)
 	to.dirty = make([]bool, (size+env.BlockSize-1)/env.BlockSize)
 	return to
 }

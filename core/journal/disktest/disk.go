@@ -313,7 +313,7 @@ func (d *Disk) Damage(name string, position kafka.Position) error {
 	if err != nil {
 		return err
 	}
-	for _, bytes := range [][]byte{n.file.cache, n.file.platter} {
+	for _, bytes := range [][]byte{n.file.cache, n.file.stable} {
 		if int(position) < len(bytes) {
 			bytes[position] ^= 0x10
 		}

@@ -11,11 +11,11 @@ import (
 	"odradek/core/task"
 )
 
-// inode holds a file's contents in the page cache and in stable storage (platter).
+// inode holds a file's contents in the page cache and in stable storage.
 type inode struct {
-	cache   []byte
-	platter []byte
-	// dirty marks the cache blocks that may differ from platter.
+	cache  []byte
+	stable []byte
+	// dirty marks the cache blocks that may differ from stable.
 	dirty []bool
 	warm  bool
 	pins  int
@@ -114,8 +114,8 @@ func (f *file) Sync(t *task.Task) error {
 	snapshot := append([]byte(nil), f.inode.cache...)
 	flushed := f.inode.dirty
 	f.inode.dirty = make([]bool, len(flushed))
-	before := f.inode.platter
-	f.inode.platter = snapshot
+	before := f.inode.stable
+	f.inode.stable = snapshot
 	t.Yield()
 	_ = before // a crash during the yield keeps the new bytes, which is allowed
 	return nil
@@ -132,10 +132,10 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	}
 	f.inode.write(p, position) // dirty while in flight, so a crash can tear it
 	t.Yield()
-	if grow := len(f.inode.cache) - len(f.inode.platter); grow > 0 {
-		f.inode.platter = append(f.inode.platter, make([]byte, grow)...)
+	if grow := len(f.inode.cache) - len(f.inode.stable); grow > 0 {
+		f.inode.stable = append(f.inode.stable, make([]byte, grow)...)
 	}
-	copy(f.inode.platter[position:], p)
+	copy(f.inode.stable[position:], p)
 	for b := int(position) / env.BlockSize; b < (int(position)+len(p))/env.BlockSize; b++ {
 		f.inode.dirty[b] = false
 	}

@@ -44,7 +44,7 @@ type Authorization struct {
 }
 
 // Authorization returns the authorizer's settings, or nil if there is no authorizer. It reads only
-// the static configuration, because the metadata may hold settings with any name.
+// the static configuration, so that a dynamic setting with the same name cannot override them.
 func (l Layers) Authorization() *Authorization {
 	if l.staticValue(AuthorizerClass) == "" {
 		return nil

@@ -14,13 +14,13 @@ func IsAlias(name string) bool { return name == brokerID }
 // applyAliases applies the last value of each alias, after all other settings.
 func (s *Static) applyAliases(all []rawSetting) (problems []error) {
 	last := map[string]rawSetting{}
-	for _, g := range all {
-		last[g.name] = g
+	for _, setting := range all {
+		last[setting.name] = setting
 	}
-	take := func(g rawSetting, apply func(value string) error) {
-		if value := strings.TrimSpace(g.value); value != "" {
+	take := func(setting rawSetting, apply func(value string) error) {
+		if value := strings.TrimSpace(setting.value); value != "" {
 			if err := apply(value); err != nil {
-				problems = append(problems, fmt.Errorf("%s: %w", g.place, redact(err, all...)))
+				problems = append(problems, fmt.Errorf("%s: %w", setting.place, redact(err, all...)))
 			}
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// check is a constraint on a value beyond its type. The zero value allows everything. It is plain
-// data so that the reference pages can print it.
+// check is a constraint on a value beyond its type. The zero value allows everything. It is data
+// rather than a function so that the reference pages can print it.
 type check struct {
 	kind checkKind
 	limits

@@ -29,7 +29,7 @@ func (l Layers) cleaner() Cleaner {
 		LoadFactor:  ratioOf(text(CleanerLoadFactor)),
 		ReadBytes:   number(text(CleanerIOBufferSize)),
 	}
-	if rate := wholeOf(text(CleanerIOBytesPerSecond), 1); rate < math.MaxInt64 {
+	if rate := scaleDecimal(text(CleanerIOBytesPerSecond), 1); rate < math.MaxInt64 {
 		c.BytesPerSecondMax = max(rate, 1)
 	}
 	return c

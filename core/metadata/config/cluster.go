@@ -29,8 +29,8 @@ const (
 	ReplicaSelector       = "replica.selector.class"
 )
 
-// SlowSessionMs replaces the default of BrokerSessionMs for Apache Kafka brokers, and for others
-// with a long heartbeat interval. It is Kafka's default.
+// SlowSessionMs is Kafka's default for BrokerSessionMs. If that setting is unset, it applies to
+// Apache Kafka brokers and to brokers with a long heartbeat interval.
 const SlowSessionMs = 9000
 
 // RackAwareSelector is the value of ReplicaSelector that sends consumers to a replica in their
@@ -146,8 +146,8 @@ func (l Layers) cluster() (*Cluster, error) {
 	return c, err
 }
 
-// Clustered reports whether the node is part of a multi-node cluster or allows others to join. The
-// latter requires a controller listener and no static voter set.
+// Clustered reports whether the node is part of a multi-node cluster or allows other nodes to join
+// it. Allowing joins requires a controller listener and no static voter set.
 func (l Layers) Clustered() bool {
 	if roles := l.Roles(); !roles.Broker || !roles.Controller {
 		return true
@@ -172,9 +172,9 @@ func (l Layers) StaticVoterCount() int {
 	return len(splitList(voters))
 }
 
-// controllerNames returns the upper-case names of the controller listeners. The default is
-// CONTROLLER, unless listener.security.protocol.map is set, in which case that is a client
-// listener.
+// controllerNames returns the names of the controller listeners in upper case. The default is
+// CONTROLLER. There is no default if listener.security.protocol.map is set, so a listener named
+// CONTROLLER is then a client listener.
 func (l Layers) controllerNames() []string {
 	names, _, _ := l.BrokerValue(ControllerListenerNames)
 	if _, from, _ := l.BrokerValue(ListenerProtocolMap); names == "" && from == FromDefault {
@@ -274,7 +274,7 @@ func (l Layers) advertiseController(e endpoint) (Listener, error) {
 }
 
 // brokerListener returns the inter-broker listener: the one named by inter.broker.listener.name, or
-// else the first that matches security.inter.broker.protocol, or else the first.
+// else the first that matches security.inter.broker.protocol, or else the first client listener.
 func (l Layers) brokerListener() (Listener, error) {
 	listeners, err := l.listeners()
 	if err != nil {

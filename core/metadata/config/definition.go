@@ -63,7 +63,7 @@ type Definition struct {
 	Importance Importance
 	Update     Update
 	Scope      Scope
-	// FixedHere explains why a setting that is dynamic in Kafka is ReadOnly here, and what to do
+	// FixedHere explains why a setting that is dynamic in Kafka is ReadOnly in Odradek, and what to do
 	// instead. It is empty for other settings.
 	FixedHere string
 	// Synonyms lists the node settings that apply if this one is unset, in order of precedence. For a
@@ -81,7 +81,8 @@ type Definition struct {
 	Doc string
 }
 
-// Listed reports whether the full description of a topic or group includes the setting.
+// Listed reports whether DescribeConfigs includes the setting when a client requests all settings
+// of a topic or group. own holds the overrides of that topic or group.
 func (d *Definition) Listed(own Overrides) bool {
 	if !d.Extension {
 		return true
@@ -125,9 +126,9 @@ func Broker(name string) (definition *Definition, ok bool) {
 // Brokers returns all node setting definitions, sorted by name. The caller must not modify them.
 func Brokers() []Definition { return brokerDefinitions }
 
-// General returns the core subset of Brokers. Among others, it omits the security, quota and role
-// settings, which name files and secrets or can lock clients out, and those of share and streams
-// groups.
+// General returns the general-purpose subset of Brokers. Among others, it omits the share and
+// streams group settings, and the security, quota and role settings, which refer to files and
+// secrets or can lock clients out.
 func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table
@@ -138,7 +139,8 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	shareCoordinatorDefinitions(), streamsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions())
 
-// The indexes matter because every change looks up all settings of the node or topic.
+// brokerIndex and topicIndex map names to definitions. Lookups must be fast, because each
+// configuration change looks up every setting of the node or topic.
 //
 //tidy:allow package-variable read-only tables
 var brokerIndex, topicIndex = indexOf(brokerDefinitions), indexOf(topicDefinitions[:])
@@ -157,7 +159,7 @@ func byName(tables ...[]Definition) []Definition {
 	return all
 }
 
-// find does a binary search. TestTablesAreOrdered checks that the tables are sorted.
+// find looks up a name in a sorted table by binary search. TestTablesAreOrdered checks the order.
 func find(table []Definition, name string) (*Definition, bool) {
 	low, high := 0, len(table)
 	for low < high {

@@ -13,7 +13,7 @@ const (
 )
 
 // dynamicDefinitions lists the dynamic-only broker settings, sorted by name. They are not in
-// Brokers, because they are described only if set. Source: Kafka, QuotaConfig.
+// Brokers, because DescribeConfigs returns them only if they are set. Source: Kafka, QuotaConfig.
 //
 //tidy:allow package-variable a read-only table
 var dynamicDefinitions = [...]Definition{
@@ -34,7 +34,7 @@ var dynamicDefinitions = [...]Definition{
 }
 
 // Dynamic returns the definition of a dynamic-only broker setting, and whether it exists.
-// Reassignment tools set these settings at the start and remove them at the end.
+// Reassignment tools set these throttles for the duration of a reassignment.
 func Dynamic(name string) (definition *Definition, ok bool) {
 	return find(dynamicDefinitions[:], name)
 }
@@ -50,9 +50,9 @@ func (l Layers) DynamicNumber(name string) int64 {
 	return number(definition.Default)
 }
 
-// WhyNotKept returns an error if a name that is in neither Brokers nor Dynamic cannot be set for a
-// broker. Like Kafka, the broker keeps unknown settings, which a plug-in may use. It rejects
-// unsupported Kafka settings, topic and group settings, and likely typos.
+// WhyNotKept checks a dynamic broker setting that is in neither Brokers nor Dynamic. It returns an
+// error for unsupported Kafka settings, topic and group settings, and likely typos. Other unknown
+// settings are stored, as in Kafka, because a plug-in may use them.
 func WhyNotKept(name string) error {
 	_, unserved := findUnserved(name)
 	_, ofTopic := Topic(name)

@@ -51,9 +51,9 @@ func fromEnvironment(variables []string) []rawSetting {
 
 // unknownWarning downgrades the error for an unknown optional setting to a warning. Kafka client
 // applications have KAFKA_ variables of their own and may share the broker's environment.
-func (g rawSetting) unknownWarning(err error) (warning string, ok bool) {
-	if !g.optional || !errors.Is(err, ErrUnknownSetting) {
+func (r rawSetting) unknownWarning(err error) (warning string, ok bool) {
+	if !r.optional || !errors.Is(err, ErrUnknownSetting) {
 		return "", false
 	}
-	return g.name + " is not a broker setting and has no effect", true
+	return r.name + " is not a broker setting and has no effect", true
 }

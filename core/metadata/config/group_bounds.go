@@ -1,7 +1,7 @@
 package config
 
-// groupBounds lists, in Kafka's order of validation, the group settings that node settings bound.
-// low is empty if there is no lower bound.
+// groupBounds maps group settings to the node settings that hold their lower and upper bounds, in
+// Kafka's order of validation. low is empty if there is no lower bound.
 //
 //tidy:allow package-variable a read-only table
 var groupBounds = [...]struct{ name, low, high string }{
@@ -31,8 +31,8 @@ const (
 // constraint requires a relation between two numeric settings.
 type constraint struct{ name, relation, other string }
 
-// checkConstraints returns an *InvalidValue for the first violated constraint. It skips those that
-// name no other setting.
+// checkConstraints returns an *InvalidValue for the first violated constraint. It skips constraints
+// whose other field is empty.
 func checkConstraints(constraints []constraint, valueOf func(name string) string) error {
 	for _, c := range constraints {
 		if c.other == "" {

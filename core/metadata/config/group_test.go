@@ -21,19 +21,20 @@ func TestGroupSettingPrecedence(t *testing.T) {
 		}
 	}
 	check("nothing is set", 45000, 5000, 1000)
-	layers.Static = some{"group.consumer.session.timeout.ms": "50000",
+	layers.Static = overrideMap{"group.consumer.session.timeout.ms": "50000",
 		"group.consumer.heartbeat.interval.ms": "6000"}
 	check("static settings", 50000, 6000, 1000)
-	layers.AllBrokers = some{"group.consumer.assignment.interval.ms": "2000"}
+	layers.AllBrokers = overrideMap{"group.consumer.assignment.interval.ms": "2000"}
 	check("cluster-wide default", 50000, 6000, 2000)
-	layers.Broker = some{"group.consumer.assignment.interval.ms": "3000"}
+	layers.Broker = overrideMap{"group.consumer.assignment.interval.ms": "3000"}
 	check("per-broker override", 50000, 6000, 3000)
-	group = some{"consumer.session.timeout.ms": " +55000 ", "consumer.assignment.interval.ms": "0"}
+	group = overrideMap{"consumer.session.timeout.ms": " +55000 ",
+		"consumer.assignment.interval.ms": "0"}
 	check("group override", 55000, 6000, 0)
-	layers.Static = some{"group.consumer.max.session.timeout.ms": "50000",
+	layers.Static = overrideMap{"group.consumer.max.session.timeout.ms": "50000",
 		"group.consumer.min.assignment.interval.ms": "500"}
 	check("changed node limits", 50000, 5000, 500)
-	group = some{"consumer.session.timeout.ms": "nonsense of another version"}
+	group = overrideMap{"consumer.session.timeout.ms": "nonsense of another version"}
 	check("invalid override", 45000, 5000, 3000)
 }
 

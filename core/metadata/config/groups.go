@@ -164,7 +164,7 @@ func (l Layers) GroupSettings() GroupSettings {
 			HeartbeatIntervalMs:    long(ConsumerHeartbeatIntervalMs),
 			MinHeartbeatIntervalMs: long(ConsumerMinHeartbeatIntervalMs),
 			MaxHeartbeatIntervalMs: long(ConsumerMaxHeartbeatIntervalMs),
-			AssignmentIntervalMs: bounded(long(ConsumerAssignmentIntervalMs),
+			AssignmentIntervalMs: clamp(long(ConsumerAssignmentIntervalMs),
 				limits{long(ConsumerMinAssignmentIntervalMs), long(ConsumerMaxAssignmentIntervalMs)}),
 			MinAssignmentIntervalMs: long(ConsumerMinAssignmentIntervalMs),
 			MaxAssignmentIntervalMs: long(ConsumerMaxAssignmentIntervalMs),
@@ -186,9 +186,9 @@ func (l Layers) GroupSettings() GroupSettings {
 	}
 }
 
-// bounded clamps a value. A dynamic value was valid when it was set, but the node may have
+// clamp clamps a value. A dynamic value was valid when it was set, but the node may have
 // restarted with different limits since.
-func bounded(value int64, l limits) int64 { return min(max(value, l.low), l.high) }
+func clamp(value int64, l limits) int64 { return min(max(value, l.low), l.high) }
 
 // checkGroups validates the constraints between group settings. Source: Kafka,
 // GroupCoordinatorConfig and KafkaConfig.

@@ -39,7 +39,7 @@ func TestMigrationPolicies(t *testing.T) {
 }
 
 // TestGroupSettingsAgainstKafka loads settings that Kafka 4.3 rejects at startup and expects
-// Kafka's messages. A message that omits the setting gets it as a prefix.
+// Kafka's messages. Load prefixes the setting's name to a message that omits it.
 func TestGroupSettingsAgainstKafka(t *testing.T) {
 	for _, c := range []struct{ settings, want string }{
 		{"group.coordinator.rebalance.protocols=consumer",
@@ -116,8 +116,9 @@ func TestIneffectiveSettingsWarn(t *testing.T) {
 
 // A dynamic value may be outside the limits with which the node is later restarted.
 func TestIntervalIsClampedToNewLimits(t *testing.T) {
-	layers := config.Layers{Broker: some{"group.consumer.assignment.interval.ms": "14000"},
-		AllBrokers: config.Nothing{}, Static: some{"group.consumer.max.assignment.interval.ms": "3000"}}
+	layers := config.Layers{Broker: overrideMap{"group.consumer.assignment.interval.ms": "14000"},
+		AllBrokers: config.Nothing{},
+		Static:     overrideMap{"group.consumer.max.assignment.interval.ms": "3000"}}
 	if got := layers.GroupSettings().Consumer.AssignmentIntervalMs; got != 3000 {
 		t.Error(got)
 	}

@@ -35,7 +35,7 @@ func ParseJAAS(text string) (modules []LoginModule, err error) {
 	return modules, err
 }
 
-// jaasModule is a login module as it was written.
+// jaasModule is a parsed login module with its full class name and control flag.
 type jaasModule struct {
 	class, flag string
 	options     []Entry

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// jaasServer is the section for all listeners; LISTENER.KafkaServer, with the listener's name in
-// lower case, replaces it for one.
+// jaasServer names the JAAS file section that applies to all listeners. A section named
+// LISTENER.KafkaServer, with the listener's name in lower case, overrides it for that listener.
 const jaasServer = "KafkaServer"
 
 // JAASFile is the file named by the system property java.security.auth.login.config. The zero value

@@ -14,7 +14,7 @@ const (
 	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule"
 )
 
-// jaasSources holds a node's JAAS data other than its settings.
+// jaasSources holds a node's parsed JAAS file and the alternative decodings of its JAAS settings.
 type jaasSources struct {
 	// sections holds the JAAS file's sections, and err the error from loading it.
 	sections []jaasSection
@@ -51,7 +51,8 @@ func (l Layers) jaasSources() jaasSources {
 	return jaasSources{}
 }
 
-// jaasContext returns the first of these sources that exists, and never merges them:
+// jaasContext returns the login modules for a listener and mechanism. It uses the first of these
+// sources that exists, and never merges them:
 //
 //	listener.name.LISTENER.MECHANISM.sasl.jaas.config
 //	section LISTENER.KafkaServer, else KafkaServer, of the JAAS file
@@ -80,7 +81,8 @@ func (l Layers) jaasContext(listener, mechanism string) (c jaasContext, err erro
 		}
 		return c, file.err
 	}
-	// Either choice could admit users whom the operator believes to be overridden.
+	// Fail if the setting and the file define different PLAIN users. Preferring either source could
+	// admit users that the operator meant to replace.
 	if users := c.users(); mechanism == MechanismPlain && len(users) > 0 &&
 		(name == jaasServer || c.setting != SASLJAAS) && !maps.Equal(users, section.users()) {
 		return c, fmt.Errorf("%s and section %s of the JAAS file give listener %s different PLAIN"+
@@ -113,8 +115,9 @@ func (c jaasContext) users() map[string]string {
 	return passwords
 }
 
-// credentials returns the first user name and password in a module of the given class, or else of
-// the other supported class. In Java all modules populate one Subject.
+// credentials returns the first user name and password in a module of the given class. It falls
+// back to the other supported class, because in Java all login modules share their credentials
+// through one Subject.
 func (c jaasContext) credentials(class string) (user, password string) {
 	for _, m := range slices.Concat(c.ofClass(class), c.ofClass(plainModule), c.ofClass(scramModule)) {
 		module := LoginModule{Options: m.options}
@@ -127,7 +130,7 @@ func (c jaasContext) credentials(class string) (user, password string) {
 
 // jaasWarnings warns about JAAS sections and settings that are ignored, overridden or ambiguous.
 func (s *Static) jaasWarnings() (warnings []string) {
-	node, _ := StaticLayers(s).Node() // Load has checked it
+	node, _ := StaticLayers(s).Node() // Load has validated the settings
 	listeners := node.Listeners
 	if node.Cluster != nil {
 		listeners = append(slices.Clip(listeners), node.Cluster.Controllers)

@@ -56,8 +56,8 @@ func cutWord(text string) (word, rest string, err error) {
 	if strings.ContainsAny(word, "“”„‘’") {
 		return "", "", errors.New(`replace typographic quotation marks with "`)
 	}
-	// Java ignores the rest of the line after a slash. Unless that drops the semicolon, it silently
-	// truncates the password.
+	// Java ignores the rest of the line after a slash. If the semicolon is on that line, Java fails.
+	// Otherwise it silently truncates the value, which may be a password, so reject that case.
 	if strings.Contains(word, "/") {
 		if next := strings.IndexAny(rest, ";\n"); next < 0 || rest[next] != ';' {
 			return "", "", errors.New("an unquoted value contains a slash: put it in quotation marks")

@@ -163,8 +163,8 @@ func (l Layers) OwnValue(own Overrides, definition *Definition) string {
 	return definition.Default
 }
 
-// canonicalIn looks up a value in canonical form. It ignores an invalid one, which another version
-// of the broker must have accepted.
+// canonicalIn looks up a value and returns its canonical form. It ignores an invalid value, which a
+// broker with different validation rules may have stored.
 func canonicalIn(overrides Overrides, definition *Definition) (string, bool) {
 	value, ok := overrides.Get(definition.Name)
 	if _, canonical := overrides.(*Static); canonical || !ok {

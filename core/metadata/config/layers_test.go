@@ -12,28 +12,28 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// some implements config.Overrides with a map.
-type some map[string]string
+// overrideMap implements config.Overrides with a map.
+type overrideMap map[string]string
 
-func (s some) Get(name string) (string, bool) { value, ok := s[name]; return value, ok }
+func (m overrideMap) Get(name string) (string, bool) { value, ok := m[name]; return value, ok }
 
 func TestLayerPrecedence(t *testing.T) {
-	topic := some{"retention.ms": "1"}
-	layers := config.Layers{Broker: some{"log.retention.ms": "2"},
-		AllBrokers: some{"log.retention.ms": "3"}, Static: some{"log.retention.hours": "4"}}
+	topic := overrideMap{"retention.ms": "1"}
+	layers := config.Layers{Broker: overrideMap{"log.retention.ms": "2"},
+		AllBrokers: overrideMap{"log.retention.ms": "3"}, Static: overrideMap{"log.retention.hours": "4"}}
 	for _, c := range []struct {
 		drop func()
 		want int64
 	}{
 		{func() {}, 1},
-		{func() { topic = some{} }, 2},
+		{func() { topic = overrideMap{} }, 2},
 		{func() { layers.Broker = config.Nothing{} }, 3},
 		{func() { layers.AllBrokers = config.Nothing{} }, 4 * 3600_000},
 		{func() { layers.Static = config.Nothing{} }, 7 * 24 * 3600_000},
-		{func() { layers.Static = some{"log.retention.minutes": "5", "log.retention.hours": "4"} },
+		{func() { layers.Static = overrideMap{"log.retention.minutes": "5", "log.retention.hours": "4"} },
 			300_000},
-		{func() { layers.Static = some{"log.retention.hours": "-1"} }, -1},
-		{func() { topic = some{"retention.ms": "nonsense of another version"} }, -1},
+		{func() { layers.Static = overrideMap{"log.retention.hours": "-1"} }, -1},
+		{func() { topic = overrideMap{"retention.ms": "nonsense of another version"} }, -1},
 	} {
 		c.drop()
 		if got := layers.TopicConfig(topic).RetentionMs; got != c.want {
@@ -43,8 +43,8 @@ func TestLayerPrecedence(t *testing.T) {
 }
 
 func TestFindReturnsAllSources(t *testing.T) {
-	layers := config.Layers{Broker: some{"log.retention.ms": "2"}, AllBrokers: config.Nothing{},
-		Static: some{"log.retention.hours": "4", "log.retention.ms": "5"}}
+	layers := config.Layers{Broker: overrideMap{"log.retention.ms": "2"}, AllBrokers: config.Nothing{},
+		Static: overrideMap{"log.retention.hours": "4", "log.retention.ms": "5"}}
 	want := []config.Set{
 		{Name: "log.retention.ms", Value: "2", Source: config.FromBroker},
 		{Name: "log.retention.ms", Value: "5", Source: config.FromStart},
@@ -58,7 +58,7 @@ func TestFindReturnsAllSources(t *testing.T) {
 }
 
 func TestTypedValues(t *testing.T) {
-	got := config.StaticLayers(&config.Static{}).TopicConfig(some{
+	got := config.StaticLayers(&config.Static{}).TopicConfig(overrideMap{
 		"cleanup.policy": " compact , delete ", "min.cleanable.dirty.ratio": ".25",
 		"compression.type": "zstd", "message.timestamp.type": "LogAppendTime",
 		"unclean.leader.election.enable": "TRUE", "retention.bytes": "-7", "segment.ms": "+9"})
@@ -67,7 +67,7 @@ func TestTypedValues(t *testing.T) {
 		got.RetentionBytes != -1 || got.SegmentMs != 9 || got.SegmentBytes != 1<<30 {
 		t.Errorf("%+v", got)
 	}
-	none := config.StaticLayers(&config.Static{}).TopicConfig(some{"cleanup.policy": ""})
+	none := config.StaticLayers(&config.Static{}).TopicConfig(overrideMap{"cleanup.policy": ""})
 	if none.CleanupCompact || none.CleanupDelete {
 		t.Error("an empty policy keeps everything")
 	}
@@ -105,7 +105,7 @@ func TestBrokerValuesAgainstKafka(t *testing.T) {
 		got := "0"
 		if _, err := definition.Canonical(value); err != nil {
 			got = "42 " + err.Error()
-		} else if err := config.CheckBroker(config.Layers{Broker: some{definition.Name: value},
+		} else if err := config.CheckBroker(config.Layers{Broker: overrideMap{definition.Name: value},
 			AllBrokers: config.Nothing{}, Static: config.Nothing{}}); err != nil {
 			got = "42 " + err.Error()
 		}

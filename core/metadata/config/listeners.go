@@ -15,8 +15,8 @@ type Listener struct {
 	Host string
 	Port uint16
 	// AdvertisedHost is the host that clients connect to. It is empty for a wildcard listener without
-	// advertised.listeners, and each client then gets the address that it connected to. For clusters,
-	// see Layers.WildcardHost.
+	// advertised.listeners, in which case the broker advertises the local address of each client's
+	// connection. For clusters, see Layers.WildcardHost.
 	AdvertisedHost string
 	// AdvertisedPort is 0 to advertise the port actually bound.
 	AdvertisedPort uint16

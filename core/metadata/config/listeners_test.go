@@ -10,7 +10,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-func kafkasNames(t *testing.T) []string {
+func kafkaSettingNames(t *testing.T) []string {
 	t.Helper()
 	raw, err := os.ReadFile("testdata/broker-names.txt")
 	if err != nil {

@@ -18,11 +18,11 @@ type Sources struct {
 	Environment []string
 	// Flags holds the command-line settings in order.
 	Flags []Entry
-	// JAAS has the login modules of listeners whose settings have none.
+	// JAAS supplies the login modules for listeners whose settings define none.
 	JAAS JAASFile
 	// Providers creates the config providers from the settings, if config.providers is set.
 	Providers func(settings map[string]string) (Resolver, error)
-	// FlagPrefix precedes the name of one of Flags in messages. The default is "flag --".
+	// FlagPrefix is printed before a flag's name in messages. The default is "flag --".
 	FlagPrefix string
 }
 
@@ -104,7 +104,7 @@ func (s Sources) gather() ([]rawSetting, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.FileName, err)
 	}
-	asJava, _ := parseLines(Latin1(s.File)) // the same lines: the syntax is all ASCII
+	asJava, _ := parseLines(Latin1(s.File)) // the syntax is ASCII, so the properties match by index
 	for i, p := range properties {
 		place := fmt.Sprintf("%s line %d", s.FileName, p.Line)
 		all = append(all, rawSetting{name: p.Key, value: p.Value, latin1: asJava[i].Value, place: place})

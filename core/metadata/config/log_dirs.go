@@ -41,7 +41,7 @@ func logDirDefinitions() []Definition {
 	}
 }
 
-// Directories returns every directory of the node once, starting with that of the metadata log.
+// Directories returns the node's directories without duplicates, the metadata log directory first.
 func (n *Node) Directories() []string {
 	others := slices.DeleteFunc(slices.Clone(n.LogDirs), func(d string) bool { return d == n.LogDir })
 	return append([]string{n.LogDir}, others...)

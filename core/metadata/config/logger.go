@@ -20,7 +20,7 @@ func loggerDefinitions() []Definition {
 	}
 }
 
-// ParseLogLevel returns the level that one of Log4j's names stands for.
+// ParseLogLevel converts a Log4j level name to a log level.
 func ParseLogLevel(name string) (level env.Level, ok bool) {
 	switch name {
 	case "TRACE", "DEBUG":

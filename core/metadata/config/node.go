@@ -52,9 +52,9 @@ const (
 // shardsMax limits a node's event loops. It exceeds any machine's core count.
 const shardsMax = 1024
 
-// Limits on the partitions of __consumer_offsets and __transaction_state. The records for the
-// topic, its three or five settings and its partitions are written atomically, and the controller
-// allows at most 10,000 records in one write.
+// Limits on the partition counts of __consumer_offsets and __transaction_state. The controller
+// creates a topic in one atomic write of at most 10,000 records: one for the topic, one per setting
+// (three and five respectively) and one per partition.
 const (
 	offsetsTopicPartitionsMax     = 10_000 - 4
 	transactionTopicPartitionsMax = 10_000 - 6

@@ -79,8 +79,9 @@ func cutPrefix(name string) (owner string, base *Definition, ok bool) {
 // mistyped prefix would otherwise silently weaken a listener's security.
 func (s *Static) strayPrefixes() (warnings []string) {
 	value, _, _ := StaticLayers(s).BrokerValue(Listeners)
-	endpoints, _ := parseEndpoints(Listeners, value) // Load has checked them
-	if l := StaticLayers(s); !l.Roles().Controller { // it connects with that listener's settings
+	endpoints, _ := parseEndpoints(Listeners, value) // Load has validated the listeners
+	// a broker uses these settings to reach controllers
+	if l := StaticLayers(s); !l.Roles().Controller {
 		for _, name := range l.controllerNames() {
 			endpoints = append(endpoints, endpoint{name: name})
 		}

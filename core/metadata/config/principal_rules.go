@@ -73,8 +73,9 @@ func (r *principalRule) compile(pattern, replacement string) (err error) {
 	return err
 }
 
-// numberedGroup translates a $ followed by digits. The longest prefix that names a group is the
-// reference. If there is none, the text is literal.
+// numberedGroup translates the digits after a $ into regexp.Expand syntax. The longest prefix that
+// is a valid group number becomes a group reference, and the remaining digits are literal. Without
+// such a prefix, the $ is literal too.
 func (r *principalRule) numberedGroup(digits string) string {
 	group, used := 0, 0
 	for ; used < len(digits); used++ {
@@ -105,8 +106,8 @@ func (rules PrincipalRules) Name(subject string) (name string, ok bool) {
 
 func (r *principalRule) apply(subject string) string {
 	name := r.pattern.ReplaceAllString(subject, r.template)
-	// Java also replaces the empty match after one that reaches the end, so RULE:.*/a/ yields aa. ACLs
-	// written for Kafka rely on that name.
+	// After a match that ends at the end of the subject, Java also replaces the empty match that
+	// follows it, so RULE:.*/a/ yields "aa". Do the same, because ACLs written for Kafka rely on it.
 	matches := r.pattern.FindAllStringIndex(subject, -1)
 	if last := matches[len(matches)-1]; last[0] < last[1] && last[1] == len(subject) &&
 		r.emptyAtEnd.MatchString(subject[len(subject)-1:]) {

@@ -2,8 +2,8 @@ package config
 
 import "testing"
 
-// mapped returns test cases: rules, a subject, and the name that Apache Kafka 4.3 derives.
-func mapped() [][3]string {
+// principalCases returns test cases: rules, a subject, and the name that Apache Kafka 4.3 derives.
+func principalCases() [][3]string {
 	return [][3]string{
 		{`DEFAULT`, `CN=a,O=b`, `CN=a,O=b`},
 		{``, `CN=a`, ``},
@@ -20,7 +20,7 @@ func mapped() [][3]string {
 }
 
 func TestPrincipalRulesMapAsKafkaDoes(t *testing.T) {
-	for _, c := range mapped() {
+	for _, c := range principalCases() {
 		rules, err := ParsePrincipalRules(c[0])
 		if name, ok := rules.Name(c[1]); err != nil || name != c[2] || ok != (c[2] != "") {
 			t.Errorf("%q: got %q, %v, %v", c, name, ok, err)
@@ -38,7 +38,7 @@ func TestBadPrincipalRulesAreRejected(t *testing.T) {
 }
 
 func FuzzPrincipalRules(f *testing.F) {
-	for _, c := range mapped() {
+	for _, c := range principalCases() {
 		f.Add(c[0], c[1])
 	}
 	f.Fuzz(func(t *testing.T, text, subject string) {

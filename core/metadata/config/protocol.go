@@ -53,7 +53,7 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 		return protocol, nil
 	}
 	if from == FromDefault && slices.Contains(l.controllerNames(), name) && !l.hasSecureListener() {
-		return Plaintext, nil // as in Kafka, if the map is not set
+		return Plaintext, nil // Kafka's default when the map is not set
 	}
 	return 0, invalid(ListenerProtocolMap, value, "no security protocol is defined for listener "+name+
 		": add "+

@@ -26,7 +26,7 @@ type Resolver interface {
 	Resolve(value string) (string, error)
 }
 
-// Reference is ${provider:path:key} or ${provider:key}; Text is all of it.
+// Reference is a parsed ${provider:path:key} or ${provider:key}. Text is the original text.
 type Reference struct{ Text, Provider, Path, Key string }
 
 // ReplaceReferences replaces each reference in a value. Replacements are not scanned again.
@@ -50,7 +50,8 @@ func ReplaceReferences(value string, replace func(Reference) string) string {
 	}
 }
 
-// refersTo reports whether a value refers to providers in the list, and to providers outside it.
+// refersTo reports whether a value refers to a provider in the comma-separated list (declared), and
+// whether it refers to any other provider (undeclared).
 func refersTo(providers, value string) (declared, undeclared bool) {
 	ReplaceReferences(value, func(r Reference) string {
 		listed := slices.Contains(splitList(providers), r.Provider)
@@ -99,9 +100,9 @@ func (s Sources) resolve(all []rawSetting) (resolved []rawSetting, warnings []st
 	return resolved, warnings, errors.Join(problems...)
 }
 
-// redact removes resolved values from an error: a reference in the wrong setting may resolve to a
-// secret. Errors quote parts of values, in any case, so it works word by word. They never quote
-// settings of type Password.
+// redact masks values from config providers in an error message, because a reference in the wrong
+// setting may resolve to a secret. It matches word by word and ignores case, since a message may
+// quote part of a value or change its case. It skips Password settings, which messages never quote.
 func redact(err error, all ...rawSetting) error {
 	if err == nil {
 		return nil

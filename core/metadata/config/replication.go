@@ -31,7 +31,8 @@ type ReplicaFetch struct {
 	MinBytes, ResponseBytes int32
 }
 
-// ReplicaFetch returns the settings, each at least 1 so that a follower never spins.
+// ReplicaFetch returns the follower fetch sizes. Each is at least 1, so that a follower does not
+// busy-loop on empty fetches.
 func (l Layers) ReplicaFetch() ReplicaFetch {
 	positive := func(name string) int64 {
 		value, _ := l.Integer(name)

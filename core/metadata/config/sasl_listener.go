@@ -16,7 +16,7 @@ type SASL struct {
 	// Passwords maps PLAIN users to their passwords.
 	Passwords map[string]string
 	// Latin1Passwords holds the same users as Apache Kafka would decode them from a properties file.
-	// They are accepted too. It is nil if the decodings agree.
+	// These credentials are accepted too. The map is nil if the UTF-8 and ISO 8859-1 decodings agree.
 	Latin1Passwords map[string]string
 	// OAuth is nil unless OAUTHBEARER is enabled.
 	OAuth *OAuth
@@ -47,7 +47,7 @@ func (l Layers) staticOnly() Layers { return Layers{Nothing{}, Nothing{}, l.Stat
 func (l Layers) sasl(listener string) (*SASL, error) {
 	enabled := l.ListenerValue(listener, SASLMechanisms)
 	if own, _, _ := l.BrokerValue(ControllerMechanism); own != "" && l.onlyConnectsTo(listener) {
-		enabled = own // as in Kafka, the mechanisms of the node's own listeners do not apply
+		enabled = own // as in Kafka, sasl.enabled.mechanisms does not apply to outgoing connections
 	}
 	delay, _, _ := l.BrokerValue(FailedLoginDelayMs)
 	s := &SASL{SessionMs: map[string]int64{}, FailureDelayMs: number(delay),
@@ -88,8 +88,8 @@ func (l Layers) passwords(listener string) (users, latin1 map[string]string, err
 		return nil, nil, err
 	}
 	users = context.users()
-	// A section of the JAAS file may be meant for the listener's other mechanisms, and a broker-only
-	// node is just a client of the controller listener.
+	// Having no PLAIN users is valid in two cases: the JAAS file's section may serve the listener's
+	// other mechanisms, and a broker-only node is only a client of the controller listener.
 	optional := context.setting == "" && l.ListenerValue(listener, SASLMechanisms) != MechanismPlain ||
 		l.onlyConnectsTo(listener)
 	if len(users) == 0 && !optional {
@@ -116,8 +116,8 @@ func (l Layers) oauth(listener string) (*OAuth, error) {
 		SubjectClaim: text(OAuthSubjectClaim), ClockSkewMs: 1000 * number(text(OAuthClockSkew))}, nil
 }
 
-// login returns this node's credentials for a listener on other nodes, or nil without SASL. setting
-// names the setting that selects the mechanism.
+// login returns this node's credentials for a listener on other nodes, or nil without SASL. The
+// mechanism is read from the named setting.
 func (l Layers) login(listener Listener, setting string) (*Login, error) {
 	if listener.SASL == nil {
 		return nil, nil

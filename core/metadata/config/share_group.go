@@ -65,26 +65,26 @@ func (l Layers) ShareGroupConfig(group Overrides) ShareGroupConfig {
 func shareGroupDefinitions() []Definition {
 	return []Definition{
 		{Name: GroupShareHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
-			check: least(1), Synonyms: follows(ShareHeartbeatIntervalMs),
+			check: least(1), Synonyms: synonymOf(ShareHeartbeatIntervalMs),
 			Doc: "The heartbeat interval in milliseconds for members of a share group. It must be" +
 				" less than share.session.timeout.ms."},
 		{Name: GroupShareSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
-			check: least(1), Synonyms: follows(ShareSessionTimeoutMs),
+			check: least(1), Synonyms: synonymOf(ShareSessionTimeoutMs),
 			Doc: "The time in milliseconds without a heartbeat after which a member is removed" +
 				" from a share group."},
 		{Name: GroupShareRecordLockDurationMs, Type: Int, Default: "30000", Importance: Medium,
-			check: least(1000), Synonyms: follows(ShareRecordLockDurationMs),
+			check: least(1000), Synonyms: synonymOf(ShareRecordLockDurationMs),
 			Doc: "The time in milliseconds that a member has to acknowledge a record or renew its" +
 				" lock before the record is redelivered."},
 		{Name: GroupShareDeliveryCountLimit, Type: Int, Default: "5", Importance: Medium,
-			check: least(2), Synonyms: follows(ShareDeliveryCountLimit),
+			check: least(2), Synonyms: synonymOf(ShareDeliveryCountLimit),
 			Doc: "The number of failed deliveries after which a record is archived, and" +
 				" dead-lettered if the group has a dead-letter topic."},
 		{Name: GroupShareRecordLocks, Type: Int, Default: "2000", Importance: Medium,
-			check: least(100), Synonyms: follows(ShareRecordLocks),
+			check: least(100), Synonyms: synonymOf(ShareRecordLocks),
 			Doc: "The maximum number of records that a share group has in flight per partition."},
 		{Name: GroupShareAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
-			check: least(0), Synonyms: follows(ShareAssignmentIntervalMs),
+			check: least(0), Synonyms: synonymOf(ShareAssignmentIntervalMs),
 			Doc: "The minimum interval in milliseconds between target assignments of a share" +
 				" group."},
 		{Name: GroupShareAutoOffsetReset, Type: String, Default: "latest", Importance: Medium,

@@ -9,8 +9,9 @@ import (
 
 func TestShareAndStreamsSettingsAreClamped(t *testing.T) {
 	layers := config.StaticLayers(&config.Static{})
-	group := some{"share.delivery.count.limit": "100000", "share.record.lock.duration.ms": "1000",
-		"share.redelivery.backoff.ms": "400000", "streams.num.standby.replicas": "3"}
+	group := overrideMap{"share.delivery.count.limit": "100000",
+		"share.record.lock.duration.ms": "1000", "share.redelivery.backoff.ms": "400000",
+		"streams.num.standby.replicas": "3"}
 	membership := config.GroupConfig{SessionTimeoutMs: 45000, HeartbeatIntervalMs: 5000,
 		AssignmentIntervalMs: 1000}
 	share := config.ShareGroupConfig{GroupConfig: membership, RecordLockDurationMs: 15000,
@@ -27,7 +28,7 @@ func TestShareAndStreamsSettingsAreClamped(t *testing.T) {
 }
 
 func TestInvalidShareAndStreamsSettings(t *testing.T) {
-	for want, group := range map[string]some{
+	for want, group := range map[string]overrideMap{
 		"group.share.max.delivery.count.limit":    {"share.delivery.count.limit": "11"},
 		"group.share.min.record.lock.duration.ms": {"share.record.lock.duration.ms": "14999"},
 		"group.streams.max.standby.replicas":      {"streams.num.standby.replicas": "3"},
@@ -43,7 +44,7 @@ func TestInvalidShareAndStreamsSettings(t *testing.T) {
 
 func resetAfter(duration string) (reset config.OffsetReset, valid bool) {
 	layers := config.StaticLayers(&config.Static{})
-	group := some{config.GroupShareAutoOffsetReset: "by_duration:" + duration}
+	group := overrideMap{config.GroupShareAutoOffsetReset: "by_duration:" + duration}
 	return layers.ShareGroupConfig(group).OffsetReset, layers.CheckGroup(group) == nil
 }
 

@@ -1,8 +1,8 @@
 package config
 
-// WithQuorum returns a copy of the settings that enables the quorum on a node that is the only
-// entry of controller.quorum.voters, so that other brokers can connect to it. Such a node is
-// otherwise standalone. An error names the cluster settings that are missing.
+// WithQuorum returns a copy of the settings with the controller quorum enabled, so that other
+// brokers can connect. It is for a node that is the only entry in controller.quorum.voters, which
+// otherwise runs standalone. The error names any missing cluster settings.
 func (s *Static) WithQuorum() (*Static, Node, error) {
 	next := *s
 	next.quorum = true

@@ -112,22 +112,22 @@ func streamsDefinitions() []Definition {
 func streamsGroupDefinitions() []Definition {
 	return []Definition{
 		{Name: GroupStreamsHeartbeatIntervalMs, Type: Int, Default: "5000", Importance: Medium,
-			check: least(1), Synonyms: follows(StreamsHeartbeatIntervalMs),
+			check: least(1), Synonyms: synonymOf(StreamsHeartbeatIntervalMs),
 			Doc: "The heartbeat interval in milliseconds for members of a streams group. It must" +
 				" be less than streams.session.timeout.ms."},
 		{Name: GroupStreamsSessionTimeoutMs, Type: Int, Default: "45000", Importance: Medium,
-			check: least(1), Synonyms: follows(StreamsSessionTimeoutMs),
+			check: least(1), Synonyms: synonymOf(StreamsSessionTimeoutMs),
 			Doc: "The time in milliseconds without a heartbeat after which a member is removed" +
 				" from a streams group."},
 		{Name: GroupStreamsAssignmentIntervalMs, Type: Int, Default: "1000", Importance: Medium,
-			check: least(0), Synonyms: follows(StreamsAssignmentIntervalMs),
+			check: least(0), Synonyms: synonymOf(StreamsAssignmentIntervalMs),
 			Doc: "The minimum interval in milliseconds between target assignments of a streams" +
 				" group."},
 		{Name: GroupStreamsStandbyReplicas, Type: Int, Default: "0", Importance: Medium,
-			check: least(0), Synonyms: follows(StreamsStandbyReplicas),
+			check: least(0), Synonyms: synonymOf(StreamsStandbyReplicas),
 			Doc: "The number of standby copies of each stateful task of a streams group."},
 		{Name: GroupStreamsInitialRebalanceDelayMs, Type: Int, Default: "3000", Importance: Medium,
-			check: least(0), Synonyms: follows(StreamsInitialRebalanceDelayMs),
+			check: least(0), Synonyms: synonymOf(StreamsInitialRebalanceDelayMs),
 			Doc: "The delay in milliseconds before the first assignment of an empty streams group," +
 				" which gives more members time to join."},
 	}

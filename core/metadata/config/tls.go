@@ -123,7 +123,7 @@ type TLS struct {
 	AllowSubjectChanges, AllowNameChanges bool
 }
 
-// ReadTLS collects the settings by calling value, which must also supply the defaults.
+// ReadTLS builds the TLS settings. The value function returns each setting or its default.
 func ReadTLS(value func(name string) string) TLS { //sim:unreached the simulator has no TLS
 	return TLS{
 		Keystore: value(SSLKeystoreLocation), KeystorePassword: value(SSLKeystorePassword),
@@ -196,10 +196,10 @@ func CheckTLSChange(name string, allBrokers bool) error {
 	return fmt.Errorf("%s: [%s]", problem, name)
 }
 
-// tlsWarnings warns about TLS settings that do not protect any listener as intended.
+// tlsWarnings warns about TLS settings that have no effect.
 func (s *Static) tlsWarnings() (warnings []string) {
 	l := StaticLayers(s)
-	node, _ := l.Node() // Load has checked it
+	node, _ := l.Node() // Load has validated the settings
 	listeners := node.TLSListeners()
 	at := slices.IndexFunc(s.entries, func(e Entry) bool { return isTLSSetting(e.Name) })
 	if at >= 0 && len(listeners) == 0 {

@@ -57,8 +57,8 @@ const (
 // longMax is Kafka's value for "never" or "unlimited".
 const longMax = "9223372036854775807"
 
-// follows returns a single synonym in the same unit, which is the common case.
-func follows(name string) []Synonym { return []Synonym{{name, 1}} }
+// synonymOf returns a synonym list with one entry that needs no unit conversion.
+func synonymOf(name string) []Synonym { return []Synonym{{name, 1}} }
 
 // topicDefinitions is ordered by name. Settings for features that the broker lacks are Inert, as
 // their Doc explains.
@@ -67,45 +67,45 @@ func follows(name string) []Synonym { return []Synonym{{name, 1}} }
 var topicDefinitions = [...]Definition{
 	{Name: CleanupPolicy, Type: List, Default: CleanupDelete, Importance: Medium,
 		check:    listOf(CleanupCompact, CleanupDelete),
-		Synonyms: follows("log.cleanup.policy"),
+		Synonyms: synonymOf("log.cleanup.policy"),
 		Doc: "How old records are removed: \"delete\" deletes segments by age and size, and" +
 			" \"compact\" retains the latest record of each key. The two can be combined, and an empty" +
 			" list retains everything. Records of a compacted topic must have keys."},
 	{Name: CompressionGzipLevel, Type: Int, Default: "-1", Importance: Medium,
 		check:    withinOr(limits{1, 9}, -1),
-		Synonyms: follows(CompressionGzipLevel),
+		Synonyms: synonymOf(CompressionGzipLevel),
 		Doc: "The compression level when compression.type is gzip: 1 is fastest, 9 compresses" +
 			" best, and -1 is the codec's default."},
 	{Name: CompressionLz4Level, Type: Int, Default: "9", Importance: Medium,
 		check:    within(limits{1, 17}),
-		Synonyms: follows(CompressionLz4Level),
+		Synonyms: synonymOf(CompressionLz4Level),
 		Doc: "The compression level when compression.type is lz4: 1 is fastest and 17 compresses" +
 			" best."},
 	{Name: CompressionType, Type: String, Default: CompressionProducer, Importance: Medium,
 		check:    either(CompressionNone, "zstd", "lz4", "snappy", "gzip", CompressionProducer),
-		Synonyms: follows(CompressionType),
+		Synonyms: synonymOf(CompressionType),
 		Doc: "The compression codec of stored batches. \"producer\" keeps the producer's codec." +
 			" With any other value, the broker converts batches that use a different codec."},
 	{Name: CompressionZstdLevel, Type: Int, Default: "3", Importance: Medium,
 		check:    within(limits{-131072, 22}),
-		Synonyms: follows(CompressionZstdLevel),
+		Synonyms: synonymOf(CompressionZstdLevel),
 		Doc: "The compression level when compression.type is zstd: negative levels are fastest" +
 			" and 22 compresses best."},
 	{Name: DeleteRetentionMs, Type: Long, Default: "86400000", Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("log.cleaner.delete.retention.ms"),
+		Synonyms: synonymOf("log.cleaner.delete.retention.ms"),
 		Doc: "The time in milliseconds that a compacted topic retains tombstones, so that a" +
 			" consumer reading from the beginning still sees the deletions."},
 	{Name: DeadLetterEnable, Type: Boolean, Default: "false", Importance: Medium, Extension: true,
 		Doc: "Whether share groups can use the topic as their dead-letter topic."},
 	{Name: FileDeleteDelayMs, Type: Long, Default: "60000", Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("log.segment.delete.delay.ms"),
+		Synonyms: synonymOf("log.segment.delete.delay.ms"),
 		Doc: "The delay in milliseconds before the renamed files of a deleted segment are" +
 			" removed, so that reads in progress can finish."},
 	{Name: FlushMessages, Type: Long, Default: longMax, Importance: Medium, Inert: true,
 		check:    least(1),
-		Synonyms: follows("log.flush.interval.messages"),
+		Synonyms: synonymOf("log.flush.interval.messages"),
 		Doc: "In Kafka, the number of messages between flushes. It has no effect here:" +
 			" flush.policy=durable flushes every message before acknowledging it, and" +
 			" flush.policy=background flushes continuously."},
@@ -120,7 +120,7 @@ var topicDefinitions = [...]Definition{
 			" ISR: \"*\" for all, or a list of partition:broker."},
 	{Name: IndexIntervalBytes, Type: Int, Default: "4096", Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("log.index.interval.bytes"),
+		Synonyms: synonymOf("log.index.interval.bytes"),
 		Doc: "The bytes of log between offset index entries. A smaller value shortens lookups and" +
 			" enlarges the index."},
 	{Name: LeaderThrottledReplicas, Type: List, Importance: Medium,
@@ -129,53 +129,53 @@ var topicDefinitions = [...]Definition{
 			" \"*\" for all, or a list of partition:broker. An entry may also name such a follower."},
 	{Name: LocalRetentionBytes, Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		check:    least(-2),
-		Synonyms: follows("log.local.retention.bytes"),
+		Synonyms: synonymOf("log.local.retention.bytes"),
 		Doc: "In Kafka, the size limit of a partition's local segments; -2 means retention.bytes." +
 			" It has no effect here: tiered storage is not supported."},
 	{Name: LocalRetentionMs, Type: Long, Default: "-2", Importance: Medium, Inert: true,
 		check:    least(-2),
-		Synonyms: follows("log.local.retention.ms"),
+		Synonyms: synonymOf("log.local.retention.ms"),
 		Doc: "In Kafka, the retention time of local segments; -2 means retention.ms. It has no" +
 			" effect here: tiered storage is not supported."},
 	{Name: MaxCompactionLagMs, Type: Long, Default: longMax, Importance: Medium,
 		check:    least(1),
-		Synonyms: follows("log.cleaner.max.compaction.lag.ms"),
+		Synonyms: synonymOf("log.cleaner.max.compaction.lag.ms"),
 		Doc:      "The maximum time in milliseconds before a record becomes eligible for compaction."},
 	{Name: MaxMessageBytes, Type: Int, Default: "1048588", Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("message.max.bytes"),
+		Synonyms: synonymOf("message.max.bytes"),
 		Doc:      "The maximum size of a record batch in bytes, after compression."},
 	{Name: MessageTimestampAfterMaxMs, Type: Long, Default: "3600000", Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("log.message.timestamp.after.max.ms"),
+		Synonyms: synonymOf("log.message.timestamp.after.max.ms"),
 		Doc: "How far in milliseconds a record's timestamp may be ahead of the broker's clock" +
 			" when message.timestamp.type is CreateTime. A batch with a later timestamp is rejected."},
 	{Name: MessageTimestampBeforeMaxMs, Type: Long, Default: longMax, Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("log.message.timestamp.before.max.ms"),
+		Synonyms: synonymOf("log.message.timestamp.before.max.ms"),
 		Doc: "How far in milliseconds a record's timestamp may be behind the broker's clock when" +
 			" message.timestamp.type is CreateTime. A batch with an earlier timestamp is rejected."},
 	{Name: MessageTimestampType, Type: String, Default: CreateTime, Importance: Medium,
 		check:    either(CreateTime, LogAppendTime),
-		Synonyms: follows("log.message.timestamp.type"),
+		Synonyms: synonymOf("log.message.timestamp.type"),
 		Doc: "The source of record timestamps: the producer (CreateTime) or the broker" +
 			" (LogAppendTime)."},
 	{Name: MinCleanableDirtyRatio, Type: Double, Default: "0.5", Importance: Medium,
 		check:    within(limits{0, 1}),
-		Synonyms: follows("log.cleaner.min.cleanable.ratio"),
+		Synonyms: synonymOf("log.cleaner.min.cleanable.ratio"),
 		Doc: "The fraction of a log, from 0 to 1, that must be dirty (not yet compacted) to" +
 			" trigger compaction. A lower ratio saves space but costs more I/O."},
 	{Name: MinCompactionLagMs, Type: Long, Default: "0", Importance: Medium,
 		check:    least(0),
-		Synonyms: follows("log.cleaner.min.compaction.lag.ms"),
+		Synonyms: synonymOf("log.cleaner.min.compaction.lag.ms"),
 		Doc:      "The minimum age in milliseconds of a record before it can be compacted."},
 	{Name: MinInsyncReplicas, Type: Int, Default: "1", Importance: Medium,
 		check:    least(1),
-		Synonyms: follows(MinInsyncReplicas),
+		Synonyms: synonymOf(MinInsyncReplicas),
 		Doc: "The minimum ISR size for writes with acks=all, capped at the replication factor." +
 			" With a smaller ISR they fail with NOT_ENOUGH_REPLICAS."},
 	{Name: Preallocate, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Synonyms: follows("log.preallocate"),
+		Synonyms: synonymOf("log.preallocate"),
 		Doc: "In Kafka, whether new segment files are preallocated. It has no effect here: the" +
 			" journal is always preallocated, and segments reserve up to 8 MiB of disk space ahead of" +
 			" their writes."},
@@ -189,7 +189,7 @@ var topicDefinitions = [...]Definition{
 		Doc: "In Kafka, enables tiered storage for the topic. Only false is accepted: tiered storage" +
 			" is not supported."},
 	{Name: RetentionBytes, Type: Long, Default: "-1", Importance: Medium,
-		Synonyms: follows("log.retention.bytes"),
+		Synonyms: synonymOf("log.retention.bytes"),
 		Doc: "The size in bytes above which a partition's oldest segments are deleted, if" +
 			" cleanup.policy includes delete. -1 means unlimited."},
 	{Name: RetentionMs, Type: Long, Default: "604800000", Importance: Medium,
@@ -200,12 +200,12 @@ var topicDefinitions = [...]Definition{
 			" deleted when its newest record is older than this. -1 means unlimited."},
 	{Name: SegmentBytes, Type: Int, Default: "1073741824", Importance: Medium,
 		check:    least(1 << 20),
-		Synonyms: follows("log.segment.bytes"),
+		Synonyms: synonymOf("log.segment.bytes"),
 		Doc: "The maximum size of a segment in bytes, at which the log rolls to a new one." +
 			" Retention deletes whole segments."},
 	{Name: SegmentIndexBytes, Type: Int, Default: "10485760", Importance: Medium,
 		check:    least(4),
-		Synonyms: follows("log.index.size.max.bytes"),
+		Synonyms: synonymOf("log.index.size.max.bytes"),
 		Doc: "The maximum size in bytes of a segment's offset index or time index. The log rolls" +
 			" to a new segment when either is full."},
 	{Name: SegmentJitterMs, Type: Long, Default: "0", Importance: Medium,
@@ -219,7 +219,7 @@ var topicDefinitions = [...]Definition{
 		Doc: "The time in milliseconds after which a segment rolls even if it is not full, so" +
 			" that retention can delete it."},
 	{Name: UncleanLeaderElection, Type: Boolean, Default: "false", Importance: Medium,
-		Synonyms: follows(UncleanLeaderElection),
+		Synonyms: synonymOf(UncleanLeaderElection),
 		Doc: "Whether a replica outside the ISR can be elected leader when no other is available." +
 			" This can lose acknowledged records."},
 }

@@ -20,13 +20,13 @@ type unserved struct {
 	// rejected is set if ignoring the setting would defeat the user's intent. Otherwise it is accepted
 	// with a warning.
 	rejected bool
-	// guessed marks a prefix under which Kafka has no further settings. In a shared environment, such
-	// a name probably belongs to another program.
-	guessed bool
+	// catchAll marks a catch-all prefix whose Kafka settings are all listed elsewhere. A KAFKA_
+	// environment variable that matches only this prefix probably belongs to another program.
+	catchAll bool
 	// harmless lists the values that are accepted because they match the actual behaviour. The empty
 	// value is always accepted.
 	harmless string
-	// reason completes the sentence "name ...".
+	// reason is the explanation that follows the setting's name in a warning or error.
 	reason string
 }
 
@@ -91,7 +91,7 @@ func checkUnserved(g rawSetting) (warning string, err error) {
 	switch {
 	case IsAlias(name):
 		return "", nil
-	case !ok, g.optional && row.guessed:
+	case !ok, g.optional && row.catchAll:
 		return "", unknownSetting(name)
 	case !row.rejected:
 		return name + " has no effect: it " + row.reason, nil

@@ -25,11 +25,12 @@ const (
 
 const kafkaSecurity = "org.apache.kafka.common.security."
 
-// unservedSettings is searched for the exact name, and then for the first prefix that fits.
+// unservedSettings lists the unsupported Kafka settings. An exact name takes precedence over the
+// first matching prefix.
 //
 //tidy:allow package-variable a read-only table
 var unservedSettings = [...]unserved{
-	// Load handles these two itself; the rows are for dynamic changes.
+	// Load handles these two settings itself. The rows serve to reject dynamic changes.
 	{name: brokerID, rejected: true, reason: "is node.id's old name, and is read only at startup"},
 	{name: Providers + ".", rejected: true, reason: "is read only at startup"},
 
@@ -149,7 +150,7 @@ var unservedSettings = [...]unserved{
 		rejected: true, reason: noPlugins},
 	{name: "ssl.client.authentication", harmless: "none,NONE", rejected: true,
 		reason: "is not a broker setting: use " + SSLClientAuth},
-	{name: "ssl.", rejected: true, guessed: true,
+	{name: "ssl.", rejected: true, catchAll: true,
 		reason: "is not a known TLS setting: `odradek serve --settings` lists them"},
 	{name: "security.providers", rejected: true, reason: noPlugins},
 	{name: "sasl.mechanism", reason: ofClients + ": see " + SASLMechanisms},
@@ -171,7 +172,7 @@ var unservedSettings = [...]unserved{
 		harmless: kafkaSecurity + "oauthbearer.OAuthBearerLoginCallbackHandler"},
 	{name: "sasl.login.class", rejected: true, reason: noPlugins},
 	{name: "sasl.login.", reason: noOAuth},
-	{name: "sasl.", rejected: true, guessed: true, reason: noSuchName},
+	{name: "sasl.", rejected: true, catchAll: true, reason: noSuchName},
 	{name: listenerPrefix, rejected: true, reason: "cannot be set per listener"},
 	{name: "delegation.token.expiry.check.interval.ms",
 		reason: "is not needed: expired tokens are rejected, and removed when new ones are created"},

@@ -175,16 +175,16 @@ type Ratio int64
 
 // ratioOf parses a canonical decimal and clamps it to [0, 1].
 func ratioOf(canonical string) Ratio {
-	return Ratio(min(max(wholeOf(canonical, 1_000_000), 0), 1_000_000))
+	return Ratio(min(max(scaleDecimal(canonical, 1_000_000), 0), 1_000_000))
 }
 
-// wholeOf multiplies a canonical decimal by times and truncates the result, saturating at the
+// scaleDecimal multiplies a canonical decimal by factor and truncates the result, saturating at the
 // limits of int64.
-func wholeOf(canonical string, times int64) int64 {
+func scaleDecimal(canonical string, factor int64) int64 {
 	// Fast path: most values, such as 0.5, need no big numbers.
 	whole, fraction, _ := strings.Cut(canonical, ".")
-	if digits, err := strconv.ParseInt(whole+fraction, 10, 32); err == nil && times <= math.MaxInt32 {
-		scaled := digits * times
+	if digits, err := strconv.ParseInt(whole+fraction, 10, 32); err == nil && factor <= math.MaxInt32 {
+		scaled := digits * factor
 		for range len(fraction) {
 			scaled /= 10
 		}
@@ -192,7 +192,7 @@ func wholeOf(canonical string, times int64) int64 {
 	}
 	number, ok := parseDecimal(canonical)
 	assert.That(ok, "a canonical decimal parses")
-	scaled := new(big.Int).Mul(number.Num(), big.NewInt(times))
+	scaled := new(big.Int).Mul(number.Num(), big.NewInt(factor))
 	scaled.Quo(scaled, number.Denom())
 	if scaled.IsInt64() {
 		return scaled.Int64()

@@ -6,9 +6,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// WithMachineHost returns a copy of the settings that calls host for the machine's name or address.
-// host may be called on any thread, and only for wildcard listeners in a cluster whose host is not
-// configured.
+// WithMachineHost returns a copy of the settings that obtains the machine's name or address from
+// the host function. The function may be called on any thread. It is called only when a cluster
+// node has a wildcard listener and no configured host to advertise.
 func (s *Static) WithMachineHost(host func() string) *Static {
 	with := *s
 	with.machineHost = host
@@ -39,9 +39,10 @@ func (l Layers) wildcardControllerHost(clients []Listener) string {
 	return cmp.Or(l.ownHost(configured), "localhost")
 }
 
-// WildcardHost returns the host that a cluster member registers for a Listener without an
-// AdvertisedHost: its controller's host, or else the machine's. It returns "" for localhost. All
-// nodes then share a machine, so the address that a client connected to works for each of them.
+// WildcardHost returns the host that a cluster node registers for a Listener without an
+// AdvertisedHost: the host of its controller listener, or else the machine's. It returns "" if that
+// is localhost. All nodes then run on one machine, so a client can reach all of them at the host
+// that it first connected to.
 func (l Layers) WildcardHost(c *Cluster) string {
 	host := l.ownHost(c.Controllers.AdvertisedHost)
 	if host == "localhost" || host == "127.0.0.1" || host == "::1" {

@@ -25,8 +25,8 @@ func (k accessKey) compare(other accessKey) int {
 // Access yields the records of all ACLs, SCRAM credentials, delegation tokens and client quotas.
 func (i *Image) Access() iter.Seq[record.Record] { return values(tree.All(i.access)) }
 
-// setAccess applies a record that adds or removes one of the records of Access. It returns false
-// for any other record.
+// setAccess applies a record that adds or removes an ACL, SCRAM credential, delegation token or
+// client quota. It returns false for any other record.
 func (d *Delta) setAccess(entry record.Record) (ok bool) {
 	switch r := entry.(type) {
 	case *record.AccessControlEntryRecord:

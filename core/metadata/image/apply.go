@@ -199,7 +199,8 @@ func (d *Delta) setNextProducerID(r *record.ProducerIDsRecord) error {
 	return nil
 }
 
-// addName indexes a topic by its name, and by its unified name if that could collide with another.
+// addName indexes a topic by name. A name with a dot or an underscore is also added to the
+// collision index.
 func (i *Image) addName(topic *Topic) {
 	i.topics = tree.Set(i.topics, topic.Name, topic)
 	if !hasCollisionChars(topic.Name) {

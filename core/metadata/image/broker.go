@@ -32,7 +32,8 @@ type Broker struct {
 func (b *Broker) Active() bool { return !b.Fenced && !b.InControlledShutdown }
 
 // HasOnlineDir reports whether a replica in a log directory is available. A broker that registered
-// before metadata.version 3.7-IV2 lists no directories. Source: KIP-858.
+// before metadata.version 3.7-IV2 lists no directories, so all of its directories count as online.
+// Source: KIP-858.
 func (b *Broker) HasOnlineDir(dir record.UUID) bool {
 	if !dir.IsAssigned() {
 		return dir != record.LostDirectory()

@@ -80,7 +80,8 @@ func (d *Delta) changes(next *Image) Changes {
 	return changes
 }
 
-// keySet is a set that keeps insertion order. It has no methods, for the same reason as tree.Tree.
+// keySet is a set that keeps insertion order. Its operations are functions, because the methods of
+// a generic type would be compiled again in every package that uses an image.
 type keySet[K comparable] struct {
 	keys  []K
 	known map[K]struct{}

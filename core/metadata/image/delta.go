@@ -30,7 +30,7 @@ type Delta struct {
 	// topics holds mutable copies of the changed topics until flushTopics stores them in next. A nil
 	// value marks a deleted topic.
 	topics map[kafka.TopicID]*Topic
-	// named maps the names of newly created entries in topics to their IDs.
+	// named maps the name of each created topic in the topics map to its ID.
 	named map[string]kafka.TopicID
 	// touched, resources and brokers collect the keys for Changes.
 	touched   keySet[kafka.TopicID]

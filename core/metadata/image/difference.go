@@ -2,8 +2,8 @@ package image
 
 import "odradek/core/kafka"
 
-// Difference computes the changes between two images that no delta connects, as when a node
-// installs a snapshot. Configs and Brokers may include unchanged entries.
+// Difference computes the changes between two images by comparing them. It is used when there is no
+// delta, as after a node installs a snapshot. Configs and Brokers may include unchanged entries.
 func Difference(from, to *Image) Changes {
 	var changes Changes
 	for old := range from.Topics() {

@@ -19,8 +19,8 @@ type Image struct {
 	// topics and topicsByID hold the same pointers.
 	topics     tree.Tree[string, *Topic]
 	topicsByID tree.Tree[kafka.TopicID, *Topic]
-	// collisions maps a unified name, in which dots are replaced by underscores, to the sorted names
-	// of the topics that have it. Names without either character are omitted.
+	// collisions indexes the topics whose names contain a dot or an underscore. The key is the name
+	// with dots replaced by underscores, and the value lists the actual names in order.
 	collisions tree.Tree[string, []string]
 	configs    tree.Tree[Resource, *Config]
 	access     tree.Tree[accessKey, record.Record]

@@ -226,13 +226,13 @@ func TestBrokersChange(t *testing.T) {
 	}
 }
 
-// world generates random records that are valid for its current image.
-type world struct {
+// recordGenerator generates random records that are valid for its current image.
+type recordGenerator struct {
 	img  *image.Image
 	next byte
 }
 
-func (w *world) draw(t *rapid.T) []record.Record {
+func (w *recordGenerator) draw(t *rapid.T) []record.Record {
 	name := rapid.SampledFrom([]string{"a", "b", "a.b", "a_b", "c.d"}).Draw(t, "name")
 	existing := w.img.Topic(name)
 	value := strconv.Itoa(rapid.IntRange(0, 9).Draw(t, "value"))
@@ -274,7 +274,7 @@ func (w *world) draw(t *rapid.T) []record.Record {
 // not modify earlier images, and that the indexes by name and by ID agree.
 func TestSnapshotRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := world{img: image.Empty()}
+		w := recordGenerator{img: image.Empty()}
 		var images []*image.Image
 		var prints [][]string
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {

@@ -51,7 +51,7 @@ func readLog(t *testing.T, path string, end kafka.Offset) []record.Record {
 
 // Replaying Kafka's log up to the offset of its snapshot gives the same metadata as loading the
 // snapshot.
-func TestKafkasSnapshot(t *testing.T) {
+func TestKafkaSnapshotMatchesLog(t *testing.T) {
 	const log, snapshot = "testdata/kafka-4.3-log.txt", "testdata/kafka-4.3-snapshot-73.txt"
 	followed, err := load(slices.Values(readLog(t, log, 73)), at(72))
 	if err != nil {
@@ -66,7 +66,8 @@ func TestKafkasSnapshot(t *testing.T) {
 	if diff := cmp.Diff(bytesOf(loaded), bytesOf(followed)); diff != "" {
 		t.Error(diff)
 	}
-	// Our snapshot has exactly the records of Kafka's, after re-encoding them in our record versions.
+	// Odradek's snapshot has exactly the same records as Kafka's, once Kafka's are re-encoded in the
+	// record versions that Odradek writes.
 	var kafkas, ours []string
 	for _, entry := range written {
 		if broker, ok := entry.(*record.RegisterBrokerRecord); ok {
@@ -84,9 +85,9 @@ func TestKafkasSnapshot(t *testing.T) {
 	}
 }
 
-// TestKafkasLog replays the whole log, which continues with a reassignment, a topic deletion, the
-// unregistration of one broker and the shutdown of the others.
-func TestKafkasLog(t *testing.T) {
+// TestReplayKafkaLog replays the whole log, which continues with a reassignment, a topic deletion,
+// the unregistration of one broker and the shutdown of the others.
+func TestReplayKafkaLog(t *testing.T) {
 	img, err := load(slices.Values(readLog(t, "testdata/kafka-4.3-log.txt", 1<<62)), at(105))
 	if err != nil {
 		t.Fatal(err)

@@ -26,6 +26,6 @@ func (i *Image) Quota(r *record.ClientQuotaRecord) *record.ClientQuotaRecord {
 	return quota
 }
 
-// SharesAccess reports, in constant time, whether Access is known to yield the same records for
-// both images.
+// SharesAccess reports, in constant time, whether two images are known to have the same ACLs,
+// credentials, tokens and quotas. False means that they may differ.
 func (i *Image) SharesAccess(other *Image) bool { return tree.Same(i.access, other.access) }

@@ -77,7 +77,7 @@ type RegisterBrokerRecord struct {
 	// Fenced is set while the broker may not lead or join an ISR.
 	Fenced               bool
 	InControlledShutdown bool
-	// LogDirs are the ids of the broker's log directories (version 3).
+	// LogDirs are the IDs of the broker's log directories (version 3).
 	LogDirs []UUID
 	// CordonedLogDirs accept no new partitions (version 4, KIP-1066). Nil means not reported.
 	CordonedLogDirs []UUID
@@ -86,7 +86,7 @@ type RegisterBrokerRecord struct {
 // Key is KeyRegisterBroker.
 func (r *RegisterBrokerRecord) Key() Key { return KeyRegisterBroker }
 
-// Version is 4, that of metadata.version 4.3-IV0.
+// Version returns 4, the record version for metadata.version 4.3-IV0.
 func (r *RegisterBrokerRecord) Version() int16 { return 4 }
 
 func (r *RegisterBrokerRecord) fields(c *schema.Coder, version int16) {
@@ -189,7 +189,7 @@ type BrokerRegistrationChangeRecord struct {
 	InControlledShutdown Change
 	// LogDirs replaces the log directories when it is not empty (version 2).
 	LogDirs []UUID
-	// CordonedLogDirs replaces the cordoned ones when it is not nil (version 3).
+	// CordonedLogDirs replaces the cordoned log directories when it is not nil (version 3).
 	CordonedLogDirs []UUID
 }
 

@@ -102,7 +102,7 @@ func newControl(kind ControlType) (control Control, maxVersion int16) {
 	return nil, 0
 }
 
-// LeaderChange is the first record of each leader of the quorum.
+// LeaderChange is the first record that a newly elected quorum leader appends.
 type LeaderChange struct {
 	LeaderID kafka.BrokerID
 	// Voters is the whole voter set, and GrantingVoters the voters that elected the leader.

@@ -2,9 +2,10 @@ package record
 
 import "odradek/core/assert"
 
-// VersionAt returns the version in which to write a record at a metadata.version level. An older
-// Kafka cannot read a newer version, and a newer Kafka rejects metadata that it could not write at
-// that level. Fields that the version lacks are omitted. Source: Kafka's MetadataVersion.
+// VersionAt returns the record version to write at a metadata.version level. Kafka requires this:
+// an older node cannot read a newer record version, and a newer node rejects metadata that it could
+// not write at that level. Fields that the version lacks are omitted. Source: Kafka's
+// MetadataVersion.
 func VersionAt(entry Record, level int16) int16 {
 	version := entry.Version()
 	for _, limit := range levels {

@@ -16,8 +16,8 @@ import (
 
 var segment = flag.String("segment", "", "write our records into this file, for Kafka's dump tool")
 
-// ours returns one record of each kind, with every field set.
-func ours() []record.Record {
+// sampleRecords returns at least one record of each type.
+func sampleRecords() []record.Record {
 	id := kafka.TopicID{1, 2, 3, 4, 5, 6, 0x47, 8, 0x89, 10, 11, 12, 13, 14, 15, 16}
 	dir, rack, name, value := record.UUID{15: 7}, "r1", "a name", "1000"
 	change := record.NewPartitionChange(id, 1)
@@ -85,7 +85,7 @@ func ours() []record.Record {
 func TestKafkaReadsOurs(t *testing.T) {
 	b := batch.NewBuilder()
 	var lines []string
-	for _, entry := range ours() {
+	for _, entry := range sampleRecords() {
 		value := record.Append(nil, entry)
 		b.Append(1_700_000_000_000, nil, value)
 		lines = append(lines, fmt.Sprintf("record %x", value))

@@ -53,7 +53,7 @@ type Record interface {
 	fields(c *schema.Coder, version int16)
 }
 
-// The errors of Parse, which wraps them with details of the record.
+// Parse wraps these errors with details of the record.
 var (
 	// ErrMalformed means that the bytes are not a valid record.
 	ErrMalformed = errors.New("malformed metadata record")
@@ -84,8 +84,8 @@ func AppendVersion(dst []byte, record Record, version int16) []byte {
 	return c.Bytes()
 }
 
-// Parse reads a record's value. The record shares no memory with it. The errors
-// are ErrMalformed and ErrUnknownRecord.
+// Parse decodes a record value. The result does not alias value. An error wraps ErrMalformed or
+// ErrUnknownRecord.
 func Parse(value []byte) (Record, error) {
 	c := schema.Reader(value)
 	c.Compact = true
@@ -143,7 +143,7 @@ func (k Key) String() string {
 	return fmt.Sprintf("RECORD_%d", int16(k))
 }
 
-// kind is a row of the table of records.
+// kind describes one record type.
 type kind struct {
 	key        Key
 	maxVersion int16

@@ -148,7 +148,8 @@ func NewPartitionChange(topic kafka.TopicID, partition kafka.Partition) *Partiti
 // Key is KeyPartitionChange.
 func (r *PartitionChangeRecord) Key() Key { return KeyPartitionChange }
 
-// Version is 2 when eligible leader replicas change, 1 when directories do.
+// Version returns 2 if the record changes the ELR, 1 if it changes the directories, and otherwise
+// 0.
 func (r *PartitionChangeRecord) Version() int16 {
 	switch {
 	case r.ELR != nil || r.LastKnownELR != nil:

@@ -222,7 +222,7 @@ func TestScriptsAreRead(t *testing.T) {
 }
 
 // A coordinator load permits a stale heartbeat only in that coordinator's groups.
-func TestLoadingExcusesOnlyItsGroups(t *testing.T) {
+func TestLoadingExemptsOnlyItsGroups(t *testing.T) {
 	for group, want := range map[Group]check.Result{"g": check.Pass, "other": check.Fail} {
 		h := parseHistory(t, `syncs m1 id=1 at=1..2 asked=1 told=1
 owns m1 at=2.. p=0 epoch=1

@@ -57,8 +57,8 @@ type Ask struct {
 	Code kafka.ErrorCode
 	// Sent and Answered are the times of the call and the return, relative to the start of the run.
 	Sent, Answered time.Duration
-	// Owes is set if the member may have partitions to revoke after this response, including ones
-	// revoked by a lost response. Consumer protocol only.
+	// Owes is set if the member may have partitions to revoke after this response, including
+	// revocations requested in a lost response. Consumer protocol only.
 	Owes bool
 	// Session and Rebalance are the member's timeouts.
 	Session, Rebalance time.Duration
@@ -71,7 +71,7 @@ func (a *Ask) confirmed() bool {
 }
 
 // Tenure is an interval in which a member considers itself the owner of a partition. In the classic
-// protocol, each generation starts a new one.
+// protocol, each generation starts a new tenure.
 type Tenure struct {
 	Group     Group
 	Member    MemberID

@@ -24,7 +24,7 @@ func TestLegalHistoriesPass(t *testing.T) {
 				}
 			}
 			rapid.Check(t, func(t *rapid.T) {
-				verify(legalHistory(drawn{t}, kind.consumer, kind.expires, 150))
+				verify(legalHistory(rapidChooser{t}, kind.consumer, kind.expires, 150))
 			})
 			for seed := range suite.Size[uint64](20, 800) {
 				verify(legalHistory(newSeeded(seed), kind.consumer, kind.expires, 400))

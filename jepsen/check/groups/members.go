@@ -31,8 +31,8 @@ func memberInvariants() []Invariant {
 //	a   begin |----------------| confirmed
 //	b              begin |---------------| confirmed
 //
-// Both must be confirmed after the second began, because an assignment can be delayed until its
-// recipient is no longer a member.
+// The coordinator must have confirmed both tenures after the second began, because a delayed
+// assignment can reach a client that is no longer a member.
 func checkSingleOwner(v *view) []finding {
 	type certain struct {
 		*Tenure
@@ -74,9 +74,9 @@ func checkEpochMonotonic(v *view) []finding {
 }
 
 // checkMemberEpochs checks that the epochs that a member receives never decrease. In the consumer
-// protocol, every join resets the comparison, including a delayed duplicate. A classic join does so
-// only if the group may have become empty and been replaced by a consumer group, which admits the
-// member under its old ID and restarts at epoch 1.
+// protocol, every join resets the comparison, including a delayed duplicate. A classic join resets
+// it only if the group may have become empty and been replaced by a consumer group. The new group
+// admits the member under its old ID and restarts at epoch 1.
 func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 	var all []finding
 	var last *Ask // the completed request with the highest epoch
@@ -256,7 +256,7 @@ func (v *view) checkMemberExpiry() []finding {
 		var alive *Ask // the last request that certainly renewed the session
 		for _, a := range l.requests {
 			if a.Kind == Leaves && a.Outcome == check.Unknown {
-				break // it may end the membership at any later time
+				break // the leave may take effect at any later time
 			}
 			switch {
 			case a.Outcome == check.Unknown:
@@ -274,9 +274,9 @@ func (v *view) checkMemberExpiry() []finding {
 				}
 				alive = nil
 			case a.Code != kafka.None:
-				alive = nil // includes a rebalance, which may have begun long before
+				alive = nil // this includes a rebalance, whose timeout may have started long before
 			case a.Kind == Syncs:
-				// The session may still count from the JoinGroup, which can be long ago.
+				// The session timeout may still run from the JoinGroup, which may have been sent long before.
 				alive, synced = nil, a.Told
 			case a.Owes:
 				alive = nil // the revocation timeout may have started long before

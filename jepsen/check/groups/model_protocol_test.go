@@ -208,7 +208,7 @@ func (m *model) handleHeartbeatResponse(c *modelClient, a *Ask) {
 	c.epoch = a.Told
 	member := m.members[c.id]
 	if member == nil || member.epoch != c.epoch {
-		c.owes = true // the response is older than the coordinator's state
+		c.mustRevoke = true // the response is older than the coordinator's state
 		return
 	}
 	for p := range kafka.Partition(modelPartitions) {
@@ -219,7 +219,7 @@ func (m *model) handleHeartbeatResponse(c *modelClient, a *Ask) {
 	for _, p := range member.owned {
 		m.take(c, p)
 	}
-	c.owes = len(member.revoking) > 0
+	c.mustRevoke = len(member.revoking) > 0
 }
 
 // leave sends a client's leave request.

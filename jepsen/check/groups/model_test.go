@@ -23,9 +23,9 @@ func newSeeded(seed uint64) seeded { return seeded{rand.New(rand.NewPCG(seed, 1)
 
 func (s seeded) choose(n int) int { return s.IntN(n) }
 
-type drawn struct{ t *rapid.T }
+type rapidChooser struct{ t *rapid.T }
 
-func (d drawn) choose(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
+func (d rapidChooser) choose(n int) int { return rapid.IntRange(0, n-1).Draw(d.t, "choice") }
 
 const (
 	modelTopic      = 1
@@ -71,14 +71,14 @@ type modelMember struct {
 
 // modelClient is a member's own state.
 type modelClient struct {
-	process  int
-	id       MemberID
-	instance InstanceID
-	epoch    Epoch
-	synced   bool
-	owned    map[kafka.Partition]*cursor
-	owes     bool
-	busy     bool
+	process    int
+	id         MemberID
+	instance   InstanceID
+	epoch      Epoch
+	synced     bool
+	owned      map[kafka.Partition]*cursor
+	mustRevoke bool
+	busy       bool
 }
 
 // cursor is a client's position in a partition.
@@ -269,7 +269,7 @@ func (m *model) lose(c *modelClient) {
 	for p := range modelPartitions {
 		m.release(c, kafka.Partition(p))
 	}
-	c.epoch, c.synced, c.owes = 0, false, false
+	c.epoch, c.synced, c.mustRevoke = 0, false, false
 }
 
 func (m *model) release(c *modelClient, p kafka.Partition) {
@@ -346,7 +346,7 @@ func (m *model) request(c *modelClient, kind Kind, process func(a *Ask),
 	return m.send(c, func() { process(&result) }, func(lost bool) {
 		a := &m.h.Asks[index]
 		if lost {
-			c.owes = true
+			c.mustRevoke = true
 			if kind == Joins || kind == Syncs || kind == Leaves {
 				m.lose(c) // rejoin as a new member
 				c.id = ""
@@ -359,7 +359,7 @@ func (m *model) request(c *modelClient, kind Kind, process func(a *Ask),
 			a.Outcome = check.Failed
 		}
 		respond(a)
-		a.Owes = c.owes
+		a.Owes = c.mustRevoke
 	})
 }
 

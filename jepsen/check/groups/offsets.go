@@ -38,8 +38,8 @@ func checkOffsetStable(v *view) []finding {
 					"before that was sent", v.partitionName(r.partition), read.ID, c.ID))
 			}
 		}
-		a, b := conflict(r.zones(v.emptied(r)))
-		if a != nil && !a.never() && !b.never() {
+		a, b := conflict(r.zones(v.mayBeEmpty(r)))
+		if a != nil && !a.initial() && !b.initial() {
 			all = append(all, v.conflicting(r, a, b))
 		}
 	}
@@ -51,8 +51,8 @@ func checkOffsetStable(v *view) []finding {
 func (v *view) checkOffsetExpiry() []finding {
 	var all []finding
 	for _, r := range v.registers {
-		a, b := conflict(r.zones(v.emptied(r)))
-		if a != nil && (a.never() || b.never()) {
+		a, b := conflict(r.zones(v.mayBeEmpty(r)))
+		if a != nil && (a.initial() || b.initial()) {
 			all = append(all, v.conflicting(r, a, b))
 		}
 	}
@@ -73,8 +73,8 @@ func (v *view) conflicting(r *register, a, b *zone) finding {
 type span struct{ from, to check.Event }
 
 // subscribedSpans returns the merged intervals in which some member certainly subscribed to a
-// topic: all its subscriptions included the topic, or it owned one of the partitions and had not
-// unsubscribed.
+// topic. That is certain if all of the member's subscriptions included the topic, or if the member
+// owned one of the topic's partitions and had not unsubscribed.
 func (v *view) subscribedSpans(topic kafka.TopicID) []span {
 	var certain []span
 	for _, l := range v.members {
@@ -122,9 +122,9 @@ func (v *view) unsubscribed(t *Tenure) check.Event {
 	return from
 }
 
-// emptied returns a predicate for fetches that found no offset. It reports whether the offset may
-// have expired or been deleted since the last successful commit.
-func (v *view) emptied(r *register) func(*Read) bool {
+// mayBeEmpty returns a predicate for fetches that found no offset. It reports whether the offset
+// may have expired or been deleted since the last successful commit.
+func (v *view) mayBeEmpty(r *register) func(*Read) bool {
 	var subscribed []span
 	if v.history.Rules.Expires {
 		subscribed = v.subscribedSpans(r.partition.Topic)
@@ -181,7 +181,7 @@ func checkFencedCommit(v *view) []finding {
 				s.Member, s.Told, s.ID, s.Return))
 			continue
 		}
-		if end := v.ended(c); end != nil {
+		if end := v.removalBefore(c); end != nil {
 			all = append(all, found([]int{end.ID, c.ID}, "%s: commit %d of %s %s, but it was sent (event "+
 				"%d) after the member was removed (operation %d, completed at event %d)",
 				v.partitionName(c.Partition), c.ID, c.Member, effect, c.Call, end.ID, end.Return))
@@ -190,14 +190,14 @@ func checkFencedCommit(v *view) []finding {
 	return all
 }
 
-// ended returns the request that proves that c's member was permanently removed before c was sent:
-// a successful leave, or a failure with UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. It returns nil if
-// there is none.
+// removalBefore returns the request that proves that c's member was permanently removed before c
+// was sent: a successful leave, or a failure with UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID. It
+// returns nil if there is none.
 //
 // As in Kafka, the classic protocol does not persist a removal until the next generation is synced.
 // A coordinator that reloads before then restores the member until its session expires. No other
 // member can own its partitions meanwhile, because that requires the next generation.
-func (v *view) ended(c *Commit) *Ask {
+func (v *view) removalBefore(c *Commit) *Ask {
 	l := v.byMember[c.Member]
 	if l == nil {
 		return nil

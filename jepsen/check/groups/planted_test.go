@@ -11,8 +11,8 @@ import (
 	"odradek/jepsen/check"
 )
 
-// planted maps invariant names to mutations that make a legal history violate them. A mutation
-// returns false if it does not apply to the history.
+// planted maps each invariant's name to mutations that make a legal history violate that invariant.
+// A mutation returns false if it does not apply to the history.
 func planted() map[string]map[string]func(c chooser, h *History) bool {
 	return map[string]map[string]func(c chooser, h *History) bool{
 		"G-SingleOwner":    {"two owners": plantTwoOwners},
@@ -24,7 +24,7 @@ func planted() map[string]map[string]func(c chooser, h *History) bool {
 		"G-ValidMemberEpoch": {"above the group's": plantHighEpoch,
 			"two holders": plantTwoHolders},
 		"G-StableMeansConverged": {"not its target": plantUnfinished},
-		"G-OffsetStable":         {"an old offset": plantOldOffset, "made up": plantMadeUp},
+		"G-OffsetStable":         {"an old offset": plantOldOffset, "made up": plantUncommittedValue},
 		"G-FencedCommitNoEffect": {"rejected but read": plantRejectedCommitSeen,
 			"after it was gone": plantCommitAfterLeave, "of an old generation": plantOldGeneration},
 		"G-CommitBeforeRevoke": {"a start too far": plantFarStart},
@@ -293,7 +293,7 @@ func plantOldOffset(_ chooser, h *History) bool {
 	return true
 }
 
-func plantMadeUp(_ chooser, h *History) bool {
+func plantUncommittedValue(_ chooser, h *History) bool {
 	reads(h, partition(1), Value{17, "nobody's"})
 	return true
 }

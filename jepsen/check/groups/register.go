@@ -77,7 +77,7 @@ func splitRegisters(h *History, of func(Group) *view) {
 	}
 }
 
-// zone is a cluster, as described above.
+// zone is the time interval of one cluster of operations; see the top of this file.
 type zone struct {
 	// commit is nil for the empty value, whether initial or left by a deletion or expiry.
 	commit *Commit
@@ -88,8 +88,8 @@ type zone struct {
 func (z *zone) f() check.Event { return z.first.Return }
 func (z *zone) s() check.Event { return z.last.Call }
 
-// never reports whether the zone belongs to the initial empty value.
-func (z *zone) never() bool { return z.commit == nil && z.first == check.Operation{} }
+// initial reports whether the zone belongs to the initial empty value.
+func (z *zone) initial() bool { return z.commit == nil && z.first == check.Operation{} }
 
 // forward reports whether z is a forward zone.
 func (z *zone) forward() bool { return z.f() < z.s() }
@@ -110,9 +110,9 @@ func (z *zone) value() Value {
 	return z.commit.Value
 }
 
-// zones groups a register's operations into clusters. For a fetch that found no offset, emptied
+// zones groups a register's operations into clusters. For a fetch that found no offset, mayBeEmpty
 // reports whether the offset may have expired or been deleted.
-func (r *register) zones(emptied func(*Read) bool) []*zone {
+func (r *register) zones(mayBeEmpty func(*Read) bool) []*zone {
 	byCommit := map[*Commit]*zone{}
 	var all []*zone
 	put := func(c *Commit, o check.Operation) {
@@ -127,7 +127,7 @@ func (r *register) zones(emptied func(*Read) bool) []*zone {
 	for _, read := range r.reads {
 		c := r.byValue[read.Value]
 		switch {
-		case read.Value == None() && emptied(read):
+		case read.Value == None() && mayBeEmpty(read):
 			all = append(all, &zone{first: read.Operation, last: read.Operation})
 		case read.Value == None():
 			put(nil, read.Operation)

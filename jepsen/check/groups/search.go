@@ -40,7 +40,7 @@ func RunSearched(h *History, s check.Search) (check.Verdict, check.Searched) {
 func (v *view) crossCheck(r *register, s check.Search, verdict *check.Verdict,
 	searched *check.Searched) {
 	operations, lenient := v.operations(r)
-	a, _ := conflict(r.zones(v.emptied(r)))
+	a, _ := conflict(r.zones(v.mayBeEmpty(r)))
 	switch {
 	case r.impossible():
 		return // no linearization can exist, and an invariant reports it
@@ -84,8 +84,8 @@ type step struct {
 	value  Value
 }
 
-// operations converts a register's operations for Porcupine. Each fetch that may have seen an
-// emptied register gets a concurrent write of the empty value. That makes the search lenient,
+// operations converts a register's operations for Porcupine. A fetch that may have seen a deleted
+// or expired offset gets a concurrent write of the empty value. That makes the search lenient,
 // because the write can also explain another fetch.
 func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool) {
 	add := func(s step, call, ret check.Event) {
@@ -93,7 +93,7 @@ func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool)
 			Return: int64(ret)})
 	}
 	seen := map[Value]check.Event{}
-	emptied := v.emptied(r)
+	emptied := v.mayBeEmpty(r)
 	for _, read := range r.reads {
 		if at, again := seen[read.Value]; !again || read.Return < at {
 			seen[read.Value] = read.Return
@@ -110,7 +110,7 @@ func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool)
 		case c.Outcome == check.OK:
 			add(step{true, c.Value}, c.Call, c.Return)
 		case c.Outcome == check.Unknown && again:
-			add(step{true, c.Value}, c.Call, at) // it took effect before the first read of it returned
+			add(step{true, c.Value}, c.Call, at) // it took effect before its first read returned
 		}
 	}
 	for _, d := range r.deletes {

@@ -90,8 +90,9 @@ func views(h *History) []*view {
 	return all
 }
 
-// asEvidence returns a, except that a classic Heartbeat that overlaps a coordinator load gets an
-// unknown outcome. A loading coordinator responds without checking the member.
+// asEvidence returns the request unchanged, unless it is a classic Heartbeat that overlaps a
+// coordinator load. It then returns a copy with an unknown outcome, because a loading coordinator
+// responds without checking the member.
 func (h *History) asEvidence(a *Ask) *Ask {
 	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {
 		return a
@@ -141,7 +142,7 @@ func (v *view) derive() {
 	}
 }
 
-// derive computes first and last.
+// derive computes the first and last fields.
 func (m *memberHistory) derive() {
 	for _, a := range m.requests {
 		if a.confirmed() && (a.Kind == Syncs || a.Consumer && a.Kind <= Beats) {
@@ -174,7 +175,7 @@ func (m *memberHistory) alwaysSubscribed(topic kafka.TopicID) bool {
 // consumer-protocol member keeps its ID when it rejoins after a removal, so each join starts a new
 // interval. In a mixed group that also holds for classic members, which the coordinator admits
 // under any ID that they send. Source: Kafka, GroupMetadataManager.classicGroupJoinToConsumerGroup.
-func (m *memberHistory) memberships(both bool) []span {
+func (m *memberHistory) memberships(mixedGroup bool) []span {
 	var all []span
 	now := span{from: check.Never}
 	end := func() {
@@ -184,7 +185,7 @@ func (m *memberHistory) memberships(both bool) []span {
 		now = span{from: check.Never}
 	}
 	for _, a := range m.requests {
-		if (a.Consumer || both) && a.Kind == Joins {
+		if (a.Consumer || mixedGroup) && a.Kind == Joins {
 			end()
 		}
 		switch {
@@ -221,9 +222,9 @@ func (v *view) confirmedUntil(t *Tenure) check.Event {
 	return last
 }
 
-// confirmsTenure reports whether a successful response to a proves that no other member owns t's
-// partition. A JoinGroup does not: it carries no generation, and a delayed duplicate of an older
-// JoinGroup may have started another one.
+// confirmsTenure reports whether a successful response to the request proves that no other member
+// owns t's partition. A JoinGroup response proves nothing: the request carries no generation, and a
+// delayed duplicate of an older JoinGroup may have started a newer generation.
 func (a *Ask) confirmsTenure(t *Tenure) bool {
 	if t.Consumer {
 		return a.Kind == Beats && a.Asked > 0

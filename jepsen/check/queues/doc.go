@@ -1,7 +1,7 @@
 // Package queues checks the history of a share group (KIP-932) on one partition: deliveries,
 // acknowledgements, start offsets and dead letters.
 //
-// It must never report a legal history, so each rule uses only what is certain:
+// The checker must never flag a legal history, so the rules allow for these cases:
 //
 //   - An acknowledgement without a definite response may take effect at any later time, or never.
 //   - A fetch without a response may have acquired any record once.

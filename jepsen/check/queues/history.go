@@ -14,9 +14,10 @@ type History struct {
 	Settings Settings
 	// Log has an entry for every offset from 0, including those that were later deleted.
 	Log []Entry
-	// Periods are separated by offset resets, oldest first.
+	// Periods holds the parts of the history between offset resets, oldest first.
 	Periods []*Period
-	// DeadLetters must be read after the last Progress.
+	// DeadLetters holds the records of the dead-letter topic. The caller must read that topic after
+	// recording the last Progress.
 	DeadLetters []DeadLetter
 }
 
@@ -148,8 +149,8 @@ type Progress struct {
 
 // DeadLetter is a record of the dead-letter topic.
 type DeadLetter struct {
-	// Offset is that of the source record.
+	// Offset is the offset of the source record.
 	Offset kafka.Offset
-	// Hash covers the copy of the source record. It is 0 if there is none.
+	// Hash is the hash of the copied source record, or 0 if the dead letter contains no copy.
 	Hash check.Hash
 }

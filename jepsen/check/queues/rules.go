@@ -85,7 +85,7 @@ func eachPeriod(visit func(*checker, *view)) func(*checker) {
 	}
 }
 
-// eachRecord applies a check to the records of those periods.
+// eachRecord applies a check to every record of the periods that certainly contain no reset.
 func eachRecord(visit func(*checker, *record)) func(*checker) {
 	return eachPeriod(func(c *checker, v *view) {
 		for i := range v.records {

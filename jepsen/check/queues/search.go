@@ -10,8 +10,9 @@ import (
 	"odradek/jepsen/check"
 )
 
-// The other rules compare pairs of operations. The search needs one order for all operations on a
-// record, so it also finds a release that is used twice or an accept by a former holder.
+// The other rules compare pairs of operations. The search requires a single order of all operations
+// on a record, so it also finds two redeliveries after one release, or an accept by a former
+// holder.
 
 // searchOperationsMax bounds one search, whose cost is exponential in the concurrent operations.
 const searchOperationsMax = 24
@@ -20,7 +21,8 @@ const searchOperationsMax = 24
 type lockState struct {
 	count int16
 	final bool
-	// holder is nil if the record is available. Its lock lasts until expiry at least.
+	// holder is the fetch that acquired the record, or nil if the record is available. The lock lasts
+	// at least until expiry.
 	holder *Fetch
 	expiry kafka.Instant
 }
@@ -119,7 +121,8 @@ func (r *record) mayHoldUnseen(a ack) bool {
 		})
 }
 
-// mayEndUnseen reports whether an event that the search omits may have finished the record first.
+// mayEndUnseen reports whether an event that the search omits may have finished the record before
+// the acknowledgement.
 func (r *record) mayEndUnseen(a ack) bool {
 	return r.mayBeSkipped() || r.mayBeExhausted(a.Return) ||
 		slices.ContainsFunc(r.acks, func(other ack) bool {

@@ -25,7 +25,8 @@ type record struct {
 	view       *view
 	offset     kafka.Offset
 	deliveries []delivery
-	// acks omits those that failed, so no rule accepts them as the cause of a change.
+	// acks holds the acknowledgements that may have taken effect. Failed ones are omitted, so that no
+	// rule treats them as the cause of a change.
 	acks []ack
 }
 
@@ -81,7 +82,7 @@ func (v *view) at(offset kafka.Offset) *record {
 	return &v.records[offset]
 }
 
-// mayHold reports whether the sender of a request may have acquired the record before it.
+// mayHold reports whether the sender of q may have acquired the record before q returned.
 func (r *record) mayHold(q *Request) bool {
 	precedes := func(f *Fetch) bool { return f.Member == q.Member && f.Call < q.Return }
 	return slices.ContainsFunc(r.deliveries, func(d delivery) bool { return precedes(d.Fetch) }) ||
@@ -139,7 +140,7 @@ func (r *record) lockedDuring(d delivery, q *Request) bool {
 	for _, a := range r.acks {
 		switch {
 		case a.Request == q || a.Member != d.Member || a.Call > q.Return || a.Return < d.Call:
-		case a.Call == d.Call && a.Outcome == check.OK: // applied before its fetch
+		case a.Call == d.Call && a.Outcome == check.OK: // piggybacked on the fetch, so applied before it
 		case a.kind != Renew:
 			return false
 		case a.Outcome == check.OK && a.sameTerm(q) && a.Received < expiry:
@@ -149,7 +150,7 @@ func (r *record) lockedDuring(d delivery, q *Request) bool {
 	return q.Received < expiry
 }
 
-// heldBy reports whether the sender of a request certainly held the record when it was served.
+// heldBy reports whether the sender of q certainly held the record when q was served.
 func (r *record) heldBy(q *Request) bool {
 	return slices.ContainsFunc(r.deliveries, func(d delivery) bool {
 		return d.Member == q.Member && d.Return < q.Call && r.lockedDuring(d, q)
@@ -174,7 +175,8 @@ func (r *record) countAt(a ack) int16 {
 	return count
 }
 
-// follows reports whether a delivery came from state that includes a confirmed acknowledgement.
+// follows reports whether the leader certainly made delivery d after applying the confirmed
+// acknowledgement.
 func (r *record) follows(d delivery, a ack) bool {
 	if a.Outcome != check.OK {
 		return false

@@ -136,7 +136,8 @@ func (v *view) visibility(t *written, what string) finding {
 		t.sent, missing)
 }
 
-// fence is the transaction with the highest epoch that any client had received by an event.
+// fence holds the transaction with the highest epoch that any client had received up to a given
+// event.
 type fence struct {
 	at     check.Event
 	latest *written

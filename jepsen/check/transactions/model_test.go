@@ -55,20 +55,20 @@ func legalHistory(seed uint64) *History {
 	for range modelSteps {
 		switch client := m.IntN(modelClients); {
 		case m.IntN(4) == 0:
-			m.reads(m.IntN(modelPartitions))
+			m.fetch(m.IntN(modelPartitions))
 		case m.IntN(6) == 0:
-			m.transforms(m.IntN(modelPartitions))
+			m.transform(m.IntN(modelPartitions))
 		case m.open[client] < 0:
-			m.begins(client)
+			m.beginTransaction(client)
 		case m.IntN(3) > 0:
-			m.sends(client, m.IntN(modelPartitions))
+			m.produce(client, m.IntN(modelPartitions))
 		default:
-			m.ends(client)
+			m.endTransaction(client)
 		}
 	}
 	for client := range modelClients {
 		if m.open[client] >= 0 {
-			m.end(m.open[client], false)
+			m.writeMarkers(m.open[client], false)
 		}
 	}
 	for p := range modelPartitions {
@@ -87,13 +87,14 @@ func (m *model) operation(process int) check.Operation {
 	return check.Operation{ID: m.names, Process: process, Call: m.tick(), Return: check.Never}
 }
 
-// begins starts a transaction. Clients 0 and 1 share a transactional ID and fence each other.
-func (m *model) begins(client int) {
+// beginTransaction starts a transaction. Clients 0 and 1 share a transactional ID and fence each
+// other.
+func (m *model) beginTransaction(client int) {
 	t := Transaction{Operation: m.operation(client), Producer: Producer{"own", 1, 0}}
 	t.Producer.ID = kafka.ProducerID(client)
 	if client < 2 {
 		if other := m.open[1-client]; other >= 0 {
-			m.end(other, false)
+			m.writeMarkers(other, false)
 		}
 		if m.owner != client {
 			m.owner, m.epoch = client, m.epoch+1
@@ -105,8 +106,8 @@ func (m *model) begins(client int) {
 	m.h.Transactions = append(m.h.Transactions, t)
 }
 
-// sends produces a record. A fenced client's record is not appended.
-func (m *model) sends(client, p int) {
+// produce produces a record. A fenced client's record is not appended.
+func (m *model) produce(client, p int) {
 	number := m.open[client]
 	t := &m.h.Transactions[number]
 	m.names++
@@ -117,13 +118,13 @@ func (m *model) sends(client, p int) {
 	}
 }
 
-// ends commits or aborts a client's transaction. Sometimes the response is lost.
-func (m *model) ends(client int) {
+// endTransaction commits or aborts a client's transaction. Sometimes the response is lost.
+func (m *model) endTransaction(client int) {
 	number := m.open[client]
 	t := &m.h.Transactions[number]
 	m.open[client] = -1
 	if m.IntN(4) == 0 {
-		m.end(number, false)
+		m.writeMarkers(number, false)
 		return
 	}
 	fenced := client < 2 && m.owner != client
@@ -132,16 +133,16 @@ func (m *model) ends(client int) {
 		t.Outcome = check.Failed
 	} else if lost := m.IntN(4) == 0; lost {
 		t.Outcome = check.Unknown
-		m.end(number, m.IntN(2) == 0)
+		m.writeMarkers(number, m.IntN(2) == 0)
 		return
 	} else {
-		m.end(number, true)
+		m.writeMarkers(number, true)
 	}
 	t.Return = m.tick()
 }
 
-// end completes a transaction on the broker and writes a marker to each of its partitions.
-func (m *model) end(number int, commit bool) {
+// writeMarkers completes a transaction on the broker and writes a marker to each of its partitions.
+func (m *model) writeMarkers(number int, commit bool) {
 	for p := range m.logs {
 		wrote := false
 		for _, r := range m.logs[p] {
@@ -170,15 +171,15 @@ func (m *model) stable(p int, from kafka.Offset) (all []check.Record, to kafka.O
 	return all, to
 }
 
-func (m *model) reads(p int) {
+func (m *model) fetch(p int) {
 	r := Read{Operation: m.operation(9), Partition: at(p), From: m.read[p]}
 	r.Records, r.To = m.stable(p, r.From)
 	m.read[p], r.Return, r.Outcome = r.To, m.tick(), check.OK
 	m.h.Reads = append(m.h.Reads, r)
 }
 
-// transforms runs one consume-transform-produce transaction, which may fail.
-func (m *model) transforms(p int) {
+// transform runs one consume-transform-produce transaction, which may fail.
+func (m *model) transform(p int) {
 	got, to := m.stable(p, max(0, m.group[p]))
 	t := Transaction{Operation: m.operation(10), Name: "a transform",
 		Offsets: []Offset{{"g", at(p), to}}}
@@ -207,8 +208,8 @@ func TestLegalHistoriesPass(t *testing.T) {
 }
 
 // Removing, changing or duplicating a scanned record of an acknowledged transaction is a violation.
-func TestSpoiledHistoriesFail(t *testing.T) {
-	for what, spoil := range map[string]func(s *Scan, at int){
+func TestMutatedHistoriesFail(t *testing.T) {
+	for what, mutate := range map[string]func(s *Scan, at int){
 		"a record is lost":    func(s *Scan, at int) { s.Records = slices.Delete(s.Records, at, at+1) },
 		"a record is changed": func(s *Scan, at int) { s.Records[at].Hash++ },
 		"a record is duplicated": func(s *Scan, at int) {
@@ -226,7 +227,7 @@ func TestSpoiledHistoriesFail(t *testing.T) {
 				if at < 0 {
 					continue
 				}
-				spoil(s, at)
+				mutate(s, at)
 				if verdict := Run(h); verdict.Result != check.Fail {
 					t.Fatalf("seed %d: %v", seed, verdict)
 				}

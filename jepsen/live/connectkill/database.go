@@ -109,8 +109,8 @@ func (r *run) stopLoad() {
 	r.pgbench = nil
 }
 
-// catchUp commits a probe with enough keys for all partitions, and waits until both sinks have
-// applied it.
+// catchUp commits a marker transaction on the source, with enough keys to reach every partition,
+// and waits until both sinks have applied it.
 func (r *run) catchUp() error {
 	r.probe++
 	rows, err := r.source.Query(r.ctx, database, fmt.Sprintf(`UPDATE probes SET n = %d;

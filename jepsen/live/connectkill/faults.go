@@ -109,7 +109,7 @@ func (r *run) killTarget() error {
 	return r.target.Restart()
 }
 
-// killAll kills everything but one worker, which has to outlast the outage.
+// killAll kills every process except one worker, which must survive the outage.
 func (r *run) killAll() error {
 	r.killBrokers(r.brokers...)
 	r.killWorkers(r.workers[1:]...)
@@ -117,8 +117,8 @@ func (r *run) killAll() error {
 	return inOrder(r.killSource, r.killTarget, r.healBrokers, r.startWorkers)
 }
 
-// replayHistory resets the offsets of the appending sink and empties its table, which it must then
-// fill again.
+// replayHistory resets the offsets of the appending sink and empties its table. The sink must then
+// fill the table again.
 func (r *run) replayHistory() error {
 	if err := errors.Join(r.send((*connectapi.Client).Stop, appendSink),
 		r.send((*connectapi.Client).ResetOffsets, appendSink)); err != nil {

@@ -27,15 +27,17 @@ const (
 
 // Test configures a run.
 type Test struct {
-	// Binary is the odradek program, for the brokers and for at least two Workers.
+	// Binary is the odradek executable, which runs the brokers and the workers. Workers must be at
+	// least 2.
 	Binary  string
 	Workers int
 	// Dir is an empty directory for the brokers' data and for logs.
 	Dir string
 	// Rate is pgbench's transactions per second, and Scale its scale factor.
 	Rate, Scale int
-	// Faults names the faults that follow the snapshot. They are injected in turn, each at least
-	// once, for Duration. Interval is the mean time from a recovery to the next fault.
+	// Faults names the faults that follow the snapshot. They are injected in turn until Duration has
+	// passed and each has run at least once. Interval is the mean time from a recovery to the next
+	// fault.
 	Faults             []string
 	Duration, Interval time.Duration
 	// Progress, if not nil, is called before each fault.

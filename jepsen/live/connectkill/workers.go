@@ -61,7 +61,8 @@ func (r *run) startProcess(name string, command *exec.Cmd) (*process.Process, er
 		process.Options{Name: name, LogPath: filepath.Join(r.Dir, name+".log")})
 }
 
-// victim returns the worker of the source task in every other round, and otherwise any worker.
+// victim chooses the worker to kill or pause: in odd rounds the worker that runs the source task,
+// and otherwise a random worker.
 func (r *run) victim() *worker {
 	ctx, cancel := context.WithTimeout(r.ctx, requestTimeout)
 	defer cancel()

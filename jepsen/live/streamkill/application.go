@@ -22,13 +22,15 @@ const (
 	partitions = 3
 	windowSize = 2 * time.Second
 	joinWindow = time.Second
-	// grace exceeds the skew that a recovery can cause between the writers of a repartition topic.
-	// Otherwise the interleaving would decide which records are late.
+	// grace is the grace period of the windows. It exceeds the skew that a recovery can cause between
+	// the writers of a repartition topic. Otherwise their interleaving would decide which records are
+	// late.
 	grace = 2 * stepTimeout
 )
 
-// RunInstance is the body of the command Test.Instance: argument is its last argument, and config
-// may select a backend. It returns after SIGTERM, or when the parent process has exited.
+// RunInstance runs one instance of the application. The command in Test.Instance calls it with its
+// last argument, and with a config that may select a backend. It returns after SIGTERM, or when the
+// parent process has exited.
 func RunInstance(ctx context.Context, argument string, config streams.Config) error {
 	var c instanceConfig
 	if json.Unmarshal([]byte(argument), &c) != nil || len(c.Brokers) == 0 || c.StateDir == "" {

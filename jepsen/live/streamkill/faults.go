@@ -59,8 +59,9 @@ func (r *run) stopInstance(i *instance) error {
 	return errors.Join(i.stop(), r.catchUp(), i.start())
 }
 
-// pauseInstance creates a zombie. It resumes either just after its session has expired, when its
-// transaction may still be open, or after the others have taken over.
+// pauseInstance pauses an instance to make it a zombie. The instance resumes either just after its
+// session has expired, when its transaction may still be open, or after the other instances have
+// taken over.
 func (r *run) pauseInstance(i *instance) error {
 	i.signal(syscall.SIGSTOP)
 	defer i.signal(syscall.SIGCONT)
@@ -99,7 +100,7 @@ func (r *run) awaitFailover() error {
 	return r.catchUp()
 }
 
-// killAll kills all brokers and all instances but one, which has to outlast the outage.
+// killAll kills all brokers and all instances except survivor, which must survive the outage.
 func (r *run) killAll(survivor *instance) error {
 	return r.withoutBrokers(r.brokers, func() (err error) {
 		for _, i := range r.instances {
@@ -129,7 +130,8 @@ func (r *run) oneBroker() []*live.Process {
 	return r.brokers[rand.N(len(r.brokers)):][:1]
 }
 
-// withoutBrokers kills brokers, calls during, restarts them and waits until they are in the ISRs.
+// withoutBrokers kills brokers and runs a callback while they are down. It then restarts them and
+// waits until they have rejoined the ISRs.
 func (r *run) withoutBrokers(victims []*live.Process, during func() error) error {
 	for _, p := range victims {
 		if err := p.Ended(); err != nil {

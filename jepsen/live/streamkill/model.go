@@ -81,7 +81,7 @@ func (m *model) expect(key string, value int) {
 	m.pending[key] = append(m.pending[key], expectation{strconv.Itoa(value), time.Now()})
 }
 
-// check fails unless value is the next one for its key.
+// check returns an error unless value is the next expected result for its key.
 func (m *model) check(key, value string) error {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -100,7 +100,7 @@ func (m *model) check(key, value string) error {
 	return nil
 }
 
-// complete fails if a result of the input sent up to cutoff is missing.
+// complete returns an error if any input sent up to cutoff still lacks a result.
 func (m *model) complete(cutoff time.Time) error {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()

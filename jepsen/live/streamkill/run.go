@@ -26,14 +26,16 @@ const (
 
 // Test configures a run.
 type Test struct {
-	// Binary starts each of Nodes brokers, with Settings as more arguments for odradek serve.
+	// Binary is the odradek executable, Nodes the number of brokers to start, and Settings holds
+	// additional arguments for odradek serve.
 	Binary   string
 	Nodes    int
 	Settings []string
 	// Bootstrap, if not empty, lists the brokers of an empty cluster to use instead. They are never
 	// killed.
 	Bootstrap []string
-	// Instance is a command that passes one more argument to RunInstance. Instances is at least 2.
+	// Instance is the command that runs an application instance. The test appends one argument, which
+	// the command must pass to RunInstance. Instances is the number of instances, at least 2.
 	Instance       []string
 	Instances      int
 	SessionTimeout time.Duration
@@ -41,8 +43,8 @@ type Test struct {
 	Dir string
 	// Rate is the number of orders per second.
 	Rate int
-	// Faults names the faults. They are injected in turn, each at least once, for Duration. Interval
-	// is the mean time from a recovery to the next fault.
+	// Faults names the faults to inject. They are injected in turn until Duration has passed and each
+	// has run at least once. Interval is the mean time from a recovery to the next fault.
 	Faults             []string
 	Duration, Interval time.Duration
 	// Progress, if not nil, is called before each fault.
@@ -53,7 +55,8 @@ type Test struct {
 type Result struct {
 	Orders, Results            int
 	InstanceKills, BrokerKills int
-	// Delays has, by fault, each round's longest time from an input to its committed result.
+	// Delays maps each fault to the longest time from an input to its committed result in each of its
+	// rounds.
 	Delays map[string][]time.Duration
 }
 
@@ -149,7 +152,8 @@ func (r *run) underLoad() error {
 	return nil
 }
 
-// catchUp waits for the results of all orders so far, and of enough new ones to reach every task.
+// catchUp waits until enough new orders have been sent to reach every task, and then until all
+// orders sent so far have their results.
 func (r *run) catchUp() error {
 	wait.Sleep(r.ctx, 2*pollInterval+10*partitions*time.Second/time.Duration(r.Rate))
 	cutoff := time.Now()

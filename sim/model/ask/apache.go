@@ -42,7 +42,7 @@ func (a *Asker) forApache(request kmsg.Request) {
 			}
 		}
 	case *kmsg.DescribeConfigsRequest:
-		q.IncludeDocumentation = false // Kafka's texts differ
+		q.IncludeDocumentation = false // Kafka's documentation strings differ
 	case *kmsg.DescribeTopicPartitionsRequest:
 		// Kafka mishandles invalid topic names.
 		q.Topics = slices.DeleteFunc(q.Topics, func(t kmsg.DescribeTopicPartitionsRequestTopic) bool {
@@ -60,7 +60,7 @@ func (a *Asker) makeHarmless(request kmsg.Request) {
 			q.BrokerID = -1
 		}
 	case *kmsg.UpdateFeaturesRequest:
-		// of several errors, Kafka may report any
+		// If several updates are invalid, Kafka may report any of the errors.
 		q.FeatureUpdates = q.FeatureUpdates[:min(len(q.FeatureUpdates), 1)]
 		for i := range q.FeatureUpdates {
 			switch u := &q.FeatureUpdates[i]; u.Feature {

@@ -72,7 +72,7 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 		dedupeProtocols(join)
 	}
 	if quotas, ok := request.(*kmsg.AlterClientQuotasRequest); ok {
-		// a mutated one may set the default user's quota and throttle all clients
+		// A mutated request could set the default user's quota and throttle all clients.
 		quotas.ValidateOnly = true
 	}
 	if users, ok := request.(*kmsg.AlterUserSCRAMCredentialsRequest); ok {

@@ -33,7 +33,7 @@ func (a *Asker) consumers(key int16) kmsg.Request {
 		a.joinConsumers(q)
 		return q
 	}
-	a.beat(q, oneOf(a.draw, c.Members))
+	a.fillHeartbeat(q, oneOf(a.draw, c.Members))
 	return q
 }
 
@@ -42,8 +42,9 @@ func (a *Asker) consumersName() string {
 	return fmt.Sprint(a.state.Prefix, "consumers-", a.draw.Below(consumersMax))
 }
 
-// consumersTogether generates concurrent heartbeats from a group's members, and sometimes a join.
-func (a *Asker) consumersTogether() []kmsg.Request {
+// concurrentHeartbeats generates concurrent heartbeats from a group's members, and sometimes a
+// join.
+func (a *Asker) concurrentHeartbeats() []kmsg.Request {
 	g := a.group(a.consumersName())
 	var all []kmsg.Request
 	heartbeat := func() *kmsg.ConsumerGroupHeartbeatRequest {
@@ -55,7 +56,7 @@ func (a *Asker) consumersTogether() []kmsg.Request {
 	if g.Consumers != nil {
 		for _, m := range g.Consumers.Members {
 			if !a.draw.OneIn(8) {
-				a.beat(heartbeat(), m)
+				a.fillHeartbeat(heartbeat(), m)
 			}
 		}
 	}
@@ -87,9 +88,9 @@ func (a *Asker) subscribe(q *kmsg.ConsumerGroupHeartbeatRequest) {
 	}
 }
 
-// beat fills in a member's heartbeat. Usually it has the current epoch, and either reports the
-// assigned partitions or omits them.
-func (a *Asker) beat(q *kmsg.ConsumerGroupHeartbeatRequest, m *model.Consumer) {
+// fillHeartbeat fills in a member's heartbeat. Usually it has the current epoch, and either reports
+// the assigned partitions or omits them.
+func (a *Asker) fillHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest, m *model.Consumer) {
 	q.MemberID, q.MemberEpoch = m.ID, m.Epoch
 	if m.InstanceID != nil && !a.draw.OneIn(4) {
 		q.InstanceID = m.InstanceID
@@ -107,7 +108,7 @@ func (a *Asker) beat(q *kmsg.ConsumerGroupHeartbeatRequest, m *model.Consumer) {
 	case 3:
 		a.subscribe(q)
 	case 4, 5, 6:
-		return // nothing has changed
+		return // omit the owned partitions
 	case 7, 8:
 		has = slices.Concat(m.Has, m.GivesUp)
 	}

@@ -19,7 +19,7 @@ func (a *Asker) fetch(version int16) kmsg.Request {
 	if version >= 7 && a.draw.OneIn(2) {
 		most = a.session(q, version)
 	}
-	for _, topic := range a.places(most) {
+	for _, topic := range a.pickPartitions(most) {
 		one := kmsg.NewFetchRequestTopic()
 		one.Topic, one.TopicID = topic[0].topic, topic[0].id
 		for _, at := range topic {

@@ -28,7 +28,7 @@ func Members(draw *chance.Stream, state *model.Kafka) []kmsg.Request {
 func members(draw *chance.Stream, state *model.Kafka) []kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	if draw.OneIn(2) {
-		return a.consumersTogether()
+		return a.concurrentHeartbeats()
 	}
 	g := a.group(a.groupName())
 	var all []kmsg.Request
@@ -48,7 +48,8 @@ func members(draw *chance.Stream, state *model.Kafka) []kmsg.Request {
 	return all
 }
 
-// next returns the request that a well-behaved member would send next, or occasionally another.
+// next returns the request that a well-behaved member would send next, or occasionally a random
+// one.
 func (a *Asker) next(g *model.Group, one *model.GroupMember) kmsg.Request {
 	switch {
 	case a.draw.OneIn(8):

@@ -18,7 +18,7 @@ const keysMax = 6
 func (a *Asker) produce(version int16) kmsg.Request {
 	q := kmsg.NewPtrProduceRequest()
 	q.Acks, q.TimeoutMillis = oneOf(a.draw, []int16{-1, -1, -1, 1, 1, 0}), 10_000
-	for _, topic := range a.places(1 + int(a.draw.Below(4))) {
+	for _, topic := range a.pickPartitions(1 + int(a.draw.Below(4))) {
 		one := kmsg.NewProduceRequestTopic()
 		one.Topic, one.TopicID = topic[0].topic, topic[0].id
 		for _, at := range topic {

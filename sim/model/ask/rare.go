@@ -13,8 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Rare generates topic and config requests that Request seldom produces because several fields must
-// agree: group and broker configs, manual replica assignments and duplicated topics.
+// Rare generates topic and config requests that Request seldom produces, because they need a
+// specific combination of fields: group and broker configs, manual replica assignments and
+// duplicated topics.
 func Rare(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	key, request := int16(0), kmsg.Request(nil)
@@ -210,7 +211,7 @@ func (a *Asker) deleteTwice() kmsg.Request {
 }
 
 // mixTopics generates a Metadata request with topic IDs, one of them duplicated, and one topic
-// name. Only newer versions accept it.
+// name. Only version 12 and later accept it.
 func (a *Asker) mixTopics() kmsg.Request {
 	q := kmsg.NewPtrMetadataRequest()
 	for i := range 4 {

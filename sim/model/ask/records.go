@@ -48,7 +48,8 @@ func settingsOfRecords() [][]string {
 	}
 }
 
-// Topics generates a CreateTopics for the initial topics of a client that creates none otherwise.
+// Topics generates a CreateTopics request that sets up the initial topics, for a client whose
+// workload does not create any.
 func Topics(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
@@ -69,28 +70,29 @@ func Topics(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	return q
 }
 
-// place is a partition for a request. log is nil if the partition is unknown to the model.
-type place struct {
+// targetPartition is a partition for a request. log is nil if the partition is unknown to the
+// model.
+type targetPartition struct {
 	topic     string
 	id        [16]byte
 	partition int32
 	log       *model.Log
 }
 
-// places picks up to most distinct partitions, grouped by topic. Occasionally it adds one that does
-// not exist.
-func (a *Asker) places(most int) [][]place {
-	var topics [][]place
+// pickPartitions picks distinct partitions, grouped by topic. most limits their number.
+// Occasionally it adds a partition that does not exist.
+func (a *Asker) pickPartitions(most int) [][]targetPartition {
+	var topics [][]targetPartition
 	for _, t := range a.state.Topics {
-		var one []place
+		var one []targetPartition
 		for _, p := range t.Partitions {
 			if most > 0 && a.draw.OneIn(2) {
 				most--
-				one = append(one, place{t.Name, t.ID, int32(p.Number), &p.Log})
+				one = append(one, targetPartition{t.Name, t.ID, int32(p.Number), &p.Log})
 			}
 		}
 		if a.draw.OneIn(32) {
-			one = append(one, place{t.Name, t.ID, int32(len(t.Partitions)), nil})
+			one = append(one, targetPartition{t.Name, t.ID, int32(len(t.Partitions)), nil})
 		}
 		if len(one) > 0 {
 			topics = append(topics, one)
@@ -99,10 +101,10 @@ func (a *Asker) places(most int) [][]place {
 	if len(topics) == 0 && len(a.state.Topics) > 0 && !a.draw.OneIn(16) {
 		t := oneOf(a.draw, a.state.Topics)
 		p := oneOf(a.draw, t.Partitions)
-		return [][]place{{{t.Name, t.ID, int32(p.Number), &p.Log}}}
+		return [][]targetPartition{{{t.Name, t.ID, int32(p.Number), &p.Log}}}
 	}
 	if a.draw.OneIn(32) {
-		topics = append(topics, []place{{topic: a.state.Prefix + "none", id: [16]byte{1}}})
+		topics = append(topics, []targetPartition{{topic: a.state.Prefix + "none", id: [16]byte{1}}})
 	}
 	return topics
 }
@@ -144,7 +146,7 @@ func (a *Asker) time(log *model.Log) int64 {
 func (a *Asker) listOffsets() kmsg.Request {
 	q := kmsg.NewPtrListOffsetsRequest()
 	q.ReplicaID, q.IsolationLevel, q.TimeoutMillis = -1, int8(a.draw.Below(2)), 1000
-	for _, topic := range a.places(4) {
+	for _, topic := range a.pickPartitions(4) {
 		one := kmsg.NewListOffsetsRequestTopic()
 		one.Topic = topic[0].topic
 		for _, at := range topic {
@@ -161,7 +163,7 @@ func (a *Asker) listOffsets() kmsg.Request {
 func (a *Asker) deleteRecords() kmsg.Request {
 	q := kmsg.NewPtrDeleteRecordsRequest()
 	q.TimeoutMillis = 1000
-	for _, topic := range a.places(2) {
+	for _, topic := range a.pickPartitions(2) {
 		one := kmsg.NewDeleteRecordsRequestTopic()
 		one.Topic = topic[0].topic
 		for _, at := range topic {
@@ -177,7 +179,7 @@ func (a *Asker) deleteRecords() kmsg.Request {
 func (a *Asker) offsetForLeaderEpoch() kmsg.Request {
 	q := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	q.ReplicaID = -1
-	for _, topic := range a.places(3) {
+	for _, topic := range a.pickPartitions(3) {
 		one := kmsg.NewOffsetForLeaderEpochRequestTopic()
 		one.Topic = topic[0].topic
 		for _, at := range topic {
@@ -205,7 +207,7 @@ func (a *Asker) initProducerID() kmsg.Request {
 
 func (a *Asker) describeProducers() kmsg.Request {
 	q := kmsg.NewPtrDescribeProducersRequest()
-	for _, topic := range a.places(4) {
+	for _, topic := range a.pickPartitions(4) {
 		one := kmsg.NewDescribeProducersRequestTopic()
 		one.Topic = topic[0].topic
 		for _, at := range topic {

@@ -17,8 +17,9 @@ const (
 	magicAt  = 16
 )
 
-// Spoil corrupts the framing, header or records of about half of a Produce's batches, as a broken
-// client would. Some stay valid: a trailing partial batch and gaps in offset deltas are accepted.
+// Spoil corrupts the framing, header or records of about half of a Produce request's batches, as a
+// broken client would. Some batches stay valid, because the broker accepts a trailing partial batch
+// and gaps in offset deltas.
 func Spoil(draw *chance.Stream, q *kmsg.ProduceRequest) {
 	if named := draw.Fork("transaction"); named.OneIn(4) {
 		q.TransactionID = kmsg.StringPtr("nobody has begun it")

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// One in insideOneIn spoiled batches is unusual only inside its compressed data. One in longOneIn
-	// of those is very long.
+	// One in insideOneIn corrupted batches is changed only inside its compressed data. One in
+	// longOneIn of those gets a very long record.
 	insideOneIn = 4
 	longOneIn   = 8
-	// longBytes is a record length larger than the broker decompresses at once.
+	// longBytes is a record length that exceeds the amount that the broker decompresses at once.
 	longBytes = 4<<20 + 64<<10
 )
 

@@ -59,7 +59,7 @@ func (a *Asker) versioned(key int16, request kmsg.Request) kmsg.Request {
 	return asSent(request)
 }
 
-// transactor is a transactional producer's view of its own identity.
+// transactor holds the transactional ID, producer ID and epoch that a request uses.
 type transactor struct {
 	number   uint64
 	id       string
@@ -99,12 +99,12 @@ func (a *Asker) initTransactions(p *transactor) kmsg.Request {
 	return q
 }
 
-// ownPlaces returns the partitions reserved for a transactional ID.
-func (a *Asker) ownPlaces(p *transactor) (own []place) {
+// ownPartitions returns the partitions reserved for a transactional ID.
+func (a *Asker) ownPartitions(p *transactor) (own []targetPartition) {
 	for _, t := range a.state.Topics {
 		for _, one := range t.Partitions {
 			if chance.Combine(chance.Text(t.Name), uint64(one.Number))%transactionsMax == p.number {
-				own = append(own, place{t.Name, t.ID, int32(one.Number), &one.Log})
+				own = append(own, targetPartition{t.Name, t.ID, int32(one.Number), &one.Log})
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func (a *Asker) writeInTransaction(p *transactor) kmsg.Request {
 	if a.draw.OneIn(2) {
 		q.Version = 12 + int16(a.draw.Below(2))
 	}
-	own := a.ownPlaces(p)
+	own := a.ownPartitions(p)
 	for range min(1+a.draw.Below(2), uint64(len(own))) {
 		i := a.draw.Below(uint64(len(own)))
 		at := own[i]
@@ -170,7 +170,7 @@ func (a *Asker) transactionalBatch(p *transactor, log *model.Log) []byte {
 // it, as brokers do.
 func (a *Asker) addPartitions(p *transactor) kmsg.Request {
 	q := kmsg.NewPtrAddPartitionsToTxnRequest()
-	own := a.ownPlaces(p)
+	own := a.ownPartitions(p)
 	topic := kmsg.NewAddPartitionsToTxnRequestTopic()
 	topic.Topic, topic.Partitions = a.state.Prefix+"none", []int32{0}
 	if len(own) > 0 && !a.draw.OneIn(16) {

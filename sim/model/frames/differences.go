@@ -8,8 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// differs reports whether Apache Kafka's response to a request deliberately differs from Odradek's,
-// which the model follows; see jepsen/oracle/differences.txt. Such requests are not worth sending.
+// differs reports whether Apache Kafka and Odradek deliberately respond differently to a request;
+// see jepsen/oracle/differences.txt. The model follows Odradek, so such requests are not sent to
+// Kafka.
 func differs(request kmsg.Request) bool {
 	switch q := request.(type) {
 	case *kmsg.ProduceRequest:
@@ -17,8 +18,8 @@ func differs(request kmsg.Request) bool {
 	case *kmsg.ListOffsetsRequest, *kmsg.DeleteRecordsRequest:
 		return namesTwice(q)
 	case *kmsg.FetchRequest:
-		// Kafka mishandles all three: the second only in the first partition, and the third after it has
-		// advanced the session.
+		// Kafka mishandles these three cases. It mishandles a negative MaxBytes only in the first
+		// partition, and rejects an invalid isolation level only after advancing the session.
 		return q.SessionID == math.MinInt32 || q.MaxBytes < 0 ||
 			q.SessionID != 0 && (q.IsolationLevel < 0 || q.IsolationLevel > 1)
 	}

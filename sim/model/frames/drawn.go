@@ -106,7 +106,8 @@ func (d *Drawn) draw(draw *chance.Stream, api *wire.API, apis []wire.API) kmsg.R
 }
 
 // receive waits for a response and reports whether one arrived. A missing response is a mismatch,
-// unless the connection closed after a Produce with acks=0, which is how a broker rejects one.
+// unless the connection closed after a Produce with acks=0. Closing the connection is how a broker
+// rejects such a Produce.
 func (d *Drawn) receive(conn scripts.Conn, request kmsg.Request, afterSilent bool) bool {
 	_, closed, err := conn.Receive()
 	if err == nil && !closed {
@@ -144,7 +145,8 @@ func (d *Drawn) sendConcurrently(requests []kmsg.Request) error {
 	return nil
 }
 
-// served returns the APIs and version ranges that the broker also supports.
+// served returns the given APIs that the broker supports, each narrowed to the broker's version
+// range.
 func served(conn scripts.Conn, apis []wire.API) ([]wire.API, error) {
 	ask := kmsg.NewPtrApiVersionsRequest()
 	if err := conn.Send(kmsg.NewRequestFormatter().AppendRequest(nil, ask, 0)); err != nil {
@@ -182,8 +184,8 @@ func changesTopics(request kmsg.Request) bool {
 	return false
 }
 
-// settle runs a jepsen/oracle statement that waits: "groups" for the coordinators, or "sync" for
-// the broker to apply all metadata.
+// settle waits for the broker by running a jepsen/oracle statement: "groups" waits for the
+// coordinators, and "sync" waits until the broker has applied all metadata.
 func (d *Drawn) settle(statement string) error {
 	script, err := scripts.Parse("settle", statement)
 	if err != nil {

@@ -121,8 +121,8 @@ func (c *conn) abandonPending() {
 // errLost reports that the judge has stopped checking.
 var errLost = errors.New("too much is possible for the judge to say what is right")
 
-// report passes a mismatch to Wrong. It also reports a judge that has lost track, which would
-// otherwise silently accept everything.
+// report passes a mismatch to Wrong. It also reports when the judge has too many possible states to
+// continue, because the judge would otherwise accept everything silently.
 func (t *Transport) report(wrong error) {
 	if wrong != nil {
 		t.Wrong(wrong)

@@ -29,7 +29,8 @@ func (c *Franz) Open(options ...kgo.Opt) (*kgo.Client, error) {
 		kgo.DisableClientMetrics())...)
 }
 
-// franzBufferedRecords limits the unacknowledged records. It allows many batches in little memory.
+// franzBufferedRecords limits the unacknowledged records. The limit is high enough for many
+// batches, but keeps memory use low.
 const franzBufferedRecords = 200_000
 
 // Produce streams the file, which may be larger than memory.

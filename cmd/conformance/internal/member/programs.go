@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/conformance/internal/java"
 )
 
-// sources holds a group member for each client library, written as its users would write one.
+// sources holds a group member for each client library, written in that library's usual style.
 //
 //go:embed programs
 var sources embed.FS
@@ -68,7 +68,8 @@ func parseEvent(line, _ string) []history.Event {
 	return nil
 }
 
-// scripted returns a Program whose command takes BOOTSTRAP TOPIC GROUP SESSION_MS HEARTBEAT_MS.
+// scripted returns a Program that runs command with the arguments BOOTSTRAP TOPIC GROUP SESSION_MS
+// HEARTBEAT_MS.
 func (f finder) scripted(name string, command ...string) *Program {
 	return &Program{Name: name, Protocols: []string{Classic},
 		parse: parseEvent,

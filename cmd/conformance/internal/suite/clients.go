@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/conformance/internal/member"
 )
 
-// ResponseTimeout is how long a client may wait while others misbehave. A healthy broker responds
-// in milliseconds, but the misbehaving clients also load the machine.
+// ResponseTimeout is how long a client may wait for a response while other clients misbehave. A
+// healthy broker responds in milliseconds, but the misbehaving clients also load the machine.
 const ResponseTimeout = 10 * time.Second
 
 // FindClients sets Clients, Kcat, Java and ConsumerProtocol. It installs missing clients if

@@ -55,8 +55,8 @@ func group(t *rapid.T, homogeneous bool) assign.Spec {
 	return spec
 }
 
-// checkLegal checks G-LegalTarget: every partition has exactly one owner, which subscribes to its
-// topic, and nothing else is assigned.
+// checkLegal checks that every partition has exactly one owner, which subscribes to its topic, and
+// nothing else is assigned.
 func checkLegal(t *rapid.T, spec assign.Spec, sets []assign.Set) {
 	t.Helper()
 	if len(sets) != len(spec.Members) {
@@ -126,7 +126,8 @@ func TestUniformHomogeneous(t *testing.T) {
 			total += topic.Partitions
 		}
 		quota, more := total/len(sets), total%len(sets)
-		// The most partitions that could stay: each member's up to its quota, plus the extras.
+		// keepable is the most partitions that could stay with their owners: up to the quota per member,
+		// plus one for each member that gets an extra partition.
 		keepable := 0
 		for m, set := range sets {
 			if set.Len() != quota && set.Len() != quota+1 {

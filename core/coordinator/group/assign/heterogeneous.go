@@ -101,8 +101,9 @@ func (o *owners) balanceTopic(t int, subscribers []int32) (moved bool) {
 		if o.counts[from]-o.counts[to] <= 1 {
 			break
 		}
-		// Each heap is fixed for one member only. The receiver is at most one above the minimum, so it
-		// never has to give. The donor is at most one below the maximum, so it never receives.
+		// Only the first member of each heap needs fixing. The receiver is at most one above the minimum
+		// load, so it never becomes a donor. The donor is at most one below the maximum, so it never
+		// becomes a receiver.
 		last := len(held[from]) - 1
 		o.unassign(t, held[from][last])
 		o.assign(t, held[from][last], int(to))

@@ -14,7 +14,7 @@ func (g *Group) Apply(value *record.GroupMetadataValue) { g.stored = value }
 
 // Begin restores a loaded group from its last record and starts a full session for each member. It
 // triggers a rebalance if TakeOver recorded that one was due, or if the group exceeds
-// group.max.size. In that case the last members to rejoin are rejected.
+// group.max.size. In an oversized group, the last members to rejoin are rejected.
 func (g *Group) Begin(s *Step) {
 	value := g.stored
 	if value == nil {

@@ -95,7 +95,7 @@ func (g *Group) joinKnown(s *Step, q *kmsg.JoinGroupRequest) {
 	}
 	if g.pending.Has(q.MemberID) {
 		if q.InstanceID != nil {
-			// Static members never get a pending member ID. Kafka also fails on this.
+			// Static members never get a pending member ID. Kafka also rejects this request.
 			s.failJoin(w, "", kafka.ErrUnknownServerError)
 			return
 		}
@@ -130,8 +130,8 @@ func (g *Group) update(s *Step, q *kmsg.JoinGroupRequest, m *member,
 	g.setProtocols(m, protocols)
 	m.rebalanceTimeoutMs, m.sessionTimeoutMs = timeoutsOf(q)
 	if m.join != nil {
-		// The member retried, probably on another connection. Kafka never responds to the first request.
-		// Fail it, so that a client still waiting for it retries.
+		// The member retried, probably on another connection. Fail the first request, so that a client
+		// still waiting for it retries. (Kafka never responds to it.)
 		s.failJoin(*m.join, m.memberID, kafka.ErrRebalanceInProgress)
 	}
 	g.setJoin(m, &waiter{s.Ticket, q.Version})

@@ -27,7 +27,7 @@ type member struct {
 	isNew bool
 	// syncPending is true from the start of a generation until the member sends SyncGroup.
 	syncPending bool
-	// session removes the member when it fires.
+	// session is the session timer. The member is removed when it fires.
 	session timer.Timer
 }
 

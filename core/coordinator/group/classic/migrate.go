@@ -57,7 +57,7 @@ func (g *Group) HandedOver(s *Step) {
 //
 // A rebalance in progress is not persisted, so after a reload some partitions could stay
 // unassigned. With rebalance, the record therefore omits the state timestamp, which makes Begin
-// restart the rebalance. Kafka attaches no meaning to that. Source: Kafka,
+// restart the rebalance. Kafka does not treat a missing timestamp this way. Source: Kafka,
 // ClassicGroup.fromConsumerGroup.
 func TakeOver(id string, timers *timer.Queue, s *Step, generation kafka.Generation,
 	members []Member, rebalance bool) *Group {

@@ -62,8 +62,8 @@ func (g *Group) replaceMember(s *Step, old *member, newID string) *member {
 }
 
 // writeReplaced writes the generation with the new member ID and responds to the member, which
-// keeps its assignment. A leader must not compute a new one, so it gets SkipAssignment from version
-// 9 (KIP-814), and the old leader ID before that.
+// keeps its assignment. A leader must not compute a new assignment. From version 9 it gets
+// SkipAssignment (KIP-814). In older versions it gets the old leader ID, and so acts as a follower.
 func (g *Group) writeReplaced(s *Step, replaced record.Record, m *member, oldLeader string) {
 	s.Decision.Write(replaced)
 	w := *m.join

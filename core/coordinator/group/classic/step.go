@@ -44,8 +44,8 @@ type waiter struct {
 // respondJoin responds to a JoinGroup.
 func (s *Step) respondJoin(w waiter, response kmsg.JoinGroupResponse) {
 	response.Version = w.version
-	// "No protocol" is null from version 7, and the empty string before that. kmsg handles the older
-	// case.
+	// From version 7, "no protocol" is encoded as null. For older versions kmsg encodes it as the
+	// empty string.
 	if w.version >= 7 && response.Protocol != nil && *response.Protocol == "" {
 		response.Protocol = nil
 	}

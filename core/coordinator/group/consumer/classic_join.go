@@ -98,7 +98,8 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 	}
 	held := reportedOwned(&subscription, s.Topics)
 	if downgrades {
-		// A changed subscription triggers a rebalance in any case.
+		// If the subscription changed, the target assignment is stale and the classic group rebalances,
+		// so there is no need to reconcile.
 		stale := s.g.assignmentEpoch < p.epoch
 		if !stale {
 			p.targetEpoch, p.target = s.g.assignmentEpoch, s.g.targetOf(updated)
@@ -119,7 +120,7 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 }
 
 // admitClassic returns the member that sent a JoinGroup. A static member without a member ID
-// replaces the holder of its instance ID, even if that has not left.
+// replaces the holder of its instance ID, even if the holder has not left.
 func (s *step) admitClassic(q *kmsg.JoinGroupRequest, id string) (*member, kafka.ErrorCode) {
 	if q.InstanceID == nil {
 		m, _ := s.g.find(id)
@@ -151,7 +152,7 @@ func (m *member) withJoin(c *Call, q *kmsg.JoinGroupRequest,
 	if rack := subscription.Rack; rack != nil && *rack != "" {
 		next.RackID = rack
 	}
-	// Version 0 uses the session timeout for both.
+	// Version 0 has no rebalance timeout and uses the session timeout instead.
 	rebalance := q.RebalanceTimeoutMillis
 	if q.Version == 0 {
 		rebalance = q.SessionTimeoutMillis

@@ -39,7 +39,7 @@ func subscriptionOf(raw []byte) (subscription kmsg.ConsumerMemberMetadata, ok bo
 }
 
 // validText repairs invalid UTF-8 in an embedded string, as package wire does for requests. Names
-// that are only looked up can skip it, because they match no topic either way.
+// that are only looked up need no repair, because an invalid name matches no topic either way.
 func validText(text string) string {
 	if utf8.ValidString(text) {
 		return text

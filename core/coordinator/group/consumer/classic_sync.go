@@ -46,8 +46,8 @@ func (m *member) checkProtocol(q *kmsg.SyncGroupRequest) kafka.ErrorCode {
 }
 
 // ClassicHeartbeat handles a classic member's Heartbeat. The member must rejoin if there is a new
-// target assignment, if it has partitions to revoke, or if those it is waiting for have been
-// released.
+// target assignment, if it has partitions to revoke, or if the partitions that it is waiting for
+// have been released.
 //
 // Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS.
 func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,

@@ -19,7 +19,7 @@ type counts struct {
 	// instances maps instance IDs to member IDs. It is never ranged over.
 	instances map[string]string
 	// owners counts the members that own each partition, as assigned or pending revocation. It is
-	// never ranged over. Invariant: every count is 1 once the log is fully applied (G-SingleOwner).
+	// never ranged over. Invariant: every count is 1 once the log is fully applied.
 	owners map[kafka.TopicPartition]int
 	// classic is the number of classic members.
 	classic int

@@ -26,8 +26,8 @@
 // consumer-protocol member leaves.
 //
 // Invariants (Verify): a partition is owned, as assigned or pending revocation, by at most one
-// member (G-SingleOwner). Member epoch <= assignment epoch <= group epoch. A member is assigned
-// only unowned partitions.
+// member. Member epoch <= assignment epoch <= group epoch. A member is assigned only unowned
+// partitions.
 //
 // Read group.go first, then heartbeat.go, which lists the steps of a heartbeat. Each subject
 // has its own file: validate, membership, subscription, regex, target (the target assignment),

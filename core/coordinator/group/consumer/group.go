@@ -51,8 +51,8 @@ type Group struct {
 type extraRecords struct {
 	// epoch and assignment are set if the group epoch and the assignment epoch have a record.
 	epoch, assignment bool
-	// partitionMetadata is the record type that Kafka 4.1 dropped, or nil. The next check of the topic
-	// metadata deletes it.
+	// partitionMetadata holds a legacy record that Kafka stopped writing in 4.1, or is nil. The next
+	// check of the topic metadata deletes the record.
 	partitionMetadata *record.ConsumerGroupPartitionMetadataValue
 	// orphans holds, by member ID, current assignments without a metadata record. During replay either
 	// record can come first.

@@ -22,8 +22,8 @@ type step struct {
 	removed []string
 }
 
-// decision finishes a successful step. Removing members makes it Volatile: if the write failed,
-// they would remain without timers.
+// decision finishes a successful step. The decision is Volatile if it removes members, because a
+// failed write would leave them in the group without timers.
 func (s *step) decision() coordinator.Decision {
 	for _, id := range s.removed {
 		s.g.timers.stopAll(id)

@@ -92,7 +92,7 @@ func (m *member) checkInstance(id, instance string) *rejection {
 	return nil
 }
 
-// checkEpoch fences a request with the wrong member epoch. Epoch 0 is a rejoin. The previous epoch
+// checkEpoch rejects a request with the wrong member epoch. Epoch 0 is a rejoin. The previous epoch
 // is accepted if the member owns a subset of its assignment, because the last response may have
 // been lost.
 func (m *member) checkEpoch(epoch kafka.MemberEpoch, reported *reported) *rejection {

@@ -128,8 +128,8 @@ func holders(w *world) map[topicPartition][]string {
 	return held
 }
 
-// checkSingleOwner checks G-SingleOwner: no partition has two owners, either in the log or among
-// the clients that are at their current epoch.
+// checkSingleOwner checks that no partition has two owners, either in the log or among the clients
+// that are at their current epoch.
 func checkSingleOwner(t *rapid.T, w *world, clients []*client) {
 	t.Helper()
 	held := holders(w)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// reconcile moves a member as far towards its target as possible, and writes its assignment if that
-// changed. held is the set that the member reports as owned.
+// reconcile moves a member as far towards its target as possible, and writes its assignment if it
+// has changed. held is the set that the member reports as owned.
 //
 // Source: KIP-848, "Reconciliation"; Kafka, CurrentAssignmentBuilder.
 func (s *step) reconcile(m *member, p plan, held *reported) *member {

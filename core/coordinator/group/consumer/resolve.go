@@ -16,9 +16,10 @@ const (
 	// resolveIntervalMin is the minimum time between resolutions, each of which scans all topic names.
 	// Source: Kafka, REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
 	resolveIntervalMin = 10 * time.Second
-	// workPerStep limits the matching per step, in name bytes times regexp instructions. A large
-	// pattern can take seconds for 1,000 names. A step covers about 2,000 names in milliseconds with a
-	// typical pattern, and takes about 20 ms, or one name, with the worst.
+	// workPerStep limits the matching per step, measured as name bytes times regexp instructions. A
+	// large pattern can take seconds for 1,000 names. With a typical pattern, a step matches about
+	// 2,000 names in a few milliseconds. With the worst, it takes about 20 ms or matches a single
+	// name.
 	workPerStep = 200_000
 )
 
@@ -81,9 +82,9 @@ func (s *step) changeRegex(known, updated *member) (regexChange, *rejection) {
 	return change, nil
 }
 
-// resolveDue reports whether to resolve the group's regular expressions, because one is unresolved,
-// topics were created, or the refresh interval has passed. fresh is set if the member added a new
-// expression.
+// resolveDue reports whether the group's regular expressions must be resolved. That is the case if
+// any is unresolved, topics were created, or the refresh interval has passed. fresh is set if the
+// member added a new expression.
 func (s *step) resolveDue(before, after string, fresh bool) bool {
 	if !fresh && s.g.counts.regexes.Len() == 0 {
 		return false
@@ -92,7 +93,7 @@ func (s *step) resolveDue(before, after string, fresh bool) bool {
 		return false
 	}
 	// All expressions are resolved together and share a timestamp. A future timestamp means that the
-	// wall clock was set back, so do not wait for it.
+	// wall clock was set back, and does not delay the resolution.
 	_, last, anyResolved := s.g.regexes.First()
 	millis := func(d time.Duration) kafka.Timestamp { return kafka.Timestamp(d / time.Millisecond) }
 	if anyResolved && s.Moment.Wall >= last.Timestamp &&

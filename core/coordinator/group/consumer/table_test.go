@@ -75,7 +75,7 @@ func TestFailedWriteIsRepeated(t *testing.T) {
 	}
 }
 
-// A member in a state from a newer broker must release all partitions and rejoin.
+// A member whose state was written by a newer broker must release all partitions and rejoin.
 func TestUnknownStateIsFenced(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 2})
@@ -176,8 +176,8 @@ func TestWholeNamesMatch(t *testing.T) {
 	}
 }
 
-// A regular expression that is no longer used is not resolved. One that only another broker accepts
-// matches nothing.
+// A regular expression that is no longer used is not resolved. An expression that another broker
+// accepted, but this broker cannot compile, matches nothing.
 func TestResolutionOfUnusedAndInvalidRegex(t *testing.T) {
 	w := newWorld()
 	w.topics = w.topics.with(map[string]int32{"a": 1})

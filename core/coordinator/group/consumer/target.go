@@ -35,9 +35,9 @@ func (s *step) updateTarget(known, updated *member, p *plan) {
 	s.write(assignmentRecord(s.g.id, p.epoch, s.Moment.Wall))
 }
 
-// intervalPassed reports whether the target assignment is old enough to replace. An unknown
-// timestamp qualifies. So does a future one, which means that the wall clock was set back. Kafka
-// waits in that case, which blocks assignment until the clock catches up.
+// intervalPassed reports whether the target assignment is old enough to replace. It also returns
+// true if the timestamp is unknown, or is in the future because the wall clock was set back. In the
+// latter case Kafka blocks assignment until the clock catches up.
 func (s *step) intervalPassed() bool {
 	interval := s.Settings.AssignmentInterval
 	return s.g.assignmentTimestamp == 0 || interval == 0 ||

@@ -16,17 +16,17 @@ import (
 
 // TestTranscripts runs the scripts in testdata. The output is responses (->) and records (log:).
 //
-//	topics a=3 b=0              a has 3 partitions now, b is gone
+//	topics a=3 b=0              give topic a 3 partitions and delete topic b
 //	set session=10s interval=1s size=2 assignors=range,uniform
-//	join NAME ...               a heartbeat with epoch 0, a rebalance time-out of 1m, owning nothing
-//	beat NAME epoch=2 ...       a heartbeat
-//	  with names=a,b regex=. owned=a:0,1+b:2 (owned= is none) instance=i rack=r timeout=5s
+//	join NAME ...               heartbeat with epoch 0, a 1m rebalance timeout and no partitions
+//	beat NAME epoch=2 ...       heartbeat
+//	  with names=a,b regex=. owned=a:0,1+b:2 (owned= is empty) instance=i rack=r timeout=5s
 //	       assignor=range v=0
-//	commit NAME epoch=2 a:0     may it commit, from OffsetCommit v=9
-//	fetch NAME epoch=2          may it fetch offsets
-//	wait 10s                    time passes, and what is due happens
-//	describe
-//	reload                      the broker starts anew, from the compacted log
+//	commit NAME epoch=2 a:0     validate an OffsetCommit (v=9 by default)
+//	fetch NAME epoch=2          validate an OffsetFetch
+//	wait 10s                    advance the clock, firing timers on the way
+//	describe                    describe the group
+//	reload                      load a new group from the compacted log
 func TestTranscripts(t *testing.T) {
 	format := script.Format{Prefixes: []string{"->", "log:"}}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {

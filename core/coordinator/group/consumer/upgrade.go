@@ -69,7 +69,8 @@ func allAssigned(names []string, taken map[kafka.TopicPartition]bool, topics Top
 }
 
 // claimUnowned returns the partitions of set that exist and are not yet in taken, and adds them to
-// taken. A classic leader's assignment is not validated, so it may violate either condition.
+// taken. A classic leader's assignment is not validated, so it may have nonexistent or duplicate
+// partitions.
 func claimUnowned(set assign.Set, taken map[kafka.TopicPartition]bool, topics Topics) assign.Set {
 	var left []assign.TopicPartitions
 	for _, t := range set {

@@ -159,8 +159,9 @@ func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 	})
 }
 
-// buildResponse adds the result of code for each existing partition. As in Kafka, topics with
-// unknown partitions come first, and duplicate topics are merged only if there is such a topic.
+// buildResponse calls code to get the result of each existing partition, and returns the response.
+// As in Kafka, topics with unknown partitions come first, and duplicate topics are merged only if
+// the request has an unknown topic or partition.
 func (c *Commit) buildResponse(
 	code func(*kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode) *kmsg.OffsetCommitResponse {
 	noErrors := len(c.results) == 0
@@ -215,8 +216,9 @@ func (c *Commit) add(topic CommitTopic, partitions []kmsg.OffsetCommitResponseTo
 	c.results[i].Partitions = append(c.results[i].Partitions, partitions...)
 }
 
-// tooLong reports whether metadata exceeds the limit, which Java counts in UTF-16 code units. That
-// count is never above the byte length. Metadata too long for a record always fails.
+// tooLong reports whether metadata exceeds the limit. Kafka measures it in UTF-16 code units, and
+// that count never exceeds the byte length. Metadata that is too long for a record is always
+// rejected.
 func tooLong(metadata *string, settings Settings) bool {
 	limit := int(settings.OffsetMetadataMaxBytes)
 	if metadata == nil || len(*metadata) <= min(limit, record.StringBytesMax) {

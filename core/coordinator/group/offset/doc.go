@@ -5,8 +5,8 @@
 // produce records and responses. The caller must first validate the request against the group.
 //
 // ApplyOpen keeps the pending offsets of open transactions (KIP-98, KIP-447) in a second table.
-// When the transaction commits they replace the committed offsets, except those applied later;
-// see transactions.go.
+// When the transaction commits, each pending offset takes effect unless a later commit has
+// superseded it. See transactions.go.
 //
 // Invariants: a group without offsets uses no memory. The value stored for a key is that of the
 // key's last record.

@@ -18,7 +18,7 @@ func SinceCommit() Expiry { return Expiry{kafka.NoTimestamp} }
 // Since counts retention from moment or, if that is NoTimestamp, from each commit.
 func Since(moment kafka.Timestamp) Expiry { return Expiry{moment} }
 
-// passed reports whether an offset has expired. Its own expiry timestamp takes precedence.
+// passed reports whether an offset has expired. The offset's own ExpireTimestamp takes precedence.
 func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 	wall kafka.Timestamp) bool {
 	if value.ExpireTimestamp != kafka.NoTimestamp {
@@ -31,9 +31,9 @@ func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 	return wall-since >= settings.retentionMillis()
 }
 
-// Expire writes tombstones for a group's expired offsets until room is full. It skips subscribed
-// topics and offsets with a pending transactional commit. It returns the number of offsets scanned,
-// and whether none remains.
+// Expire writes tombstones for a group's expired offsets until the batch is full. It skips
+// subscribed topics and offsets with a pending transactional commit. It returns the number of
+// offsets scanned, and whether none remains.
 func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) bool,
 	settings Settings, wall kafka.Timestamp, room *coordinator.Room,
 	d *coordinator.Decision) (seen int, all bool) {
@@ -56,8 +56,8 @@ func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) 
 	return seen, all
 }
 
-// TopicDeleted writes tombstones for a group's offsets of a deleted topic until room is full. It
-// keeps the offsets of currentID, the topic that now has the name.
+// TopicDeleted writes tombstones for a group's offsets of a deleted topic, until the batch is full.
+// If the topic was recreated, currentID is its new ID, and offsets with that ID are kept.
 func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room *coordinator.Room,
 	d *coordinator.Decision) {
 	for key, value := range s.topic(group, topic) {

@@ -112,7 +112,7 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 			}
 			if value != nil && value.Metadata != "" {
 				if sent[Key{name, p}] {
-					continue // a 4-byte duplicate must not cost kilobytes
+					continue // skip duplicates, whose metadata can be kilobytes
 				}
 				sent[Key{name, p}] = true
 			}

@@ -101,8 +101,8 @@ func tombstone(group string, key Key) record.Record {
 	return &record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition}
 }
 
-// Forget writes tombstones for a group's offsets until room is full. It reports whether it covered
-// all of them.
+// Forget writes tombstones for a group's offsets until the batch is full. It reports whether it
+// covered all of them.
 func (s *Store) Forget(group string, room *coordinator.Room, d *coordinator.Decision) (all bool) {
 	for key := range s.Of(group) {
 		if room.Full() {

@@ -82,7 +82,7 @@ func (s *Store) End(producer kafka.ProducerID, committed bool) {
 	}
 }
 
-// Unstable reports whether an open transaction has committed an offset in a partition.
+// Unstable reports whether an open transaction has a pending offset for a partition.
 func (s *Store) Unstable(group string, key Key) bool {
 	return len(s.open.at(groupKey{group, key})) > 0
 }

@@ -46,7 +46,7 @@ func (v *ConsumerGroupMetadataValue) fields(c *schema.Coder, _ int16) {
 }
 
 // ConsumerGroupPartitionMetadata stores a group's topic metadata, as Kafka did up to 4.0.
-// MetadataHash replaced it (KIP-1101), and the coordinator deletes any that it finds.
+// MetadataHash replaced it (KIP-1101), and the coordinator deletes these records.
 type ConsumerGroupPartitionMetadata struct {
 	GroupID string
 	Value   *ConsumerGroupPartitionMetadataValue

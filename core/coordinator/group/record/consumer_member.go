@@ -74,10 +74,9 @@ func (v *ConsumerGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
 	c.NullableText(&v.SubscribedTopicRegex)
 	schema.Int32(c, &v.RebalanceTimeoutMs)
 	c.NullableText(&v.ServerAssignor)
-	// Always write the tag, even for null. Kafka reads a missing tag as an empty structure, and so as
-	// a classic member, because its generator ignores the schema's "null" default. Kafka therefore
-	// writes an explicit null too. Records from before 3.8 lack the tag, and are read here as
-	// non-classic.
+	// Always write the tag, even for null, as Kafka does. Kafka's generated code ignores the schema's
+	// "null" default, so it would read a missing tag as an empty structure, which means a classic
+	// member. Records from before Kafka 3.8 lack the tag, and this package reads them as non-classic.
 	c.Tags(schema.Tag(0, true, &v.ClassicMemberMetadata, classicOrNull))
 }
 

@@ -14,9 +14,9 @@ import (
 	"odradek/internal/base/script"
 )
 
-// TestKafkasBytes decodes and re-encodes the records in testdata. The test generates the lines that
-// start with "says" or "ours". The others come from Kafka.
-func TestKafkasBytes(t *testing.T) {
+// TestKafkaEncoding decodes and re-encodes the records in testdata. The test generates the lines
+// that start with "says" or "ours". The others come from Kafka.
+func TestKafkaEncoding(t *testing.T) {
 	format := script.Format{Prefixes: []string{"says ", "ours "}}
 	script.Run(t, "testdata/kafka-4.3.txt", format, func(t *testing.T, commands script.Commands) {
 		var key []byte

@@ -30,8 +30,8 @@ type OffsetCommitValue struct {
 	// CommitTimestamp is from the coordinator's clock or, with OffsetCommit version 1, from the
 	// client.
 	CommitTimestamp kafka.Timestamp
-	// ExpireTimestamp overrides the group's retention, unless it is kafka.NoTimestamp. Only commits
-	// with their own retention time set it (version 1).
+	// ExpireTimestamp overrides the group's retention, unless it is kafka.NoTimestamp. It is set only
+	// if the client requested a retention time (value version 1).
 	ExpireTimestamp kafka.Timestamp
 	// TopicID is zero if unknown (version 4, KIP-848).
 	TopicID kafka.TopicID
@@ -49,8 +49,8 @@ func (r *OffsetCommit) AppendKey(dst []byte) []byte {
 	return c.Bytes()
 }
 
-// AppendValue implements Record. Only version 1 can hold ExpireTimestamp. Otherwise it writes
-// version 4, as Kafka has since 4.1.
+// AppendValue implements Record. It writes version 4, as Kafka has since 4.1, except for legacy
+// records and for values with an ExpireTimestamp, which only version 1 can hold.
 func (r *OffsetCommit) AppendValue(dst []byte) []byte {
 	switch {
 	case r.Value == nil:

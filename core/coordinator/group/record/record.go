@@ -44,7 +44,7 @@ type valued interface {
 // kind is the type of a record: the first two bytes of its key.
 type kind int16
 
-// Record types, numbered as in Kafka. The other numbers belong to share and streams groups.
+// Record types, numbered as in Kafka. See share_group.go and streams_group.go for the others.
 const (
 	kindLegacyOffsetCommit             kind = 0
 	kindOffsetCommit                   kind = 1

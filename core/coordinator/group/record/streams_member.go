@@ -72,7 +72,8 @@ type Endpoint struct {
 	Port uint16
 }
 
-// nullableEndpoint codes an untagged nullable structure, which starts with -1 (null) or 1.
+// nullableEndpoint encodes or decodes an untagged nullable structure, which starts with -1 (null)
+// or 1.
 func nullableEndpoint(c *schema.Coder, endpoint **Endpoint) {
 	marker := int8(-1)
 	if *endpoint != nil {

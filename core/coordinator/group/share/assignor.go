@@ -12,9 +12,9 @@ import (
 // assignorName is the only value of group.share.assignors.
 const assignorName = "simple"
 
-// assignSimple returns a target for each member. Every assignable topic has a subscriber. If all
-// members have the same subscription, its partitions are balanced together, and otherwise topic by
-// topic.
+// assignSimple returns a target for each member. Every topic in assignable must have a subscriber.
+// If all members have the same subscription, all partitions are balanced together. Otherwise each
+// topic is balanced separately.
 func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
 	pools := [][]kafka.TopicPartition{flatten(assignable)}
 	differs := func(m assign.Member) bool { return !slices.Equal(m.Topics, members[0].Topics) }
@@ -48,7 +48,7 @@ func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
 type holder struct {
 	previous assign.Set
 	next     []kafka.TopicPartition
-	// count is its number of partitions in the current pool.
+	// count is the member's number of partitions in the current pool.
 	count int
 }
 
@@ -57,7 +57,7 @@ type holder struct {
 type pool struct {
 	partitions []kafka.TopicPartition
 	members    []*holder
-	// holders has the holders of each partition, at most sharing.
+	// holders lists the members that hold each partition. A partition has at most sharing holders.
 	holders        [][]*holder
 	sharing, quota int
 	// remainder is the number of members that may still exceed the quota.

@@ -38,8 +38,8 @@ type Group struct {
 	// sessions fires no later than the first session deadline.
 	sessions timer.Timer
 	timers   *timer.Queue
-	// settled is set if the group had nothing to do at topic version settledAt, and no record has
-	// been applied since. It makes the cost of a routine heartbeat independent of the group's size.
+	// settled is set if the group had no pending work at topic metadata version settledAt, and no
+	// record has been applied since. Routine heartbeats then skip the checks that scan all members.
 	settled   bool
 	settledAt int64
 }

@@ -111,7 +111,8 @@ func (h *heartbeat) updateGroup(cause string) {
 		h.epoch++
 		g.rebalance(h.Call, h.epoch, hash, cause)
 	}
-	// The interval limits partition movement, which the first partitions do not cause.
+	// The assignment interval exists to limit partition movement. The first assignment moves nothing,
+	// so it is not delayed.
 	first := len(targeted) == 0 && len(assignable) > 0
 	if h.assignmentEpoch < h.epoch && (first || h.assignmentDelay() == 0) {
 		h.retarget(assignable)

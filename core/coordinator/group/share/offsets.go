@@ -7,9 +7,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// BeginReset prepares an offset reset and creates the group if necessary. It returns the state
-// epoch for the new state, which exceeds stored, the partitions' highest state epoch, and every
-// epoch that the group has used. This fences delayed requests and the leaders' cached state.
+// BeginReset prepares an offset reset and creates the group if necessary. stored is the highest
+// state epoch of the partitions. The returned state epoch exceeds both stored and every epoch that
+// the group has used, which fences delayed requests and the state cached by partition leaders.
 func (g *Group) BeginReset(c *Call, partitions []kafka.TopicPartition, stored kafka.MemberEpoch) (
 	kafka.MemberEpoch, *Rejection) {
 	if rejected := g.requireEmpty(); rejected != nil || len(partitions) == 0 {
@@ -30,8 +30,8 @@ func (g *Group) BeginReset(c *Call, partitions []kafka.TopicPartition, stored ka
 	return epoch, nil
 }
 
-// BeginDelete marks the state of the selected topics for deletion, and returns those of them that
-// may have state. The deletion then appears in Work.
+// BeginDelete marks the state of the selected topics for deletion, and returns the selected topics
+// that may have state. The deletion then appears in Work.
 func (g *Group) BeginDelete(c *Call, selected func(kafka.TopicID) bool) (assign.Set, *Rejection) {
 	if !g.Exists() {
 		return nil, g.notFound()

@@ -14,7 +14,7 @@ func (g *Group) Expire(c *Call, room *coordinator.Room) {
 		if m.deadline == 0 {
 			m.deadline = c.Now.Plus(c.Settings.SessionTimeout)
 		}
-		// Expired members count too, so that their removal is retried if the write fails.
+		// Include expired members in next, so that their removal is retried if the write fails.
 		next = min(next, m.deadline)
 		if m.deadline <= c.Now && !room.Full() {
 			c.Log.Warn("group member timed out", "group", g.id, "member", id)
@@ -26,7 +26,7 @@ func (g *Group) Expire(c *Call, room *coordinator.Room) {
 		g.membersRemoved(c, "member timed out", expired...)
 	}
 	if next != kafka.Never {
-		g.wakeBy(max(next, c.Now+1)) // not before these records are applied
+		g.wakeBy(max(next, c.Now+1)) // after these records are applied
 	}
 }
 

@@ -9,12 +9,13 @@ import (
 	"odradek/core/kafka"
 )
 
-// states is a working copy of the group's ShareGroupStatePartitionMetadata, without deleted topics,
-// whose state the share coordinator removes by itself.
+// states is a working copy of the group's ShareGroupStatePartitionMetadata. It omits deleted
+// topics, because the share coordinator removes their state by itself.
 //
-// All partitions of a topic become initializing when the group first uses the topic. A partition of
-// a listed topic that is in no set was therefore added later. It starts at offset 0 regardless of
-// share.auto.offset.reset, so that the group skips none of its records.
+// All partitions of a topic become initializing when the group first uses the topic. If a partition
+// of a listed topic is in none of the sets, it was therefore added to the topic later. Such a
+// partition starts at offset 0 regardless of share.auto.offset.reset, so that the group skips none
+// of its records.
 type states struct {
 	initializing, initialized assign.Set
 	// deleting holds whole topics.
@@ -23,12 +24,12 @@ type states struct {
 	changed bool
 }
 
-// Work lists the share coordinator requests that a group is waiting for. The records that it was
-// derived from must be committed before they are sent, and a group's requests must not overlap.
+// Work lists the share coordinator requests that a group needs. The caller sends them only after
+// the group's records are committed, and must not overlap two requests for one group.
 type Work struct {
-	// Delete is reported with Group.StateDeleted.
+	// Delete lists the partitions whose state to delete. Report success with Group.StateDeleted.
 	Delete []kafka.TopicPartition
-	// Initialize is reported with Group.StateInitialized.
+	// Initialize lists the partitions to initialize. Report success with Group.StateInitialized.
 	Initialize []Start
 	// StateEpoch is the state epoch for Initialize.
 	StateEpoch kafka.MemberEpoch
@@ -54,8 +55,9 @@ func (g *Group) Work(topics consumer.Topics) Work {
 	return w
 }
 
-// BeginWork returns Work. DeleteShareGroupState has no epoch, so before a deletion it rewrites the
-// topic list: a deposed coordinator cannot commit that record, and therefore sends nothing.
+// BeginWork returns the pending requests, like Work. DeleteShareGroupState has no epoch for
+// fencing, so BeginWork rewrites the topic list before a deletion. A coordinator that has lost
+// leadership cannot commit that record, and therefore never sends the request.
 func (g *Group) BeginWork(c *Call) Work {
 	w := g.Work(c.Topics)
 	if len(w.Delete) > 0 {
@@ -105,7 +107,7 @@ func (g *Group) states(topics consumer.Topics) *states {
 	}
 	s.initializing = assign.MakeSet(existing(g.listed.InitializingTopics))
 	s.initialized = assign.MakeSet(existing(g.listed.InitializedTopics))
-	// Kafka can leave a topic both in use and deleting. Its state must be kept.
+	// Kafka can list a topic as both in use and deleting. Such a topic keeps its state.
 	deleting := slices.DeleteFunc(topicsOf(existing(g.listed.DeletingTopics)), s.uses)
 	s.deleting = wholeTopics(deleting, topics)
 	return s
@@ -138,7 +140,7 @@ func (s *states) uses(id kafka.TopicID) bool {
 // lists reports whether a topic may have state.
 func (s *states) lists(id kafka.TopicID) bool { return s.uses(id) || s.deleting.Of(id) != nil }
 
-// add marks unlisted topics as initializing. A topic whose state is being deleted has to wait.
+// add marks unlisted topics as initializing. It skips topics whose state is still being deleted.
 func (s *states) add(ids []kafka.TopicID, topics consumer.Topics) {
 	added := wholeTopics(slices.DeleteFunc(slices.Clone(ids), s.lists), topics)
 	s.update(&s.initializing, union(s.initializing, added))

@@ -40,7 +40,7 @@ func (g *Group) targeted() assign.Set {
 	return assign.MakeSet(all)
 }
 
-// assignmentDelay returns the rest of the assignment interval. A timestamp in the future means
+// assignmentDelay returns the time left in the assignment interval. A timestamp in the future means
 // that the clock was set back, and causes no delay.
 func (h *heartbeat) assignmentDelay() time.Duration {
 	last := h.g.assignment

@@ -48,8 +48,8 @@ func (s *step) appendEndpoint(table []endpointPartitions, m *member) []endpointP
 	return append(table, entry)
 }
 
-// inputPartitions lists the partitions that some tasks read. A topic can have fewer partitions than
-// its subtopology has tasks.
+// inputPartitions lists the partitions that the given tasks read. A topic can have fewer partitions
+// than its subtopology has tasks.
 func (s *step) inputPartitions(set tasks.Set) (list []activePartitions) {
 	for _, entry := range set.Wire() {
 		for _, topic := range s.topology.Inputs[entry.SubtopologyID] {

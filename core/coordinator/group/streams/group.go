@@ -23,9 +23,11 @@ type Group struct {
 	owners   owners
 	timers   timers
 	resolved resolved
-	// shutdownBy is the first member to request an application shutdown since the group was empty.
+	// shutdownBy is the ID of the first member that requested an application shutdown. It is cleared
+	// when the group becomes empty.
 	shutdownBy string
-	// endpointEpoch changes with the tasks of the members that have an endpoint.
+	// endpointEpoch versions the routing table for interactive queries. It increases when a member
+	// with an endpoint gets different tasks.
 	endpointEpoch int32
 }
 
@@ -90,7 +92,7 @@ type resolved struct {
 	hash     int64
 }
 
-// resolve returns the present layout of a topology. It is cached until one of its topics changes.
+// resolve returns the current layout of a topology. It is cached until one of its topics changes.
 func (g *Group) resolve(t *topology.Topology, topics Topics) resolved {
 	r := &g.resolved
 	if r.topology == t && r.version == topics.Version() {

@@ -86,7 +86,7 @@ func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
 	response.HeartbeatIntervalMillis = int32(s.Settings.HeartbeatInterval.Milliseconds())
 	s.addStatus(response, q, m, delay)
 	reassigned := q.Topology != nil || !m.assigned.Equal(before.assigned)
-	// A member that reports other tasks may have missed the response with its assignment.
+	// If the reported tasks differ from the assigned ones, the member may have missed a response.
 	if reassigned || owned != nil && !owned.Equal(m.assigned) {
 		response.ActiveTasks, response.StandbyTasks = m.assigned.Active.Wire(), m.assigned.Standby.Wire()
 		response.WarmupTasks = []kmsg.TaskIDs{}
@@ -108,7 +108,7 @@ func reportedTasks(q *kmsg.StreamsGroupHeartbeatRequest) *tasks.Assignment {
 func (s *step) useTopology(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	t, sent := s.g.topology, (*record.StreamsGroupTopologyValue)(q.Topology)
 	if t == nil {
-		// Encoding and parsing drops unknown tagged fields, which refer to the request's buffer.
+		// A round trip drops unknown tagged fields, which alias the request's buffer.
 		r := &record.StreamsGroupTopology{GroupID: s.g.id, Value: sent}
 		parsed, err := record.Parse(r.AppendKey(nil), r.AppendValue(nil))
 		assert.That(err == nil, "an encoded topology can be parsed")
@@ -124,8 +124,8 @@ func (s *step) useTopology(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	return nil
 }
 
-// checkTasks rejects reported tasks that do not exist. It accepts those that the member still owns
-// after a topic was recreated with fewer partitions.
+// checkTasks rejects reported tasks that do not exist, unless the member still owns them. That
+// happens after a topic is recreated with fewer partitions.
 func (s *step) checkTasks(m *member, q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	if !s.layout.Ready() {
 		return nil

@@ -57,7 +57,7 @@ func (m *model) step(t *rapid.T) {
 	case "beat":
 		c.owned = c.assigned
 		m.beat(c)
-	case "busy": // it has started its new tasks, but has not stopped the old ones
+	case "busy": // the client started its new tasks but has not stopped the old ones
 		c.owned = c.owned.Plus(c.assigned)
 		m.beat(c)
 	case "lost":

@@ -18,7 +18,7 @@ type member struct {
 	metadata record.StreamsGroupMemberMetadataValue
 	target   tasks.Assignment
 	current
-	// These report which records exist.
+	// These flags are set if the corresponding record exists.
 	hasMetadata, hasTarget, hasCurrent bool
 }
 
@@ -26,10 +26,11 @@ type member struct {
 type current struct {
 	epoch, previousEpoch kafka.MemberEpoch
 	state                memberState
-	// The member owns the assigned tasks, and those that it is revoking until it confirms that.
+	// assigned is the current assignment. revoking holds the tasks whose revocation the member has not
+	// yet confirmed. The member owns both sets.
 	assigned, revoking tasks.Assignment
-	// since has the epoch at which each owned active task was assigned. It is never modified, and a
-	// task without an entry was assigned at the present epoch.
+	// since maps each owned active task to the epoch at which it was assigned. A task without an entry
+	// was assigned at the current epoch. The map is immutable.
 	since map[tasks.ID]kafka.MemberEpoch
 }
 
@@ -38,9 +39,9 @@ type memberState int8
 
 const (
 	stable memberState = 1
-	// unrevoked waits for the member to release tasks.
+	// unrevoked means that the member must release tasks.
 	unrevoked memberState = 2
-	// unreleased waits for other members to release tasks.
+	// unreleased means that other members must release tasks first.
 	unreleased memberState = 3
 )
 

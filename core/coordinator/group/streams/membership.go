@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// admit returns the sender of a heartbeat, which is a new member if it joins for the first time.
+// admit looks up and validates the sender of a heartbeat. For a first join it returns a new member.
 func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
 	owned *tasks.Assignment) (*member, *Rejection) {
 	epoch := kafka.MemberEpoch(q.MemberEpoch)
@@ -64,7 +64,7 @@ func (s *step) leave(q *kmsg.StreamsGroupHeartbeatRequest) (
 }
 
 // epochAfterRemoving returns the records that raise the group epoch when count members are removed.
-// If none remains, no heartbeat will compute the empty assignment, so its epoch is raised too.
+// If no member remains, it also raises the assignment epoch, because no heartbeat will do so.
 func (g *Group) epochAfterRemoving(count int) []record.Record {
 	next := g.inputs()
 	next.Epoch += kafka.MemberEpoch(count)

@@ -11,8 +11,8 @@ import (
 // commitVersionMin is the first version of OffsetCommit that carries a member epoch.
 const commitVersionMin = 9
 
-// CheckCommit fences an OffsetCommit or a TxnOffsetCommit. A commit can race with a heartbeat, so
-// an older member epoch is accepted for the tasks that the member has owned since that epoch.
+// CheckCommit validates an OffsetCommit or a TxnOffsetCommit. A commit can race with a heartbeat,
+// so an older member epoch is accepted for the tasks that the member has owned since that epoch.
 func (g *Group) CheckCommit(by offset.Committer, topics []offset.CommitTopic) kafka.ErrorCode {
 	epoch, stale := kafka.MemberEpoch(by.GenerationOrEpoch), kafka.ErrStaleMemberEpoch
 	if by.Transactional {

@@ -9,7 +9,8 @@ import (
 // owners indexes the current assignments by task. It holds counts because two members can appear to
 // own a task while a compacted log is replayed.
 type owners struct {
-	// active counts the active copies of a task, and copies counts all its copies in a process.
+	// active counts the active copies of each task. copies counts a task's active and standby copies
+	// in each process.
 	active map[tasks.ID]int
 	copies map[processTask]int
 	// former lists the processes of departed members that had a task, oldest first. A restarted

@@ -22,7 +22,7 @@ func (s *step) reconcile(m *member, targetEpoch kafka.MemberEpoch,
 	if mayOwn(lost) {
 		next.state, next.revoking, next.epoch = unrevoked, lost, m.epoch
 		if m.state == unrevoked {
-			next.epoch++ // fences commits for the tasks of the completed revocation
+			next.epoch++ // fence commits for the tasks just revoked
 		}
 		return next
 	}
@@ -33,9 +33,10 @@ func (s *step) reconcile(m *member, targetEpoch kafka.MemberEpoch,
 	return next
 }
 
-// available returns the wanted tasks that a member can acquire now. Any copy waits until the
-// member's process has released the task, because its threads share one state directory. A task may
-// also have ceased to exist while the next target assignment is deferred.
+// available returns the wanted tasks that a member can acquire now. A task is unavailable, in
+// either role, while the member's process still has a copy, because the threads of a process share
+// one state directory. A task that no longer exists is unavailable too. The target can contain such
+// a task while the next assignment is deferred.
 func (s *step) available(m *member, wanted tasks.Assignment) tasks.Assignment {
 	o := &s.g.owners
 	blocked := func(id tasks.ID) bool {

@@ -104,8 +104,8 @@ func (s *scenario) otherAPI(c *script.Command) int16 {
 	return 0
 }
 
-// beat sends a heartbeat. The client first switches to its assigned tasks unless it is "busy", and
-// then processes the response unless that is "lost".
+// beat sends a heartbeat. The client first switches to its assigned tasks, unless the command has
+// "busy". It then processes the response, unless the command has "lost".
 func (s *scenario) beat(c *script.Command) {
 	id := c.Arg(0)
 	member := cmp.Or(s.clients[id], &client{id: id})

@@ -51,8 +51,9 @@ func (s *step) assignmentDelay(epoch kafka.MemberEpoch) string {
 	return ""
 }
 
-// assign writes the target assignment for a group epoch. sender, unless nil, is the updated copy of
-// a member or a new member, and receives its new target.
+// assign computes and writes the target assignment for a group epoch. sender is the updated copy of
+// the heartbeat's member, which may be new, or nil if there is no heartbeat. Its target is updated
+// in place.
 func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 	var members []*member
 	for id, m := range s.g.members.Entries() {
@@ -84,8 +85,9 @@ func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 		"tasks", len(spec.Tasks))
 }
 
-// assignAfterDelay returns the assignment that the initial delay has deferred. If its inputs have
-// changed meanwhile, it leaves the work to the next heartbeat, which raises the epoch.
+// assignAfterDelay returns the records of the assignment that the initial delay deferred. If the
+// topics or settings have changed meanwhile, it leaves the assignment to the next heartbeat, which
+// raises the group epoch.
 func (g *Group) assignAfterDelay(c *Call) []record.Record {
 	if g.Empty() || g.topology == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// removalRetry is the delay before a timed-out member is removed again if the write has failed.
+// removalRetry is the delay before retrying the removal of a timed-out member after a failed write.
 const removalRetry = time.Second
 
 // timers holds a group's deadlines. A timer can be obsolete, so Expire checks it against the
@@ -60,7 +60,8 @@ func (g *Group) Resume(c *Call) {
 	for _, m := range g.members.Entries() {
 		g.timers.renew(c, m, true)
 		if m.metadata.UserEndpoint != nil {
-			// Counting from 0 again could repeat the epoch of a member's outdated routing table.
+			// Derive the epoch from the clock. Restarting at 0 could repeat the epoch of a member's outdated
+			// routing table.
 			g.endpointEpoch = int32(c.Wall & (1<<30 - 1))
 		}
 	}

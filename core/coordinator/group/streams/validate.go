@@ -27,7 +27,7 @@ func (r *Rejection) Response() *kmsg.StreamsGroupHeartbeatResponse {
 	response := newResponse()
 	response.ErrorCode = int16(r.Code)
 	if r.Message != "" {
-		// The message may quote IDs that are as long as a string can be.
+		// The message may quote IDs of the maximum string length.
 		response.ErrorMessage = kmsg.StringPtr(truncate(r.Message))
 	}
 	return response
@@ -113,8 +113,8 @@ func checkJoin(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	return nil
 }
 
-// checkLists bounds the reported tasks and the client tags. It also rejects duplicate tags, with
-// which Kafka could not load the member's record.
+// checkLists bounds the reported tasks and the client tags. It also rejects duplicate tags, because
+// Kafka could not load a member record that has them.
 func checkLists(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	for _, list := range [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks} {
 		count := 0

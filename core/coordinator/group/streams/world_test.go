@@ -100,7 +100,7 @@ func (w *world) write(d coordinator.Decision) bool {
 	return true
 }
 
-// call returns nil if the write has failed.
+// call handles a request and returns its response, or nil if the write failed.
 func (w *world) call(q kmsg.Request) kmsg.Response {
 	d, _ := w.machine.Handle(w.now, []coordinator.Request{{Body: q}})
 	if !w.write(d) {

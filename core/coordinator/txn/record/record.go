@@ -33,8 +33,8 @@ const (
 	CompleteAbort
 )
 
-// States returns the protocol's state names. The last two exist only in Kafka's memory and never
-// occur here, but are valid in filters.
+// States returns the protocol's state names. Dead and PrepareEpochFence are in-memory states of
+// Kafka that never occur here, but are valid in filters.
 func States() []string {
 	return []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit",
 		"CompleteAbort", "Dead", "PrepareEpochFence"}
@@ -46,7 +46,7 @@ func (s State) String() string { return States()[s] }
 // Prepared reports whether the outcome is decided but the transaction is not yet complete.
 func (s State) Prepared() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// Transaction is the record of a transactional id. A nil Value is a tombstone.
+// Transaction is the record of a transactional ID. A nil Value is a tombstone.
 type Transaction struct {
 	ID    string
 	Value *Value
@@ -65,7 +65,7 @@ type Value struct {
 	State                              State
 	// Partitions lists the transaction's partitions, sorted and without duplicates.
 	Partitions []Partition
-	// Updated is when the record was written, Begun when the transaction began or NoTimestamp.
+	// Updated is when the record was written. Begun is when the transaction began, or NoTimestamp.
 	Updated, Begun kafka.Timestamp
 	// Version is the transaction.version that the client follows.
 	Version int16

@@ -37,7 +37,8 @@ func MaxTimestamp(b batch.Batch) kafka.Timestamp {
 	return b.MaxTimestamp()
 }
 
-// WrapError adds the file and position to an error. That of an invalid batch becomes an ErrCorrupt.
+// WrapError adds the file and position to an error. If the batch is invalid or incomplete, the
+// result also wraps ErrCorrupt.
 func WrapError(name string, at int64, err error) error {
 	if errors.Is(err, batch.ErrCorrupt) || errors.Is(err, batch.ErrShort) {
 		return fmt.Errorf("%w: %s at %d: %w", ErrCorrupt, name, at, err)

@@ -10,7 +10,7 @@ import (
 	"odradek/core/task"
 )
 
-// Audit compares the entries of an index with those that its batches yield, in order.
+// Audit compares an index file with the entries computed from the segment's batches, in order.
 type Audit struct {
 	// unmatched are the remaining entries, from the first one that no batch has matched.
 	unmatched []byte

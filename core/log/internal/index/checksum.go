@@ -47,7 +47,7 @@ const transactionsPerBlock = indexBlockBytes / TransactionEntrySize
 // ErrUnverified means that a transaction index has to be rebuilt before it is used.
 var ErrUnverified = errors.New("the transaction index is not verified")
 
-// addToBlocks adds the checksum of entry i, the last one, to those of the blocks.
+// addToBlocks updates the per-block checksums for a newly appended entry i, whose checksum is sum.
 func addToBlocks(blocks []Checksum, i int, sum Checksum) []Checksum {
 	if i%transactionsPerBlock == 0 {
 		return append(blocks, sum)
@@ -64,7 +64,7 @@ func (x *Transactions) load(t *task.Task) error {
 	case t == nil:
 		return env.ErrCold
 	}
-	defer x.DropCache() // it was not checked
+	defer x.DropCache() // the cached block was read without a block checksum
 	var blocks []Checksum
 	var total Checksum
 	for i := 0; x.trust == sealed && i < x.Count(); i++ {
@@ -163,7 +163,8 @@ func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err e
 	return p, err
 }
 
-// Exclude subtracts the listed transactions whose markers are in [from, end).
+// Exclude removes from the entry count and the checksum the listed transactions whose markers are
+// in [from, end).
 func (s *TransactionsState) Exclude(list []producer.AbortedTransaction, from, end kafka.Offset) {
 	for _, a := range list {
 		if a.LastOffset >= from && a.LastOffset < end {

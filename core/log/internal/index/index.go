@@ -145,7 +145,7 @@ func (x *Index) Replace(entries []byte) error {
 	if err := x.file.Truncate(0); err != nil {
 		return err
 	}
-	_ = x.store() // as in append
+	_ = x.store() // after an error the entries stay pending, and Sync retries
 	return nil
 }
 
@@ -321,7 +321,7 @@ func (x *Index) trim() (short bool, err error) {
 
 // SyncStored syncs the file if it is open. It leaves the pending entries to the next checkpoint.
 func (x *Index) SyncStored(t *task.Task) error {
-	const inFlight = -2 // any change other than an append overwrites it
+	const inFlight = -2 // a truncation or failed write during the sync overwrites this value
 	stored := x.stored
 	if x.file == nil || stored == x.synced {
 		return nil

@@ -33,8 +33,8 @@ func (t *Tail) At(i int) Boundary { return t.ring[(t.first+i)&(len(t.ring)-1)] }
 // Clear empties the ring. Call it if the next batch will not directly follow the last one.
 func (t *Tail) Clear() { t.first, t.count = 0, 0 }
 
-// Add appends a batch. A full ring evicts its oldest batch if that ends at or below needed, or if
-// it cannot grow.
+// Add appends a batch boundary. A full ring grows, up to tailMax, if its oldest batch has offsets
+// at or above needed. Otherwise it evicts that batch.
 func (t *Tail) Add(m Boundary, needed kafka.Offset) {
 	assert.That(t.count == 0 || t.At(t.count-1).Base < m.Base, "tail entries are in offset order")
 	if t.count == len(t.ring) {

@@ -18,8 +18,8 @@ const (
 	stateVersion              = 3
 	firstCompactedVersion     = 2
 	FirstTransactionalVersion = 3
-	// deferredVersion has the layout of version 3 and marks a deferred log. Older versions of the
-	// program, which would report its directory as lost, reject it.
+	// deferredVersion has the layout of version 3 and marks a deferred log. Odradek 0.2 rejects this
+	// version, which keeps it from reporting the log's directory as lost.
 	deferredVersion = 4
 )
 

@@ -13,8 +13,8 @@ import (
 //	a count, and for each aborted transaction: producer ID, first, last and last stable offset
 //
 // The last list starts with a record for each verified .txnindex: entries, base offset,
-// checksumMark, checksum. Versions without checksums skip these as transactions that precede the
-// first segment.
+// checksumMark, checksum. Odradek 0.2 and 0.3, which have no checksums, skip these records as
+// transactions that precede the first segment.
 
 // checksumMark replaces the last offset in a checksum record.
 const checksumMark = -1
@@ -62,7 +62,7 @@ func (r *reader) transactions(s *State) {
 		for len(segments) > 0 && segments[0].Base < kafka.Offset(second) {
 			segments = segments[1:]
 		}
-		// An older version may have kept the record and changed the file.
+		// Odradek 0.2 or 0.3 may have kept this record and changed the file.
 		if len(segments) > 0 && segments[0].Base == kafka.Offset(second) &&
 			segments[0].Aborted.Entries == int(first) {
 			segments[0].Aborted.Sum, segments[0].Aborted.Verified = index.Checksum(fourth), true

@@ -251,7 +251,7 @@ func (tb *Table) Clear() { *tb = Table{} }
 
 // ExpireStep checks up to max producers, continuing after the previous call. It removes those
 // without an open transaction whose last timestamp is at least expirationMs old. It reports whether
-// the round has more producers.
+// any producers remain to be checked before the scan restarts.
 func (tb *Table) ExpireStep(now kafka.Timestamp, expirationMs int64, max int) (more bool) {
 	if tb.cursor == nil {
 		tb.cursor = tb.oldest

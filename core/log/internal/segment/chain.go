@@ -25,7 +25,8 @@ type Chain struct {
 	DirDirty bool
 	// Deleting is set while the log is being deleted. Sync then stops early, with ErrDeleting.
 	Deleting bool
-	// Status and created, the directory's number in rootSync, matter only to a deferred log.
+	// Status tracks the creation of a deferred log's directory. created is the directory's sequence
+	// number in rootSync.
 	Status  dirStatus
 	created int
 }
@@ -241,7 +242,7 @@ func (c *Chain) EpochFrom(t *task.Task, offset kafka.Offset) (kafka.LeaderEpoch,
 		return kafka.NoLeaderEpoch, nil
 	}
 	s.Acquire()
-	defer s.Release() // which closes it if too many files are open
+	defer s.Release() // closes the segment if too many files are open
 	w := s.NewWalker(t)
 	position, err := s.PositionBefore(&w, offset)
 	var h batchfile.Header

@@ -34,7 +34,7 @@ type closer struct {
 	// shed is the number of files to close regardless of the limit, because the process has no
 	// descriptors left.
 	shed int
-	// walks counts the tasks that hold a list of segments, which they will read even if replaced.
+	// walks counts the BeginWalk calls in effect. Replaced segments stay open while it is positive.
 	walks int
 }
 
@@ -71,7 +71,8 @@ func (p *Pool) startCloser() {
 
 func (p *Pool) excess() int { return max(p.count()-p.limit, p.shed) }
 
-// runCloser closes files and admits waiting tasks, until there is nothing left to wait for.
+// runCloser closes files and admits waiting tasks. It returns when no task is waiting and no drain
+// is running.
 func (p *Pool) runCloser(t *task.Task) {
 	defer func() {
 		p.closing, p.shed = false, 0
@@ -111,7 +112,8 @@ func (p *Pool) closeIdle() {
 	}
 }
 
-// startDrains drains some more segments than are in excess, so that their syncs overlap.
+// startDrains starts tasks that sync and close segments. It drains somewhat more than the excess
+// over the limit, so that their syncs overlap.
 func (p *Pool) startDrains() {
 	if p.excess() <= p.drains {
 		return
@@ -155,7 +157,8 @@ func (s *Segment) isIdle() bool {
 	return s.File != nil && s.readers == 0 && !s.syncing.Held && !s.IsPinned(0)
 }
 
-// mayDrain excludes the output of a compaction, whose size includes unwritten batches.
+// mayDrain reports whether the closer may sync and close the segment. Compaction output is
+// excluded, because its Size includes unwritten batches.
 func (s *Segment) mayDrain() bool {
 	return !s.draining && !s.kept && !s.Compacting && s.syncFailed == nil && s.isUnsynced() &&
 		s.isIdle()

@@ -65,7 +65,7 @@ func (s *Segment) RemoveCorruption(c *Corruption) {
 	s.corrupt = slices.DeleteFunc(s.corrupt, func(other *Corruption) bool { return other == c })
 }
 
-// TakeCorruptions transfers the corrupt ranges of the segment that this one is a copy of.
+// TakeCorruptions takes over the corrupt ranges of original, of which s is a copy.
 func (s *Segment) TakeCorruptions(original *Segment) {
 	s.corrupt = slices.Clone(original.corrupt)
 	for _, c := range s.corrupt {
@@ -118,9 +118,9 @@ func (s *Segment) dropCorruption(position int64) {
 }
 
 // Overwrite writes intact bytes over a corrupt range of an open segment, without syncing them. It
-// first waits for a running sync, and returns ErrInterrupted unless current is still true.
+// first waits for a running sync, and returns ErrInterrupted if current then returns false.
 func (s *Segment) Overwrite(t *task.Task, c *Corruption, good []byte, current func() bool) error {
-	s.syncing.Acquire(t) // a sync in flight must not count for this write
+	s.syncing.Acquire(t) // a sync that is already running must not mark this write as durable
 	defer s.syncing.Release()
 	if !current() {
 		return index.ErrInterrupted

@@ -71,7 +71,7 @@ func (c *Chain) SyncCreation(t *task.Task) error {
 
 // rootSync shares syncs of the log directory among new partition directories.
 type rootSync struct {
-	// created counts those directories, and synced those that are durable.
+	// created counts the new partition directories, and synced counts the durable ones.
 	created, synced int
 	syncing         tasklock.Lock
 	failed          error

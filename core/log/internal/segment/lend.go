@@ -8,20 +8,21 @@ import (
 	"odradek/core/kafka"
 )
 
-// A response keeps the files of its records open until the client has read it, which a paused
-// client never does. So responses may hold only half of a pool's files. Any further response
-// carries a copy of its records instead.
+// A fetch response keeps its segment files open until the client has read it, which a paused client
+// may never do. Such files are called lent. At most half of a pool's files may be lent; any further
+// response carries a copy of its records instead.
 
 // loansSuspendedFor is how long no file is lent after the process has run out of descriptors.
 const loansSuspendedFor = time.Second
 
-// loans are the files that responses may hold.
+// loans tracks the files that are lent to responses.
 type loans struct {
-	// lent counts the open segments that are marked as lent. The marks are cleared when needed.
+	// lent counts the open segments that have Segment.lent set. mayLend clears stale flags only when
+	// the count reaches its limit.
 	lent int
 	// orphans are lent files that were closed while pinned, and so still have a descriptor.
 	orphans []env.File
-	// loansCheckedAt is when the marks were last cleared.
+	// loansCheckedAt is when mayLend last cleared stale flags.
 	loansCheckedAt, loansSuspendedUntil kafka.Instant
 }
 
@@ -60,7 +61,8 @@ func (p *Pool) mayLend(now kafka.Instant) bool {
 
 func (p *Pool) suspendLoans() { p.loansSuspendedUntil = p.loop.Now().Plus(loansSuspendedFor) }
 
-// endLoan is called before a segment's log file is closed.
+// endLoan clears a segment's lent flag before its log file is closed. A file that is still pinned
+// becomes an orphan.
 func (p *Pool) endLoan(s *Segment) {
 	if !s.lent {
 		return

@@ -34,7 +34,8 @@ type Pool struct {
 	// loop and journal are nil during recovery, which closes files itself.
 	loop    *task.Loop
 	journal *journal.Journal
-	// queue has the tasks that wait at the bound. admitted is the segment of the last one to leave.
+	// queue has the tasks that wait for a descriptor at the bound. admitted is the segment that the
+	// most recently woken task may open.
 	queue    task.Signal
 	admitted *Segment
 	// syncers counts the tasks that write and sync a log's small files; syncerDone wakes the next.
@@ -48,7 +49,7 @@ type Pool struct {
 	root      rootSync
 }
 
-// AtBoundError is env.ErrCold for a read that has to wait for a descriptor.
+// AtBoundError means that a read has to wait for a descriptor. It wraps env.ErrCold.
 type AtBoundError struct{}
 
 // Error implements error.
@@ -63,8 +64,8 @@ func NewPool(disk env.Disk, scanBytes int) *Pool {
 	return &Pool{Disk: disk, scanBytes: scanBytes}
 }
 
-// SetLimit sets the number of files that stay open, before any is opened. loop runs the task that
-// closes the others, and a failed sync fails j. Both are nil during recovery.
+// SetLimit sets the number of files that stay open. Call it before any file is opened. loop runs
+// the task that closes excess files, and a failed sync fails j. Both are nil during recovery.
 func (p *Pool) SetLimit(limit int, loop *task.Loop, j *journal.Journal) {
 	p.limit, p.loop, p.journal = limit, loop, j
 }
@@ -151,8 +152,9 @@ func (s *Segment) MayOpen() bool {
 	return s.File != nil || f.limit == 0 || f.admitted == s || !f.queue.Waiting() && !f.atBound()
 }
 
-// MayAppend is MayOpen for the active segment. Appends also wait while it is drained, or busy
-// partitions would never release their descriptors, and after a roll at the bound.
+// MayAppend is like MayOpen for the active segment. Appends also wait after a roll at the bound,
+// and while the segment is being drained. Otherwise busy partitions would never release their
+// descriptors.
 func (s *Segment) MayAppend() bool {
 	if s.draining || s.overBound {
 		return s.Pool.admitted == s
@@ -160,14 +162,15 @@ func (s *Segment) MayAppend() bool {
 	return s.MayOpen()
 }
 
-// NoteRoll makes the next append to a new segment wait if creating it has reached the bound.
+// NoteRoll is called for the new segment after a roll. If the pool is now at its bound, the next
+// append has to wait.
 func (s *Segment) NoteRoll() { s.overBound = s.Pool.atBound() }
 
-// Await waits in the queue, and then admits a segment.
+// Await waits in the queue for a descriptor, and then allows s to be opened.
 func (p *Pool) Await(t *task.Task, s *Segment, deadline kafka.Instant) error {
 	if p.journal.Failed() == nil {
 		p.startCloser()
-		defer p.startCloser() // it admits the next task
+		defer p.startCloser() // the closer admits the next task
 		if err := p.queue.Wait(t, deadline, "a file descriptor"); err != nil {
 			return err
 		}

@@ -39,11 +39,12 @@ type Segment struct {
 	// draining is set while the files are synced in order to be closed, Compacting while a
 	// compaction writes them, and Obsolete once the segment was replaced or its log deleted.
 	draining, Compacting, Obsolete bool
-	// onlyCopy is set while the log file stays open because it was unlinked. detached are the handles
-	// that a restored file has replaced: see unlinked.go.
+	// onlyCopy is set while the log file stays open because it was unlinked. detached has the old
+	// handles that Relink has replaced; see unlinked.go.
 	onlyCopy bool
 	detached []env.File
-	// overBound is set for a segment that a roll has created at the bound, until it is admitted.
+	// overBound is set if the pool was at its bound when a roll created the segment. Pool.Await clears
+	// it.
 	overBound bool
 	// lent is set if a response may hold the log file. lentAt is when it was last lent.
 	lent   bool
@@ -215,7 +216,7 @@ func (s *Segment) truncate(
 	defer func() { s.Rewrites++ }()
 	s.Acquire()
 	defer s.Release()
-	s.syncing.Acquire(t) // a drain in flight must not count for the truncated files
+	s.syncing.Acquire(t) // wait for a running drain, whose sync does not cover the truncation
 	s.syncing.Release()
 	if err := errors.Join(s.Open(), s.Flush()); err != nil {
 		return err

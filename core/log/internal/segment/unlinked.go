@@ -16,7 +16,7 @@ import (
 
 // Another process may delete, rename or replace the file of an open segment. Reads and appends
 // still succeed, but the handle is then the only way to the data. The log's scrub and Close check
-// for such segments, and copy each from its handle to a new file of its name.
+// for such segments, and copy each from its handle to a new file with the original name.
 
 // restoreStepBytes is how much of a segment is copied at a time.
 const restoreStepBytes = 1 << 20
@@ -57,9 +57,10 @@ func (s *Segment) IsDetached(entries []env.Entry) bool {
 	return !found || entries[at].Size != s.File.Size() || !s.IsCorrupt() && s.IsUnlinked()
 }
 
-// Relink copies an acquired segment to a new file of its name and switches to that, while appends
-// continue. entries is the listing of its directory. Relink calls switched right after the switch,
-// which it skips if live then returns false.
+// Relink copies the segment from its open handle to a new file with the same name, and switches to
+// that file. Appends continue meanwhile. The caller must have acquired the segment. entries is the
+// listing of its directory. Relink skips the switch if live returns false, and otherwise calls
+// switched right after it.
 func (s *Segment) Relink(t *task.Task, entries []env.Entry, live func() bool,
 	switched func()) error {
 	disk, temporary := s.Pool.Disk, s.Name+".tmp"

@@ -10,16 +10,17 @@ import (
 const (
 	// verifiedFor is how long a segment remembers which of its offsets were verified.
 	verifiedFor = time.Minute
-	// verifiedSpansMax bounds that memory. A sequential reader needs one span.
+	// verifiedSpansMax limits the cached offset ranges of a segment. A sequential reader needs one.
 	verifiedSpansMax = 16
-	// rollGrace is how long readers of the active segment have to finish it after it is closed.
+	// rollGrace is how long after the last read of the active segment it may still be read without
+	// verification, if it has been rolled meanwhile.
 	rollGrace = time.Second
 )
 
 // verifiedReads caches the recently verified offsets of a segment, so that not every read is
 // verified.
 type verifiedReads struct {
-	// verified are disjoint, least recently extended first. They all expire at once.
+	// verified has disjoint offset ranges, least recently extended first. They all expire at once.
 	verified            []verifiedSpan
 	expires, graceUntil kafka.Instant
 }

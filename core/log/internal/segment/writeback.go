@@ -6,18 +6,20 @@ import (
 	"odradek/core/kafka"
 )
 
-// Writeback is started in steps. Journal commits wait while the device writes one, which takes over
-// a millisecond for a large step. Small steps need more I/O operations, whose rate many devices
-// limit, and each also delays a commit. They therefore pay off only at a medium load. At a low load
-// large steps are too rare to matter, and at a high one, in bytes or in appends, there is no CPU
-// time to spare.
+// Writeback is started in steps. Journal commits wait while the device writes a step, which takes
+// over a millisecond for a large one. Small steps shorten that wait, but need more I/O operations,
+// whose rate many devices limit, and each still delays a commit.
+//
+// Small steps are therefore used only at a medium load. At a low load, large steps are too rare to
+// matter. At a high load, in bytes or in appends, there is no CPU time to spare.
 const (
 	// WritebackBytesMax is the size of a large step, which equals smallSteps small ones.
 	WritebackBytesMax = 1 << 20
 	smallSteps        = 32
 	// smallStepInterval is the minimum time between any step and the next small one.
 	smallStepInterval = 2 * time.Millisecond
-	// The load is medium if the appends of a large step take between these two durations.
+	// The load is medium if appending one large step's worth of bytes takes between these two
+	// durations.
 	highLoadInterval = 50 * time.Millisecond
 	lowLoadInterval  = 500 * time.Millisecond
 	// The load is also high if the mean time between appends is below appendInterval.
@@ -31,11 +33,11 @@ type Writeback struct {
 	large int
 	// smallFrom is the earliest time of the next small step.
 	smallFrom kafka.Instant
-	// appends and bytes count the appends from the time since on. They are reset when bytes reaches a
-	// large step.
+	// appends and bytes count the appends after the instant in since. All three are reset when bytes
+	// reaches a large step.
 	appends, bytes int
 	since          kafka.Instant
-	// mediumUntil is when the load stops counting as medium, unless it is measured again before.
+	// mediumUntil is when the load stops counting as medium. Each measurement updates it.
 	mediumUntil kafka.Instant
 }
 

@@ -27,8 +27,8 @@ const (
 	longNamesOneIn = 4
 )
 
-// admin is the only client that changes metadata. It works sequentially, so its responses determine
-// the ledger.
+// admin is the only client that changes metadata. It sends one request at a time and records each
+// outcome in the ledger, which holds the expected metadata.
 type admin struct {
 	*harness.Actor
 	names int
@@ -36,7 +36,7 @@ type admin struct {
 	autoCreated int
 	operator    operator
 	defaults    defaults
-	// unregistered is set once it has sent UnregisterBroker for a running broker.
+	// unregistered is set once the admin has sent UnregisterBroker for a running broker.
 	unregistered bool
 }
 
@@ -235,7 +235,7 @@ func (a *admin) deleteTopic(t *task.Task, topic *history.Topic) {
 	one := kmsg.NewDeleteTopicsRequestTopic()
 	one.TopicID = topic.ID
 	request.Topics = append(request.Topics, one)
-	doubted := topic.DeleteSent != check.Never
+	sentBefore := topic.DeleteSent != check.Never
 	topic.DeleteSent = min(topic.DeleteSent, check.Event(a.Run.Recorder.Stamp()))
 	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.DeleteTopicsResponse)
@@ -243,7 +243,7 @@ func (a *admin) deleteTopic(t *task.Task, topic *history.Topic) {
 		return
 	}
 	switch code := kafka.ErrorCode(reply.Topics[0].ErrorCode); {
-	case code == kafka.None, code == kafka.ErrUnknownTopicID && doubted:
+	case code == kafka.None, code == kafka.ErrUnknownTopicID && sentBefore:
 		topic.Deleted = check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
 		a.FailOnLoss("DeleteTopics for %s failed with %v", topic.Name, code)
@@ -315,7 +315,8 @@ func (a *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 		start = kafka.Offset(part.LowWatermark)
 		o.Outcome, o.Return = a.deleteOutcome(target, kafka.ErrorCode(part.ErrorCode), call)
 		if o.Outcome == check.OK && !a.Run.HasLedSince(conn.Broker(), id, epoch) {
-			// A leader that was deposed before responding returns its own log start offset.
+			// A leader that was deposed before responding returns its local log start offset, which the new
+			// leader may not share.
 			o.Outcome, o.Return = check.Unknown, check.Never
 		}
 	}
@@ -329,7 +330,7 @@ func (a *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	case code == kafka.None:
 		return check.OK, check.Event(call.Returned)
 	case code == kafka.ErrPolicyViolation && target.Compacted && !target.Retention:
-		return check.Failed, check.Event(call.Returned) // only compaction removes records there
+		return check.Failed, check.Event(call.Returned) // the topic has no delete policy
 	case code == kafka.ErrOffsetOutOfRange:
 		// Legal: the end offset may have come from a broker that was then killed.
 		return check.Failed, check.Event(call.Returned)
@@ -339,7 +340,7 @@ func (a *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	return check.Unknown, check.Never
 }
 
-// One admin operation in traitsEvery is specific to the run's traits.
+// One admin operation in traitsEvery exercises an optional feature of the run; see shape.Traits.
 const traitsEvery = 10
 
 // traitStep occasionally performs a trait-specific operation and reports whether it did.

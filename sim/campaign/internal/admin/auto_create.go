@@ -44,8 +44,9 @@ func (a *admin) autoCreateTopic(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// handleAutoCreate handles the response to an auto-creation. A retry may reach a shard that learned
-// of the topic before the others.
+// handleAutoCreate handles the Metadata response to an auto-creation attempt. Success on the first
+// attempt proves that all shards know the topic. Success on a retry does not, because one shard may
+// learn of the topic before the others.
 func (a *admin) handleAutoCreate(topic *history.Topic, response *kmsg.MetadataResponseTopic,
 	now check.Event, first bool) {
 	code := kafka.ErrorCode(response.ErrorCode)

@@ -30,8 +30,8 @@ func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	if a.defaults.inDoubt {
 		return
 	}
-	own := fmt.Sprint(a.Run.Cluster.Brokers[0].ID)
-	at := settingKey{[]string{"", own}[op.Below(2)],
+	brokerID := fmt.Sprint(a.Run.Cluster.Brokers[0].ID)
+	at := settingKey{[]string{"", brokerID}[op.Below(2)],
 		[]string{config.CompressionGzipLevel, config.CompressionZstdLevel,
 			"replica.alter.log.dirs.io.max.bytes.per.second"}[op.Below(3)]}
 	value := fmt.Sprint(1 + op.Below(9))
@@ -61,14 +61,14 @@ func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	if change.Value != nil {
 		a.defaults.values[at] = value
 	}
-	a.checkDefaults(t, at.name, own)
+	a.checkDefaults(t, at.name, brokerID)
 }
 
 // checkDefaults checks the per-broker and the cluster-wide value.
-func (a *admin) checkDefaults(t *task.Task, name, own string) {
+func (a *admin) checkDefaults(t *task.Task, name, brokerID string) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.SetVersion(4)
-	for _, broker := range []string{own, ""} {
+	for _, broker := range []string{brokerID, ""} {
 		resource := kmsg.NewDescribeConfigsRequestResource()
 		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, broker
 		resource.ConfigNames = []string{name}
@@ -79,12 +79,12 @@ func (a *admin) checkDefaults(t *task.Task, name, own string) {
 	if !ok {
 		return
 	}
-	all, ofAll := a.defaults.values[settingKey{"", name}]
-	one, ofOne := a.defaults.values[settingKey{own, name}]
-	if !ofOne {
+	all, hasClusterValue := a.defaults.values[settingKey{"", name}]
+	one, hasBrokerValue := a.defaults.values[settingKey{brokerID, name}]
+	if !hasBrokerValue {
 		one = all
 	}
-	shown := func(i int) (value string, dynamic bool) {
+	described := func(i int) (value string, dynamic bool) {
 		for _, c := range reply.Resources[i].Configs {
 			dynamic = c.Source == kmsg.ConfigSourceDynamicBrokerConfig ||
 				c.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig
@@ -94,10 +94,10 @@ func (a *admin) checkDefaults(t *task.Task, name, own string) {
 		}
 		return value, dynamic
 	}
-	if value, dynamic := shown(0); value != one || dynamic != (ofOne || ofAll) {
-		a.Fail("%s of broker %s is %q, and was set to %q", name, own, value, one)
+	if value, dynamic := described(0); value != one || dynamic != (hasBrokerValue || hasClusterValue) {
+		a.Fail("%s of broker %s is %q, and was set to %q", name, brokerID, value, one)
 	}
-	if value, dynamic := shown(1); value != all || dynamic != ofAll {
+	if value, dynamic := described(1); value != all || dynamic != hasClusterValue {
 		a.Fail("%s of all brokers is %q, and was set to %q", name, value, all)
 	}
 }

@@ -21,7 +21,7 @@ type operator struct {
 	highWatermark int64
 	// votersInLog is set once the quorum is known to be dynamic.
 	votersInLog bool
-	// broker is the broker that receives unknown settings.
+	// broker is the broker on which alterUnknownSetting changes settings.
 	broker kafka.BrokerID
 	// setting is the number in the name of the current unknown setting, and settingState is its state.
 	setting      int
@@ -42,7 +42,7 @@ const (
 func (a *admin) operate(t *task.Task, op *chance.Stream) {
 	several := a.Run.Shape.Nodes > 1
 	switch kind := op.Below(4); {
-	// all nodes must be voters; see scenarios/controller_port.go
+	// The voter set must not change in these runs; see scenarios/controller_port.go.
 	case kind == 0 && a.Run.Shape.Traits.MovesController:
 	case kind == 0 && several:
 		a.changeVoters(t, op)
@@ -90,8 +90,8 @@ func (a *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	a.operator.highWatermark = max(a.operator.highWatermark, log.HighWatermark)
 }
 
-// queryUnsupported queries a feature that the broker lacks, and expects the matching error code and
-// an empty list.
+// queryUnsupported queries a feature that is disabled or unused, and expects the matching error
+// code and an empty list.
 func (a *admin) queryUnsupported(t *task.Task, op *chance.Stream) {
 	queries := []struct {
 		request kmsg.Request
@@ -126,7 +126,7 @@ func (a *admin) queryUnsupported(t *task.Task, op *chance.Stream) {
 			})
 	}
 	if moves, is := response.(*kmsg.ListPartitionReassignmentsResponse); is {
-		moves.Topics = slices.DeleteFunc(moves.Topics, // Apache Kafka left this reassignment unfinished
+		moves.Topics = slices.DeleteFunc(moves.Topics, // a reassignment inherited from Kafka
 			func(m kmsg.ListPartitionReassignmentsResponseTopic) bool {
 				return m.Topic == reserved.LostBrokersTopic
 			})
@@ -152,7 +152,7 @@ func (a *admin) alterUnknownSetting(t *task.Task, op *chance.Stream) {
 		}
 	}
 	if o.broker == kafka.NoBroker {
-		return // it has not registered yet
+		return // no broker has registered yet
 	}
 	broker := a.Client.Broker(t, o.broker)
 	if broker == nil {
@@ -207,12 +207,12 @@ func (a *admin) checkUnknownSetting(t *task.Task, broker *client.Conn, name stri
 	if !ok {
 		return
 	}
-	shown := reply.Resources[0].Configs
-	if (len(shown) == 1) != (a.operator.settingState == isSet) {
-		a.FailOnLoss("%s is shown %d times, and was set: %v", name, len(shown),
+	configs := reply.Resources[0].Configs
+	if (len(configs) == 1) != (a.operator.settingState == isSet) {
+		a.FailOnLoss("%s is shown %d times, and was set: %v", name, len(configs),
 			a.operator.settingState == isSet)
 	}
-	if len(shown) > 0 && (shown[0].Value != nil || !shown[0].IsSensitive) {
+	if len(configs) > 0 && (configs[0].Value != nil || !configs[0].IsSensitive) {
 		a.Fail("DescribeConfigs exposes the value of %s", name)
 	}
 }

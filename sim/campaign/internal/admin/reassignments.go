@@ -12,7 +12,8 @@ import (
 	"odradek/sim/client"
 )
 
-// reassign reassigns a partition to random brokers or, on a single node, to the same one.
+// reassign reassigns a partition to random brokers. On a single node it repeats the current
+// assignment.
 func (a *admin) reassign(t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {

@@ -25,8 +25,8 @@ func (a *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	code := kafka.ErrorCode(reply.ErrorCode)
 	a.Run.Sometimes(coverage.BrokerUnregistered, code == kafka.None)
 	switch {
-	case code == kafka.ErrBrokerIDNotRegistered: // it is already unregistered
-	case code == kafka.ErrInvalidRequest: // it is the active controller
+	case code == kafka.ErrBrokerIDNotRegistered: // already unregistered
+	case code == kafka.ErrInvalidRequest: // the broker is the active controller
 	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
 		a.Fail("unregistering broker %d failed: %v", request.BrokerID, code)
 	}

@@ -128,8 +128,8 @@ func (a *admin) voters(t *task.Task) *kmsg.DescribeQuorumResponseTopicPartition 
 	return quorum
 }
 
-// checkVoterChange checks the response to a voter change. It may be rejected because the quorum has
-// changed since the query, or is static.
+// checkVoterChange checks the response to a voter change. The controller may reject the change if
+// the quorum is static or has changed since DescribeQuorum.
 func (a *admin) checkVoterChange(node int32, response int16) {
 	code := kafka.ErrorCode(response)
 	a.Run.Sometimes(coverage.VotersChanged, code == kafka.None)

@@ -12,10 +12,10 @@ import (
 	"odradek/sim/server"
 )
 
-// A bootstrap address may now belong to another program. In some runs a new node's first address
-// returns invalid responses, and the node must try the next one.
+// A node's bootstrap address may have been taken over by an unrelated program. In some runs a new
+// node's first bootstrap address returns invalid responses, and the node must try the next address.
 
-// fakeControllerAddress is where that program listens.
+// fakeControllerAddress is the address on which the fake controller listens.
 const fakeControllerAddress env.Address = "fake-controller:9093"
 
 // fakeController sends an invalid response to every request. It implements env.Door.

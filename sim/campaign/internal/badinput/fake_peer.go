@@ -31,7 +31,7 @@ func (f *fakePeer) Finish(*task.Task) {}
 func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	nodes := f.Run.Cluster.Brokers
 	n := nodes[op.Below(uint64(len(nodes)))]
-	if curious := op.Fork("curious"); curious.OneIn(20) {
+	if versions := op.Fork("curious"); versions.OneIn(20) {
 		f.checkAPIVersions(t, n)
 		return
 	}

@@ -59,7 +59,7 @@ func invalidVote(op *chance.Stream) kmsg.Request {
 	q.ClusterID, topic.Topic, valid = drawMismatch(op)
 	p.CandidateID, p.CandidateEpoch = unknownBroker, 1
 	if valid && q.Version > 0 && op.OneIn(2) {
-		q.VoterID = unknownBroker // the recipient
+		q.VoterID = unknownBroker // addressed to the wrong voter
 	} else if valid {
 		p.LastOffsetEpoch = 2 // later than the candidate's own epoch
 	}
@@ -163,7 +163,7 @@ func (f *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 4))
 	q.BrokerID, q.IncarnationID, q.ClusterID = unknownBroker, [16]byte{1}, quorum.ClusterID
-	switch one := [16]byte{7}; op.Below(5) { // it supports no features
+	switch one := [16]byte{7}; op.Below(5) { // the request lists no features
 	case 0:
 		q.ClusterID = otherCluster
 	case 1:
@@ -189,7 +189,7 @@ func (f *fakePeer) invalidVoter(op *chance.Stream, to *harness.Node) kmsg.Reques
 		q := kmsg.NewPtrAddRaftVoterRequest()
 		q.VoterID, q.VoterDirectoryID = unknownBroker, [16]byte{1}
 		q.TimeoutMillis = rpc.AdminTimeoutMillis
-		return q // it has no listeners
+		return q // the request has no listeners
 	}
 	q := kmsg.NewPtrUpdateRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = unknownBroker, [16]byte{1}

@@ -32,7 +32,8 @@ const disconnectPoll = 20 * time.Millisecond
 type prober struct {
 	*harness.Actor
 	apis []wire.API
-	// sentStrings holds the decoded invalid strings of earlier requests, which may now be group names.
+	// sentStrings holds the invalid UTF-8 strings of earlier requests, as the broker decodes them.
+	// They may reappear in responses as group names.
 	sentStrings map[string]bool
 }
 
@@ -45,14 +46,14 @@ func NewProber(a *harness.Actor) harness.Role {
 func (p *prober) Finish(*task.Task) {}
 
 func (p *prober) Step(t *task.Task, op *chance.Stream) {
-	if crowd := op.Fork("crowded"); crowd.OneIn(oversizedOneIn) {
-		if crowd.OneIn(4) {
+	if tooMany := op.Fork("crowded"); tooMany.OneIn(oversizedOneIn) {
+		if tooMany.OneIn(4) {
 			p.fetchMany(t)
 			return
 		}
-		request, versionMin := oversized(&crowd)
-		request.SetVersion(max(versionMin, p.versionOf(&crowd, request)))
-		expectClose(p.Actor, t, p.DrawBroker(&crowd), request, rpc.Frame(request),
+		request, versionMin := oversized(&tooMany)
+		request.SetVersion(max(versionMin, p.versionOf(&tooMany, request)))
+		expectClose(p.Actor, t, p.DrawBroker(&tooMany), request, rpc.Frame(request),
 			"with too many elements")
 		return
 	}
@@ -64,8 +65,8 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 		p.sendInvalidUTF8(t, &texts)
 		return
 	}
-	if early := op.Fork("a later client"); early.OneIn(futureOneIn) {
-		p.sendFutureVersion(t, &early)
+	if future := op.Fork("a later client"); future.OneIn(futureOneIn) {
+		p.sendFutureVersion(t, &future)
 		return
 	}
 	api := p.apis[op.Below(uint64(len(p.apis)))]
@@ -122,10 +123,11 @@ func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// lengthen fills a request's strings with nonexistent names and gives one the maximum length. A
-// compact string may exceed the maximum instead, which tooLong reports.
+// lengthen fills a request's strings with nonexistent names and gives one string the maximum
+// length. If the request uses compact strings, it may exceed the maximum by one byte instead, and
+// then returns true.
 func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bool) {
-	// Without a timeout both are rejected before their strings are validated.
+	// Set valid timeouts, or the broker rejects these requests before validating their strings.
 	switch q := request.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		q.RebalanceTimeoutMillis = 1000
@@ -141,16 +143,17 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bo
 		length++
 	}
 	texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("x", length))
-	// Not every version has every field.
+	// The request's version may not encode the chosen field.
 	return tooLong && len(rpc.Frame(request)) > length
 }
 
-// fillStrings sets and returns the strings in part of a request. About half of the nullable ones
-// are null. A list gets one element if that contains strings, otherwise none.
+// fillStrings sets the string fields in part of a request and returns them. About half of the
+// nullable strings stay null. A list gets one element if its elements contain strings, and is
+// otherwise empty.
 func fillStrings(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
 	switch part.Kind() {
 	case reflect.String:
-		part.SetString("!\xe9") // no topic can have that name, and it is not UTF-8
+		part.SetString("!\xe9") // neither a legal topic name nor valid UTF-8
 		return []reflect.Value{part}
 	case reflect.Pointer:
 		if op.OneIn(2) {

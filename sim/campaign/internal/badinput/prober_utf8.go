@@ -48,7 +48,7 @@ func (p *prober) sendInvalidUTF8(t *task.Task, op *chance.Stream) {
 	}
 	if op.OneIn(4) && api.Key != wire.KeyOffsetCommit { // offset metadata may have any length
 		texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("\xff", longer))
-		if frame := rpc.Frame(request); len(frame) > longer { // not every version has every field
+		if frame := rpc.Frame(request); len(frame) > longer { // the version may omit the field
 			expectClose(p.Actor, t, p.DrawBroker(op), request, frame, "with a string that is oversized "+
 				"after decoding")
 		}

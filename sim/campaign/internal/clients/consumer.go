@@ -112,9 +112,9 @@ func (c *Consumer) fetch(t *task.Task, op *chance.Stream, cursors []*Cursor) {
 	if c.fetchFromReplica(t, op, cursors[0]) {
 		return
 	}
-	if near := op.Fork("near"); c.Run.Shape.Nodes > 1 && near.OneIn(3) {
+	if follower := op.Fork("near"); c.Run.Shape.Nodes > 1 && follower.OneIn(3) {
 		// Any replica may serve the fetch; other brokers return an error.
-		id := kafka.BrokerID(1 + near.Below(uint64(c.Run.Shape.Nodes)))
+		id := kafka.BrokerID(1 + follower.Below(uint64(c.Run.Shape.Nodes)))
 		c.FetchWith(t, op, c.Client.Broker(t, id), c.DrawFetch(op, cursors[:1]), cursors[:1])
 		return
 	}
@@ -219,7 +219,7 @@ func (c *Consumer) handleFetch(t *task.Task, call *client.Call, k *Cursor,
 // reset moves a cursor to the start or end after OFFSET_OUT_OF_RANGE.
 func (c *Consumer) reset(t *task.Task, k *Cursor) {
 	if k.Topic.Temporary {
-		k.Offset = 0 // ListOffsets has no topic IDs, and the name is ambiguous
+		k.Offset = 0 // ListOffsets takes a topic name, which may have been reused
 		return
 	}
 	if l := ListOffset(c.Actor, t, k, kafka.EarliestTimestamp, 1); l != nil {

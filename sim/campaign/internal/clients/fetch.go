@@ -31,7 +31,8 @@ type Cursor struct {
 	Offset    kafka.Offset
 	// BelowLogStart is set if the records at the cursor were deleted.
 	BelowLogStart bool
-	// sessionOffset is the offset last sent to the fetch session, if member is set.
+	// sessionOffset is the offset last sent to the fetch session. It is valid if member is set, which
+	// means that the partition is in the session.
 	sessionOffset kafka.Offset
 	member        bool
 	// readReplica is the preferred read replica, or 0.

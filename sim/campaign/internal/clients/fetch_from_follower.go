@@ -21,12 +21,12 @@ func (c *Consumer) setRack(op *chance.Stream, request *kmsg.FetchRequest) {
 // handleRedirect handles a response with a preferred read replica. It must have no records, and the
 // replica must be in the consumer's rack.
 func (c *Consumer) handleRedirect(k *Cursor, part *kmsg.FetchResponseTopicPartition) {
-	near := part.PreferredReadReplica
-	if shape.RackOf(int(near)) != shape.RackOf(c.Process) || len(part.RecordBatches) > 0 {
+	replica := part.PreferredReadReplica
+	if shape.RackOf(int(replica)) != shape.RackOf(c.Process) || len(part.RecordBatches) > 0 {
 		c.Fail("%s-%d: a consumer in %s is sent to broker %d, with %d bytes of records",
-			k.Topic.Name, k.Partition, shape.RackOf(c.Process), near, len(part.RecordBatches))
+			k.Topic.Name, k.Partition, shape.RackOf(c.Process), replica, len(part.RecordBatches))
 	}
-	k.readReplica = kafka.BrokerID(near)
+	k.readReplica = kafka.BrokerID(replica)
 }
 
 // fetchFromReplica fetches once from the preferred read replica and reports whether there is one.

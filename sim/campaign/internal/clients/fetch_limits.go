@@ -22,8 +22,8 @@ const fullWait = 20 * time.Second
 // fetchBytesSmall is the broker's fetch size limit in some runs. fetchFull never requests more.
 const fetchBytesSmall = 4096
 
-// fetchFull fetches with a size limit below the available data and a minimum of at least that
-// limit. The fetch must not wait, and must return as many whole batches as fit.
+// fetchFull sends a Fetch whose max_bytes is at most the available data and whose min_bytes is at
+// least max_bytes. The broker must respond without waiting, with as many whole batches as fit.
 func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 	var cursors []*Cursor
 	for _, k := range c.pickCursors(op) {
@@ -92,8 +92,8 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 	return true
 }
 
-// fetchShare holds a partition's available and returned data.
-type fetchShare struct {
+// partitionData holds a partition's available and returned data.
+type partitionData struct {
 	batches  []byte
 	bytesMax int
 	returned *kmsg.FetchResponseTopicPartition
@@ -101,7 +101,7 @@ type fetchShare struct {
 
 // available returns the data that an unlimited fetch finds at each cursor, and its total size.
 func (c *Consumer) available(t *task.Task, conn *client.Conn,
-	cursors []*Cursor) (found []fetchShare, total int) {
+	cursors []*Cursor) (found []partitionData, total int) {
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(FetchVersionMax)
 	request.MaxBytes, request.SessionEpoch = 50<<20, -1
@@ -114,7 +114,7 @@ func (c *Consumer) available(t *task.Task, conn *client.Conn,
 		return nil, 0
 	}
 	for _, k := range cursors {
-		var one fetchShare
+		var one partitionData
 		if part := FetchResult(reply, k); part != nil {
 			one.batches = part.RecordBatches
 		}
@@ -125,12 +125,12 @@ func (c *Consumer) available(t *task.Task, conn *client.Conn,
 
 // checkFill checks that the first incomplete partition of a response had no space for another
 // batch.
-func (c *Consumer) checkFill(response *kmsg.FetchResponse, bytesMax int, found []fetchShare) {
+func (c *Consumer) checkFill(response *kmsg.FetchResponse, bytesMax int, found []partitionData) {
 	left := bytesMax
 	for i := range response.Topics {
 		for j := range response.Topics[i].Partitions {
 			part := &response.Topics[i].Partitions[j]
-			at := slices.IndexFunc(found, func(p fetchShare) bool { return p.returned == part })
+			at := slices.IndexFunc(found, func(p partitionData) bool { return p.returned == part })
 			if at < 0 || part.ErrorCode != 0 {
 				return
 			}

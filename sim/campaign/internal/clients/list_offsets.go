@@ -17,7 +17,8 @@ func ListOffset(a *harness.Actor, t *task.Task, k *Cursor, at kafka.Timestamp,
 	return ListOffsetOn(a, t, LeaderConn(a, t, k), k, at, version)
 }
 
-// ListOffsetOn is ListOffset for a given current or imminent leader.
+// ListOffsetOn is like ListOffset, but sends the request on conn, whose broker is or is about to
+// become the leader.
 func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, at kafka.Timestamp,
 	version int16) *kmsg.ListOffsetsResponseTopicPartition {
 	request := kmsg.NewPtrListOffsetsRequest()

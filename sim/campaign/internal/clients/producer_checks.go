@@ -29,7 +29,7 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.
 	case kafka.ErrInvalidTimestamp, kafka.ErrOutOfOrderSequenceNumber:
 		return
 	case kafka.ErrMessageTooLarge:
-		// Only the stored size counts, not the number of records.
+		// Only the batch's size after any recompression justifies this error.
 		recompresses := slices.ContainsFunc(r.Shape.Settings,
 			func(e config.Entry) bool { return e.Name == config.CompressionType })
 		if len(b) > r.Shape.MessageBytesMax || recompresses || t.Overrides(config.CompressionType) {

@@ -51,7 +51,7 @@ type partitionQueue struct {
 	partition int32
 	next      kafka.Sequence
 	// begun is set once the first batch is acknowledged. Until then the broker accepts any sequence,
-	// as Kafka does, so batches may be reordered. Reordering resets it; see wasReordered.
+	// as Kafka does, so batches may be reordered. A reordered batch clears begun; see wasReordered.
 	begun bool
 	// acknowledged is the base offset of the batch that was acknowledged last.
 	acknowledged kafka.Offset
@@ -74,8 +74,8 @@ type pendingBatch struct {
 	inDoubt bool
 	// overtaker is the first later batch that was acknowledged, or nil.
 	overtaker *history.Produced
-	// timeoutOffset is the offset returned with a timeout on the connection timeoutConn, which is nil
-	// if there was none.
+	// timeoutOffset is the base offset that a REQUEST_TIMED_OUT response reported, and timeoutConn is
+	// that response's connection. timeoutConn is nil if no attempt has timed out.
 	timeoutOffset int64
 	timeoutConn   *client.Conn
 	// sentIn is the leader epoch of the last attempt, and timeoutEpoch that of the attempt that timed
@@ -181,7 +181,7 @@ func (p *idempotentProducer) advance(t *task.Task, op *chance.Stream) {
 		}
 	}
 	if len(p.requests) > 0 && (p.broken || p.Run.Stopping || op.OneIn(3)) {
-		// The wait needs no deadline: each request has its own.
+		// Ignore a timeout of this wait: receive enforces each request's deadline.
 		_, _ = p.requests[0].call.Await(t, min(p.requests[0].deadline, t.Now().Plus(50*time.Millisecond)))
 		p.receive(t)
 	}
@@ -281,16 +281,17 @@ func (p *idempotentProducer) receive(t *task.Task) {
 	}
 }
 
-// mayBeUnknown reports whether a leader may fail to recognize a retry: see MayLackState. As in
-// Kafka, the leader also evicts a batch's metadata once inFlightMax later ones have overtaken its
-// response.
+// mayBeUnknown reports whether the leader may fail to recognize a retry as a duplicate. It may lack
+// the producer state (see MayLackState). As in Kafka, it also evicts a batch's metadata once it has
+// appended inFlightMax later batches.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
 	evicted := one.overtaker != nil && one.stream.sent-one.number >= inFlightMax
 	return one.inDoubt && (evicted || p.Run.Recorder.MayLackState(one.record))
 }
 
-// wasReordered reports whether an acknowledged batch was appended after its successor, by a leader
-// that may lack the producer state (see MayLackState). That leader still expects the successor.
+// wasReordered reports whether an acknowledged batch was appended after a later batch, by a leader
+// that may lack the producer state (see MayLackState). That leader then expects the later batch's
+// sequence number again.
 func (p *idempotentProducer) wasReordered(one *pendingBatch) bool {
 	return one.overtaker != nil && one.overtaker.Base < one.record.Base &&
 		p.Run.Recorder.MayLackState(one.record)
@@ -329,7 +330,8 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		// The batch was appended, and keeps its offset at least while this broker remains the leader.
 		one.timeoutOffset, one.timeoutConn, one.timeoutEpoch = response.BaseOffset, f.conn, one.sentIn
 	case code == kafka.ErrOutOfOrderSequenceNumber && first:
-		// A deposed leader that is unaware of it lacks the batches that its successor acknowledged.
+		// A deposed leader that still acts as leader lacks the batches that the new leader has
+		// acknowledged, so it may return this error.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
 		if leads && s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one) {
 			p.FailOnLoss("%s-%d: producer %d: sequence %d was rejected as out of order although all "+

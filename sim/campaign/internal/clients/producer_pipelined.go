@@ -9,15 +9,17 @@ import (
 )
 
 // Some client libraries pipeline requests without limit, while a broker bounds its read-ahead per
-// connection. Consumer groups would take too long to read that much data.
+// connection. Runs with consumer groups skip pipelining, because the groups would take too long to
+// read the data.
 const (
 	// pipelinedRequests is the pipeline depth, which exceeds the broker's read-ahead.
 	pipelinedRequests = 1100
-	// pipelinedOneIn sets how rarely a non-idempotent producer pipelines.
+	// A non-idempotent producer pipelines in one step in pipelinedOneIn.
 	pipelinedOneIn = 300
 )
 
-// pipeline sends many small batches over one connection at once, each once.
+// pipeline sends many small batches over one connection before it reads any response. It does not
+// retry.
 func (p *plainProducer) pipeline(t *task.Task, op *chance.Stream) {
 	target, partition := p.DrawPartition(op)
 	if target == nil {

@@ -24,7 +24,7 @@ type Scanner struct {
 	// idleWanted requests the check in scanner_idle.go.
 	idleWanted bool
 	rounds     int
-	// before and after run on the scanner's task, around the topics of each scan.
+	// before and after run on the scanner's task, before and after each scan reads the topics.
 	before, after ScanStep
 }
 
@@ -48,13 +48,13 @@ func (s *Scanner) loop(t *task.Task) {
 	for {
 		for !s.wanted {
 			if s.longPollWanted {
-				s.reach(t)
+				s.awaitCluster(t)
 				s.waitForRecords(t)
 				s.Client.Close()
 				s.longPollWanted = false
 			}
 			if s.idleWanted {
-				s.reach(t)
+				s.awaitCluster(t)
 				s.stayIdle(t)
 				s.Client.Close()
 				s.idleWanted = false
@@ -63,7 +63,7 @@ func (s *Scanner) loop(t *task.Task) {
 		}
 		s.rounds++
 		op := chance.New(uint64(s.rounds), "scan")
-		s.reach(t)
+		s.awaitCluster(t)
 		CheckTopics(s.Actor, t, &op)
 		s.before(t, &op, s.Actor)
 		for _, one := range s.Run.Ledger.Topics {
@@ -77,15 +77,15 @@ func (s *Scanner) loop(t *task.Task) {
 	}
 }
 
-// reach waits until the cluster is reachable.
-func (s *Scanner) reach(t *task.Task) {
+// awaitCluster waits until the cluster is reachable.
+func (s *Scanner) awaitCluster(t *task.Task) {
 	for s.Client.Any(t) == nil {
 		continue
 	}
 }
 
 func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Topic) {
-	if target.DeleteSent != check.Never && !s.present(t, target) {
+	if target.DeleteSent != check.Never && !s.topicExists(t, target) {
 		for partition := range target.PartitionsMax {
 			h := s.Run.Recorder.Of(target)
 			h.Gone = append(h.Gone, target.Partition(partition))
@@ -110,8 +110,8 @@ func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Top
 // ScanRetries limits the rescans after the log start offset has moved.
 const ScanRetries = 20
 
-// present reports whether a topic that may have been deleted still exists.
-func (s *Scanner) present(t *task.Task, target *history.Topic) bool {
+// topicExists reports whether a topic that may have been deleted still exists.
+func (s *Scanner) topicExists(t *task.Task, target *history.Topic) bool {
 	request := kmsg.NewPtrMetadataRequest()
 	request.SetVersion(12)
 	one := kmsg.NewMetadataRequestTopic()
@@ -185,7 +185,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		k.Offset = got.Next(k.Offset)
 	}
 	for len(all) > 0 && all[len(all)-1].Offset >= scan.End {
-		all = all[:len(all)-1] // an abandoned request arrived meanwhile
+		all = all[:len(all)-1] // appended late, by an abandoned request
 	}
 	scan.Records, scan.Outcome = history.Records(all), check.OK
 	scan.Return = check.Event(s.Run.Recorder.Stamp())

@@ -16,7 +16,7 @@ import (
 // Some client state on a broker expires only after minutes of inactivity. So some runs end with 15
 // minutes in which only one client is present.
 
-// One single-node run in quietOneIn ends this way.
+// One single-node run in quietOneIn ends with the idle phase.
 const quietOneIn = 8
 
 const (
@@ -71,8 +71,9 @@ func (s *Scanner) dial(t *task.Task) *client.Conn {
 	return conn
 }
 
-// fillSessionCache fills the session cache with single-partition sessions. Later a new session
-// evicts the first, but only if it has more partitions.
+// fillSessionCache fills the fetch session cache with single-partition sessions. It then checks
+// that, after evictionDelay, a new session evicts the oldest session only if the new one has more
+// partitions.
 func (s *Scanner) fillSessionCache(t *task.Task, conn *client.Conn) {
 	var all []int32
 	for {

@@ -51,8 +51,8 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 	}
 	k.Offset = kafka.Offset(end.Offset)
 	for range waitsMax {
-		var reported bool
-		if late, reported = s.waitForRecord(t, k); !reported {
+		var responded bool
+		if late, responded = s.waitForRecord(t, k); !responded {
 			return // the broker has exited, or the failure is already reported
 		}
 		if late <= wokenWithin {
@@ -66,7 +66,7 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 
 // waitForRecord starts a fetch at the end of a partition and produces a record with another client.
 // It returns the delay between the acknowledgement and the Fetch response.
-func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, reported bool) {
+func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, responded bool) {
 	conn := s.Client.Leader(t, k.Topic.Partition(0))
 	if conn == nil {
 		return 0, false

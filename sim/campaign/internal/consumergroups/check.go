@@ -76,13 +76,13 @@ func (w *Workload) countCoverage() {
 	for i := range h.Starts {
 		sometimes(coverage.PartitionMoved, h.Starts[i].Offset > 0)
 	}
-	type speaking struct {
+	type groupProtocol struct {
 		group    groups.Group
 		consumer bool
 	}
-	until := map[speaking]check.Event{}
+	until := map[groupProtocol]check.Event{}
 	for _, t := range h.Tenures { // in order of start time
-		sometimes(coverage.BothProtocols, until[speaking{t.Group, !t.Consumer}] > t.Begin)
-		until[speaking{t.Group, t.Consumer}] = max(until[speaking{t.Group, t.Consumer}], t.End)
+		sometimes(coverage.BothProtocols, until[groupProtocol{t.Group, !t.Consumer}] > t.Begin)
+		until[groupProtocol{t.Group, t.Consumer}] = max(until[groupProtocol{t.Group, t.Consumer}], t.End)
 	}
 }

@@ -17,7 +17,7 @@ type groupClient struct {
 	group    *group
 	instance groups.InstanceID
 	member   *member.Member
-	// refreshed is the member that has already switched to correct behaviour.
+	// refreshed is the last member that followPhase has reset to correct behaviour.
 	refreshed *member.Member
 	// rejoins is set if the client rejoins after the final restart.
 	rejoins      bool
@@ -33,13 +33,13 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 	}
 	m := c.member
 	switch op.Below(256) {
-	case 0, 1: // its process is killed
+	case 0, 1: // the process is killed
 		c.stopMember(t, op, false)
 		t.Sleep(op.Between(0, c.group.shape.Session))
 	case 2, 3:
 		c.stopMember(t, op, true)
 		t.Sleep(op.Between(0, c.group.shape.Session/2))
-	case 4, 5, 6: // it stalls on a record and then commits anyway
+	case 4, 5, 6: // the member stalls past its session timeout, then commits
 		t.Sleep(op.Between(c.group.shape.Session, 2*c.group.shape.Session))
 		m.CommitAll(t, op)
 	case 7, 8, 9:
@@ -50,7 +50,7 @@ func (c *groupClient) Step(t *task.Task, op *chance.Stream) {
 		m.Describe(t, op)
 	case 18:
 		c.resubscribe(op)
-	case 19, 20: // it replaces itself, as after an undetected crash
+	case 19, 20: // a new member starts while the old one still commits
 		old := c.member
 		c.startMember()
 		c.poll(t, op)
@@ -102,8 +102,8 @@ func (c *groupClient) followPhase(t *task.Task) {
 	c.poll(t, &op)
 }
 
-// next returns the randomness for a poll outside the plan. Omitting a poll after healing would
-// itself cause a failure.
+// next returns the random stream for a poll after the fault phase. These polls are not in the run's
+// plan, because omitting one during shrinking would itself cause a failure.
 func (c *groupClient) next() chance.Stream {
 	c.polls++
 	return chance.New(uint64(c.Process)<<32|uint64(c.polls), "poll")
@@ -203,8 +203,8 @@ func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// consume is the client's loop. It outlasts the other actors, because the group has to read
-// everything that they have written.
+// consume is the client's loop. It keeps running after the other actors have stopped, because the
+// group must read everything that they have written.
 func (c *groupClient) consume(t *task.Task) {
 	c.Operate(t)
 	for c.shared.phase != phaseOver {

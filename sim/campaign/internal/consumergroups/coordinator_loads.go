@@ -31,7 +31,7 @@ func (w *Workload) trackCoordinators() {
 	w.run.OnBoot(func(n *harness.Node, world *env.World) {
 		host := w.hosts[slices.Index(nodes, n)]
 		if world.Shards.Self() == 0 {
-			host.loadingEnds()
+			host.loadEnded()
 			host.coordinates = nil
 		}
 		world.Trace = loadTrace{world.Trace, host}
@@ -50,15 +50,15 @@ func (l loadTrace) Event(kind, subject string, a, b int64) {
 		record, partition := l.node.shared.groupRecord, kafka.Partition(a)
 		switch kind {
 		case coordinators.Loads:
-			l.node.coordinatorBegins(partition)
+			l.node.coordinatorStarted(partition)
 		case coordinators.Ends:
 			l.node.coordinates = slices.DeleteFunc(l.node.coordinates,
 				func(p kafka.Partition) bool { return p == partition })
-			l.node.loadingEnds(partition)
+			l.node.loadEnded(partition)
 		case coordinators.Loaded:
 			loads := l.node.shared.loadsOf(partition)
 			loads.Reloads = append(loads.Reloads, record.Event())
-			l.node.loadingEnds(partition)
+			l.node.loadEnded(partition)
 		}
 	}
 	l.Trace.Event(kind, subject, a, b)
@@ -70,32 +70,33 @@ type activeLoad struct {
 	at        int
 }
 
-// coordinatorBegins records the start of a load. If the coordinator is new on this node, its
-// predecessors, which may not know that they are deposed, count as loading too.
-func (h *coordinatorHost) coordinatorBegins(partition kafka.Partition) {
-	h.loadingBegins(partition)
+// coordinatorStarted records the start of a load. If this node was not yet the partition's
+// coordinator, the previous coordinators count as loading too, because they may not know that they
+// are deposed.
+func (h *coordinatorHost) coordinatorStarted(partition kafka.Partition) {
+	h.loadStarted(partition)
 	if slices.Contains(h.coordinates, partition) {
 		return
 	}
 	for _, before := range h.shared.hosts {
 		if before.node.Up() && slices.Contains(before.coordinates, partition) {
-			before.loadingBegins(partition)
+			before.loadStarted(partition)
 		}
 	}
 	h.coordinates = append(h.coordinates, partition)
 }
 
-// loadingBegins records that a coordinator is loading, or that its successor is. During the load,
-// the Heartbeat responses and JoinGroup generations of both are unreliable.
-func (h *coordinatorHost) loadingBegins(partition kafka.Partition) {
-	h.loadingEnds(partition)
+// loadStarted records that a coordinator is loading, or that its successor is. During the load, the
+// Heartbeat responses and JoinGroup generations of both are unreliable.
+func (h *coordinatorHost) loadStarted(partition kafka.Partition) {
+	h.loadEnded(partition)
 	record, loads := h.shared.groupRecord, h.shared.loadsOf(partition)
 	h.loading = append(h.loading, activeLoad{partition, len(loads.Loading)})
 	loads.Loading = append(loads.Loading, groups.Loading{From: record.Event(), To: check.Never})
 }
 
-// loadingEnds records the end of one partition's load, or of all loads when the process has exited.
-func (h *coordinatorHost) loadingEnds(partitions ...kafka.Partition) {
+// loadEnded records the end of one partition's load, or of all loads when the process has exited.
+func (h *coordinatorHost) loadEnded(partitions ...kafka.Partition) {
 	record := h.shared.groupRecord
 	h.loading = slices.DeleteFunc(h.loading, func(l activeLoad) bool {
 		if len(partitions) > 0 && !slices.Contains(partitions, l.partition) {

@@ -59,8 +59,8 @@ func (w *watcher) observer(g *group) *member.Member {
 		Client: w.Client, Complain: w.Fail, Trace: w.World.Trace})
 }
 
-// deleteUnused deletes some offsets and groups that appear unused. Some members are still expected
-// back, so requests may be rejected.
+// deleteUnused deletes some offsets and groups after the members have stopped. The coordinator may
+// reject the requests, because the sessions of crashed members may not have expired.
 func (w *watcher) deleteUnused(t *task.Task) {
 	for _, g := range w.shared.groups {
 		op := w.next()
@@ -192,12 +192,12 @@ func (w *watcher) instability(d *groups.Description, g *group,
 			owners[p] = d.Members[i].Member
 		}
 	}
-	living := 0
+	alive := 0
 	for _, c := range g.clients {
 		if w.shared.phase == phaseReturn && !c.rejoins {
 			continue
 		}
-		living++
+		alive++
 		if c.member == nil || !c.member.AtRest() {
 			return c.Name + " is not stable"
 		}
@@ -218,8 +218,8 @@ func (w *watcher) instability(d *groups.Description, g *group,
 		}
 	}
 	switch {
-	case living != len(d.Members):
-		return fmt.Sprintf("%d members are alive, but the group has %+v", living, d.Members)
+	case alive != len(d.Members):
+		return fmt.Sprintf("%d members are alive, but the group has %+v", alive, d.Members)
 	case len(owners) > 0 || len(partitions) > 0:
 		return fmt.Sprintf("no member claims %v and %v", owners, partitions)
 	}

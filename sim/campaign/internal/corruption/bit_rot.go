@@ -19,9 +19,9 @@ import (
 	"odradek/sim/trace"
 )
 
-// In a cluster, bits flip only where another replica has an intact copy. So nothing may be lost,
-// and every flip has to be repaired. Bits flip among all other faults, and again after healing
-// (bit_rot_repair.go), where they also hit base offsets, leader epochs and the metadata log.
+// In a cluster, bits flip only where another replica has an intact copy, so no record may be lost
+// and every flip must be repaired. Bits flip during the fault phase and again after healing
+// (bit_rot_repair.go). The later flips also hit base offsets, leader epochs and the metadata log.
 // bit_rot_last_copy.go makes the intact copy unavailable.
 
 // BitRot flips bits in the replicas of a cluster and checks that they are repaired.
@@ -54,7 +54,7 @@ type flip struct {
 	storedBatch
 	node *harness.Node
 	id   kafka.TopicPartition
-	// base and next are the true offsets.
+	// base and next are the batch's base offset and next offset before the flip.
 	base, next kafka.Offset
 	// at and mask locate the flipped bit in the file.
 	at   int64
@@ -100,7 +100,8 @@ func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch)
 }
 
 // liveBatches returns the batches in [start, end). A flip may have raised the base offset of a
-// batch that was then deleted instead of repaired. It overlaps its successor, and is not live.
+// batch that was then deleted instead of repaired. Such a batch overlaps its successor and is
+// omitted.
 func liveBatches(all []storedBatch, start, end kafka.Offset) []storedBatch {
 	for i, b := range slices.Backward(all) {
 		if b.BaseOffset() < start || b.NextOffset() > end {
@@ -117,7 +118,7 @@ func (f *flip) remains() bool {
 	if l := logOf(f.node, f.id); l != nil && l.LogStartOffset() >= f.next {
 		return false
 	}
-	return slices.ContainsFunc(f.node.Disks(), func(d *disk.Disk) bool { // it may be unmounted
+	return slices.ContainsFunc(f.node.Disks(), func(d *disk.Disk) bool { // include unmounted disks
 		content, _ := d.Contents(f.file)
 		return len(content) > f.position && bytes.HasPrefix(content[f.position:], f.Batch)
 	})

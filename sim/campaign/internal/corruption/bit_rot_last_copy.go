@@ -49,8 +49,8 @@ type lastCopy struct {
 	compacted        bool
 }
 
-// riskLastCopy runs one of the cases.
-func (s *BitRot) riskLastCopy() {
+// runLastCopy runs one of the cases listed above, chosen at random.
+func (s *BitRot) runLastCopy() {
 	r, draw := s.run, chance.New(s.run.Shape.Seed, "last intact copy")
 	if r.AwaitQuorum(); r.World.Failure() != nil {
 		return
@@ -73,8 +73,9 @@ func (s *BitRot) riskLastCopy() {
 	c.Close()
 }
 
-// fill creates the topic and replicates the record. It may share its batch with one that compaction
-// removes. If the next one is removed too, the corrupt range will include the follower's log end.
+// fill creates the topic and replicates the record whose key is recordKey. The record may share its
+// batch with a record that compaction removes. If compaction also removes the next record, the
+// corrupt range will include the follower's log end offset.
 func (c *lastCopy) fill() {
 	c.compacted = slices.ContainsFunc(c.Run.Shape.Settings,
 		func(e config.Entry) bool { return e.Name == config.CleanerBackoffMs })
@@ -100,7 +101,7 @@ func (c *lastCopy) down() {
 
 func (c *lastCopy) offline() {
 	c.stopFollower(c.follower.Stop)
-	// A shutdown that has not completed leaves records in the journal, which need these files.
+	// Skip the truncation if the shutdown left a journal, because replaying it needs intact segments.
 	if d := c.follower.DiskOf(c.dir); d.Names("journal") == nil {
 		for _, name := range slices.Backward(d.Names(c.dir)) {
 			content, _ := d.Contents(c.dir + "/" + name)
@@ -124,8 +125,8 @@ func (c *lastCopy) removed() {
 	c.Reassign(c.leader, c.follower)
 }
 
-// stopFollower stops the follower. It then lets the leader compact, restarts it and corrupts its
-// copy of the record.
+// stopFollower stops the follower. It then lets the leader compact its log, restarts the leader and
+// corrupts the leader's copy of the record.
 func (c *lastCopy) stopFollower(stop func()) {
 	c.follower.KeepDown()
 	stop()
@@ -162,12 +163,12 @@ func (c *lastCopy) restartLeader() {
 func (c *lastCopy) flip() {
 	id := c.Topic.Partition(0)
 	if c.Run.World.Failure() == nil {
-		c.rot.flipOneOf(c.leader, id, slices.Repeat(c.holding(c.leader), flipTriesMax), &c.draw)
+		c.rot.flipOneOf(c.leader, id, slices.Repeat(c.batchesWithRecord(c.leader), flipTriesMax), &c.draw)
 	}
 }
 
-// holding returns a node's intact batches that contain the record.
-func (c *lastCopy) holding(n *harness.Node) []storedBatch {
+// batchesWithRecord returns a node's intact batches that contain the record.
+func (c *lastCopy) batchesWithRecord(n *harness.Node) []storedBatch {
 	return slices.DeleteFunc(storedBatches(n, c.Topic.Partition(0)),
 		func(b storedBatch) bool { return !bytes.Contains(b.Batch, []byte(recordKey)) })
 }
@@ -177,7 +178,7 @@ func (c *lastCopy) holding(n *harness.Node) []storedBatch {
 func (c *lastCopy) expectRecord() {
 	w := c.Run.World
 	for until := w.Now().Plus(harness.ConvergenceTimeout); w.Failure() == nil; {
-		if len(c.holding(c.leader)) > 0 && len(c.holding(c.follower)) > 0 {
+		if len(c.batchesWithRecord(c.leader)) > 0 && len(c.batchesWithRecord(c.follower)) > 0 {
 			return
 		} else if w.Now() >= until {
 			c.Run.Violation("IL-LastCopyRecovered", "While any replica has an intact copy of a record, "+

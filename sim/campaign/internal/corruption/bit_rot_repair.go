@@ -15,16 +15,16 @@ import (
 	"odradek/sim/chance"
 )
 
-// AfterHeal flips bits in a healed cluster, and expects every replica to end with the bytes
-// that it had before. With a scrub, all replicas of a partition are corrupt at once, in different
-// batches. Without one the leader is corrupt, and a follower has to replicate its whole log.
+// AfterHeal flips bits in a healed cluster, and expects every replica to recover its original
+// bytes. If the background scrub is enabled, it corrupts a different batch in each replica of a
+// partition. Otherwise it corrupts the leader's log and makes a follower re-replicate all of it.
 func (s *BitRot) AfterHeal() {
 	r := s.run
 	if r.Shape.ClusterRot() == shape.NoRot || r.Cluster.RefusesToStart() {
 		return
 	}
 	s.awaitRepairs()
-	defer s.riskLastCopy()
+	defer s.runLastCopy()
 	draw := chance.New(r.Shape.Seed, "corrupt replicas")
 	for range 2 {
 		if r.Shape.ClusterRot() != shape.RotScrubbed {
@@ -81,7 +81,8 @@ func drawReplicated(r *harness.Run, draw *chance.Stream) (kafka.TopicPartition, 
 		func(b storedBatch) bool { return b.NextOffset() > committed })
 }
 
-// flipTriesMax bounds the attempts to flip a bit, which fail during a sync or in a gap.
+// flipTriesMax bounds the attempts to flip a bit. An attempt fails during a sync, or if the flip
+// would be undetectable; see movesWithinGap.
 const flipTriesMax = 8
 
 // flipOneOf tries to flip a bit in one of the batches, and reports whether it succeeded.
@@ -96,7 +97,8 @@ func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []store
 }
 
 // corruptAll corrupts a different batch in each replica. Replicas that were compacted differently
-// can only be repaired from a fully intact replica, so one is spared if the partition is compacted.
+// can only be repaired from a fully intact replica, so one replica stays intact if the partition is
+// compacted.
 func (s *BitRot) corruptAll(id kafka.TopicPartition, before []storedBatch, draw *chance.Stream) {
 	r := s.run
 	members, end := r.NewestImage().Partition(id).ISR, before[len(before)-1].NextOffset()

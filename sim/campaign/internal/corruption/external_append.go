@@ -16,9 +16,10 @@ import (
 	"odradek/sim/client"
 )
 
-// A clean shutdown records each log's end offset. If another program then appends, recovery would
-// truncate the new records as an incomplete write. So the broker must refuse to start and name the
-// stale file. Once that is removed it must serve all records, including the new ones.
+// A clean shutdown records each log's end offset. If another program then appends to a log,
+// recovery would truncate the new records as an incomplete write. So the broker must refuse to
+// start, and its error must name the stale log states file. Once that file is removed, the broker
+// must serve all records, including the new ones.
 
 const (
 	// One eligible run in externalAppendOneIn has this scenario.

@@ -46,7 +46,7 @@ func CorruptFiles(r *harness.Run) {
 		if r.World.Failure() != nil {
 			return
 		}
-		before, copied, ends := n.Incarnations(), map[string][]byte(nil), ends(r)
+		before, copied, ends := n.Incarnations(), map[string][]byte(nil), durableEndOffsets(r)
 		var one fileFault
 		if draw.OneIn(2) {
 			n.Kill()
@@ -56,7 +56,7 @@ func CorruptFiles(r *harness.Run) {
 			n.Stop()
 			n.AwaitDown()
 			copied = n.CopyFiles()
-			all := slices.Concat(textFileFaults(), invalidMetadata(n), shortened(copied, &draw))
+			all := slices.Concat(textFileFaults(), invalidMetadata(n), truncationFaults(copied, &draw))
 			one = all[draw.Below(uint64(len(all)))]
 		}
 		one.do(n)
@@ -134,8 +134,8 @@ func textFileFaults() []fileFault {
 // rebuildable lists the suffixes of files that can be rebuilt from the log.
 var rebuildable = []string{".index", ".timeindex", ".snapshot", "leader-epoch-checkpoint"}
 
-// shortened lists corruptions that halve a rebuildable file.
-func shortened(files map[string][]byte, draw *chance.Stream) (all []fileFault) {
+// truncationFaults lists corruptions that halve a rebuildable file.
+func truncationFaults(files map[string][]byte, draw *chance.Stream) (all []fileFault) {
 	var names []string
 	for name, content := range files {
 		if len(content) > 0 && strings.Contains(name, "/") && slices.ContainsFunc(rebuildable,

@@ -15,9 +15,10 @@ import (
 	"odradek/sim/chance"
 )
 
-// Crash recovery reads more files than a clean startup: journals, their logs and the log states. So
-// half of the corruptions follow a kill, and hit common and rare kinds of file alike. The broker
-// must start or report why it cannot, and must never lose records silently.
+// Crash recovery reads more files than a clean startup: the journals, the logs that they cover and
+// the log states file. So half of the corruptions follow a kill, and every kind of file is equally
+// likely to be chosen. The broker must start or report why it cannot, and must never lose records
+// silently.
 
 // anyFileFault chooses a corruption of a file of any kind.
 func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {
@@ -75,9 +76,9 @@ func drawCorruption(draw *chance.Stream, whole []byte) (how string, corrupt []by
 	return fmt.Sprintf("modified byte %d of", at), corrupt
 }
 
-// ends returns the offsets below which no record may be lost silently. Corruption of unsynced data
-// is indistinguishable from a torn write.
-func ends(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
+// durableEndOffsets returns the offsets below which no record may be lost silently. Corruption of
+// unsynced data is indistinguishable from a torn write.
+func durableEndOffsets(r *harness.Run) map[kafka.TopicPartition]kafka.Offset {
 	all := map[kafka.TopicPartition]kafka.Offset{}
 	for id, one := range r.Replicas(true) {
 		all[id] = one.HighWatermark()
@@ -94,7 +95,7 @@ func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset
 	ids := make([]kafka.TopicPartition, 0, len(before))
 	for id, one := range r.Replicas(true) {
 		if one.Log.Failed() != nil {
-			continue // it is offline, which was reported
+			continue // the partition is offline, so the loss is not silent
 		}
 		if end := one.HighWatermark(); end < before[id] {
 			return fmt.Sprintf("the end offset of partition %d of %v fell from %d to %d", id.Partition,

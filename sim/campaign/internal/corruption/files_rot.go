@@ -18,10 +18,11 @@ import (
 	"odradek/sim/trace"
 )
 
-// A node can rebuild every partition file except the segments on its own. These files are therefore
-// corrupted on any replica at any time, no client error is exempted, and each file must be rebuilt.
-// During the fault phase, bits flip and files are deleted. After healing, files of all replicas are
-// corrupted at once, on running, crashed and stopped nodes. The journals are corrupted last.
+// A node can rebuild every file of a partition except the segments without help from other
+// replicas. So this scenario corrupts those files on any replica at any time, tolerates no
+// additional client errors, and requires each file to be rebuilt. During the fault phase it flips
+// bits and deletes files. After healing it corrupts files of all replicas at once, on running,
+// crashed or stopped nodes. It corrupts the journals last.
 
 const (
 	transactionIndex = ".txnindex"
@@ -70,7 +71,8 @@ func (f partitionFile) segment() []byte {
 type corruptFile struct {
 	partitionFile
 	how string
-	// corrupt is nil for a deleted file. batches is the segment at the time.
+	// corrupt is the file's corrupt content, or nil if the file was deleted. batches is the content of
+	// the file's segment at that time.
 	corrupt, batches []byte
 }
 
@@ -263,7 +265,7 @@ func (s *FileRot) awaitRebuilds() {
 // have to start again, with all records.
 func (s *FileRot) corruptJournals() {
 	r := s.run
-	r.World.RunFor(scrubbedWithin) // until the journal's base file has a copy
+	r.World.RunFor(scrubbedWithin) // wait until the journal's base file has a copy
 	for _, n := range r.Cluster.All {
 		disk := n.Disk()
 		if len(n.LogDirs) > 0 {

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/campaign/internal/metadatalog"
 )
 
-// invalidMetadata lists invalid or unsupported metadata records. Skipping one would yield wrong
-// metadata.
+// invalidMetadata lists faults that append an invalid or unsupported metadata record. Startup must
+// fail, because skipping the record would yield wrong metadata.
 func invalidMetadata(n *harness.Node) []fileFault {
 	m := metadatalog.Read(n)
 	if m.Image == nil {

@@ -21,7 +21,7 @@ import (
 // corrupted while it runs.
 
 const (
-	// One cluster or disks run in nodeFileRotOneIn has this scenario.
+	// Of the runs with a cluster or the Disks workload, one in nodeFileRotOneIn has this scenario.
 	nodeFileRotOneIn = 4
 	// voterOutage is long enough for two elections with the default timeouts.
 	voterOutage = 3 * time.Second
@@ -85,8 +85,8 @@ func (s *NodeFileRot) flipOnce(draw *chance.Stream) {
 	}
 }
 
-// undoFatalFlip restores the metadata log if voters have been removed since its flip, because only
-// an operator could recover that quorum. It reports false if it must be retried.
+// undoFatalFlip undoes the flip in the metadata log if too few voters remain to repair it, because
+// only an operator could recover that quorum. It returns false if the caller must retry.
 func (s *NodeFileRot) undoFatalFlip() bool {
 	f, n := s.logFlip, s.victim
 	return !s.logFlipped || !n.Serves() || hasOtherVoters(n) ||
@@ -182,9 +182,9 @@ func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
 	}
 }
 
-// leaveVotersBehind isolates a minority of the voters, in half of the cases, until they lack
-// metadata that the victim has. Together with the victim they form a majority. ahead are the
-// remaining voters.
+// leaveVotersBehind, in half of the calls, isolates a minority of the voters until they lack
+// metadata that the victim has. It returns those voters as behind; with the victim they form a
+// majority. It returns the remaining voters as ahead.
 func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 	r, own := s.run, s.victim.Quorum()
 	if own == nil || !own.Votes() || len(own.Voters()) < 3 || s.draw.OneIn(2) {
@@ -207,11 +207,13 @@ func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 }
 
 // corruptFiles flips bits in up to two small files, and destroys quorum-state or corrupts the
-// metadata log. It returns the flips that the node must have corrected when it serves.
+// metadata log. It returns the flips that the node must have corrected by the time it serves
+// clients.
 func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool) (
 	restored []flippedFile) {
 	n, draw := s.victim, &s.draw
-	// Without a clean shutdown marker, only the log states file protects Kafka's checkpoints.
+	// Keep the log states file intact if there is no clean shutdown marker, because nothing else can
+	// then validate Kafka's checkpoint files.
 	small := slices.DeleteFunc(nodeFiles(n, isNodeFile), func(f nodeFile) bool {
 		return f.name == logStates && len(nodeFile{f.disk, cleanShutdown}.contents()) == 0
 	})
@@ -223,7 +225,8 @@ func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool
 		small = slices.Delete(small, i, i+1)
 	}
 	logs, state := nodeFiles(n, isMetadataLog), nodeFile{n.Disk(), quorumState}
-	// The first node has no setting that names the others, so it needs its log to find them.
+	// The first node of a dynamic quorum has no bootstrap addresses, so it needs its metadata log to
+	// find the other voters.
 	findsVoters := !n.Run.Shape.DynamicQuorum || n != n.Run.Cluster.All[0]
 	switch kind := draw.Below(8); {
 	case kind < 2 && len(state.contents()) > 0:

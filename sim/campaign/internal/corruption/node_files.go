@@ -48,7 +48,8 @@ func nodeFiles(n *harness.Node, matches func(name string) bool) (all []nodeFile)
 	return all
 }
 
-// isCorrectable matches the files of a running node in which startup corrects a flipped bit.
+// isCorrectable matches the files that exist while a node runs and in which startup can correct a
+// flipped bit.
 func isCorrectable(name string) bool {
 	return slices.Contains([]string{metaProperties, quorumState, "odradek.broker-epoch",
 		"odradek.log-dirs", "odradek.journal-needed"}, name)

@@ -1,5 +1,5 @@
 // Package crashpoints classifies the files of a log directory, and lists the disk operations on
-// them at which the simulator aims crashes and I/O errors.
+// them at which the simulator injects crashes and I/O errors.
 //
-// A new kind of broker file needs an entry in places.go, or no fault is aimed at it.
+// A new kind of broker file needs an entry in places.go, or no fault targets it.
 package crashpoints

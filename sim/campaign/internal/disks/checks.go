@@ -158,9 +158,9 @@ func notIsolated(n *harness.Node, failed sim.LogDir) harness.Blocker {
 	return harness.Blocker{}
 }
 
-// misdescribed compares a DescribeLogDirs response with the disks of a node that has no move in
-// progress.
-func misdescribed(n *harness.Node, response kmsg.Response) harness.Blocker {
+// descriptionMismatch compares a DescribeLogDirs response with the disks of a node that has no move
+// in progress.
+func descriptionMismatch(n *harness.Node, response kmsg.Response) harness.Blocker {
 	var got, want []string
 	if reply, ok := response.(*kmsg.DescribeLogDirsResponse); ok {
 		for _, dir := range reply.Dirs {

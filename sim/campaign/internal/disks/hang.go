@@ -16,7 +16,7 @@ import (
 const (
 	siteHangs  = "disks: a file system hangs"
 	siteStalls = "disks: one device of several stalls"
-	// sparedBitsMax is log2 of the limit on calls that still return after a hang is set up.
+	// After a hang is injected, fewer than 1<<sparedBitsMax further calls still return.
 	sparedBitsMax = 7
 	// The typical time between two hangs during the faults, and their typical length.
 	hangInterval, hangTime = 150 * time.Millisecond, 200 * time.Millisecond
@@ -41,9 +41,9 @@ func (w *Workload) hangLater() {
 	})
 }
 
-// freeze checks that a node applies metadata and serves its other disks while the target does not
-// respond, and that the target then returns without a restart.
-func (s *scenario) freeze() {
+// hang checks that a node applies metadata and serves its other disks while the target disk does
+// not respond. The target must then recover without a restart of the node.
+func (s *scenario) hang() {
 	n, r, draw := s.node, s.run, &s.hangs
 	// A writeback error from the fault phase may be pending, and would fail the disk.
 	s.restartWith(func() {})

@@ -91,7 +91,7 @@ func (o operator) rearrange(n *harness.Node, op *chance.Stream) {
 	})
 }
 
-// move starts, redirects or cancels a move, and sometimes aims a fault at it.
+// move starts, redirects or cancels a move, and sometimes injects a fault into it.
 func (o operator) move(t *task.Task, n *harness.Node, op *chance.Stream) {
 	replicas := replicasOf(n)
 	if len(replicas) == 0 {

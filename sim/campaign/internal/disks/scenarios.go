@@ -42,7 +42,8 @@ type scenario struct {
 	// probe is the owner's partition, whose preferred leader is node.
 	probe replica
 	node  *harness.Node
-	// target does not hold the metadata log. others are the node's remaining log directories.
+	// target is the log directory under test, which never holds the metadata log. others are the
+	// node's remaining log directories.
 	target sim.LogDir
 	others []sim.LogDir
 }
@@ -82,7 +83,7 @@ func (w *Workload) RunScenarios() {
 		s.settle()
 	}
 	if w.hangs.OneIn(2) && s.chooseTarget() {
-		s.freeze()
+		s.hang()
 	}
 	s.owner.Close()
 	r.AwaitReplicas()
@@ -96,8 +97,8 @@ func (s *scenario) settle() {
 	s.write()
 }
 
-// chooseTarget sets target and others, and adds a disk if the node has only one log directory.
-// It returns false if the run has failed, which may have prevented that.
+// chooseTarget sets target and others, and adds a disk if the node has only one log directory. It
+// returns false if the run has already failed.
 func (s *scenario) chooseTarget() bool {
 	n := s.node
 	if len(n.LogDirs) == 1 {
@@ -181,8 +182,8 @@ func (s *scenario) drain() {
 	s.restartWith(func() { setLogDirs(s.node, s.others) })
 }
 
-// fill checks that a full disk does not block the replicas of other disks, even one that is being
-// moved to it.
+// fill checks that a full disk does not block the replicas on other disks, even a replica that is
+// being moved to the full disk.
 func (s *scenario) fill() {
 	s.run.Sometimes(siteFull, true)
 	s.move(s.probe, oneOf(&s.draw, s.others))
@@ -240,7 +241,7 @@ func (s *scenario) awaitDescription() {
 		s.owner.Do("the directories are described", func(t *task.Task) {
 			response = callNode(t, s.owner.Actor, s.node, &kmsg.DescribeLogDirsRequest{Version: 4})
 		})
-		return misdescribed(s.node, response)
+		return descriptionMismatch(s.node, response)
 	})
 }
 

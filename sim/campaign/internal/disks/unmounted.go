@@ -22,8 +22,9 @@ import (
 )
 
 // A node that boots without one of its data disks finds an empty mount point, formats it and may
-// re-replicate to it. Mounting the disk hides those files. They can be the last copy of new
-// records, so in the end the operator adds them to log.dirs under another path.
+// re-replicate to it. Mounting the disk again hides the files in the mount point. They can hold the
+// last copy of new records, so the operator finally adds the hidden directory to log.dirs under
+// another path.
 
 const (
 	// unmountInterval is the typical time between two reboots without a disk during the faults.
@@ -62,8 +63,8 @@ func addDir(n *harness.Node, dir sim.LogDir) {
 	setLogDirs(n, append(slices.Clone(n.LogDirs), dir))
 }
 
-// Start reboots any number of nodes without a data disk, in half of the runs, until the faults end.
-// The supervisor mounts the disks again.
+// Start, in half of the runs, repeatedly reboots random nodes without a data disk until the faults
+// end. The supervisor mounts the disks again.
 func (w *Workload) Start() {
 	r, draw := w.run, chance.New(w.run.Shape.Seed, "unmounted disks")
 	if r.Shape.Workload != shape.Disks || draw.OneIn(2) {

@@ -26,7 +26,8 @@ const (
 	logDirsMax = 4
 	// superviseInterval is how often nodes are checked for failed directories.
 	superviseInterval = 5 * time.Millisecond
-	// offlineTime is the typical time until such a node is restarted during the faults.
+	// offlineTime is the typical delay before a node with a failed directory is restarted during the
+	// faults.
 	offlineTime = 400 * time.Millisecond
 )
 
@@ -34,12 +35,13 @@ const (
 type Workload struct {
 	harness.NopWorkload
 	run *harness.Run
-	// draw chooses layouts and scenarios, which thus depend on the seed alone.
+	// draw chooses layouts and scenarios. Restarts use a separate stream, so that those choices depend
+	// only on the seed.
 	draw, restarts chance.Stream
 	hangs          chance.Stream
 	// restartAt is when each node with a failed directory is restarted.
 	restartAt map[*harness.Node]kafka.Instant
-	// unmounted is the disk that each node with a MountPoint lacks.
+	// unmounted maps each node that has an empty MountPoint to its missing disk.
 	unmounted map[*harness.Node]sim.LogDir
 	// scripted suspends the supervisor while a scenario controls the disks.
 	scripted bool

@@ -9,10 +9,11 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// unexplained describes an unjustified UNKNOWN_SERVER_ERROR. Kafka returns it in two cases: the
-// records exceed the log's size limit, or a static member joins with the ID of a pending member.
+// unexplained describes an unjustified UNKNOWN_SERVER_ERROR, or returns "". Kafka returns that
+// error in two cases: the group's records exceed the log's size limit, or a static member joins
+// with the ID of a pending member.
 func (f *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
-	if problem := f.otherProtocols(sent, response); problem != "" {
+	if problem := f.disabledProtocolProblem(sent, response); problem != "" {
 		return problem
 	}
 	_, joins := sent.(*kmsg.JoinGroupRequest)
@@ -28,8 +29,9 @@ func (f *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
 	return ""
 }
 
-// otherProtocols describes a wrong response from a broker whose consumer protocol is disabled.
-func (f *fuzzer) otherProtocols(sent kmsg.Request, response kmsg.Response) string {
+// disabledProtocolProblem describes a wrong response from a broker whose consumer protocol is
+// disabled.
+func (f *fuzzer) disabledProtocolProblem(sent kmsg.Request, response kmsg.Response) string {
 	beat, beats := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !beats || !f.Run.Shape.ClassicOnly ||
 		kafka.ErrorCode(beat.ErrorCode) == kafka.ErrUnsupportedVersion {

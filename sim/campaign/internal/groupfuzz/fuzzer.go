@@ -16,10 +16,10 @@ import (
 	"odradek/sim/client"
 )
 
-// fuzzer plays all members of one group at a time. They mix both protocols, as during a migration,
-// and send invalid regular expressions, unparsable subscriptions, oversized assignments and other
-// members' IDs. Packages consumergroups and modelcheck check exact responses; the fuzzer makes only
-// the checks listed in the package comment.
+// fuzzer acts as all members of a group, one group at a time. The members mix both protocols, as
+// during a migration, and send invalid regular expressions, unparsable subscriptions, oversized
+// assignments and other members' IDs. Packages consumergroups and modelcheck check exact responses;
+// the fuzzer makes only the checks listed in the package comment.
 type fuzzer struct {
 	*harness.Actor
 	// name is the group ID, and left the number of remaining steps.
@@ -31,7 +31,8 @@ type fuzzer struct {
 	// members have joined or have been assigned a member ID.
 	members []*groupMember
 	slots   []*connSlot
-	// profile is the group's behaviour, and simple its state if it has no members.
+	// profile is the group's behaviour. simple is nil unless the group only stores offsets and has no
+	// members.
 	profile profile
 	simple  *simpleGroup
 }
@@ -63,15 +64,15 @@ const (
 	fuzzerOneIn = 4
 	// joinedMax limits the size of the fuzzer's group.
 	joinedMax = 5
-	// slotsMax limits its in-flight requests.
+	// slotsMax limits the fuzzer's in-flight requests.
 	slotsMax = 8
 )
 
 // New returns the role of the group fuzzer.
 func New(a *harness.Actor) harness.Role { return &fuzzer{Actor: a} }
 
-// Draw decides whether a run has a group fuzzer, whose group limits would break other group
-// clients.
+// Draw decides whether a run has a group fuzzer. It excludes runs with other group clients, which
+// the fuzzer's broker settings would break.
 func Draw(s *shape.Shape) {
 	draw := chance.New(s.Seed, "joiner")
 	if !s.IsMixed() || s.Groups != nil || s.ModelClients > 0 || s.Takeover != 0 ||
@@ -181,7 +182,7 @@ func (f *fuzzer) receive(t *task.Task) {
 			f.Fail("group %s: %s", f.name, problem)
 		}
 		if rpc.HasCode(response, rpc.IsNoCoordinator) {
-			f.listNow(t, s.conn)
+			f.listGroups(t, s.conn)
 			s.release()
 			continue
 		}

@@ -11,8 +11,8 @@ import (
 type profile struct {
 	// protocolType is the protocol type of the classic members.
 	protocolType string
-	// heavy makes the metadata and group ID so large that the group barely fits in a batch. One member
-	// uses the consumer protocol, so its departure leaves a classic group.
+	// heavy makes the metadata and group ID so large that the group barely fits in a batch. Only one
+	// member uses the consumer protocol, so the group becomes a classic group when that member leaves.
 	heavy bool
 	// custom makes the leader add user data to assignments.
 	custom bool
@@ -38,5 +38,5 @@ func (f *fuzzer) drawProfile(op *chance.Stream) {
 	}
 }
 
-// slowRegex returns a regular expression that is slow on every character and matches no topic.
+// slowRegex returns a regular expression that is expensive to evaluate and matches no topic.
 func slowRegex(op *chance.Stream) string { return fmt.Sprintf("(.?){%d}\\n", 700+op.Below(200)) }

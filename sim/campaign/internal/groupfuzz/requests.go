@@ -188,7 +188,8 @@ func (f *fuzzer) heartbeat(op *chance.Stream, m *groupMember) kmsg.Request {
 	return q
 }
 
-// syncGroup builds a SyncGroup request. The leader's contains the assignments.
+// syncGroup builds a SyncGroup request with assignments for all members, as a group leader would
+// send.
 func (f *fuzzer) syncGroup(op *chance.Stream, m *groupMember) kmsg.Request {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Group, q.MemberID, q.Generation, q.InstanceID = f.name, m.id, m.epoch, m.instance

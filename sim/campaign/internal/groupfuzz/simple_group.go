@@ -17,7 +17,7 @@ import (
 // Some fuzzed groups have no members and only store offsets, as tools do. Their IDs are so long
 // that few offset records fit in a batch, so deleting the offsets takes several steps.
 
-// simpleGroup is the expected state of such a group.
+// simpleGroup is the expected state of a group without members.
 type simpleGroup struct {
 	offsets map[kafka.TopicPartition]*simpleOffset
 	// count counts the commits, each of which has a distinct offset.
@@ -44,8 +44,8 @@ const longGroupBytesMax = 30_000
 // hundred other runs.
 const longGroupsBytesMax = 12 * longGroupBytesMax
 
-// longGroupName returns a group ID sized to fit a given number of times in the largest batch, until
-// the run's budget is spent.
+// longGroupName returns a group ID that takes 1/fit of the maximum batch size. Once the run has
+// used up longGroupsBytesMax, it returns the short ID.
 func (f *fuzzer) longGroupName(fit int) string {
 	bytes := min(f.Run.Shape.MessageBytesMax/fit, longGroupBytesMax)
 	if f.longBytes += bytes; f.longBytes > longGroupsBytesMax {
@@ -88,7 +88,7 @@ func (f *fuzzer) stepSimple(t *task.Task, op *chance.Stream) {
 	}
 	_, response := at.conn.Call(t, f.versioned(op, q))
 	if response != nil && rpc.HasCode(response, rpc.IsNoCoordinator) {
-		f.listNow(t, at.conn)
+		f.listGroups(t, at.conn)
 		at.release()
 	}
 	f.handleSimple(q, response)
@@ -130,9 +130,9 @@ func (f *fuzzer) fetchSimple(op *chance.Stream, topic *history.Topic) kmsg.Reque
 	return q
 }
 
-// listNow sends ListGroups to a broker that has just denied being the coordinator, and may be about
-// to become it.
-func (f *fuzzer) listNow(t *task.Task, conn *client.Conn) {
+// listGroups sends ListGroups to a broker that has just returned a coordinator error, and may be
+// about to become the coordinator.
+func (f *fuzzer) listGroups(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrListGroupsRequest()
 	_, response := conn.Call(t, q)
 	list, ok := response.(*kmsg.ListGroupsResponse)

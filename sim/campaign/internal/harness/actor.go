@@ -25,7 +25,7 @@ type Role interface {
 	Finish(t *task.Task)
 }
 
-// Actor is a client: a node with one task that performs operations sequentially.
+// Actor is a client: a simulated machine with one task that performs operations sequentially.
 type Actor struct {
 	Run     *Run
 	Name    string
@@ -46,11 +46,11 @@ type Actor struct {
 	Loop func(*task.Task)
 	// ThinkTime is the pause between two operations.
 	ThinkTime time.Duration
-	// ShortTimeouts gives most connections a short request timeout in a paced run.
+	// ShortTimeouts gives most connections a short request timeout in a paced run; see pace.go.
 	ShortTimeouts bool
-	// ExpectsDelays exempts the actor from the latency check: it is throttled or stops reading.
+	// ExpectsDelays exempts an actor that is throttled or stops reading from the latency check.
 	ExpectsDelays bool
-	// ExpectsErrors exempts the actor from the check for transient errors: its requests are invalid.
+	// ExpectsErrors exempts an actor that sends invalid requests from the check for transient errors.
 	ExpectsErrors bool
 }
 
@@ -75,7 +75,7 @@ func (r *Run) AddActors(count int, name string, newRole func(*Actor) Role) {
 	}
 }
 
-// AddAuxiliary adds a client that runs one task of its own instead of planned operations.
+// AddAuxiliary adds an auxiliary client, which runs main instead of operations from the fault plan.
 func (r *Run) AddAuxiliary(name string, main func(*task.Task)) *Actor {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + len(r.auxiliaries) + 1}
 	r.auxiliaries = append(r.auxiliaries, a)
@@ -126,8 +126,9 @@ func (a *Actor) main(t *task.Task) {
 	a.Done = true
 }
 
-// Operate runs the role's operations until the run is stopping. Each operation is a decision of the
-// plan, so omitting one from a replay changes no other.
+// Operate runs the role's operations until the run is stopping. Each operation takes its randomness
+// from its own decision in the fault plan, so a replay can omit one operation without changing the
+// others.
 func (a *Actor) Operate(t *task.Task) {
 	for !a.Run.Stopping {
 		value, wanted := a.Run.World.Plan().Draw(fault.Operation, a.Node.Index())

@@ -7,8 +7,9 @@ import (
 	"odradek/replica"
 )
 
-// brokerTrace reports every broker event and every coverage site that is hit as a state transition.
-// New code thus becomes a target for faults just by calling Trace.Event or Trace.Sometimes.
+// brokerTrace reports each broker event, and each coverage site that is hit, to the simulator as a
+// state transition. The simulator injects faults after transitions, so new code becomes a target
+// just by calling Trace.Event or Trace.Sometimes.
 type brokerTrace struct {
 	env.Trace
 	node *Node
@@ -22,7 +23,7 @@ func (t brokerTrace) Event(kind, subject string, a, b int64) {
 		switch kind {
 		case replica.Leader.String():
 			r.hurry()
-			t.node.termBegins(subject, kafka.Partition(a))
+			t.node.recordTerm(subject, kafka.Partition(a))
 		case broker.Appends:
 			t.node.HasNews()
 		}
@@ -44,8 +45,8 @@ func (t brokerTrace) Sometimes(site string, hit bool) {
 	}
 }
 
-// termBegins records that the node has become the leader of a partition.
-func (n *Node) termBegins(topic string, partition kafka.Partition) {
+// recordTerm records that the node has become the leader of a partition.
+func (n *Node) recordTerm(topic string, partition kafka.Partition) {
 	if one := n.Replica(topic, partition); one != nil {
 		n.Run.Recorder.BeginTerm(one.Partition, n.ID, n.Incarnations(), one.Log.LogStartOffset())
 	}

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/server"
 )
 
-// Cluster is the nodes of a run.
+// Cluster holds the nodes of a run.
 type Cluster struct {
 	// Brokers lists the brokers. All lists them followed by the controller-only nodes.
 	Brokers, All []*Node
@@ -59,7 +59,7 @@ func (c *Cluster) bootstrap() []env.Address {
 	return all
 }
 
-// Machines returns the nodes as targets for the nemesis.
+// Machines returns the nodes as targets for fault injection.
 func (c *Cluster) Machines() []*sim.Node {
 	var all []*sim.Node
 	for _, n := range c.All {

@@ -16,8 +16,8 @@ import (
 // stopped.
 const ConvergenceTimeout = 30 * time.Second
 
-// Blocker is a reason why a cluster has not converged, with the rule that requires it to. The zero
-// value means converged.
+// Blocker is a reason why a cluster has not converged, with the name of the liveness rule that it
+// would violate. The zero value means that the cluster has converged.
 type Blocker struct{ Rule, Reason string }
 
 // Blockerf returns a Blocker with a formatted reason.
@@ -48,10 +48,10 @@ func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !converged() })
 	if !converged() && r.World.Failure() == nil {
 		if r.QuorumLeader() == nil {
-			left = r.noQuorumLeader() // this causes the other blockers
+			left = r.noQuorumLeader() // the root cause of any other blocker
 		}
 		expected = fmt.Sprintf("Within %v after the faults end, %s.", ConvergenceTimeout, expected)
-		// The first blocker may not be the only one.
+		// Several rules may be violated at once, so report each kind of blocker.
 		for _, one := range []Blocker{left, r.metadataBlocker(r.NewestImage()), r.unwritable(),
 			r.lagging(), r.pendingISRChange()} {
 			if one != (Blocker{}) {
@@ -79,7 +79,8 @@ func (r *Run) unwritable() Blocker {
 	return Blocker{}
 }
 
-// BlockerCache caches blockers by metadata image and by shard turn.
+// BlockerCache lets ReplicaBlocker skip its scans while the metadata image is unchanged and no
+// shard has run.
 type BlockerCache struct {
 	image                 *image.Image
 	turns                 uint64

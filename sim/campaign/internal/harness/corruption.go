@@ -66,8 +66,9 @@ func isCorruption(err error) bool {
 	return false
 }
 
-// sealedAfter is how long a shard's journal must have been idle before a crash for its end to be
-// sealed. The broker seals it after one idle second, but may be stalled briefly.
+// sealedAfter is how long a shard's journal must have been idle before a crash for its last frame
+// to be sealed, that is, marked as complete. The broker seals it after one idle second, but may be
+// stalled briefly.
 const sealedAfter = 2 * time.Second
 
 // detectUnsealedCorruption detects bit rot in the last, unsealed frame of a shard's journal. A

@@ -14,7 +14,7 @@ func (n *Node) SegmentsBound() int {
 func (n *Node) checkOpenSegments(open int) {
 	bound := n.SegmentsBound()
 	if open > bound && !n.Serves() {
-		bound *= n.Node.Node.Shards() // one shard recovers the logs of all shards
+		bound *= n.Node.Node.Shards() // during startup one shard recovers the logs of all shards
 	}
 	if n.Run.Shape.SegmentsOpen > 0 && open > bound {
 		n.Violation("descriptors-bounded", "A shard keeps a bounded number of segments open.",

@@ -28,8 +28,9 @@ func (n *Node) noteLogDirs() {
 	}
 }
 
-// HasFailedLogDir reports whether a node with several directories has had an I/O error in one of
-// them since it started, or has started without one. Its replicas may be offline until a restart.
+// HasFailedLogDir reports whether one of a node's log directories was missing at startup or has had
+// an I/O error since. That directory's replicas may be offline until a restart. It returns false
+// for a node without LogDirs.
 func (n *Node) HasFailedLogDir() bool { return slices.ContainsFunc(n.mounted, mountedDir.failed) }
 
 // logDirsJustify reports whether failed log directories explain a halt: either all have failed, or
@@ -39,7 +40,7 @@ func (n *Node) logDirsJustify(reason error) bool {
 		!slices.ContainsFunc(n.mounted, func(m mountedDir) bool { return !m.failed() }))
 }
 
-// Copies returns the entries of LogDirs that contain a directory.
+// Copies returns the entries of LogDirs that contain the named directory.
 func (n *Node) Copies(name string) []sim.LogDir {
 	return slices.DeleteFunc(slices.Clone(n.LogDirs),
 		func(d sim.LogDir) bool { return d.Disk.Names(name) == nil })

@@ -7,8 +7,8 @@ import (
 	"odradek/core/env"
 )
 
-// A broker that halts is restarted, and clients may never notice. So every halt needs a cause that
-// the run has injected into that node.
+// A broker that halts is restarted automatically, so clients may never notice the halt. The run
+// therefore requires every halt to be explained by a fault injected into that node.
 
 // HaltCauses holds the injected causes of a halt that the node's disk does not record.
 type HaltCauses struct {
@@ -40,13 +40,13 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case errors.Is(reason, broker.ErrMetadataHistory):
 		return n.HaltCauses.SecondHistory
 	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
-		return true // it has bootstrapped a new cluster at a voter's address
+		return true // the node has bootstrapped a new cluster at a voter's address
 	case broker.IsUnregistered(reason):
 		return n.HaltCauses.Unregistered
 	case errors.Is(reason, env.ErrNoSpace):
-		return true // checkHalt has the rule for a full disk
+		return true // checkHalt checks halts on a full disk
 	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
-		return true // the error alone proves nothing: the journal reports every failure as ErrIO
+		return true // the disk must have failed, since the journal wraps any failure in ErrIO
 	case harm.Edits > 0 && !n.Serves():
 		return true // the scenario that edited the directory checks the error
 	}

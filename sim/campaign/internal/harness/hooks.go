@@ -52,8 +52,8 @@ type CommitTracker interface {
 
 // InjectedCorruption describes the corrupt batches that the cluster has yet to repair.
 type InjectedCorruption interface {
-	// Pending reports whether there is any such batch.
+	// Pending reports whether any corrupt batch remains.
 	Pending() bool
-	// Affects reports whether a replica of a partition has one.
+	// Affects reports whether a replica of the partition has a corrupt batch.
 	Affects(id kafka.TopicPartition) bool
 }

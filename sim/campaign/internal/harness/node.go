@@ -28,7 +28,7 @@ type Node struct {
 	// booted is when the current process started.
 	booted     kafka.Instant
 	HaltCauses HaltCauses
-	// mounted is empty for a node with one directory.
+	// mounted lists the current process's log directories. It is empty for a node without LogDirs.
 	mounted []mountedDir
 	// unmounted holds the files of the node's disk while it is not mounted; see unmount.go.
 	unmounted map[string][]byte
@@ -36,7 +36,8 @@ type Node struct {
 	// once the node has started without one of its disks, which makes that restart unclean.
 	MountPoint *disk.Disk
 	LostLogDir bool
-	// endCorrupt is set by detectUnsealedCorruption.
+	// endCorrupt is set if bit rot may have hit the last frame of a journal; see
+	// detectUnsealedCorruption.
 	endCorrupt bool
 	// JournalRemoved is set once all journal files have been removed.
 	JournalRemoved bool
@@ -94,10 +95,10 @@ func (n *Node) Fail(format string, args ...any) {
 	n.Run.World.Fail(n.Name(), fmt.Sprintf(format, args...))
 }
 
-// checkHalt fails the run if a broker exits because of a full disk, which should only reject
-// writes, or a missing or closed file. A full disk may fail a startup only if the shard count grew,
-// since a journal exceeds the reserved space, or if no space was reserved. A lack of
-// descriptors may fail any startup, which a real node retries.
+// checkHalt fails the run if a broker exits without justification. A full disk should only make the
+// broker reject writes. It may fail a startup only if no space was reserved, or if the shard count
+// grew, because a new journal needs more than the reserved space. A lack of file descriptors may
+// fail any startup, which a real node retries.
 func (n *Node) checkHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
 		errors.Is(reason, env.ErrNoDescriptors) && !n.Serves()
@@ -129,7 +130,7 @@ func (n *Node) crashLoops() bool {
 // checkLeaks checks that a broker without clients has released its resources.
 func (n *Node) checkLeaks() {
 	if n.Connections() > 0 {
-		return // a client vanished in the middle of a frame
+		return // a client that died while sending a frame may still hold memory
 	}
 	if held := n.Buffered(); held != 0 {
 		n.Fail("%d bytes of requests were never released", held)

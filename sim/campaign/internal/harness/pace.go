@@ -12,11 +12,10 @@ import (
 )
 
 // Faults arrive faster than a cluster recovers, and a fault that hits a cluster without traffic
-// tests little. So most cluster runs are paced:
-//
-//   - When writes stall, new faults are suspended until writes have succeeded for a while. The
-//     fault phase is extended by that time, and most such outages are cut short.
-//   - Most connections have short timeouts, so clients move on from a dead broker.
+// tests little. So most cluster runs are paced, which means:
+//   - When no writes succeed (an outage), new faults are suspended until writes have succeeded for
+//     a while. The fault phase is extended by that time, and the harness ends most outages early.
+//   - Most connections have short timeouts, so clients quickly abandon a dead broker.
 //   - Clients run at full speed just before a fault and just after a leader change, and more slowly
 //     in between, which bounds the cost of a run.
 const (
@@ -26,7 +25,8 @@ const (
 	resumeAfter = 4
 	// suspendAfter is how long writes stall before faults are suspended. Until then faults overlap.
 	suspendAfter = 2 * paceInterval
-	// An outage is ended after shortOutage or longOutage. The latter outlasts the default timeouts.
+	// The harness ends an outage after shortOutage or, in one case in longOutageOneIn, after
+	// longOutage, which exceeds the default timeouts.
 	shortOutage     = 3 * paceInterval
 	longOutage      = 20 * paceInterval
 	longOutageOneIn = 4
@@ -39,8 +39,8 @@ const (
 	// extension.
 	extensionMax = 2 * time.Second
 	pacedTimeMax = 5 * time.Second
-	// hurryBefore and hurryAfter are the periods at full speed; slowdown multiplies other pauses, up
-	// to slowPauseMax.
+	// Clients run at full speed for hurryBefore before a fault and for hurryAfter after a leader
+	// change. At other times their pauses are multiplied by slowdown, up to slowPauseMax.
 	hurryBefore  = 15 * time.Millisecond
 	hurryAfter   = 15 * time.Millisecond
 	slowdown     = 10
@@ -58,7 +58,8 @@ type Activity struct {
 	// Intervals is the length of the phase in units of 100 ms. BusyIntervals counts those in which a
 	// write was acknowledged.
 	Intervals, BusyIntervals int
-	// Faults counts the scheduled faults that fired, BusyFaults those in a busy interval or the next.
+	// Faults counts the scheduled faults that fired. BusyFaults counts those that fired in a busy
+	// interval or in the interval after one.
 	Faults, BusyFaults int
 }
 
@@ -72,9 +73,10 @@ type pace struct {
 	hurryUntil   kafka.Instant
 	// intervalsLeft is the number of busy intervals needed to end the current suspension.
 	intervalsLeft int
-	// exempt are the kinds that the current suspension does not cover.
+	// exempt holds the fault kinds that the current suspension does not cover.
 	exempt fault.Set
-	// stalled is the time since the last busy interval, and outage how long that may last.
+	// stalled is the time since the last busy interval, and outage is the limit at which the harness
+	// ends the outage.
 	stalled, outage time.Duration
 	draw            chance.Stream
 }
@@ -121,7 +123,7 @@ func disruptive() fault.Set {
 	return kinds
 }
 
-// scheduledFired counts the faults of the nemesis that have fired.
+// scheduledFired counts the scheduled faults that have fired.
 func scheduledFired(plan *fault.Plan) (fired int) {
 	for k := range fault.Kinds {
 		if k.Describe().Moment == fault.Scheduled {
@@ -186,7 +188,7 @@ func (r *Run) paced(pause time.Duration) time.Duration {
 		return pause
 	}
 	if r.steady != nil && now < r.steady.earliest {
-		return max(pause, aftermathPause)
+		return max(pause, lingerPause)
 	}
 	slow := min(slowdown*pause, slowPauseMax)
 	if r.pace.intervalsLeft == 0 {
@@ -195,7 +197,8 @@ func (r *Run) paced(pause time.Duration) time.Duration {
 	return max(pause, slow)
 }
 
-// timeouts returns the actor's client.Options.Timeouts.
+// timeouts returns the function that chooses the timeouts of the actor's connections, or nil if the
+// run is not paced.
 func (a *Actor) timeouts() func() (dial, request time.Duration) {
 	if !a.Run.Shape.IsPaced() {
 		return nil

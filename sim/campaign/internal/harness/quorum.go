@@ -9,9 +9,9 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// AwaitQuorum extends AwaitReplicas: all nodes know the quorum leader, all metadata is committed
-// and replicated, and no ISR change is pending. Other steps skip this wait so that they encounter
-// lagging nodes.
+// AwaitQuorum waits until all nodes know the quorum leader, all metadata is committed and
+// replicated, and no ISR change is pending. Many steps call only AwaitReplicas, so that they
+// encounter lagging nodes.
 func (r *Run) AwaitQuorum() {
 	r.AwaitConvergence("all nodes have the same leader and the same metadata", r.QuorumBlocker)
 }

@@ -45,7 +45,8 @@ type Run struct {
 	actors, auxiliaries []*Actor
 	hooks               hooks
 	coders              *coders
-	// sites is any client's trace: coverage sites are counted per world.
+	// sites counts coverage sites. It is the trace of an arbitrary client, since all clients share the
+	// counts.
 	sites env.Trace
 	pace  pace
 	// steady is nil unless steady periods are being tracked.
@@ -80,15 +81,17 @@ const (
 	// setupTimeout the additional time after healing.
 	setupTime    = time.Minute
 	setupTimeout = 5 * time.Minute
-	// ClusterSetupTime is setupTime for several nodes, which are busy while they wait.
+	// ClusterSetupTime replaces setupTime in a cluster. It is shorter because even an idle cluster is
+	// expensive to simulate.
 	ClusterSetupTime = 10 * time.Second
 	// SettleTime is how long clients continue after healing.
 	SettleTime = 500 * time.Millisecond
-	// StepTimeout limits each later step.
+	// StepTimeout limits each step of a run after setup.
 	StepTimeout = 5 * time.Minute
 )
 
-// AwaitOrHeal is Await for a condition that faults may block. It heals the world if necessary.
+// AwaitOrHeal is like Await, but ends the faults if the condition does not hold within the setup
+// time.
 func (r *Run) AwaitOrHeal(what string, holds func() bool) {
 	lasts := setupTime
 	if r.Shape.Nodes > 1 {
@@ -118,8 +121,8 @@ func (r *Run) AwaitSlowDisks() {
 	}
 }
 
-// Await runs the world until a condition holds, and fails the run on timeout. Disk failures are no
-// exemption, because the broker must recover from them.
+// Await runs the world until a condition holds, and fails the run on timeout. A disk failure does
+// not excuse a timeout, because the broker must recover from it.
 func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
 	until := r.World.Now().Plus(limit)
 	r.World.RunWhile(until, func() bool {

@@ -8,18 +8,18 @@ import (
 	"odradek/sim/chance"
 )
 
-// Clients retry, so a broker that responds late, or with a retriable error, passes every check of
-// the history. Both are failures in a steady period: no fault is active, and no node, leader or ISR
-// has changed for a while.
+// Clients retry, so the history checks cannot detect a broker that responds late or with a
+// retriable error. In a steady period both fail the run. A period is steady if no fault is active
+// and the layout (the broker processes, leaders and ISRs) has not changed for a while.
 const (
 	// LatencyMax is how long a response may take beyond the wait that its request specifies.
 	LatencyMax = 200 * time.Millisecond
 	// settlesWithin is how long a cluster's layout must be unchanged before a steady period begins.
 	settlesWithin = 300 * time.Millisecond
-	// aftermath is how long retransmissions and hanging dials between nodes can outlast the faults.
-	// Meanwhile clients pause for aftermathPause between operations.
-	aftermath      = 2500 * time.Millisecond
-	aftermathPause = 200 * time.Millisecond
+	// faultLinger is how long retransmissions and pending connection attempts between nodes can
+	// outlast the faults. Meanwhile clients pause for lingerPause between operations.
+	faultLinger = 2500 * time.Millisecond
+	lingerPause = 200 * time.Millisecond
 	// layoutInterval is how often the layout is sampled.
 	layoutInterval = 50 * time.Millisecond
 	// In one cluster run of calmTrafficOneIn, clients continue for calmTrafficTime in a steady period.
@@ -30,12 +30,12 @@ const (
 	calmWaitMax      = 3 * time.Second
 )
 
-// steadyWatch tracks steady periods while the run injects nothing.
+// steadyWatch tracks steady periods while no faults are injected.
 type steadyWatch struct {
 	// layout is the last sample, and since the time at which it last changed.
 	layout uint64
 	since  kafka.Instant
-	// earliest is the end of the aftermath.
+	// earliest is the earliest start of a steady period in a cluster; see faultLinger.
 	earliest kafka.Instant
 	// adminPaused keeps the admin from changing the layout.
 	adminPaused bool
@@ -75,7 +75,7 @@ func (r *Run) steadySince() kafka.Instant {
 	return watch.since
 }
 
-// SteadyFor reports whether a steady period covers the last d.
+// SteadyFor reports whether the current steady period has lasted at least d.
 func (r *Run) SteadyFor(d time.Duration) bool { return r.steadySince() <= r.World.Now().Plus(-d) }
 
 // layout returns a digest of the processes, leaders and ISRs, or 0 unless all nodes are healthy and
@@ -141,7 +141,7 @@ func (r *Run) RunHealed() {
 		r.World.RunFor(SettleTime)
 		return
 	}
-	r.steady.adminPaused, r.steady.earliest = true, r.World.Now().Plus(aftermath)
+	r.steady.adminPaused, r.steady.earliest = true, r.World.Now().Plus(faultLinger)
 	// A half-open connection between two nodes would remain a fault until its timeout.
 	r.World.ResetSilentConnections()
 	if r.awaitSteady() {

@@ -7,9 +7,9 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// Tolerates reports whether a client of a cluster has to tolerate an error. In a steady period it
-// tolerates only those that its own stale metadata or a topic's replica count can cause, and
-// checkLeaderErrors verifies that cause.
+// Tolerates reports whether a client of a cluster must tolerate an error. In a steady period it
+// must tolerate only the errors caused by its own stale metadata or by a topic with too few
+// replicas. invariants.WatchResponses verifies that cause.
 func (r *Run) Tolerates(code kafka.ErrorCode) bool {
 	if r.Shape.Nodes < 2 || !rpc.IsTransientInCluster(code) {
 		return false

@@ -6,7 +6,7 @@ import (
 	"odradek/sim/trace"
 )
 
-// Unmount kills the node and leaves it an empty mount point in place of its metadata disk. It stays
+// Unmount kills the node and replaces its metadata disk with an empty mount point. The node stays
 // down until ComeBack.
 func (n *Node) Unmount() {
 	n.KeepDown()
@@ -27,7 +27,7 @@ func (n *Node) Remount() {
 }
 
 // Quorum wraps server.Node.Quorum. It returns nil while the disk is unmounted, because the
-// invariants describe the original history.
+// invariants apply only to the metadata on the real disk.
 func (n *Node) Quorum() *quorum.Quorum {
 	if n.unmounted != nil {
 		return nil

@@ -16,8 +16,8 @@ type Ledger struct {
 	MayBeStale bool
 	Topics     []*Topic
 	ByID       map[kafka.TopicID]*Topic
-	// Assigned holds the last assignment of each partition. It is nil after a lost response, because
-	// that request may take effect at any time.
+	// Assigned holds the last replica assignment of each partition. An entry is nil after a lost
+	// response, because that request may take effect at any time.
 	Assigned map[kafka.TopicPartition][]int32
 	// ignored holds predicates for the topics that workloads and scenarios manage themselves.
 	ignored []func(name string) bool
@@ -47,12 +47,13 @@ type Topic struct {
 	// DeleteSent is when deletion was first requested, and Deleted when it was acknowledged. Both
 	// start as check.Never.
 	DeleteSent, Deleted check.Event
-	// Partitions is the minimum partition count since PartitionsSince, and PartitionsMax the maximum.
+	// The topic has had at least Partitions partitions since PartitionsSince, and has at most
+	// PartitionsMax.
 	Partitions, PartitionsMax int32
 	PartitionsSince           check.Event
 	Settings                  []*Setting
-	// MayBeReset is set if a request with an unknown outcome may still delete all settings that it
-	// omits, including later ones.
+	// MayBeReset is set if an AlterConfigs request with an unknown outcome may still take effect. It
+	// would delete all settings that it omits, even those set after it was sent.
 	MayBeReset bool
 }
 
@@ -138,9 +139,9 @@ type ListedTopic struct {
 	Partitions int32
 }
 
-// Compare checks a list of all topics against the ledger and returns the first inconsistency. If
-// some shards lagged, a topic that was only observed may be missing, because another shard may have
-// responded.
+// Compare checks a list of all topics against the ledger and returns the first inconsistency, or
+// "". If shardsLag is set, a topic may be missing until its creation has been acknowledged, because
+// the responding shard may not know it yet.
 func (l *Ledger) Compare(all []ListedTopic, called, returned check.Event, shardsLag bool) string {
 	present, now := map[*Topic]bool{}, returned
 	if l.MayBeStale {
@@ -208,7 +209,8 @@ func (t *Topic) RetainsNothing() bool { return t.Setting(config.RetentionBytes).
 // Set records a confirmed value; "" is the default.
 func (s *Setting) Set(value string, now check.Event) { s.Value, s.Since = value, now }
 
-// Allows reports whether a value is legal in the response to a request that was sent at called.
+// Allows reports whether a response may contain value, given the event at which its request was
+// sent.
 func (s *Setting) Allows(value string, called check.Event) bool {
 	return called < s.Since || s.MayBeReset || value == s.Value || slices.Contains(s.Possible, value)
 }
@@ -226,11 +228,11 @@ func (l *Ledger) Permanent() *Topic {
 // BeginChange records that the setting may be changed or deleted at any time. Call undo once the
 // outcome is known.
 func (s *Setting) BeginChange(value string) (undo func()) {
-	loose, maybe := s.MayBeReset, len(s.Possible)
+	mayBeReset, possible := s.MayBeReset, len(s.Possible)
 	if value == "" {
 		s.MayBeReset = true
 	} else {
 		s.Possible = append(s.Possible, value)
 	}
-	return func() { s.MayBeReset, s.Possible = loose, s.Possible[:maybe] }
+	return func() { s.MayBeReset, s.Possible = mayBeReset, s.Possible[:possible] }
 }

@@ -8,15 +8,16 @@ import (
 )
 
 // A replica derives producer state from its log. If a producer's batches were deleted before the
-// replica became leader, it may not know them: it appends a retry again or rejects it as out of
-// order, as Apache Kafka does. Only batches sent to such a leader are exempt from the idempotence
-// checks. A leader that deletes batches during its own term must remember their producers.
+// replica became leader, the replica may not know the producer. It then appends a retry as a
+// duplicate or rejects it as out of order, as Apache Kafka does. Only batches sent to such a leader
+// are exempt from the idempotence checks. A leader that deletes batches during its own term must
+// remember their producers.
 
 // leadership is the beginning of a node's term as the leader of a partition.
 type leadership struct {
 	leader      kafka.BrokerID
 	incarnation int
-	// began is the last stamp before the term.
+	// began is the last event number before the term.
 	began          int64
 	logStartOffset kafka.Offset
 }

@@ -19,8 +19,8 @@ type Recorder struct {
 	produces                 []*Produced
 	// terms are the leaderships of each partition in a cluster; see producer_state.go.
 	terms map[kafka.TopicPartition][]leadership
-	// Calls holds the operations by ID, and stamped is called at each stamp. Both are nil unless the
-	// run is being recorded.
+	// Calls holds the operations by ID, and Stamp calls stamped. Both are nil unless the run is being
+	// recorded.
 	Calls   map[int]sim.Call
 	stamped func()
 }
@@ -29,8 +29,8 @@ type Recorder struct {
 type Produced struct {
 	check.Produce
 	topic *Topic
-	// Previous is the base offset of the last batch that an idempotent producer knew to be in the
-	// partition when it created this one, or 0. deliveries are its attempts to send this one.
+	// Previous is the base offset of the idempotent producer's last acknowledged batch in the
+	// partition when it created this batch, or 0. deliveries are the attempts to send this batch.
 	Previous   kafka.Offset
 	deliveries []delivery
 }
@@ -148,7 +148,7 @@ func (r *Recorder) Check(
 	return whole, searched
 }
 
-// KeepCalls makes the recorder keep each operation's call, and invoke stamped at every stamp.
+// KeepCalls makes the recorder store each operation in Calls, and makes Stamp call stamped.
 func (r *Recorder) KeepCalls(stamped func()) { r.Calls, r.stamped = map[int]sim.Call{}, stamped }
 
 // Successor returns an empty recorder that continues the numbering of events and operations.

@@ -23,22 +23,24 @@ const (
 	checkEvery   = 10
 	// timerLateMax bounds how late a timer may be handled.
 	timerLateMax = 5 * time.Millisecond
-	// unknownTurn replaces a shard's last turn while one may be in progress.
+	// A turn is one iteration of a shard's event loop, identified by its time. unknownTurn stands in
+	// for a shard's last turn while a turn may be in progress.
 	unknownTurn = kafka.Never
 )
 
 // Checker checks a cluster's invariants against its earlier observations.
 type Checker struct {
 	run *harness.Run
-	// polls counts polls, and checkedAfter is the number of other events at the last check.
+	// polls counts the polls. checkedAfter is the number of simulator events other than polls at the
+	// last check.
 	polls, checkedAfter uint64
 	// seen holds each node's metadata at the last check.
 	seen map[kafka.BrokerID]*image.Image
 	// led is the quorum leader of each epoch, and announced each node's published election state.
 	led       map[kafka.LeaderEpoch]kafka.BrokerID
 	announced map[kafka.BrokerID]raft.State
-	// logs holds the nodes' metadata logs, metadata their committed part, and directories all
-	// directory IDs seen.
+	// logs holds the state of each node's metadata log, and metadata describes the committed metadata
+	// records. directories lists all directory IDs seen so far.
 	logs        map[kafka.BrokerID]*observedLog
 	metadata    committed
 	directories []kafka.TopicID
@@ -48,20 +50,21 @@ type Checker struct {
 	images    map[kafka.Offset]imageSummary
 	newest    *image.Image
 	committed map[kafka.TopicPartition]*committed
-	// replicas holds the replicas of the current check, and listed those of each shard, in check
-	// order.
+	// replicas holds all replicas of the current check. listed holds the same replicas by shard, in
+	// the order in which shards are checked.
 	replicas []observedReplica
 	listed   []shardReplicas
-	// restored is a node that is catching up after an undetectable restore of an old disk copy, or
-	// nil. It may be in the ELR meanwhile.
+	// restored is a node that was restored from an old copy of its disk without the cluster being able
+	// to detect that, or nil. It may be in the ELR until it has caught up.
 	restored *harness.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
 	rolledBack *harness.Node
-	// nextPoll caches the polling method value.
+	// nextPoll caches the method value c.poll, to avoid an allocation per poll.
 	nextPoll func()
 }
 
-// shardReplicas caches a shard's replicas for one metadata image and move count.
+// shardReplicas caches a shard's replicas until its metadata image changes or it moves a replica
+// between log directories.
 type shardReplicas struct {
 	shard    *broker.Shard
 	metadata *image.Image
@@ -120,7 +123,7 @@ func Start(r *harness.Run) *Checker {
 	r.Commits, v.nextPoll = v, v.poll
 	r.OnEvent(v.handleEvent)
 	for _, n := range r.Cluster.All {
-		n.KeepsCache = func() bool { return v.keepsCache(n) }
+		n.KeepsCache = func() bool { return v.cacheMayHoldLastCopy(n) }
 	}
 	v.schedulePoll()
 	return v
@@ -207,7 +210,7 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	shards := 0
 	for _, n := range c.run.Cluster.All {
 		if q := n.Quorum(); q != nil {
-			if !q.Loss.Vote { // until the vote is recovered, nothing depends on the node's epoch
+			if !q.Loss.Vote { // skip a node that is still recovering its lost vote
 				c.checkQuorum(n, q.Told())
 			}
 			c.checkQuorumLeader(n, q)
@@ -234,7 +237,7 @@ func (c *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
 		if one.Leads() {
 			c.checkLeader(one)
 		} else if one.past.isr != nil {
-			// It may have deleted records since the last check, while it was still the leader.
+			// The replica may have deleted records since the last check, while it was still the leader.
 			one.known.start = max(one.known.start, one.Log.LogStartOffset())
 		}
 	}
@@ -269,8 +272,9 @@ func (c *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
 	}
 }
 
-// replicasOf returns the cached replicas of the index-th shard. It checks the shard's metadata if
-// that is new, since one shard may be ahead of the others.
+// replicasOf returns the cached replicas of the shard at the given index in c.listed. It also
+// checks the shard's metadata image if that has changed, since one shard may be ahead of the
+// others.
 func (c *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []observedReplica {
 	if index == len(c.listed) {
 		c.listed = append(c.listed, shardReplicas{})

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// Each replica compacts on its own schedule, so their records differ. The state that a
-// read_committed consumer builds from them must be the same.
+// Each replica compacts on its own schedule, so replicas hold different records. A read_committed
+// consumer must nevertheless build the same state from each of them.
 
 // effectiveState is the result of replaying a replica's log.
 type effectiveState struct {
@@ -84,8 +84,8 @@ func (c *Checker) compareStates(leader, other observedReplica) {
 	}
 }
 
-// replay reads a replica's segment files from an offset up to its high watermark, in no simulated
-// time, so no compaction interferes. It returns nil if a fault has corrupted them.
+// replay reads a replica's segment files from start up to its high watermark. It takes no simulated
+// time, so no compaction interferes. It returns nil if a fault has corrupted the files.
 func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 	s := &effectiveState{latest: map[string]keyVersion{}, open: map[kafka.ProducerID][]keyVersion{}}
 	disk := r.node.DiskOf(r.Log.Dir())

@@ -9,8 +9,9 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// keepsCache reports whether the node's page cache may hold the last copy of committed records.
-func (c *Checker) keepsCache(n *harness.Node) bool {
+// cacheMayHoldLastCopy reports whether the node's page cache may hold the last copy of committed
+// records.
+func (c *Checker) cacheMayHoldLastCopy(n *harness.Node) bool {
 	if !n.Run.Shape.Durability.BackgroundFlush {
 		return false
 	}

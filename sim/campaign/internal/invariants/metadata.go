@@ -125,7 +125,7 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 					"%s-%d has an empty ISR", topic.Name, i)
 			}
 			for _, id := range p.ELR {
-				// The minimum ISR is 2, but may differ for the transaction log.
+				// min.insync.replicas is 2, but may differ for the transaction log.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
 					c.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
@@ -137,12 +137,13 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 	}
 }
 
-// checkCoordinatorTopics checks the coordinator topics created between two images. They never gain
-// replicas, so they must not be limited to the brokers that registered first.
+// checkCoordinatorTopics checks the replication factor of the coordinator topics created between
+// two images. These topics never gain replicas, so the controller must not create them on only the
+// brokers that registered first.
 func (c *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
 	s := c.run.Shape
 	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
-		return // the final cluster size is unknown, or a setting may require fewer
+		return // the final cluster size is unknown, or a setting may ask for fewer replicas
 	}
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
 		kafka.ShareGroupStateTopic} {

@@ -47,7 +47,7 @@ func (c *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 			n,
 			"its log begins at %d, and its snapshot ends at %d", start, snapshot)
 	}
-	// otherwise the node has yet to append those records
+	// A high watermark beyond the log end offset refers to records that the node has yet to append.
 	if committed > was.committed && committed <= end {
 		c.checkCommit(n, q, committed)
 	}
@@ -89,11 +89,11 @@ func (c *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 	}
 	c.metadata.grow(q.Log, committed)
 	if last := len(q.Sets) - 1; last >= 0 && q.Sets[last].From >= committed {
-		return // other voters may have committed it
+		return // a voter change is pending, so an earlier voter set may have committed the records
 	}
 	voters, have := q.Voters(), 0
 	for _, voter := range voters {
-		// The log of a stopped node or a replaced disk cannot be inspected.
+		// A stopped node or a replaced disk cannot be inspected, so assume that it has the records.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
 		other := c.run.Cluster.Node(voter.ID).Quorum()
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||

@@ -88,9 +88,9 @@ func (c *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 	}
 }
 
-// checkMajorities checks that a quorum leader resigns when a majority stops fetching; otherwise
-// its clients would never find the new leader. It runs between turns, because during one the leader
-// may not have checked its timer yet.
+// checkMajorities checks that a quorum leader resigns when a majority stops fetching; otherwise its
+// clients would never find the new leader. It runs only between turns of the leader's event loop,
+// because during a turn the leader may not have checked its timer yet.
 func (c *Checker) checkMajorities() {
 	for _, n := range c.run.Cluster.All {
 		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {

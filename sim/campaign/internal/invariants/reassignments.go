@@ -44,8 +44,8 @@ func (c *Checker) checkReassignments(n *harness.Node, before, now *image.Image) 
 	}
 }
 
-// checkRemoved checks that a removed replica stops fetching. It is about to delete its log, so if
-// it were added again its leader would wrongly consider it in sync.
+// checkRemoved checks that a removed replica stops fetching. The replica is about to delete its
+// log. If it kept fetching and were added again, the leader would wrongly consider it in sync.
 func (c *Checker) checkRemoved(r observedReplica, own *image.Image) {
 	if r.Role() != replica.Follower || r.Epoch() == r.past.epoch {
 		return

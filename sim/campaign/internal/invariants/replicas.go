@@ -20,14 +20,14 @@ type committed struct {
 	terms     []term
 }
 
-// term is an epoch's leader and the offset committed before it.
+// term records a leader epoch's leader, and in begun the committed offset when the epoch began.
 type term struct {
 	epoch  kafka.LeaderEpoch
 	leader kafka.BrokerID
 	begun  kafka.Offset
 }
 
-// termOf returns an epoch's term, attributing it to the node if it is new.
+// termOf returns the term of an epoch. If the epoch is new, it records the given leader.
 func (c *committed) termOf(epoch kafka.LeaderEpoch, leader kafka.BrokerID) term {
 	for _, one := range slices.Backward(c.terms) {
 		if one.epoch == epoch {
@@ -47,7 +47,7 @@ type epochSince struct {
 func (c *committed) grow(l *log.Log, end kafka.Offset) {
 	start := l.LogStartOffset()
 	if c.end < start {
-		// deleted before it was observed
+		// These records were deleted before any check saw their epoch.
 		c.epochs = append(c.epochs, epochSince{kafka.NoLeaderEpoch, c.end})
 	}
 	for at := max(c.end, start); at < end; {
@@ -121,8 +121,8 @@ func (c *Checker) checkLeader(r observedReplica) {
 // checkJoining checks that a leader adds no replica to the ISR that lacks records committed in
 // earlier epochs, even if the leader's high watermark is stale.
 //
-// After a delayed fetch, the leader's view of a follower may be older than when it proposed the
-// change, so the follower's log is checked too. A proposal with a stale broker epoch is skipped,
+// A delayed fetch can lower the leader's record of a follower's log end offset after the proposal,
+// so the follower's own log is checked too. A proposal with a stale broker epoch is skipped,
 // because the controller rejects it.
 func (c *Checker) checkJoining(r observedReplica) {
 	proposal := r.Proposed()
@@ -149,8 +149,8 @@ func (c *Checker) checkJoining(r observedReplica) {
 	}
 }
 
-// endsBefore reports whether a node's durable log ends before an offset. A stopped node cannot be
-// inspected.
+// endsBefore reports whether a node's durable log ends before an offset. It returns false for a
+// stopped node, which cannot be inspected.
 func (c *Checker) endsBefore(n *harness.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
 	return len(n.Shards()) > 0 && !slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
 		return r.node == n && r.id == id && r.Log.FlushedEndOffset() >= offset
@@ -215,7 +215,7 @@ func (c *Checker) checkProgress(r observedReplica) {
 	case was.resets != r.past.resets && c.electable(r) == nil:
 		// The replica is re-replicating its log, and cannot be elected meanwhile.
 	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
-		// It had no retained records and may reset its log, so any end offset is legal.
+		// The replica had no committed records left and may reset its log, so any end offset is legal.
 	case end < was.highWatermark:
 		c.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
 			r.node,
@@ -238,8 +238,8 @@ func (c *Checker) checkProgress(r observedReplica) {
 	}
 }
 
-// checkHistory checks that a replica's committed records match those of the others. If the last
-// has the same leader epoch, all earlier ones are equal.
+// checkHistory checks that a replica's committed records match those of the other replicas. It
+// compares only the leader epoch of the last one: if that matches, so do all earlier records.
 func (c *Checker) checkHistory(r observedReplica) {
 	last := r.HighWatermark() - 1
 	if last < r.Log.LogStartOffset() || last >= r.known.end {
@@ -260,10 +260,10 @@ func (c *Checker) checkHistory(r observedReplica) {
 	}
 }
 
-// CheckEpochs compares every replica's leader epochs with the committed ones, which is too
-// expensive for each periodic check. A wrong epoch end or an unknown first epoch start lets other
-// replicas keep divergent records. Comparing only the last record would also miss a divergent
-// record before an epoch boundary.
+// CheckEpochs compares all of each replica's leader epoch boundaries with the committed ones, which
+// is too expensive for the periodic check. If a replica has a wrong boundary or lacks the start of
+// its first epoch, other replicas may keep divergent records. checkHistory compares only the last
+// record, so it misses a divergent record before an epoch boundary.
 func (c *Checker) CheckEpochs() {
 	c.Check()
 	for _, r := range c.replicas {
@@ -291,8 +291,8 @@ const (
 	sameEpochs  = "All replicas agree on the start offsets of leader epochs."
 )
 
-// Committed returns a partition's committed offset and the epoch that committed it. No leader of
-// that or a later epoch may report a lower end offset.
+// Committed returns the offset after a partition's last committed record, and its leader epoch in
+// the newest metadata. No leader of that or a later epoch may report a lower end offset.
 func (c *Checker) Committed(id kafka.TopicPartition) (kafka.Offset, kafka.LeaderEpoch) {
 	known, p := c.committed[id], c.newest.Partition(id)
 	if known == nil || p == nil {

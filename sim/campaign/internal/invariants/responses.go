@@ -57,7 +57,7 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 		due += harness.LatencyMax
 	}
 	if c.run.World.Now().Since(c.movedAt) < latency {
-		due += harness.LatencyMax // a switch pauses appends and the shard's partition changes
+		due += harness.LatencyMax // a directory switch pauses appends and partition changes
 	}
 	switch request := call.Request.(type) {
 	case *kmsg.FetchRequest:
@@ -67,7 +67,7 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	case *kmsg.ProduceRequest:
 		due += c.queueing(request, latency)
 	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:
-		return // they wait for other members, which the group checks bound
+		return // these requests wait for other members; the group checks bound that wait
 	}
 	// An older connection to a single node may still be retransmitting.
 	sound := call.Conn().Sound() || a.Run.Shape.Nodes > 1
@@ -101,7 +101,7 @@ func (c *responseChecker) queueing(request *kmsg.ProduceRequest,
 }
 
 // checkLeaderErrors fails the run if a partition's leader returns a transient error for it in a
-// steady period. Other brokers may: the client's metadata can be stale.
+// steady period. Other brokers may return one, because the client's metadata can be stale.
 func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Response,
 	took time.Duration) {
 	r := a.Run

@@ -33,8 +33,8 @@ func checkSources(n *harness.Node) {
 	}
 }
 
-// In some runs a node is given invalid and unusual settings before its first startup. It must
-// reject each invalid one by name, and parse the unusual ones correctly.
+// In some runs the node's settings parser is given invalid and unusual settings. It must reject
+// each invalid setting with an error that names it, and parse the unusual ones correctly.
 
 // One run in wrongSettingsOneIn has such settings.
 const wrongSettingsOneIn = 4

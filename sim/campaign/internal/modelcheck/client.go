@@ -112,7 +112,7 @@ func (c *modelClient) Step(t *task.Task, op *chance.Stream) {
 	if conn == nil {
 		return
 	}
-	c.noticeJumps()
+	c.reportJumps()
 	c.noteConnection(conn, t.Now())
 	c.resetIfAmbiguous()
 	if !c.coordinated {
@@ -136,7 +136,7 @@ func (c *modelClient) Step(t *task.Task, op *chance.Stream) {
 	for i, x := range exchanges {
 		_, produces := x.Request.(*kmsg.ProduceRequest)
 		x.Overlapped = produces && i+1 < count && exchanges[i+1].Request.Key() == x.Request.Key()
-		c.returned(t, x, conn.Answer(t, calls[i], rpc.RebalanceWait))
+		c.recordResponse(t, x, conn.Answer(t, calls[i], rpc.RebalanceWait))
 		c.checkResponse(x, conn)
 	}
 	c.resetIfAmbiguous()
@@ -154,13 +154,13 @@ func (c *modelClient) resetIfAmbiguous() {
 func (c *modelClient) noteConnection(conn *client.Conn, now kafka.Instant) {
 	if conn != c.conn {
 		c.conn = conn
-		c.noticeRestart(now)
+		c.reportRestart(now)
 	}
 }
 
-// noticeJumps reports the clock jumps since the last step to the model. The clock may have jumped
+// reportJumps reports the clock jumps since the last step to the model. The clock may have jumped
 // forward and back between requests.
-func (c *modelClient) noticeJumps() {
+func (c *modelClient) reportJumps() {
 	for _, jump := range c.newJumps() {
 		c.jumps++
 		c.observeClock(jump.From)
@@ -184,9 +184,9 @@ func (c *modelClient) observeClock(wall kafka.Timestamp) {
 // fault may complete after the faults have ended.
 const loadTimeout = 250 * time.Millisecond
 
-// noticeRestart notifies the model of a new broker process, after which requests to the old one can
+// reportRestart notifies the model of a new broker process, after which requests to the old one can
 // no longer take effect. A reachable process has started serving.
-func (c *modelClient) noticeRestart(now kafka.Instant) {
+func (c *modelClient) reportRestart(now kafka.Instant) {
 	if current := c.Run.Cluster.Brokers[0].Incarnations(); current != c.incarnation {
 		if c.incarnation != 0 {
 			c.report(c.judge.Restarted(now, current-c.incarnation))
@@ -214,7 +214,7 @@ func (c *modelClient) draw(op *chance.Stream, number uint64) kmsg.Request {
 	}
 	request := ask.Request(op, state, &c.apis[op.Below(uint64(len(c.apis)))])
 	if produce, is := request.(*kmsg.ProduceRequest); is && produce.Acks == 0 {
-		produce.Acks = 1 // with acks=0 the model cannot know whether it survived a crash
+		produce.Acks = 1 // with acks=0 the model cannot know whether the batch survived a crash
 	}
 	if produce, is := request.(*kmsg.ProduceRequest); is && c.badBatches {
 		wrong := op.Fork("wrong batches")
@@ -230,9 +230,10 @@ func (c *modelClient) exchange(t *task.Task, request kmsg.Request) *model.Exchan
 		ClientID: c.Options().ClientID, WallFrom: c.wall, Aged: c.aged}
 }
 
-// returned records the arrival of a response. The broker's clock may have jumped meanwhile, so the
-// possible times include the intervals before, between and after the jumps.
-func (c *modelClient) returned(t *task.Task, x *model.Exchange, response kmsg.Response) {
+// recordResponse records the arrival of a response and the range of wall-clock times at which the
+// broker may have handled the request. The range covers any clock jumps while the request was in
+// flight.
+func (c *modelClient) recordResponse(t *task.Task, x *model.Exchange, response kmsg.Response) {
 	x.Seen, x.Returned = response, t.Now()
 	wall := c.Run.Cluster.Brokers[0].Wall()
 	while := kafka.Timestamp(x.Returned.Since(x.Called).Milliseconds())
@@ -245,7 +246,8 @@ func (c *modelClient) returned(t *task.Task, x *model.Exchange, response kmsg.Re
 // checkResponse checks one response.
 func (c *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
 	if x.Seen != nil && rpc.HasCode(x.Seen, rpc.IsNoCoordinator) {
-		c.coordinated = false // ListGroups would return an empty list without an error
+		// find the coordinator again, or ListGroups would return an empty list without an error
+		c.coordinated = false
 	}
 	mayPass := !c.Run.Healed || c.Run.Cluster.Brokers[0].WasStopped(c.incarnation)
 	if x.Seen == nil || mayPass && rpc.IsTransient(x.Seen) ||

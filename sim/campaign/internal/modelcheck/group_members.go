@@ -28,8 +28,8 @@ func (c *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
 		}
 		conns[i] = c.members[i].Any(t)
 	}
-	c.noticeJumps()
-	c.noticeRestart(t.Now())
+	c.reportJumps()
+	c.reportRestart(t.Now())
 	calls, requested := make([]*client.Call, len(requests)), make([]*model.Exchange, len(requests))
 	for i, conn := range conns {
 		if conn == nil {
@@ -43,7 +43,7 @@ func (c *modelClient) stepMembers(t *task.Task, op *chance.Stream) {
 		if x == nil {
 			continue
 		}
-		c.returned(t, x, conns[i].Answer(t, calls[i], rpc.RebalanceWait))
+		c.recordResponse(t, x, conns[i].Answer(t, calls[i], rpc.RebalanceWait))
 		c.checkResponse(x, conns[i])
 	}
 }

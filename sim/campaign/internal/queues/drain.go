@@ -10,15 +10,16 @@ import (
 )
 
 const (
-	// drainTimeout is how long a healthy worker has to finish a group. It exceeds every lock, backoff
-	// and retry interval.
+	// drainTimeout is how long a healthy worker may take to accept all of a group's records. It
+	// exceeds every lock duration, backoff and retry interval.
 	drainTimeout = 45 * time.Second
-	// drainWait is the wait time of its fetches.
+	// drainWait is the maximum wait of that worker's fetches.
 	drainWait = 100 * time.Millisecond
 )
 
 // Verify implements harness.Workload. It drains every group and, after the restart of all nodes,
-// reads the logs. Half of the runs drain only then, so that unfinished records are reloaded.
+// reads the logs. Half of the runs skip the drain before the restart, so that the brokers must
+// reload the state of unacknowledged records.
 func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
 	if draw := chance.New(w.run.Shape.Seed, "drains twice"); !w.restarted && draw.OneIn(2) ||
 		w.verified {

@@ -28,7 +28,8 @@ type member struct {
 	nextHeartbeat kafka.Instant
 	assigned      []int32
 	sessions      []*session
-	// lostOpen is set if a request to open a session got no response. It may yet replace a session.
+	// lostOpen is set if a request to open a session got no response. That request may still arrive
+	// and replace a later session.
 	lostOpen bool
 	jobs     []job
 }
@@ -39,7 +40,7 @@ type job struct {
 	offset    kafka.Offset
 	// gap is set if the offset has no data record.
 	gap bool
-	// due is when the worker will have processed it.
+	// due is when the worker will have processed the record.
 	due kafka.Instant
 }
 
@@ -53,7 +54,7 @@ func (m *member) heartbeat(t *task.Task) {
 	if t.Now() < m.nextHeartbeat {
 		return
 	}
-	// The subscription makes it a full request, so the response repeats the assignment.
+	// Including the subscription makes this a full heartbeat, so the response repeats the assignment.
 	reply, ok := m.coordinator.call(t, m.Actor, m.group.id, &kmsg.ShareGroupHeartbeatRequest{
 		Version: 1, GroupID: m.group.id, MemberID: m.id, MemberEpoch: m.epoch,
 		SubscribedTopicNames: []string{jobsTopic}}).(*kmsg.ShareGroupHeartbeatResponse)
@@ -121,7 +122,7 @@ type coordinator struct {
 	conn          *client.Conn
 }
 
-// call returns nil if the outcome is unknown.
+// call sends a request to the coordinator of key. It returns nil if the outcome is unknown.
 func (c *coordinator) call(t *task.Task, a *harness.Actor, key string,
 	request kmsg.Request) kmsg.Response {
 	if !c.connect(t, a, key) {

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// describe records a group's start offsets and lags. It returns the new history entries by
-// partition, with nil after an error; they are valid until the next call.
+// describe records a group's start offsets and lags. It returns each partition's new history entry,
+// or nil for a partition that had an error. The entries are valid until the next call.
 func (o *operator) describe(t *task.Task, g *group) (all [partitionsMax]*queues.Progress) {
 	wanted := kmsg.DescribeShareGroupOffsetsRequestGroupTopic{Topic: jobsTopic}
 	for p := range o.shared.jobs.Partitions {
@@ -70,14 +70,14 @@ func (o *operator) reset(t *task.Task, op *chance.Stream, g *group) {
 		if response == nil {
 			next.MayReset = next.MayReset || n.Up() && n.Incarnations() == incarnation
 		} else if rpc.HasCode(response, func(code kafka.ErrorCode) bool {
-			return isPermanent(code) && code != kafka.ErrNonEmptyGroup // until crashed members expire
+			return isPermanent(code) && code != kafka.ErrNonEmptyGroup // legal until crashed members expire
 		}) {
 			o.Fail("AlterShareGroupOffsets failed: %+v", response)
 		}
 		return succeeded(response)
 	})
 	for _, f := range previous.Fetches {
-		if f.Return == check.Never { // it may yet acquire records
+		if f.Return == check.Never { // a fetch without a response may still acquire records
 			next.Fetches = append(next.Fetches, f)
 		}
 	}

@@ -67,8 +67,8 @@ func (o *operator) create(t *task.Task, target *topic) bool {
 		clients.FindTopic(o.Actor, t, target.Name, &target.id)
 }
 
-// apply sends a request to any broker and reports whether it succeeded. repeated is the error that
-// an earlier, successful attempt causes.
+// apply sends a request to any broker and reports whether it succeeded. The error code repeated
+// also counts as success, because it means that an earlier attempt succeeded.
 func (o *operator) apply(t *task.Task, q kmsg.Request, repeated kafka.ErrorCode) bool {
 	_, response := o.Call(t, q)
 	if response == nil {

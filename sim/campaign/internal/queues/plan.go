@@ -17,7 +17,8 @@ const (
 	// lockMin is the shortest lock duration that a broker allows.
 	lockMin        = time.Second
 	sessionTimeout = 1200 * time.Millisecond
-	// deadLetterRetention outlasts clock jumps, but not a timestamp from the monotonic clock.
+	// deadLetterRetention is longer than any clock jump. It still expires a dead letter that was
+	// wrongly stamped with the monotonic clock.
 	deadLetterRetention = 20 * 365 * 24 * time.Hour
 )
 

@@ -36,7 +36,8 @@ func (m *member) unknown(x *exchange) queues.Request {
 		Member: m.id, Sent: x.sent}
 }
 
-// completed returns the history entry of a successful request, and the term that served it.
+// completed returns the history entry of a successful request, and the term that served it; see
+// terms.go. It returns the zero term if that is ambiguous.
 func (m *member) completed(s *session, x *exchange, partition int32) (queues.Request, term) {
 	served := m.shared.termOf(s.conn.Broker(), m.group, partition)
 	before := x.terms[partition]
@@ -48,7 +49,8 @@ func (m *member) completed(s *session, x *exchange, partition int32) (queues.Req
 		Sent: x.sent, Received: m.Run.World.Now(), Term: served.number}, served
 }
 
-// recordLost records a request without a response. An invalid one must have no effect.
+// recordLost records a request without a response. It omits invalid acknowledgements and requests
+// with a wrong epoch, which must have no effect.
 func (m *member) recordLost(s *session, x *exchange) {
 	if x.epochError != 0 {
 		return
@@ -121,7 +123,7 @@ func (m *member) recordAck(s *session, x *exchange, partition int32, code kafka.
 		m.Run.Sometimes(coverage.AckConfirmedInFaults, !m.Run.Healed)
 		m.Run.Sometimes(coverage.LockRenewed, x.renews)
 	case code == kafka.ErrInvalidRecordState || code == kafka.ErrInvalidRequest:
-		// The latter is for offsets beyond those that this leader has delivered.
+		// INVALID_REQUEST means that the offsets are beyond those that this leader has delivered.
 		a.Request, _ = m.completed(s, x, partition)
 		a.Outcome, a.NotHeld = check.Failed, true
 		m.Run.Sometimes(coverage.LateAckRejected, true)

@@ -28,7 +28,8 @@ type ackBatch = kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch
 // exchange describes a ShareFetch or ShareAcknowledge request.
 type exchange struct {
 	version int16
-	// fetches selects ShareFetch. A request that closes or renews acquires nothing.
+	// fetches selects ShareFetch instead of ShareAcknowledge. A request that closes the session or
+	// renews locks acquires no records.
 	fetches, closes, renews bool
 	recordsMax, batchSize   int32
 	// strict selects the acquire mode record_limit.
@@ -54,8 +55,9 @@ type exchange struct {
 
 func (x *exchange) acquires() bool { return x.fetches && !x.closes && !x.renews }
 
-// isTransient also covers a deposed share coordinator that has missed a partition's initialization.
-// As in Kafka, that causes UNKNOWN_SERVER_ERROR, after which consumers fetch again.
+// isTransient extends the function isTransient with UNKNOWN_SERVER_ERROR while a deposed share
+// coordinator is running. As in Kafka, such a coordinator causes that error if it has missed a
+// partition's initialization, and consumers then fetch again.
 func (x *exchange) isTransient(code kafka.ErrorCode) bool {
 	return isTransient(code) || x.deposed && code == kafka.ErrUnknownServerError
 }
@@ -170,8 +172,9 @@ func ackBatches(acks []queues.AckedOffset) (all []ackBatch) {
 	return all
 }
 
-// fetchRequest builds a ShareFetch that carries the given acknowledgements. It updates the session
-// to the assigned partitions of this leader, plus those that it acknowledges.
+// fetchRequest builds a ShareFetch that carries the given acknowledgements. It sets the session's
+// partitions to the assigned partitions that this broker leads, plus the partitions with
+// acknowledgements.
 func (m *member) fetchRequest(s *session, x *exchange,
 	acks *kmsg.ShareAcknowledgeRequest) *kmsg.ShareFetchRequest {
 	q := &kmsg.ShareFetchRequest{Version: x.version, GroupID: acks.GroupID, MemberID: acks.MemberID,

@@ -12,7 +12,8 @@ import (
 // loadedEvent is the trace event of a leader that has read a share partition's durable state.
 const loadedEvent = "share partition loaded"
 
-// terms numbers the loads of share partitions on all brokers; see queues.Request.Term.
+// terms tracks the terms of share partitions on all brokers. A term begins each time a leader loads
+// a share partition's state; see queues.Request.Term.
 type terms struct {
 	count   uint64
 	current map[termKey]term

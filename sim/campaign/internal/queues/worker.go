@@ -40,7 +40,7 @@ func (w *worker) Step(t *task.Task, op *chance.Stream) {
 		w.Client.Close()
 	case 5, 6, 7:
 		w.replaceSession(t, op)
-	case 8, 9, 10: // probably another member's record
+	case 8, 9, 10: // try to acknowledge a record that another member probably holds
 		if w.group.latest != (job{}) {
 			w.jobs = append(w.jobs, w.group.latest)
 		}
@@ -66,7 +66,7 @@ func (w *worker) replaceSession(t *task.Task, op *chance.Stream) {
 	w.Run.Sometimes(coverage.ShareSessionReplaced, len(w.sessions) > 0)
 }
 
-// work sends one request to the leader of an assigned partition or of a job.
+// work sends one request to the leader of an assigned partition or of a job's partition.
 func (w *worker) work(t *task.Task, op *chance.Stream) {
 	partition := oneOf(op, w.assigned...)
 	if len(w.jobs) > 0 && op.OneIn(2) {
@@ -124,11 +124,13 @@ func (w *worker) drawAcks(op *chance.Stream, s *session, x *exchange) {
 		return queues.Accept, true
 	})
 	if x.epochError != 0 || x.invalid != nil {
-		w.jobs = all // the retry shows that the invalid request had no effect
+		// keep the jobs: a later acknowledgement shows that the invalid request had no effect
+		w.jobs = all
 	}
 }
 
-// drawInvalidBatch returns a batch that is invalid after any valid one.
+// drawInvalidBatch returns an acknowledgement batch that is invalid when appended to any valid
+// batches.
 func drawInvalidBatch(op *chance.Stream) *ackBatch {
 	const far = 1 << 40
 	accept := []int8{int8(queues.Accept)}

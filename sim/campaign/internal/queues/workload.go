@@ -26,7 +26,8 @@ type workload struct {
 	groups            []*group
 	// logs are copies of the partitions of jobs.
 	logs [partitionsMax]logCopy
-	// endSent maps a transactional record to the event before its producer sent EndTxn.
+	// endSent maps a transactional record's hash to the event number just before its producer sent
+	// EndTxn.
 	endSent map[check.Hash]check.Event
 	terms   terms
 	// members counts the member IDs that have been used.
@@ -51,7 +52,8 @@ type group struct {
 	histories [partitionsMax]queues.History
 	// assigned is set once a member has received a partition.
 	assigned bool
-	// paused makes the workers leave for an offset reset, and active counts those that have not.
+	// paused makes the workers leave the group for an offset reset. active counts the workers that are
+	// still members.
 	paused bool
 	active int
 	// latest is the most recent delivery to any member.

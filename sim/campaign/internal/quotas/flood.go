@@ -16,20 +16,22 @@ import (
 )
 
 const (
-	// floodPerConnection is the amount of quota that each connection uses in one burst.
+	// floodPerConnection is how much quota each connection uses in one burst. Quota usage, or cost, is
+	// measured as the time that it would take at the quota's rate.
 	floodPerConnection = time.Second
-	// floodSlack is how far each connection may exceed the quota: two requests, the usage that its
-	// shard has not reported, and the same again for reports in flight.
+	// floodSlack is how far each connection may exceed the quota: two requests, plus the usage that
+	// its shard has not yet reported to the other shards, plus as much again for reports in flight.
 	floodSlack = 2*floodCostMax + 2*quota.ReportCostMax
-	// floodLate is how much longer than the quota requires a healed broker may throttle a client.
+	// floodLate is the extra time for which a healthy broker may throttle a client, beyond the time
+	// that the quota requires.
 	floodLate = 3 * time.Second
 )
 
-// heldProducer is the producer that runs under a quota, so that the history covers muted
+// limitedProducer names the producer that runs under a quota, so that the history covers muted
 // connections.
 const (
-	heldProducer = "idempotent-1"
-	heldClientID = "flood-producer"
+	limitedProducer = "idempotent-1"
+	limitedClientID = "flood-producer"
 )
 
 // flooder sets a quota for a new client ID and floods a broker over several connections, ignoring
@@ -38,7 +40,7 @@ const (
 type flooder struct {
 	*harness.Actor
 	floods int
-	// producerLimited is set once heldProducer's quota is in place.
+	// producerLimited is set once limitedProducer's quota is in place.
 	producerLimited bool
 }
 
@@ -49,13 +51,13 @@ func Add(r *harness.Run) {
 		return
 	}
 	for _, a := range r.Actors() {
-		if a.Name == heldProducer {
+		if a.Name == limitedProducer {
 			a.ExpectsDelays = true
 		}
 	}
 	r.OnOptions(func(a *harness.Actor, o *client.Options) {
-		if a.Name == heldProducer {
-			o.ClientID, o.Unthrottled = heldClientID, false
+		if a.Name == limitedProducer {
+			o.ClientID, o.Unthrottled = limitedClientID, false
 		}
 	})
 	r.AddActor("flood", func(a *harness.Actor) harness.Role {
@@ -107,7 +109,7 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 		f.conns = append(f.conns, conn)
 		options.ClientID, options.Unthrottled = id, false
 	}
-	// If the oldest connection still works, all lead to the same process.
+	// If the oldest connection still works, all connections lead to the same broker process.
 	f.admin, f.conns = f.conns[0], f.conns[1:]
 	set := kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(), Value: f.load.value}
 	if f.alter(t, set) && f.exceed(t) && f.lift(t, op) && g.Run.Shape.Nodes == 1 {
@@ -115,13 +117,13 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// limitProducer sets the quota of heldProducer once. It allows one maximum batch per second, so
+// limitProducer sets the quota of limitedProducer once. It allows one maximum batch per second, so
 // that no mute exceeds the request timeout.
 func (g *flooder) limitProducer(t *task.Task) {
 	if g.producerLimited {
 		return
 	}
-	id := heldClientID
+	id := limitedClientID
 	f := flood{flooder: g, admin: g.Client.Any(t),
 		entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.ClientID, Name: &id}}}
 	g.producerLimited = f.admin != nil && f.alter(t, kmsg.AlterClientQuotasRequestEntryOp{
@@ -144,7 +146,8 @@ func (f *flood) alter(t *task.Task, op kmsg.AlterClientQuotasRequestEntryOp) boo
 	return true
 }
 
-// exceed uses up the credit of a new client over one connection, then floods over all.
+// exceed uses up a new client's burst allowance over one connection, and then sends bursts over all
+// connections.
 func (f *flood) exceed(t *task.Task) bool {
 	f.began = t.Now()
 	if !f.send(t, f.conns[:1], f.load.credit) {
@@ -192,8 +195,8 @@ func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) boo
 	return true
 }
 
-// lift gets a connection muted for a long time, and then removes or raises its quota. The broker
-// must unmute it promptly.
+// lift exceeds the quota so far that the broker mutes a connection for a long time, and then
+// removes or raises the quota. The broker must unmute the connection promptly.
 func (f *flood) lift(t *task.Task, op *chance.Stream) bool {
 	if _, response := f.conns[0].Call(t, f.load.request(5*floodLate)); response == nil {
 		return false

@@ -40,7 +40,8 @@ func floodLoads() []floodLoad {
 			func(_ kmsg.Request, r kmsg.Response) time.Duration {
 				return time.Duration(len(r.AppendTo(nil))) * floodByte
 			}},
-		// No time passes within a simulated turn, so a request is charged its overhead of 5 µs.
+		// Handling a request takes no simulated time, so the broker charges only its fixed overhead of 5
+		// µs.
 		{quota.RequestTime, 0.0125, 10 * time.Second,
 			func(time.Duration) kmsg.Request { return &kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1} },
 			func(kmsg.Request, kmsg.Response) time.Duration { return floodCost }},

@@ -10,7 +10,7 @@ import (
 	"odradek/sim/client"
 )
 
-// Produce versions: the oldest, and the first with zstd and with topic IDs.
+// The oldest Produce version, the first that supports zstd, and the first that uses topic IDs.
 const (
 	ProduceVersionMin = 3
 	produceZstd       = 7

@@ -53,8 +53,8 @@ func LimitBandwidth(r *harness.Run) {
 type saturatedLink struct{ failover }
 
 // SaturateLink checks that a follower catches up over a slow link, and then stays in the ISR while
-// a producer writes faster than the link. It needs the default timeouts: with the short ones,
-// followers leave the ISR on any link.
+// a producer writes faster than the link. It needs the default timeouts: with short timeouts,
+// followers leave the ISR even on a fast link.
 func SaturateLink(r *harness.Run) {
 	draw, nodes := chance.New(r.Shape.Seed, "saturated link"), r.Cluster.Brokers
 	if len(nodes) < 3 || !draw.OneIn(saturatedLinkOneIn) || r.World.Failure() != nil ||

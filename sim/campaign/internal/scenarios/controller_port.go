@@ -6,13 +6,13 @@ import (
 	"odradek/sim/chance"
 )
 
-// controllerPorts lists the ports that a moving controller uses.
+// controllerPorts lists the ports between which a controller may switch.
 func controllerPorts() [2]uint16 { return [...]uint16{9093, 9094} }
 
-// mayMove sometimes changes the last node's controller port at a restart. Voter addresses are in
-// the metadata log, so the node must notify the quorum leader (KIP-853). The first node keeps its
-// port, because the others' settings name it.
-func mayMove(n *harness.Node) {
+// maybeChangePort sometimes changes the last node's controller port at a restart. Voter addresses
+// are in the metadata log, so the node must notify the quorum leader (KIP-853). The first node
+// keeps its port, because the others' settings name it.
+func maybeChangePort(n *harness.Node) {
 	r := n.Run
 	if !r.Shape.Traits.MovesController || int(n.ID) != r.Shape.Nodes || !hasQuorumWithout(r, n) ||
 		n.HaltCauses.Misconfigured {
@@ -39,7 +39,7 @@ func hasQuorumWithout(r *harness.Run, one *harness.Node) bool {
 func MoveControllers(r *harness.Run) {
 	r.OnBoot(func(n *harness.Node, w *env.World) {
 		if w.Shards.Self() == 0 {
-			mayMove(n)
+			maybeChangePort(n)
 		}
 	})
 }

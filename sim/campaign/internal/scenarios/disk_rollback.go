@@ -12,9 +12,9 @@ import (
 
 // This scenario copies a running node's disk and restores it later, like a backup or a VM snapshot.
 // The node keeps its identity but has stale records, votes and metadata, including data since
-// truncated or deleted. It must catch up from the others, so the restore waits until they have
-// everything. The broker epoch reveals the rollback, unless the copy is from a durable broker's
-// last process.
+// truncated or deleted. It must catch up from the other nodes, so the restore waits until they have
+// all data. The broker epoch on the disk reveals the rollback to the cluster, unless the broker
+// uses flush.policy=durable and has not restarted since the copy was made.
 
 // One cluster run in oldDiskOneIn has this scenario.
 const oldDiskOneIn = 4
@@ -25,7 +25,7 @@ type DiskRollback struct {
 	// node is nil until the copy is made.
 	node  *harness.Node
 	files map[string][]byte
-	// process is the incarnation that was running.
+	// process identifies the broker process that was running when the copy was made.
 	process int
 }
 
@@ -41,7 +41,7 @@ func (d *DiskRollback) Start() {
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	r.World.RunAt(r.World.Now().Plus(draw.Between(0, r.Shape.FaultDuration)), func() {
-		// Restored from a disk on which it is the only voter, the node would form its own cluster.
+		// Do not copy the disk of a sole voter: after the restore it would form its own cluster.
 		if q := n.Quorum(); q != nil && n.Serves() && (!q.Votes() || len(q.Voters()) > 2) {
 			d.node, d.files, d.process = n, n.CopyFiles(), n.Incarnations()
 		}
@@ -72,13 +72,13 @@ func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
 	caughtUp()
 }
 
-// isLastInSync reports whether a partition depends on this node alone. The cluster may have
-// appeared converged under metadata that is now outdated.
+// isLastInSync reports whether the node is the only ISR member of any partition. That is possible
+// even after AwaitReplicas, which may have seen outdated metadata.
 func isLastInSync(n *harness.Node) bool {
 	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.ISR })
 }
 
-// hasMoreMetadataThan reports whether the node may have metadata that is not on another's disk.
+// hasMoreMetadataThan reports whether n may have metadata that is not on the disk of other.
 func hasMoreMetadataThan(n *harness.Node, other *harness.Node) bool {
 	q := other.Quorum()
 	return other != n && (q == nil || q.Log.FlushedEndOffset() < n.Quorum().Log.LogEndOffset())

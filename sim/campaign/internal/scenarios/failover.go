@@ -39,7 +39,7 @@ type failover struct {
 	*clients.TopicOwner
 	checker *invariants.Checker
 	draw    chance.Stream
-	// a is the leader at the start of a case, when all three are in the ISR with equal logs.
+	// At the start of a case, a is the leader and all three nodes are in the ISR with equal logs.
 	a, b, c *harness.Node
 	// readers counts the active consumers, which run until done is set.
 	readers int

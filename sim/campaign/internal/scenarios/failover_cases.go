@@ -30,9 +30,9 @@ func (f *failover) leadInTurn() {
 	f.writeTo(nodes[at], f.draw.Below(3))
 }
 
-// respondLate elects b without some records and stops it while its diverging-epoch response is in
-// flight. By the time that arrives, the others have committed the records. Source: KAFKA-13207,
-// KAFKA-18991.
+// respondLate elects b while it lacks some records, and stops b while its Fetch response with a
+// diverging epoch is in flight. By the time that response arrives, the other replicas have
+// committed the records. Source: KAFKA-13207, KAFKA-18991.
 func (f *failover) respondLate() {
 	const tripsToResponse = 7 // connect, ApiVersions and Fetch, plus one spare
 	f.slow(f.a, f.b)

@@ -21,7 +21,8 @@ const (
 	fullDiskOneIn    = 12
 	fullDiskRequests = 60
 	fullPrefix       = "full_"
-	// changeBytes is the size of a value, near the limit of the smallest journal.
+	// changeBytes bounds the size of a setting's value. It is close to the size limit of the smallest
+	// journal.
 	changeBytes = 6000
 )
 

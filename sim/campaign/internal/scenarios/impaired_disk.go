@@ -21,8 +21,9 @@ import (
 )
 
 // In some cluster runs one disk or shard stops making progress after the other faults have ended,
-// for as long as the scenario needs. Its roles must move to other nodes and stay there, healthy
-// disks must keep their roles, and the node must recover without a restart.
+// for as long as the scenario needs. Its roles (quorum leadership, partition leadership and ISR
+// membership) must move to other nodes and stay there, healthy disks must keep their roles, and the
+// node must recover without a restart.
 const (
 	impairedOneIn, impairedOfDisksOneIn = 6, 2
 
@@ -44,7 +45,8 @@ type impairment struct {
 	dir sim.LogDir
 	// full is set if the disk is full and not stalled.
 	full bool
-	// owners have two partitions with the same leader, which may be on different disks.
+	// owners are two clients with one partition each. The partitions have the same leader but may be
+	// on different disks.
 	owners  []*clients.TopicOwner
 	timeout time.Duration
 	// epoch is the quorum's epoch before the fault.
@@ -110,7 +112,8 @@ func (m *impairment) prepare() bool {
 	if m.draw.OneIn(3) {
 		m.node = r.QuorumLeader()
 	}
-	for _, n := range r.Cluster.All { // no metadata can change without an indispensable voter
+	// choose a node that the quorum can spare, or metadata could not change
+	for _, n := range r.Cluster.All {
 		if !othersAreMajority(m.node) {
 			m.node = n
 		}
@@ -167,8 +170,9 @@ func (m *impairment) blockShard() {
 	resume()
 }
 
-// slow delays every write by slightly less or slightly more than the stall timeout. The shorter
-// delay must never count as a stall, and the longer one must count as one continuously.
+// slow delays every write by slightly less or slightly more than the stall timeout. With the
+// shorter delay the node must never report a stall, and with the longer delay it must report one
+// continuously.
 func (m *impairment) slow() {
 	n, w, tooSlow := m.node, m.run.World, m.draw.OneIn(2)
 	stalled := func() bool { return strings.Contains(n.NotReady(), "stalled") }

@@ -15,8 +15,9 @@ const (
 	isolationTime = 3 * time.Second
 )
 
-// IsolateVoter partitions a follower voter from all other nodes. It must not increase its epoch, or
-// it would depose the leader on its return. One increase may already be in progress.
+// IsolateVoter partitions a voter that is not the leader from all other nodes. The voter must not
+// increase its epoch, or it would depose the leader on its return. The check allows one increase,
+// which may already have been in progress.
 func IsolateVoter(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "isolated voter")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || !draw.OneIn(isolatedOneIn) {

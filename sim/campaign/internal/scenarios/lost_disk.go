@@ -38,7 +38,7 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 			n.Disk().RemoveAll(name)
 		}
 		if !r.Cluster.KRaftUpgradeRequested { // otherwise the voter list may be outdated
-			n.ClusterID = "" // it must get the ID from the other voters
+			n.ClusterID = "" // the node must get the cluster ID from the other voters
 		}
 		what = "its disk"
 	} else {
@@ -64,10 +64,10 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	r.AwaitReplicas()
 }
 
-// leaveVoterBehind prepares the worst case for replacing the disk of one of three voters with
-// kraft.version=1: it isolates a second voter until that lacks committed metadata. While the third
-// voter is isolated, the node with the new disk must not help elect the second. Both results are
-// nil in other clusters.
+// leaveVoterBehind prepares the worst case for replacing the disk of n, one of three voters with
+// kraft.version=1. It isolates a second voter, behind, until that voter lacks committed metadata.
+// The caller then isolates the third voter, ahead, and n must not help elect behind. Both results
+// are nil in other clusters.
 func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.Node) {
 	own := n.Quorum()
 	static := func(n *harness.Node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
@@ -93,8 +93,8 @@ func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.N
 }
 
 // cannotFindCluster reports whether the node would fail to find its cluster with an empty disk. The
-// first node discovers it from the requests that a voter receives, and does not trust those in a
-// secured cluster.
+// first node of a dynamic quorum learns of the cluster only from the requests that it receives as a
+// voter, and it does not trust those requests in a secured cluster.
 func cannotFindCluster(n *harness.Node) bool {
 	return n.Run.Shape.DynamicQuorum && n.ID == n.Run.Cluster.Brokers[0].ID &&
 		(n.Run.Shape.Traits.Secured || n.Quorum() == nil || !n.Quorum().Votes())
@@ -104,9 +104,9 @@ func cannotFindCluster(n *harness.Node) bool {
 // as a different voter.
 func othersAreMajority(n *harness.Node) bool { return n.QuorumCanSpare() }
 
-// isAheadOfStaticVoter reports whether the node has metadata that a node with a static voter set
-// lacks. That node cannot distinguish the new disk from the old one and would get its vote
-// (KIP-853).
+// isAheadOfStaticVoter reports whether n has metadata that another voter with a static voter set
+// lacks. That voter cannot distinguish n's new disk from the old one, so it could be elected with
+// n's vote (KIP-853).
 func isAheadOfStaticVoter(n *harness.Node) bool {
 	own := n.Quorum()
 	return n.IsController() && n.Run.Cluster.Any(func(other *harness.Node) bool {
@@ -154,8 +154,8 @@ func partitionDirs(n *harness.Node) (dirs []string) {
 }
 
 // killToLoseData kills the node, and reports whether the cluster must survive the loss of its data.
-// With the default min.insync.replicas it need not if the node ends up as the last ISR member,
-// because only an operator may accept the loss of records that no other replica has.
+// It returns false if min.insync.replicas has its default value and the node ends up as the last
+// ISR member, because only an operator may accept the loss of records that no other replica has.
 func killToLoseData(n *harness.Node) bool {
 	r := n.Run
 	if !r.Shape.Durability.DefaultMinISR || !othersAreMajority(n) {

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/trace"
 )
 
-// One cluster run in mistakesOneIn restarts a node with wrong settings.
-const mistakesOneIn = 4
+// One cluster run in misconfiguredOneIn restarts a node with wrong settings.
+const misconfiguredOneIn = 4
 
 // misconfiguration is a change of settings that a member must reject.
 type misconfiguration struct {
@@ -21,7 +21,7 @@ type misconfiguration struct {
 	edit func(*server.Config)
 }
 
-func possibleMistakes(n *harness.Node) []misconfiguration {
+func misconfigurations(n *harness.Node) []misconfiguration {
 	all := []misconfiguration{{"no cluster settings", func(c *server.Config) {
 		c.Cluster, c.OnlyController = nil, false
 	}}}
@@ -45,7 +45,7 @@ func possibleMistakes(n *harness.Node) []misconfiguration {
 func StartMisconfigured(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "mistakes")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
-		!draw.OneIn(mistakesOneIn) {
+		!draw.OneIn(misconfiguredOneIn) {
 		return
 	}
 	r.AwaitQuorum()
@@ -53,7 +53,7 @@ func StartMisconfigured(r *harness.Run) {
 	if n.Quorum() == nil {
 		return
 	}
-	mistakes := possibleMistakes(n)
+	mistakes := misconfigurations(n)
 	n.KeepDown()
 	n.Kill()
 	if draw.OneIn(2) {
@@ -68,8 +68,8 @@ func StartMisconfigured(r *harness.Run) {
 	r.AwaitReplicas()
 }
 
-// dropRecordedMembership removes the odradek.* keys from meta.properties, to simulate an older
-// release.
+// dropRecordedMembership removes the odradek.* keys from meta.properties, to simulate a directory
+// in which no quorum membership is recorded.
 func dropRecordedMembership(n *harness.Node) {
 	text, _ := n.Disk().Contents("meta.properties")
 	n.Disk().Put("meta.properties", regexp.MustCompile(`(?m)^odradek\..*\n`).ReplaceAll(text, nil))
@@ -79,7 +79,7 @@ func expectStartupError(n *harness.Node, m misconfiguration) {
 	r := n.Run
 	restore, err := n.Reconfigure(m.edit)
 	if err != nil || r.World.Failure() != nil {
-		return // the mistake is already invalid in combination with this run's other settings
+		return // the settings are already invalid, so there is no startup to check
 	}
 	defer restore()
 	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "is started with",

@@ -61,7 +61,7 @@ func BootWithoutDisks(r *harness.Run) {
 		n.ClusterID = configured[n]
 	}
 	for _, n := range r.Cluster.All {
-		n.StartsAtHeal = n.Incarnations() // a node fails each startup at which it finds the other history
+		n.StartsAtHeal = n.Incarnations() // ignore the startups that failed because of the second history
 	}
 	r.AwaitReplicas()
 	r.AwaitQuorum()

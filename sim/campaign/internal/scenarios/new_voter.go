@@ -6,9 +6,9 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// needNewVoter waits for a node with a new disk to become one of three voters. It isolates the
-// leader when only the third node has replicated that change, so the third needs the vote of a node
-// that considers itself an observer. Source: KIP-853.
+// needNewVoter waits until n, which has a new disk, is added as one of three voters. It isolates
+// the leader when the third node has replicated that change but n has not. The third node then
+// needs the vote of n, which still considers itself an observer. Source: KIP-853.
 func needNewVoter(r *harness.Run, n *harness.Node) {
 	if !r.Shape.DynamicQuorum || len(r.Cluster.All) != 3 || r.World.Failure() != nil {
 		return
@@ -27,7 +27,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 	if within(func() bool { return n.IsVoterFor(third) }) && r.QuorumLeader() == leader &&
 		len(third.Quorum().Voters()) == 3 {
 		r.Isolate(leader)
-		r.World.RunFor(isolationTime) // long enough for it to be fenced
+		r.World.RunFor(isolationTime) // long enough for the old leader to be fenced
 		elected := func() bool { now := r.QuorumLeader(); return now != nil && now != leader }
 		r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), func() bool {
 			return !elected()

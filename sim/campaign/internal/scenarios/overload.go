@@ -22,7 +22,8 @@ const (
 	// number of batches sent to each node.
 	overloadTopics  = 6
 	overloadBatches = 24
-	// A delay is between these bounds, which exceed the default fetch and session timeouts.
+	// Each injected delay is between these bounds, which exceed the default fetch and session
+	// timeouts.
 	overloadDelayMin = 1600 * time.Millisecond
 	overloadDelayMax = 2500 * time.Millisecond
 	// overloadTaskTime is the CPU time of each task in a long run queue.

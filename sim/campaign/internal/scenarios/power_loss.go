@@ -35,8 +35,8 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 		return
 	}
 	origins := first.Origins()
-	inherit(r, &first.WithoutRetention, &r.Recorder.WithoutRetention, origins, false)
-	inherit(r, &first.WithRetention, &r.Recorder.WithRetention, origins, true)
+	carryOver(r, &first.WithoutRetention, &r.Recorder.WithoutRetention, origins, false)
+	carryOver(r, &first.WithRetention, &r.Recorder.WithRetention, origins, true)
 	r.Stopping = false
 	r.AddActor("recovery-idempotent", writers.NewIdempotent)
 	r.AddActor("recovery-plain", writers.NewPlain)
@@ -48,8 +48,9 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 	r.RestartAll(shape.Kill, nil)
 }
 
-// inherit compares the scans before and after the power loss, and seeds the new history.
-func inherit(r *harness.Run, first, second *check.History, origins map[check.Hash]history.Origin,
+// carryOver compares the scans before and after the power loss, and adds the surviving records to
+// the second history.
+func carryOver(r *harness.Run, first, second *check.History, origins map[check.Hash]history.Origin,
 	retention bool) {
 	last := map[kafka.TopicPartition]*check.Scan{}
 	for i := range first.Scans {
@@ -71,8 +72,8 @@ func inherit(r *harness.Run, first, second *check.History, origins map[check.Has
 	}
 }
 
-// withoutLate removes from a scan the batches appended since the previous one. Abandoned or retried
-// requests may arrive late.
+// withoutLate returns a copy of the later scan without the trailing batches that were appended
+// since the earlier scan. Such batches come from abandoned or retried requests that arrived late.
 func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origin) *check.Scan {
 	early := *after
 	for len(early.Records) > 0 {
@@ -103,7 +104,7 @@ func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 	for i, record := range found.Records {
 		from, known := origins[record.Hash]
 		if !known {
-			continue // the first history reports this
+			continue // the first history's check reports unknown records
 		}
 		base := record.Offset - kafka.Offset(from.Index)
 		begin = min(begin, base)
@@ -113,7 +114,7 @@ func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 			index[from.Batch] = len(h.Produces)
 			acknowledged(from.Batch.Records, base)
 		case i > 0 && from.Index == 0:
-			h.Produces[at].Sends++ // without idempotence it may be there twice
+			h.Produces[at].Sends++ // a batch without idempotence may be in the log twice
 		}
 	}
 	start := firstStart(h, found)
@@ -128,7 +129,7 @@ func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 		acknowledged(gone, 0)
 	}
 	if start == 0 {
-		return // retention deleted them after the power loss
+		return // retention deleted the earlier records after the power loss
 	}
 	o := r.Recorder.Operation(0, 3)
 	o.Return, o.Outcome = 4, check.OK

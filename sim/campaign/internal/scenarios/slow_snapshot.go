@@ -6,12 +6,12 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// snapshotDelay is the latency that is added to the link that carries the snapshot, as a multiple
-// of the usual one. One chunk still arrives well within the fetch timeout.
+// snapshotDelay is the extra latency of the link that carries the snapshot, as a multiple of the
+// normal latency. A snapshot chunk still arrives well within the fetch timeout.
 const snapshotDelay = 4
 
-// needSnapshot makes the leader of three static voters depend on a voter with a new disk. That
-// voter fetches a snapshot over a slow link while the third is isolated.
+// needSnapshot makes the leader of three static voters depend on n, a voter with a new disk, for
+// its majority. It isolates the third voter while n fetches a snapshot over a slow link.
 func needSnapshot(r *harness.Run, n *harness.Node) {
 	leader := r.QuorumLeader()
 	if leader == nil || leader == n || r.World.Failure() != nil {

@@ -16,9 +16,10 @@ import (
 	"odradek/sim/disk"
 )
 
-// To install a snapshot a voter renames the file, syncs the directory and discards its log. A kill
-// after the rename leaves a name that a power loss would undo, and a log that may reach the
-// snapshot's end with uncommitted records. The Replication workload scripts this.
+// To install a snapshot, a voter renames the file, syncs the directory and discards its log. After
+// a kill between the rename and the sync, a power loss can still undo the rename. The old log also
+// remains, and its uncommitted records may extend to the snapshot's end offset. The Replication
+// workload scripts this case.
 const (
 	uncommittedTopic = "vain"
 	// uncommittedPartitions is large enough to produce more records than the other nodes write before
@@ -50,7 +51,7 @@ func CrashInSnapshotInstall(r *harness.Run) {
 	r.Await("another node leads the quorum", harness.StepTimeout, func() bool {
 		return other() || r.World.Now() > late && hasUnreplicatedVoters(n)
 	})
-	if !other() { // n may lead again, and commit what it has written
+	if !other() { // n may lead again and commit its records
 		r.Ledger.Ignore(func(name string) bool { return name == uncommittedTopic })
 	}
 	lacks := func() bool { return other() && r.QuorumLeader().Quorum().Log.LogStartOffset() > shared }
@@ -79,7 +80,8 @@ func hasUnreplicatedVoters(n *harness.Node) bool {
 	})
 }
 
-// snapshotsOften reports whether the loss of a node changes enough metadata for a snapshot.
+// snapshotsOften reports whether the snapshot threshold is so low that the metadata changes after
+// the loss of a node trigger a snapshot.
 func snapshotsOften(s *shape.Shape) bool {
 	return slices.ContainsFunc(s.Settings, func(e config.Entry) bool {
 		return e.Name == config.MetadataSnapshotBytes && (e.Value == "2000" || e.Value == "4000")

@@ -51,7 +51,7 @@ func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
 	e.elect(e.b)
 	e.write("first")
 	e.write("first")
-	cases := []func(){e.stayDown, e.pauseAfterFill, e.leaveAndReturn, e.changeLeaderDuringFill,
+	cases := []func(){e.stayDown, e.pauseAfterRefetch, e.leaveAndReturn, e.changeLeaderDuringRefetch,
 		e.startInGap}
 	for range 2 {
 		e.write(e.newKey())
@@ -84,7 +84,7 @@ func (e *expiry) deleteDuring(leave func()) {
 	if commit {
 		e.write(transactional)
 	}
-	// The producer's last batch and its marker never expire.
+	// Run another transaction, because a producer's last batch and its marker never expire.
 	e.beginTransaction(e.newKey())
 	e.endTransaction(!commit)
 	e.compact(expiryPasses)
@@ -105,9 +105,9 @@ func (e *expiry) stayDown() {
 	}
 }
 
-// pauseAfterFill pauses c in the leader epoch in which it re-replicated its log, so it depends on
-// the leader to retain tombstones.
-func (e *expiry) pauseAfterFill() {
+// pauseAfterRefetch makes c re-replicate its log, and then pauses c in the same leader epoch. The
+// leader must retain tombstones for c.
+func (e *expiry) pauseAfterRefetch() {
 	e.loseLog(e.c)
 	resume, usual, options := func() {}, e.Client, e.Options()
 	// c may be the transaction coordinator. While it is paused, requests time out and are retried.
@@ -119,9 +119,9 @@ func (e *expiry) pauseAfterFill() {
 	e.Client = usual
 }
 
-// leaveAndReturn unassigns c while it is down, so that no tombstones are retained for it, and
-// reassigns it before it can delete its log. In some runs the leader restarts, which clears its
-// record of expired tombstones.
+// leaveAndReturn removes c from the assignment while c is down, so that the leader retains no
+// tombstones for it. It adds c again before c can delete its log. In some runs the leader restarts
+// in between, which clears its record of expired tombstones.
 func (e *expiry) leaveAndReturn() {
 	e.deleteDuring(func() {
 		e.takeDown(e.c)
@@ -136,9 +136,9 @@ func (e *expiry) leaveAndReturn() {
 	e.c.ComeBack()
 }
 
-// changeLeaderDuringFill makes c replicate the first part of the log from node a and the rest from
-// b.
-func (e *expiry) changeLeaderDuringFill() {
+// changeLeaderDuringRefetch makes c re-replicate the first part of the log from node a and the rest
+// from node b.
+func (e *expiry) changeLeaderDuringRefetch() {
 	key := e.newKey()
 	e.write(key)
 	e.compact(1)
@@ -154,9 +154,9 @@ func (e *expiry) changeLeaderDuringFill() {
 	e.Run.World.Slow(e.a.Node.Node, e.c.Node.Node, 0)
 }
 
-// startInGap leaves node a with uncommitted records at offsets that b then writes and compacts. The
-// log start offset moves into that gap. Node c then re-replicates the log, and is the leader when a
-// returns.
+// startInGap leaves node a with uncommitted records at offsets that the new leader then writes and
+// compacts away. It moves the log start offset into the resulting gap. Node c then re-replicates
+// the log, and is the leader when node a returns.
 func (e *expiry) startInGap() {
 	const overwrites = 4
 	e.write(e.newKey())
@@ -191,7 +191,7 @@ func (e *expiry) startInGap() {
 func (e *expiry) awaitExpiry() {
 	r := e.Run
 	if r.Cluster.Any(func(n *harness.Node) bool { return len(n.Jumps()) > 0 }) {
-		return // a horizon may have been set by a clock that is days ahead
+		return // a clock that was days ahead may have set a delete horizon
 	}
 	deadline := r.World.Now().Plus(harness.ConvergenceTimeout)
 	for _, n := range []*harness.Node{e.a, e.b, e.c} {
@@ -211,8 +211,8 @@ func (e *expiry) expirableOn(n *harness.Node) int {
 	return 0
 }
 
-// keepCleanersBusy writes segments that cannot be merged. Passes get long, and the topic's deletion
-// interrupts them.
+// keepCleanersBusy writes many segments that cannot be merged, so that cleaner passes take long
+// enough for the topic's deletion to interrupt one.
 func (e *expiry) keepCleanersBusy() {
 	e.Do("segments get small", func(t *task.Task) {
 		e.configure(t, [][2]string{{config.SegmentIndexBytes, "16"}, {"index.interval.bytes", "0"}})
@@ -226,7 +226,7 @@ func (e *expiry) keepCleanersBusy() {
 	})
 }
 
-// compact rolls a segment for each of several passes.
+// compact gives the cleaner time for several passes, and rolls a segment before each.
 func (e *expiry) compact(passes int) {
 	for range passes {
 		e.write(e.newKey())

@@ -28,9 +28,10 @@ import (
 //	a goes down           b is elected and appends different records
 //	a returns             and must truncate the records that b never had
 //
-// Unless b is also replaced uncleanly, the log ends up with exactly the first records and b's. The
-// loss is intended, so the invariants skip the topic. In half of the runs a deletes all its records
-// before going down, so its log start offset must move back.
+// Unless a second unclean election deposes b, the log ends up with exactly the shared records
+// followed by those of b. The loss is intended, so the invariants skip the topic. In half of the
+// runs, node a deletes all its records before going down, so its log start offset must decrease
+// when it returns.
 const (
 	// One cluster run in uncleanOneIn has this scenario.
 	uncleanOneIn = 3
@@ -41,7 +42,7 @@ const (
 // uncleanElection is the scenario's client.
 type uncleanElection struct {
 	*clients.TopicOwner
-	// kept holds the batches that the log must contain, starting at the offset in from.
+	// kept holds the batches that the log must contain. from is the offset of the first.
 	kept []string
 	from kafka.Offset
 	// shared is the end offset of the replicas' common prefix.
@@ -72,7 +73,8 @@ func ElectUncleanly(r *harness.Run) {
 		g.Do("records are deleted while the follower is in sync", g.deleteRecords)
 	}
 	g.Await("a replica leaves the ISR", func(p *image.Partition) bool { return len(p.ISR) == 1 })
-	// If a was fenced or b became the quorum leader, b has already led the partition.
+	// Skip the election if the leader has already changed, because node a was fenced or b became the
+	// quorum leader.
 	if t := r.NewestImage().Topic(invariants.UncleanTopic); t != nil &&
 		t.Partition(0).Leader == a.ID && t.Partition(0).LeaderEpoch == 0 {
 		if deletes {
@@ -85,7 +87,8 @@ func ElectUncleanly(r *harness.Run) {
 	g.Close()
 }
 
-// replaceLeader stops a, elects b and writes to it until a returns.
+// replaceLeader stops node a, elects b and writes to it. It then restarts node a and checks the
+// log.
 func (u *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batches int) {
 	r := u.Run
 	a.KeepDown()
@@ -108,9 +111,9 @@ func (u *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batc
 	u.Do("all is read again", u.read)
 }
 
-// awaitReturn waits until a is back and the ISR is complete. It reports whether a second unclean
-// election occurred because b was fenced before a caught up. Heartbeats can be a second late after
-// a network partition heals.
+// awaitReturn waits until node a is back and the ISR is complete. It reports whether a second
+// unclean election occurred because b was fenced before node a caught up. That can happen because
+// heartbeats can be a second late after a network partition heals.
 func (u *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 	var cache harness.BlockerCache
 	back := false
@@ -142,8 +145,8 @@ func twoToSpare(r *harness.Run, draw *chance.Stream) (a, b *harness.Node) {
 	return spare[first], spare[(first+1)%len(spare)]
 }
 
-// write produces batches and returns their record count. Batches meant to be lost need only the
-// leader's acknowledgement.
+// write produces batches and returns their record count. Unless kept is set, the batches are meant
+// to be lost and use acks=1.
 func (u *uncleanElection) write(t *task.Task, batches int, kept bool) (records kafka.Offset) {
 	for range batches {
 		b, acks := u.NextBatch(), int16(1)

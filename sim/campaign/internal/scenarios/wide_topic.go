@@ -24,7 +24,8 @@ const (
 	wideTopicOneIn = 8
 	// widePartitionsPerShard exceeds harness.Node.SegmentsBound.
 	widePartitionsPerShard = 24
-	// wideBatchBytes makes a response for all partitions exceed the window of most connections.
+	// wideBatchBytes makes a Fetch response for all partitions exceed the TCP window of most
+	// connections.
 	wideBatchBytes = 6000
 	// wideReservedInodes suffices for a restart, but not for a file in each partition.
 	wideReservedInodes = 20
@@ -147,7 +148,7 @@ func (w *wideTopic) fetchRequest(partitions []int32, first int) *kmsg.FetchReque
 }
 
 func (w *wideTopic) readAll(t *task.Task) {
-	const checksummedFrom = 21 // the broker sets the bytes before it
+	const checksummedFrom = 21 // the broker may rewrite the bytes before this position
 	w.untilAllDone(t, func(conn *client.Conn, left []int32) (done []int32) {
 		_, response := conn.Call(t, w.fetchRequest(left, 0))
 		if response == nil {

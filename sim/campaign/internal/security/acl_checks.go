@@ -66,7 +66,7 @@ func permits(acls []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLReso
 type aclHistory struct {
 	// versions are all committed, except that the last may be in flight.
 	versions [][]aclEntry
-	// applied is the last version whose change a node has acknowledged itself.
+	// applied is, for each node, the last version whose change that node has acknowledged.
 	applied map[*harness.Node]int
 	// incarnations holds, for each committed version from 1 on, each node's incarnation at the time of
 	// the commit.
@@ -91,8 +91,9 @@ func (h *aclHistory) committed(nodes []*harness.Node) {
 	h.incarnations = append(h.incarnations, incarnations)
 }
 
-// possible returns the versions that a process may be using: none older than the node's last
-// acknowledged one, or than the one committed before the process started.
+// possible returns the ACL versions that a node's process may be using. It omits the versions older
+// than the last one that the node acknowledged, and those older than the last one committed before
+// the process started.
 func (h *aclHistory) possible(n *harness.Node, incarnation int) [][]aclEntry {
 	oldest := h.applied[n]
 	for oldest < len(h.incarnations) && h.incarnations[oldest][n] < incarnation {

@@ -39,9 +39,9 @@ func authorizerSettings() []config.Entry {
 		{Name: config.SuperUsers, Value: "User:ANONYMOUS;User:" + nodeUser}}
 }
 
-// aclClient acts as a super user to change a user's ACLs, and concurrently sends requests as that
-// user over connections that outlast the changes. acl_requests.go has its requests, and
-// acl_checks.go the rules.
+// aclClient changes a restricted user's ACLs as a super user. It concurrently sends requests as the
+// restricted user, over connections that stay open across the changes. The requests are in
+// acl_requests.go, and the rules in acl_checks.go.
 type aclClient struct {
 	*harness.Actor
 	topic kafka.TopicID
@@ -143,7 +143,8 @@ func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 	one := kmsg.CreateACLsRequestCreation{ResourceType: e.resource, ResourceName: e.name,
 		ResourcePatternType: e.pattern, Principal: "User:" + restrictedUser(c.user), Host: "*",
 		Operation: e.operation, PermissionType: e.permission}
-	// A new entry makes the response wait for a commit, which a deposed controller cannot achieve.
+	// Add an entry that is always new, so that the response must wait for a commit. A deposed
+	// controller then cannot report success.
 	other := one
 	other.Principal = fmt.Sprint("User:bystander-", c.Count)
 	return &kmsg.CreateACLsRequest{Version: rpc.DrawVersion(op, 1, 3),

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// guardedSetting is the topic setting that the user alters. Its value is guardedSettingBase plus a
-	// serial, which is too large to have an effect.
+	// guardedSetting is the topic setting that the user alters. Its value is guardedSettingBase plus
+	// the request's serial number, so the limit is too high to have an effect.
 	guardedSetting     = "retention.bytes"
 	guardedSettingBase = 1 << 40
 
@@ -105,7 +105,8 @@ func (p *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// commit includes a second topic that only some ACLs cover, so it may be partly denied.
+// commit sends OffsetCommit. The request includes a second topic that only some ACLs cover, so it
+// may be partly denied.
 func (p *aclProbe) commit(t *task.Task, op *chance.Stream) {
 	request, partition := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewOffsetCommitRequestTopicPartition()
 	partition.Offset = p.serial
@@ -127,7 +128,8 @@ func (p *aclProbe) commit(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// list requests all topics. The guarded topic is older than any of its ACLs.
+// list requests the metadata of all topics. The guarded topic was created before any of its ACLs,
+// so a node must list it exactly if the user may describe it.
 func (p *aclProbe) list(t *task.Task, op *chance.Stream) {
 	request := &kmsg.MetadataRequest{Version: rpc.DrawVersion(op, 0, 13)}
 	if r, ok := p.call(t, request).(*kmsg.MetadataResponse); ok {
@@ -184,8 +186,8 @@ func (p *aclProbe) callAsNode(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// describeAtController queries the listener that opens before the ACLs are loaded. Until then the
-// user has no permissions.
+// describeAtController sends DescribeConfigs to the controller listener, which opens before the
+// ACLs are loaded. Until they are, the user has no permissions.
 func (p *aclProbe) describeAtController(t *task.Task, _ *chance.Stream) {
 	p.possible = append([][]aclEntry{nil}, p.possible...)
 	_, response := rpc.Call(t, p.connect(t, p.node.PeersAddress()), &kmsg.DescribeConfigsRequest{

@@ -24,16 +24,16 @@ import (
 const (
 	// ruleLoginFirst requires that an unauthenticated connection gets no response and changes nothing.
 	ruleLoginFirst = "S-LoginFirst"
-	// ruleValidCredential requires that authentication succeeds exactly if the credential is valid on
-	// completion.
+	// ruleValidCredential requires that authentication succeeds if and only if the credential is valid
+	// when the exchange completes.
 	ruleValidCredential = "S-ValidCredential"
 	// ruleSessionEnds forbids responses to requests sent after the session or credential has expired.
 	ruleSessionEnds = "S-SessionEnds"
 )
 
 // authClient authenticates with valid, wrong, expired and concurrently deleted credentials. Each
-// operation uses unique names and one broker, which has applied everything it acknowledged. A lost
-// response ends the operation.
+// operation uses unique names and a single broker, because a broker has applied every change that
+// it has acknowledged. A lost response ends the operation.
 type authClient struct {
 	*harness.Actor
 	node  *harness.Node
@@ -47,7 +47,7 @@ func (c *authClient) Finish(*task.Task) {}
 func (c *authClient) Step(t *task.Task, op *chance.Stream) {
 	nodes := c.Run.Cluster.Brokers
 	c.node = nodes[op.Below(uint64(len(nodes)))]
-	all := []func(*task.Task, *chance.Stream){c.sendEarly, c.sendAfterFailure, c.deleteUser,
+	all := []func(*task.Task, *chance.Stream){c.sendUnauthenticated, c.sendAfterFailure, c.deleteUser,
 		c.expireToken, c.sendBadToken, c.outliveSession}
 	all[op.Below(uint64(len(all)))](t, op)
 	for _, conn := range c.conns {
@@ -56,8 +56,9 @@ func (c *authClient) Step(t *task.Task, op *chance.Stream) {
 	c.conns = nil
 }
 
-// sendEarly sends any request before the handshake, or right after it.
-func (c *authClient) sendEarly(t *task.Task, op *chance.Stream) {
+// sendUnauthenticated sends a random request before authenticating, either before or right after
+// SaslHandshake.
+func (c *authClient) sendUnauthenticated(t *task.Task, op *chance.Stream) {
 	apis := wire.Table()
 	api, conn := apis[op.Below(uint64(len(apis)))], c.connect(t)
 	if conn == nil || api.Negotiated {
@@ -236,7 +237,8 @@ func (c *authClient) connect(t *task.Task) *client.Conn {
 // freshUser returns a new user name that contains the two characters that SCRAM escapes.
 func (c *authClient) freshUser() string { return fmt.Sprintf("%s,op=%d", c.Name, c.Count) }
 
-// All fresh users have one password and one salt: salting takes as long as a thousand requests.
+// The users from freshUser share a password and a salt, because salting a password costs as much
+// CPU time as a thousand requests.
 const freshPassword, freshSalt = "fresh", "salt"
 
 var saltedPasswords = sync.OnceValue(func() map[sasl.SCRAM][]byte {

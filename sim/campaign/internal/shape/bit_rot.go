@@ -11,7 +11,8 @@ type Rot int
 // The kinds of bit rot.
 const (
 	NoRot Rot = iota
-	// RotScrubbed has a fast scrub. RotUnscrubbed has none, so only replication finds the flips.
+	// RotScrubbed runs have a fast background scrub, which verifies stored data. RotUnscrubbed runs
+	// have none, so only replication finds the flipped bits.
 	RotScrubbed
 	RotUnscrubbed
 )

@@ -30,7 +30,7 @@ func (s *Shape) sources() config.Sources {
 		switch where {
 		case 0:
 			given.File += fmt.Sprintf("%s=%s\r\n", entry.Name, entry.Value)
-		case 1: // continued on the next line, with characters that need no backslash
+		case 1: // a line continuation and redundant escapes
 			given.File += fmt.Sprintf("  %s \\\n   : %s\n", strings.ReplaceAll(entry.Name, ".", `\.`),
 				entry.Value)
 		case 2:

@@ -9,7 +9,8 @@ import (
 )
 
 // One run in defaultCoordinatorsOneIn may keep the default of 50 partitions for coordinator topics.
-// These dominate startup and shutdown time, and clients never share one.
+// So many partitions dominate startup and shutdown time, and the few clients never share a
+// partition.
 const defaultCoordinatorsOneIn = 16
 
 // DrawCoordinatorTopics gives the coordinator topics few partitions, unless the run has already set

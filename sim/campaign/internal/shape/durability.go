@@ -7,9 +7,9 @@ import (
 )
 
 // With flush.policy=background a cluster loses no committed record as long as one member of each
-// partition's ISR or ELR keeps its log (KIP-966). The simulator goes to that limit: a power loss
-// drops the page cache unless the node has the last running replica of that kind. The node cannot
-// tell the difference, and no check of the run is relaxed.
+// partition's ISR or ELR keeps its log (KIP-966). The simulator tests exactly that limit: a power
+// loss drops a node's page cache unless the node is the last running ISR or ELR member of a
+// partition. The node cannot detect which case occurred, and all checks of the run still apply.
 
 // Durability is how a cluster run protects its records.
 type Durability struct {

@@ -73,7 +73,7 @@ var filesOf = map[string][]string{
 func (s *Shape) CrashPoints() []disk.Place {
 	return slices.DeleteFunc(crashpoints.All(), func(p disk.Place) bool {
 		if p == (disk.Place{Verb: disk.Truncate, File: crashpoints.CompactedIndex}) {
-			return true // too rare to wait for; recovery deletes the file, as after a crash in the write
+			return true // rarely reached, and recovery treats it like a crash during the write
 		}
 		if files := filesOf[s.Workload]; files != nil {
 			return !slices.Contains(files, p.File)

@@ -38,8 +38,8 @@ type Groups struct {
 	// past.
 	OffsetsExpire     bool
 	ClockJumpInterval time.Duration
-	// cleans makes coordinators check for expiry frequently instead of every 10 minutes. They then
-	// delete groups without members and offsets, regardless of retention.
+	// cleans makes coordinators check for expired offsets frequently instead of every 10 minutes. The
+	// check also deletes groups that have neither members nor offsets, regardless of retention.
 	cleans bool
 	// Session and heartbeat apply to the consumer protocol, in which the broker sets them.
 	Session, heartbeat time.Duration
@@ -92,8 +92,8 @@ func (s *Shape) drawGroup(draw *chance.Stream, index uint64, all *Groups) Group 
 	if g.Protocol == member.Consumer || g.Migrates {
 		g.Session, g.Heartbeat = all.Session, all.heartbeat
 	}
-	// A member revokes partitions only after its next heartbeat, so a group with a shorter timeout
-	// never stabilizes.
+	// A member revokes partitions only after its next heartbeat, so the rebalance timeout must exceed
+	// the heartbeat interval, or the group never stabilizes.
 	g.Rebalance = 3*(g.Heartbeat+2*s.ThinkTime) + draw.Tail(400*time.Millisecond)
 	for topic := range s.Topics {
 		if topic == 0 || draw.OneIn(2) {

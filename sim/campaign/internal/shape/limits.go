@@ -9,8 +9,9 @@ import (
 // One run in lowerOneIn lowers a given limit.
 const lowerOneIn = 4
 
-// LowerLimit chooses an internal broker limit for the whole run. Small values are as likely as
-// large ones, because small steps expose more interleavings.
+// LowerLimit returns the run's value for an internal broker limit, between lowest and usual.
+// Lowered values are spread evenly over the orders of magnitude, because small limits expose more
+// interleavings.
 func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	draw := chance.New(s.Seed, "limit of "+name)
 	if !draw.OneIn(lowerOneIn) {

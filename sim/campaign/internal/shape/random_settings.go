@@ -9,15 +9,15 @@ import (
 	"odradek/sim/model/ask"
 )
 
-// Some runs give random node and topic settings random valid values, so new settings are covered
-// automatically. Only those that affect the clients' expectations or the cost of simulation are
-// excluded.
+// Some runs set randomly chosen node and topic settings to random valid values, so new settings are
+// covered automatically. Only settings that affect the clients' expectations or the cost of
+// simulation are excluded.
 
-// One run in anySettingsOneIn has such settings.
-const anySettingsOneIn = 4
+// One run in randomSettingsOneIn has random settings.
+const randomSettingsOneIn = 4
 
-// anySettingsMax limits the random settings for the nodes and for each topic.
-const anySettingsMax = 6
+// randomSettingsMax limits the random settings for the nodes and for each topic.
+const randomSettingsMax = 6
 
 // reservedSettings lists the prefixes of node settings that are not randomized.
 func reservedSettings() []string {
@@ -52,7 +52,7 @@ func ReservedTopicSettings() []string {
 // set.
 func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without []string,
 	list []config.Entry) (drawn []config.Entry) {
-	for range draw.Below(anySettingsMax + 1) {
+	for range draw.Below(randomSettingsMax + 1) {
 		d := anyOf(draw, table, without)
 		if d == nil || slices.ContainsFunc(slices.Concat(list, drawn),
 			func(e config.Entry) bool { return e.Name == d.Name }) {
@@ -75,9 +75,9 @@ func anyOf(draw *chance.Stream, table []config.Definition, without []string) *co
 	return d
 }
 
-// drawAnySettings adds random node and topic settings. Node settings that would prevent startup are
-// dropped.
-func (s *Shape) drawAnySettings(draw *chance.Stream) {
+// addRandomSettings adds random node and topic settings. Node settings that would prevent startup
+// are dropped.
+func (s *Shape) addRandomSettings(draw *chance.Stream) {
 	more := slices.Concat(s.Settings, DrawRandomSettings(draw, config.General(), reservedSettings(),
 		s.Settings))
 	if _, _, err := config.Load(config.Sources{Flags: more}); err == nil {

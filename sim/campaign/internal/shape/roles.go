@@ -23,8 +23,8 @@ type Roles struct {
 	BrokersJoin bool
 }
 
-// drawRoles must run after the traits are chosen. It selects three voters, or rarely one, any of
-// which may also be brokers.
+// drawRoles chooses the voters. In runs with separate roles it selects three voters, or rarely one,
+// some of which may also be brokers. It must run after the traits are chosen.
 func (s *Shape) drawRoles() {
 	draw := chance.New(s.Seed, "roles")
 	both, all := s.Nodes, s.Nodes
@@ -35,7 +35,7 @@ func (s *Shape) drawRoles() {
 		}
 		s.FakePeers = 0 // a fake peer expects a controller on every node
 	}
-	if s.Workload == Failover { // metadata keeps flowing while brokers are partitioned
+	if s.Workload == Failover { // a separate controller stays reachable while brokers are partitioned
 		both, all, s.FakePeers = 0, 1, 0
 	}
 	for i := 0; i < all && s.Nodes > 1; i++ {

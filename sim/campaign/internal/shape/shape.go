@@ -17,7 +17,7 @@ type Shape struct {
 	Durability Durability
 
 	Seed uint64
-	// Workload is one of Workloads.
+	// Workload is one of the names in workload.go.
 	Workload string
 	// Nodes is the broker count, and Shards the initial shard count of each.
 	Nodes, Shards int
@@ -38,8 +38,8 @@ type Shape struct {
 	BitRotAtRest uint64
 	// NoBitFlips is set if the run's configuration excludes fault.DiskBitRot.
 	NoBitFlips bool
-	// LosesJournal removes the journals before the final restart. After a clean shutdown there are
-	// none, and a Kafka round trip is simulated instead.
+	// LosesJournal removes the journals before the final restart. A clean shutdown leaves no journals,
+	// so the run then simulates that Apache Kafka has used the directory; see takeover/round_trip.go.
 	LosesJournal bool
 	// FaultDuration is the length of the fault phase.
 	FaultDuration time.Duration
@@ -133,8 +133,8 @@ func Draw(seed uint64, workload string) *Shape {
 	}
 	long := draw.Fork("long values")
 	s.LongValues = long.OneIn(6)
-	// Journal files are so small that a run recycles them many times, and that the log states alone
-	// may fill the journal.
+	// Journal files are small, so a run recycles them many times. They may be so small that the
+	// records of log state alone fill the journal.
 	s.Journal.FileBytes = int64(32<<10) << draw.Below(6)
 	s.Journal.FilesMax = 3 + int(draw.Below(4))
 	if opens := draw.Fork("open segments"); opens.OneIn(2) {
@@ -165,9 +165,9 @@ func Draw(seed uint64, workload string) *Shape {
 	s.drawTakeover(draw.Fork("takeover"))
 	following := draw.Fork("following")
 	s.HasFollower = !s.BitRot && s.ModelClients == 0 && following.OneIn(followerOneIn)
-	if other := draw.Fork("any settings"); s.Takeover == 0 && other.OneIn(anySettingsOneIn) {
+	if other := draw.Fork("any settings"); s.Takeover == 0 && other.OneIn(randomSettingsOneIn) {
 		s.RandomSettings = true
-		s.drawAnySettings(&other)
+		s.addRandomSettings(&other)
 	}
 	return s
 }

@@ -17,11 +17,12 @@ type Streams struct {
 	// SourcePartitions and StorePartitions are the task counts of the two subtopologies.
 	SourcePartitions, StorePartitions int32
 	Session                           time.Duration
-	// Migrates commits an offset first, so that the group replaces a classic one.
+	// Migrates makes the operator commit an offset first, so that the streams group replaces a classic
+	// group.
 	Migrates bool
 }
 
-// DrawStreams decides whether the run has a streams group. It must follow the group fuzzer's draw.
+// DrawStreams decides whether the run has a streams group. It must be called after groupfuzz.Draw.
 // Runs that may lose acknowledged records have none.
 func (s *Shape) DrawStreams() {
 	draw := chance.New(s.Seed, "streams group")

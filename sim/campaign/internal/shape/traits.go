@@ -37,7 +37,8 @@ type Traits struct {
 	Secured, InterBrokerSASL bool
 }
 
-// DrawTraits must run last, because it depends on the broker count.
+// DrawTraits chooses the traits and the node roles. It must be called after SetNodes, because they
+// depend on the broker count.
 func (s *Shape) DrawTraits() {
 	has := func(name string, oneIn uint64) bool {
 		draw := chance.New(s.Seed, name)
@@ -55,7 +56,7 @@ func (s *Shape) DrawTraits() {
 		Throttles:            s.IsMixed() && s.ModelClients == 0 && has("applies throttles", 16),
 		DeletionDisabled:     !several && s.Workload != Disks && has("keeps topics", 16),
 		AltersBrokerConfigs: !several && !s.MayLoseRecords() && s.ModelClients == 0 &&
-			// its values would throttle log directory moves to a few bytes per second
+			// the admin's values would throttle log directory moves to a few bytes per second
 			s.Workload != Disks && has("defaults", 8)}
 	// The model does not cover security, and Kafka's directory has its own users.
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&

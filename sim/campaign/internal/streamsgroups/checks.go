@@ -28,7 +28,7 @@ func (c *caller) violates(r rule, format string, arguments ...any) {
 // them must have been fenced by then.
 type conflict struct {
 	task taskCopy
-	// survivor is the member that has committed since, or "".
+	// survivor is the member that has committed an offset since the conflict, or "".
 	survivor string
 }
 
@@ -64,7 +64,8 @@ func (m *thread) mayHaveRevoked(c taskCopy) bool {
 	})
 }
 
-// survived records that the thread was still a member after some conflicts.
+// survived records that the thread has committed after the given conflicts, which proves that it
+// had not been fenced. It fails the run if the other member of a conflict has committed too.
 func (m *thread) survived(conflicts []*conflict) {
 	for _, c := range conflicts {
 		if c.survivor != "" {

@@ -2,6 +2,6 @@
 // rejoin, while an operator creates the source topic late and deletes the changelog.
 //
 // The checks do not depend on time. Two members may hold the same task, provided that one of them
-// has been fenced. An acknowledged offset commit goes through the coordinator's log, and so proves
-// that its member was not. Read workload.go first, then checks.go.
+// has been fenced. An acknowledged offset commit has been written to the coordinator's log, so it
+// proves that the member had not been fenced. Read workload.go first, then checks.go.
 package streamsgroups

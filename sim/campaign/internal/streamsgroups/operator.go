@@ -29,7 +29,7 @@ func (o *operator) Step(t *task.Task, op *chance.Stream) {
 		if op.OneIn(2) {
 			o.createSource(t)
 		}
-	case op.OneIn(100): // the broker must create it again
+	case op.OneIn(100): // the broker must recreate the changelog topic
 		o.Call(t, &kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{changelogTopic},
 			TimeoutMillis: rpc.AdminTimeoutMillis})
 	case op.OneIn(2):

@@ -11,10 +11,11 @@ import (
 )
 
 // In some runs the broker shuts down cleanly before the clients begin, and restarts on a directory
-// as Apache Kafka leaves it after a shutdown or kill. It has these topics:
+// as Apache Kafka would leave it after a shutdown or kill. This is called a takeover. The directory
+// has these topics:
 //
 //	taken            logs with committed, aborted and open transactions
-//	taken-compacted  the same, some compacted by Kafka, and compacted further here
+//	taken-compacted  similar logs, which Kafka may have compacted and the broker compacts further
 //	taken-refused    logs that the broker must keep offline and unmodified
 //
 // The client in reader.go reads them and ends transactions during the fault phase.
@@ -78,7 +79,7 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 	if more := draw.Fork("groups"); keepsOffsets(n.Run.Shape) && !more.OneIn(4) {
 		k.groups = drawGroups(&more, n.Wall())
 		for _, g := range k.groups.all {
-			g.members.lastHeartbeat = n.Run.World.Now() // their sessions begin when the broker starts
+			g.members.lastHeartbeat = n.Run.World.Now() // member sessions begin when the broker starts
 		}
 	}
 	if more := draw.Fork("other brokers"); more.OneIn(lostBrokersOneIn) {
@@ -122,7 +123,7 @@ func (d *directory) write(n *harness.Node) {
 func (d *directory) markersMayBeLost() {
 	for _, l := range d.allLogs() {
 		for _, t := range l.transactions {
-			if t.endedHere {
+			if t.endedByClient {
 				t.state = mayHaveEnded
 			}
 		}
@@ -130,7 +131,7 @@ func (d *directory) markersMayBeLost() {
 	if d.groups != nil {
 		d.groups.markUnsure()
 	}
-	d.lost = nil // it is also unknown which changes survived
+	d.lost = nil // changes to the lost brokers' partitions may also have been dropped
 }
 
 // allLogs returns the logs that the broker serves.

@@ -33,7 +33,7 @@ func (f *fetchResult) check() string {
 	if f.committed {
 		f.dropAborted()
 	}
-	if f.healthy && len(f.batches) == 0 { // no records below the readable end
+	if f.healthy && len(f.batches) == 0 { // an empty fetch means that no readable records remain
 		f.next = kafka.Offset(f.part.HighWatermark)
 		if f.committed {
 			f.next = kafka.Offset(f.part.LastStableOffset)

@@ -82,7 +82,7 @@ func (r *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGrou
 	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !ok || r.unavailable(reply.ErrorCode) {
-		m.unsettled = true // its epoch may have risen more than once
+		m.unsettled = true // the member's epoch may have risen more than once
 		return
 	}
 	switch code := kafka.ErrorCode(reply.ErrorCode); {
@@ -152,8 +152,8 @@ const heartbeatPoll = 20 * time.Millisecond
 // assignTimeout is how long a member may wait for its assignment.
 const assignTimeout = 10 * time.Second
 
-// partitionsOf returns the partitions of the first topic and of the topics that match the regular
-// expression's prefix.
+// partitionsOf returns the partitions of the topic "taken" and of the topics that match regex,
+// which must be a prefix followed by ".*".
 func (d *directory) partitionsOf(regex string) (all []string) {
 	for _, l := range d.logs {
 		if l.topic == takenPrefix || strings.HasPrefix(l.topic, strings.TrimSuffix(regex, ".*")) {
@@ -164,8 +164,8 @@ func (d *directory) partitionsOf(regex string) (all []string) {
 	return all
 }
 
-// joinOther checks that a consumer cannot join a share or streams group. A classic member would
-// replace an empty streams group.
+// joinOther checks that a consumer cannot join a share or streams group. It sends no JoinGroup to a
+// streams group, because a classic member would replace the empty group.
 func (r *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	if g.members.unsettled {
 		return

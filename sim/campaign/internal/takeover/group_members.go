@@ -11,7 +11,8 @@ import (
 	"odradek/sim/client"
 )
 
-// groupMembers is the membership of a group from Kafka. The members continue as after a reconnect.
+// groupMembers is the membership of a group that Kafka wrote. After the takeover the members keep
+// sending heartbeats, as if they had only reconnected.
 type groupMembers struct {
 	ids []string
 	// epoch is the member epoch for the consumer protocol, or the generation for the classic one.

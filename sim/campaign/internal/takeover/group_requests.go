@@ -161,7 +161,7 @@ func (r *reader) checkOffset(g *kafkaGroup, topic string,
 
 // commitOffset commits an offset without a member ID.
 func (r *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
-	commit := &offsetCommit{at: namedPartition{topic: takenPrefix}, here: true, unsure: true,
+	commit := &offsetCommit{at: namedPartition{topic: takenPrefix}, byClient: true, unsure: true,
 		value: committedOffset{offset: int64(op.Below(1000)), leaderEpoch: int32(op.Below(3)),
 			metadata: fmt.Sprint("commit here ", r.Count)}}
 	q := kmsg.NewPtrOffsetCommitRequest()
@@ -185,7 +185,7 @@ func (r *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	case code == kafka.None && (g.kind != shareGroup || g.members.unsettled):
 		commit.unsure = false
 		return
-	case r.unavailable(int16(code)): // it may still have been written
+	case r.unavailable(int16(code)): // the commit may still have been written
 		return
 	case code == kafka.ErrGroupIDNotFound && g.kind == shareGroup,
 		code == kafka.ErrUnknownMemberID && g.hasMembers():
@@ -257,8 +257,8 @@ func (r *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 }
 
-// markDeleted records the group's deletion. An unconfirmed commit may still take effect or be
-// undone.
+// markDeleted records the group's deletion. It keeps unconfirmed and legacy commits, because they
+// may still appear.
 func (g *kafkaGroup) markDeleted() {
 	g.commits = slices.DeleteFunc(g.commits, func(one *offsetCommit) bool {
 		return !one.unsure && !one.legacy

@@ -17,11 +17,12 @@ import (
 
 // kafkaGroups is Kafka's __consumer_offsets and the expected state of its groups.
 type kafkaGroups struct {
-	// logs are its partitions.
+	// logs are the partitions of __consumer_offsets.
 	logs []*kafkaLog
 	all  []*kafkaGroup
-	// deleted is a log whose topic gets deleted, along with its committed offsets. mayBeGone is set
-	// once that is requested, and goneIn is the broker process that deleted it, or 0.
+	// deleted is a log whose topic a client deletes, along with its committed offsets. mayBeGone is
+	// set once the deletion is requested, and goneIn identifies the broker process that performed it,
+	// or is 0.
 	deleted   *kafkaLog
 	mayBeGone bool
 	goneIn    int
@@ -58,11 +59,11 @@ type offsetCommit struct {
 	value committedOffset
 	// txn is the commit's transaction, or nil.
 	txn *transaction
-	// here is set if a client of the run made the commit. unsure is set if its response was lost or a
-	// power loss may have dropped it.
-	here, unsure bool
-	// legacy marks a pre-0.9 key. Tombstones have a different key, so the commit reappears once
-	// compaction drops them, as in Kafka.
+	// byClient is set if a client of the run made the commit. unsure is set if its response was lost
+	// or a power loss may have dropped it.
+	byClient, unsure bool
+	// legacy marks a commit with a pre-0.9 key. Its tombstone has a different key, so the commit
+	// reappears once compaction drops the tombstone, as in Kafka.
 	legacy bool
 	// expired is set if the commit's own retention has elapsed.
 	expired bool
@@ -121,7 +122,7 @@ func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 	for range 30 + draw.Below(60) {
 		g := k.all[draw.Below(uint64(len(k.all)))]
 		if g.kind != shareGroup {
-			of[g].stepOfGroup(g, now)
+			of[g].appendCommitOrMarker(g, now)
 		}
 	}
 	for _, w := range writers {
@@ -145,8 +146,8 @@ func (g *kafkaGroup) hasLastingOffset() (lasting bool) {
 	return lasting
 }
 
-// stepOfGroup appends an offset commit or a transaction marker.
-func (w *logWriter) stepOfGroup(g *kafkaGroup, now kafka.Timestamp) {
+// appendCommitOrMarker appends an offset commit or a transaction marker.
+func (w *logWriter) appendCommitOrMarker(g *kafkaGroup, now kafka.Timestamp) {
 	draw := w.draw
 	w.advance()
 	var p *kafkaProducer
@@ -257,7 +258,7 @@ func (g *kafkaGroup) unstableAt(at namedPartition) (may, does bool) {
 func (k *kafkaGroups) markUnsure() {
 	for _, g := range k.all {
 		for _, c := range g.commits {
-			c.unsure = c.unsure || c.here
+			c.unsure = c.unsure || c.byClient
 		}
 	}
 }

@@ -71,8 +71,8 @@ type transaction struct {
 	// commits is the actual or planned outcome.
 	commits bool
 	state   transactionState
-	// endedHere is set if a client of the run ended it.
-	endedHere bool
+	// endedByClient is set if a client of the run ended it.
+	endedByClient bool
 }
 
 // transactionState is a client's knowledge of whether a transaction has ended.
@@ -80,7 +80,7 @@ type transactionState uint8
 
 const (
 	isOpen transactionState = iota
-	// mayHaveEnded means that the response to ending it was lost.
+	// mayHaveEnded means that the WriteTxnMarkers response was lost.
 	mayHaveEnded
 	hasEnded
 )
@@ -90,7 +90,7 @@ type kafkaProducer struct {
 	id       kafka.ProducerID
 	epoch    kafka.ProducerEpoch
 	sequence kafka.Sequence
-	// last is the last offset of its last batch, and delta that batch's lastOffsetDelta.
+	// last is the last offset of the producer's last batch, and delta is that batch's lastOffsetDelta.
 	last    kafka.Offset
 	delta   int32
 	at      kafka.Timestamp

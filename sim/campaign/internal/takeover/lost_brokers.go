@@ -105,7 +105,7 @@ func (s *lostBrokers) write(n *harness.Node) {
 	}
 }
 
-// changesPerScan is the number of changes per scan.
+// changesPerScan is how many changes recoverLostBrokers makes in each scan.
 const changesPerScan = 4
 
 // recoverLostBrokers changes the lost brokers or their partitions and checks the result.
@@ -115,7 +115,7 @@ func (r *reader) recoverLostBrokers(t *task.Task, op *chance.Stream) {
 		return
 	}
 	r.checkPartitions(t, op)
-	r.electEverywhere(t)
+	r.electAllPreferred(t)
 	for range changesPerScan {
 		i := int(op.Below(uint64(len(s.partitions))))
 		var got, want kafka.ErrorCode
@@ -190,8 +190,8 @@ func (s *lostBrokers) elect(i int, unclean bool) kafka.ErrorCode {
 	return kafka.None
 }
 
-// assign models a reassignment and returns the expected result. One that would need replication has
-// no effect.
+// assign models a reassignment and returns the expected result. A reassignment that would need
+// replication is rejected.
 func (s *lostBrokers) assign(i int, to []kafka.BrokerID, mayShrink bool) kafka.ErrorCode {
 	p := s.partitions[i]
 	is := func(list []kafka.BrokerID) func(kafka.BrokerID) bool {
@@ -246,9 +246,9 @@ func (r *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean boo
 	return kafka.ErrUnknownServerError
 }
 
-// electEverywhere requests preferred leaders for all partitions. The response must list the
+// electAllPreferred requests preferred leaders for all partitions. The response must list the
 // failures.
-func (r *reader) electEverywhere(t *task.Task) {
+func (r *reader) electAllPreferred(t *task.Task) {
 	var want, got []int32
 	for i, p := range r.shared.taken.lost.partitions {
 		if p.leader != p.replicas[0] {

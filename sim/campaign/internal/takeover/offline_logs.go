@@ -23,9 +23,9 @@ type offlineLog struct {
 	reason string
 	// files holds the directory's contents by name. It is empty if the directory is missing.
 	files map[string][]byte
-	// durable is its offset in recovery-point-offset-checkpoint.
+	// durable is the log's offset in recovery-point-offset-checkpoint.
 	durable kafka.Offset
-	// directory is its log directory according to the metadata.
+	// directory is the ID of the log directory to which the metadata assigns the log.
 	directory record.UUID
 	// leaderEpoch is the partition's leader epoch, 0 or 1.
 	leaderEpoch kafka.LeaderEpoch

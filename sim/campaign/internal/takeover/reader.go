@@ -173,7 +173,7 @@ func (r *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 		}
 		code := kafka.ErrorCode(reply.Markers[0].Topics[0].Partitions[0].ErrorCode)
 		if !r.hasError(l, code, request) {
-			x.state, x.endedHere = hasEnded, true
+			x.state, x.endedByClient = hasEnded, true
 			r.World.Trace.Sometimes(coverage.TransactionEnded, true)
 		}
 		return

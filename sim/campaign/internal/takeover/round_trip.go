@@ -18,9 +18,10 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// After a clean shutdown Apache Kafka can use the log directory and hand it back. RoundTrip
-// simulates a clean shutdown of Kafka 4.3: its shutdown marker, partitions with an empty ISR and
-// one ELR member, and empty checkpoints. It also adds a stray log and the remains of a deleted one.
+// After a clean shutdown Apache Kafka can use the log directory, and Odradek can then use it again.
+// RoundTrip simulates the state that a clean shutdown of Kafka 4.3 leaves: its shutdown marker,
+// partitions with an empty ISR and one ELR member, and empty checkpoints. It also adds a stray log
+// and the remains of a deleted log.
 
 const (
 	unknownDir = "unknown-0"
@@ -28,7 +29,7 @@ const (
 	unknownLog = "/00000000000000000000.log"
 )
 
-// RoundTrip changes the broker's disk while the broker is down.
+// RoundTrip changes a stopped broker's disk as if Apache Kafka had used it.
 func (w *Workload) RoundTrip(n *harness.Node) {
 	disk := n.Disk()
 	disk.Put(".kafka_cleanshutdown", []byte(`{"version":0,"brokerEpoch":3}`))
@@ -133,7 +134,7 @@ func appendShutdownRecords(n *harness.Node) {
 	for topic := range m.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != n.ID {
-				continue // it is in the ISR only of the partitions that it leads
+				continue // the broker is in the ISR only of the partitions that it leads
 			}
 			change := record.NewPartitionChange(topic.ID, kafka.Partition(i))
 			change.Leader, change.ISR = kafka.NoBroker, []kafka.BrokerID{}

@@ -25,7 +25,7 @@ import (
 // with a single client on idle brokers. It triggers one action at a time and checks the effect
 // against a deadline: see long_poll.go, idle_session.go, dynamic_configs.go and expiry.go.
 const (
-	// One run in timelyOneIn ends this way, with timelyChecks random checks.
+	// One run in timelyOneIn ends with timelyChecks random checks.
 	timelyOneIn  = 4
 	timelyChecks = 3
 	// housekeeping is the interval of the brokers' periodic tasks during the checks.

@@ -51,7 +51,8 @@ func (c *checker) settingProbes(t *task.Task) []settingProbe {
 		{logSetting("message.timestamp.before.max.ms", "10000"), rejectsTimestamp(-20_000)},
 		{logSetting("message.timestamp.after.max.ms", "10000"), rejectsTimestamp(20_000)},
 		{logSetting(config.CleanupPolicy, config.CleanupCompact), func() bool {
-			return rejects(small(), kafka.ErrInvalidRecord) // it has no key
+			// a compacted topic rejects a record without a key
+			return rejects(small(), kafka.ErrInvalidRecord)
 		}},
 		{dynamicSetting{config.CompressionType, config.CompressionType, "snappy"}, func() bool {
 			value := []byte(fmt.Sprintf("%0500d", t.Now()))
@@ -70,8 +71,8 @@ func (c *checker) settingProbes(t *task.Task) []settingProbe {
 	}
 }
 
-// checkSetting changes a setting and deletes it again. Both must take effect without a restart, and
-// stay in effect after one.
+// checkSetting changes a setting and deletes it again. Each change must take effect without a
+// restart, and the new value must survive a restart.
 func (c *checker) checkSetting(t *task.Task) {
 	probes := c.settingProbes(t)
 	probe := probes[c.draw.Below(uint64(len(probes)))]

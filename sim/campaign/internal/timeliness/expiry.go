@@ -145,7 +145,8 @@ func (c *checker) checkTransactionExpiry(t *task.Task) {
 	})
 }
 
-// coordinate retries a request until the coordinator for the topic's name has handled it.
+// coordinate retries a request until the coordinator has handled it. The topic's name serves as the
+// group ID or transactional ID.
 func (c *checker) coordinate(t *task.Task, find func(*task.Task, string, int16) *client.Conn,
 	request kmsg.Request) (response kmsg.Response, coordinator *harness.Node) {
 	for ; ; t.Sleep(client.RetryPause) {

@@ -14,8 +14,9 @@ import (
 // fetchesUntilIdle is the number of empty fetches after which a session's partition is idle.
 const fetchesUntilIdle = 6
 
-// checkIdleSessions writes to a partition that is idle in a fetch session, which must then return
-// the record: to a long poll at any replica, or to a fetch that is pipelined after the Produce.
+// checkIdleSessions writes to a partition that is idle in a fetch session. The session must then
+// return the record, either to a long poll at any replica or to a Fetch that is pipelined after the
+// Produce.
 func (c *checker) checkIdleSessions(t *task.Task) {
 	for range 4 {
 		began, reader := t.Now(), c.NewClient()

@@ -22,8 +22,8 @@ import (
 // leader's batches unchanged and truncates where a new leader diverges. This covers truncation
 // under the run's faults without a cluster.
 //
-//	appended    0 ...... flushed ...... end   required after a crash up to flushed, optional after
-//	truncated   0 .. to                       also legal if the crash interrupts a truncation
+// After a crash the log must contain all flushed batches, and may contain later ones. If the crash
+// interrupts a truncation, the log may also end as early as the truncation offset.
 
 const (
 	// followerPause is the pause between the follower's operations.

@@ -10,9 +10,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// sendStaleMarker sends a partition of the open transaction a stale marker: a duplicate from the
-// previous transaction, or one from a deposed coordinator. The leader must detect that from its
-// last marker.
+// sendStaleMarker sends a stale transaction marker to a partition of the open transaction. The
+// marker is a duplicate from the previous transaction, or comes from a deposed coordinator. The
+// leader must reject it, based on the last marker that it has written.
 func (p *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition int32) {
 	q := kmsg.NewPtrWriteTxnMarkersRequest()
 	q.SetVersion(2)

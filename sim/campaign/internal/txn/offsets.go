@@ -40,7 +40,7 @@ func (p *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 	if p.commit(t, op, q, p.offsetPartition, int64(p.count)) != kafka.None {
 		return false
 	}
-	// In a cluster, a deposed coordinator may still respond.
+	// Check stability only on a single node: in a cluster, a deposed coordinator may still respond.
 	if p.Run.Shape.Nodes == 1 && op.OneIn(4) {
 		if conn := p.Client.Coordinator(t, transactedGroup, rpc.DrawVersion(op, 0, 6)); conn != nil {
 			_, one.stable = stableOffset(t, conn, transactedGroup, p.offsetPartition)
@@ -90,7 +90,7 @@ func (p *txnProducer) commitOutsideTxn(t *task.Task, op *chance.Stream) {
 		return
 	}
 	plain := p.attempt(fmt.Sprintf("what %s commits outside of transactions", p.Name))
-	// it does not depend on a producer epoch
+	// A non-transactional commit has no producer ID or epoch.
 	plain.Outcome, plain.Producer = check.OK, transactions.Producer{}
 	plain.recordOffset(q.Group, p.shared.transactedPartition(p.offsetPartition), part.Offset)
 }

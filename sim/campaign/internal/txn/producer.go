@@ -21,9 +21,9 @@ import (
 )
 
 // txnProducer is a transactional producer. Each transaction writes to some partitions, often
-// commits a group offset, and commits or aborts. It randomly acts as an old client or a new one
-// (KIP-890). Some producers share a transactional ID and fence each other; some let transactions
-// time out. verify.go checks the outcome.
+// commits a group offset, and commits or aborts. Each transaction uses either the old protocol or
+// the new one of KIP-890, chosen at random. Some producers share a transactional ID and fence each
+// other; some let transactions time out. verify.go checks the outcome.
 type txnProducer struct {
 	*harness.Actor
 	shared *workload
@@ -47,15 +47,16 @@ type txnProducer struct {
 	// abortedEarly is set if the last transaction was aborted with a batch in flight. The epoch must
 	// be bumped before the next.
 	abortedEarly bool
-	// seenTo is the furthest position of its read_committed fetches in each partition.
+	// seenTo is the highest offset that the producer's read_committed fetches have reached in each
+	// partition.
 	seenTo [transactedPartitions]int64
 	// unsure is set if a non-transactional commit may still take effect.
 	unsure bool
-	// late is the last EndTxn, for redelivery. It is nil for an old client, whose duplicate would end
-	// the next transaction.
+	// late is the last EndTxn request, which transact sometimes sends again. It is nil with the old
+	// protocol, in which a duplicate would end the next transaction.
 	late *kmsg.EndTxnRequest
-	// marked lists the partitions that have the last transaction's marker before they accept the next
-	// one's records; see recordMarkers.
+	// marked is true for the partitions that must have the last transaction's marker before they
+	// accept records of the next transaction; see recordMarkers.
 	marked [transactedPartitions]bool
 }
 
@@ -214,7 +215,8 @@ func (p *txnProducer) transact(t *task.Task, op *chance.Stream, old bool) {
 	}
 	p.end(t, op, one, !op.OneIn(3), old)
 	if !old && p.producer != kafka.NoProducerID && op.OneIn(8) {
-		// A new client may abort an empty transaction while the previous markers are being written.
+		// With the new protocol a client may abort an empty transaction while the previous markers are
+		// being written.
 		t.Sleep(op.Tail(time.Millisecond))
 		p.end(t, op, p.attempt(one.Name+" and nothing"), false, old)
 	}
@@ -280,7 +282,7 @@ func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 		}
 		if rpc.IsRetriableInTxn(code) {
 			if again = true; commit {
-				one.Outcome = check.Unknown // it may have taken effect
+				one.Outcome = check.Unknown // the commit may have taken effect
 			}
 		}
 		return code

@@ -20,7 +20,7 @@ import (
 // each consumed record exactly once and in order.
 type transformer struct {
 	*txnProducer
-	// memberEpoch is 0 before it has joined.
+	// memberEpoch is 0 until the transformer has joined the group.
 	memberEpoch int32
 	assigned    []int32
 	readers     [transactedPartitions]*committedReader

@@ -41,7 +41,8 @@ func Add(r *harness.Run) harness.Workload {
 	return w
 }
 
-// aimFaults lets the simulator inject a fault right after a node has written for a transaction.
+// aimFaults lets the simulator inject a fault right after a node has written transactional records,
+// markers or transaction state.
 func aimFaults(n *harness.Node, kind, subject string) {
 	switch kind {
 	case broker.Appends:
@@ -85,8 +86,8 @@ func drawTransactors(s *shape.Shape) {
 	}
 }
 
-// drawTransformers decides whether the run has transformers. A group whose offsets expire would
-// legally reprocess records.
+// drawTransformers decides whether the run has transformers. Runs whose offsets expire have none,
+// because a group could then legally reprocess records.
 func drawTransformers(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transformers")
 	if s.TxnProducers > 0 && !s.ClassicOnly && !s.OffsetsExpire() && draw.OneIn(2) {

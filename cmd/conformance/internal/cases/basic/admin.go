@@ -69,8 +69,8 @@ func adminCases() []suite.Case {
 }
 
 const (
-	// connectionLimit leaves capacity for the commands that set it, and for connections that earlier
-	// cases are still closing.
+	// connectionLimit is high enough for the commands that set the limit, and for connections that
+	// earlier cases are still closing.
 	connectionLimit    = 50
 	connectionAttempts = 100
 )

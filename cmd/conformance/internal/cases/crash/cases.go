@@ -18,8 +18,8 @@ import (
 const (
 	// killCount is the number of kills while the producer runs.
 	killCount = 5
-	// loadInterval is the delay between copies of the lines. It makes the load outlast the kills while
-	// it stays small enough to compare in memory.
+	// loadInterval is the delay before each repetition of the input lines. With it, the producer
+	// outlasts the kills but writes little enough to compare in memory.
 	loadInterval = 20 * time.Millisecond
 	// pollInterval is the delay between checks of the end offset.
 	pollInterval = 5 * time.Millisecond

@@ -26,8 +26,8 @@ import (
 var wordCountSource []byte
 
 // streamsProperties configures the word count. The session timeout is short because a restarted
-// process gets no partitions until its predecessor's session expires. The commit interval is long
-// so that most kills interrupt a transaction that has written records.
+// process gets no partitions until the killed process's session expires. The commit interval is
+// long so that most kills interrupt a transaction that has written records.
 const streamsProperties = `bootstrap.servers={bootstrap}
 application.id={name}-streams
 processing.guarantee={guarantee}
@@ -41,8 +41,8 @@ enable.metrics.push=false
 `
 
 // connectProperties configures the worker. The timeouts are short so that a restarted worker
-// resumes quickly: it must wait for its predecessor's session to expire, and it cannot read the
-// offsets topic to the end until its predecessor's open transaction times out.
+// resumes quickly. It must wait for the killed worker's session to expire, and it cannot read the
+// offsets topic to the end until the killed worker's open transaction times out.
 const connectProperties = `bootstrap.servers={bootstrap}
 group.id={name}-connect
 exactly.once.source.support={support}
@@ -81,12 +81,12 @@ type application struct {
 	process *process.Process
 	// started is the start time of the current process.
 	started time.Time
-	// failures counts the exits and task failures that no kill caused.
+	// failures counts the exits and task failures that were not caused by a kill.
 	kills, failures int
 }
 
-// newApplication prepares a program whose main class takes a properties file and then more
-// arguments.
+// newApplication prepares a Java program. Its main class receives the path of a properties file,
+// followed by the arguments in more.
 func newApplication(
 	name, dir, classPath, class, properties string, more ...string,
 ) (*application, error) {
@@ -155,8 +155,9 @@ func buildWordCount(ctx context.Context, dir, classPath string) (string, error) 
 // connectWorker is the HOST:PORT of a worker's REST interface.
 type connectWorker string
 
-// putSource creates the connector that copies a file's lines to a topic. It commits at intervals,
-// because with the default of one transaction per poll a kill would rarely interrupt one.
+// putSource creates the connector that copies a file's lines to a topic. The connector commits at
+// intervals, because the default of one transaction per poll makes transactions too short for a
+// kill to interrupt.
 func (w connectWorker) putSource(ctx context.Context, file, topic string) error {
 	config, err := json.Marshal(map[string]string{
 		"connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector",

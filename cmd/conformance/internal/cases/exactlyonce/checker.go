@@ -50,9 +50,9 @@ func (in *wordInput) addRandom() string {
 	return in.add(words...)
 }
 
-// addLast appends a line that contains every word used so far. In every partition, any duplicate
-// precedes the output for this line, so a checker sees all duplicates before the output is
-// complete.
+// addLast appends a line that contains every word used so far. In each output partition, the
+// records for this line follow any earlier duplicates, so a checker that has read them has also
+// seen the duplicates.
 func (in *wordInput) addLast() string {
 	return in.add(slices.Sorted(maps.Keys(in.occurrences))...)
 }
@@ -123,7 +123,7 @@ func (c *wordChecker) missing() error {
 // outcomes counts a topic's committed and aborted transactions and their records. The caller must
 // pass it every record and transaction marker, in order within each partition.
 type outcomes struct {
-	// open counts the records that no marker has followed yet.
+	// open counts each producer's records whose transaction has no marker yet.
 	open               map[partitionProducer]int
 	committed, aborted outcome
 }
@@ -169,8 +169,9 @@ func (o *outcomes) marker(producer partitionProducer, producerEpoch int16, commi
 	}
 }
 
-// check verifies that the markers commit exactly the recordsRead records that a read_committed
-// consumer received, and that there were aborted records for it to skip.
+// check verifies that the number of committed records equals recordsRead, the number that a
+// read_committed consumer received. It also requires at least one aborted record, without which the
+// run proves nothing.
 func (o *outcomes) check(recordsRead int) error {
 	switch {
 	case len(o.open) > 0:

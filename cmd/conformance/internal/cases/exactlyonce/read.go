@@ -76,9 +76,9 @@ func (r *killRun) stableEnds(ctx context.Context) (kadm.ListedOffsets, error) {
 	return ends, err
 }
 
-// readAll calls each for every record and marker before the end offsets.
+// readAll reads both topics up to the end offsets, and passes every record and marker to visit.
 func (r *killRun) readAll(ctx context.Context, isolation kgo.IsolationLevel,
-	ends kadm.ListedOffsets, each func(*kgo.Record) error,
+	ends kadm.ListedOffsets, visit func(*kgo.Record) error,
 ) error {
 	client, err := r.newConsumer(isolation)
 	if err != nil {
@@ -97,7 +97,7 @@ func (r *killRun) readAll(ctx context.Context, isolation kgo.IsolationLevel,
 			return fmt.Errorf("%d partitions are not read to their end: %w", partitionsLeft, err)
 		}
 		for record := range fetches.RecordsAll() {
-			if err := each(record); err != nil {
+			if err := visit(record); err != nil {
 				return err
 			}
 			if record.Offset == ends[record.Topic][record.Partition].Offset-1 {

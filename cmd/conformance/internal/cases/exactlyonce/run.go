@@ -32,13 +32,14 @@ const (
 	lineInterval = 50 * time.Millisecond
 	// killIntervalMin and killIntervalMax bound the time between kills.
 	killIntervalMin, killIntervalMax = 2 * time.Second, 4 * time.Second
-	// downtimeMax bounds the time until a killed node restarts. It returns sometimes before and
-	// sometimes after its partitions get new leaders.
+	// downtimeMax bounds the time until a killed node restarts. The node may restart before or after
+	// its partitions get new leaders.
 	downtimeMax = 2 * time.Second
-	// taskCheckInterval is how long Connect may commit nothing before its task status is checked.
+	// taskCheckInterval is how long Connect may go without a commit before supervise checks the status
+	// of its task.
 	taskCheckInterval = 20 * time.Second
-	// stallTimeout is how long an application may commit nothing, and how long it may take to catch
-	// up. It far exceeds the startup time plus the transaction timeout.
+	// stallTimeout is how long an application may go without a commit, and how long it may take to
+	// catch up. It far exceeds the startup time plus the transaction timeout.
 	stallTimeout = 2 * time.Minute
 	// progressInterval is how often progress is printed.
 	progressInterval = 30 * time.Second
@@ -187,7 +188,7 @@ func (r *killRun) killOne(ctx context.Context) error {
 func (r *killRun) catchUp(ctx context.Context) (ends kadm.ListedOffsets, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stallTimeout)
 	defer cancel()
-	// The most recently restarted process must still show that it resumes at the right position.
+	// Wait for the last restarted application to commit, so that its resume position is checked too.
 	if err := r.until(ctx, r.bothCommitted); err != nil {
 		return nil, err
 	}

@@ -19,7 +19,8 @@ import (
 
 const (
 	streamsGroupID = "word-count"
-	// streamsGroupTasks counts the task that reads the lines and those that count the words.
+	// streamsGroupTasks is the number of active tasks: one reads the lines, and one per partition
+	// counts the words.
 	streamsGroupTasks = 1 + countPartitions
 
 	streamsGroupProperties = `application.id=` + streamsGroupID + `
@@ -60,7 +61,8 @@ func StreamsGroupCase() suite.Case {
 		}}
 }
 
-// startBroker starts a broker with short sessions, since a streams client cannot choose its own.
+// startBroker starts a broker with a short session timeout, which a streams client cannot set
+// itself.
 func (r *streamsGroupRun) startBroker(ctx context.Context) (err error) {
 	if r.Dir, err = os.MkdirTemp(r.Dir, "streams-group-"); err != nil {
 		return err
@@ -147,7 +149,7 @@ func (r *streamsGroupRun) administer(ctx context.Context) error {
 		r.awaitGroup(ctx, groupSummary{}))
 }
 
-// tool runs kafka-streams-groups and checks that its output contains a text.
+// tool runs kafka-streams-groups and checks that its output contains want.
 func (r *streamsGroupRun) tool(ctx context.Context, arguments, want string) error {
 	out, err := command.Output(ctx, nil, "java", r.Java.ShortRunArguments("streams-groups",
 		append(strings.Fields(arguments), "--bootstrap-server", r.Bootstrap))...)
@@ -176,7 +178,8 @@ func (r *streamsGroupRun) catchUp(ctx context.Context) error {
 	return errors.Join(err, r.checker.missing())
 }
 
-// groupSummary is a streams group's state and counts. It is zero if the group does not exist.
+// groupSummary holds a streams group's state and its numbers of members and tasks. It is zero if
+// the group does not exist.
 type groupSummary struct {
 	state                    string
 	members, active, standby int

@@ -128,11 +128,12 @@ func largeGroup(
 	return awaitCoordinatorStable(ctx, s, g, protocol)
 }
 
-// create creates the topic, with fewer partitions if the open file limit requires it. It uses two
-// requests, because Kafka's controller writes at most 10,000 metadata records for one.
+// create creates the topic, with fewer partitions if the open file limit requires it. It creates
+// half of the partitions and then adds the rest, because Kafka's controller writes at most 10,000
+// metadata records per request.
 func (t *largeTopic) create(ctx context.Context, s *suite.Suite) error {
 	partitions := t.partitions
-	if s.Broker != nil && s.Broker.Timeout == server.DefaultTimeout { // Odradek
+	if s.Broker != nil && s.Broker.Timeout == server.DefaultTimeout { // the broker is Odradek
 		partitions = min(partitions, (int(suite.OpenFilesMax())-2*largeGroupSize)/filesPerPartition)
 	}
 	if partitions < t.partitions {

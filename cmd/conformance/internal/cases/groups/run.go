@@ -86,7 +86,8 @@ func newGroupRun(ctx context.Context, s *suite.Suite) (*groupRun, error) {
 	return r, nil
 }
 
-// load writes numbered records round-robin until stop is done, and then flushes them.
+// load writes numbered records round-robin until the stop context is cancelled, and then flushes
+// them.
 func (r *groupRun) load(stop, ctx context.Context) error {
 	var failed clients.FirstError
 	tick := time.NewTicker(loadInterval)
@@ -106,8 +107,8 @@ func (r *groupRun) load(stop, ctx context.Context) error {
 	return errors.Join(r.client.Flush(ctx), failed.Get())
 }
 
-// observe polls the committed offsets until stop is done. It ignores errors, because the broker may
-// be down or still loading its groups.
+// observe polls the committed offsets until the stop context is cancelled. It ignores errors,
+// because the broker may be down or still loading its groups.
 func (r *groupRun) observe(stop context.Context) {
 	defer close(r.observerDone)
 	for stop.Err() == nil {
@@ -208,7 +209,7 @@ func (r *groupRun) awaitStable(ctx context.Context) error {
 	return err
 }
 
-// memberOutput formats the members' output other than events, for an error message.
+// memberOutput formats the members' output lines that are not events, for an error message.
 func (r *groupRun) memberOutput() string {
 	text := ""
 	for _, m := range r.members {

@@ -13,7 +13,8 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// toolCases check that Kafka's group tools print the same for this broker as for Apache Kafka.
+// toolCases check that Kafka's group tools print the same output for this broker as for Apache
+// Kafka.
 func toolCases() []suite.Case {
 	var all []suite.Case
 	for _, c := range []suite.Case{
@@ -152,7 +153,7 @@ func emptyGroupSteps(classic, consumer, topic string) []suite.ToolStep {
 // it.
 type resetStep struct {
 	arguments string
-	want      string // matches one line, because the order of lines varies
+	want      string // a pattern for a single line, because the order of lines varies
 	committed map[int32]int64
 }
 

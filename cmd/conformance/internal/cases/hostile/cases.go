@@ -173,10 +173,10 @@ func unknownKeys(ctx context.Context, s *suite.Suite, b *bystander) error {
 	return b.check(ctx)
 }
 
-// withConnections opens count connections and calls each on them. It checks the bystander
+// withConnections opens count connections and calls use on each. It checks the bystander
 // periodically while they are open.
 func withConnections(ctx context.Context, s *suite.Suite, b *bystander, count int,
-	each func(net.Conn) error) error {
+	use func(net.Conn) error) error {
 	var open []net.Conn
 	defer func() {
 		for _, c := range open {
@@ -189,7 +189,7 @@ func withConnections(ctx context.Context, s *suite.Suite, b *bystander, count in
 			return fmt.Errorf("connection %d: %w", i, err)
 		}
 		open = append(open, c)
-		if err := each(c); err != nil {
+		if err := use(c); err != nil {
 			return fmt.Errorf("connection %d: %w", i, err)
 		}
 		if i%(count/5) == 0 {

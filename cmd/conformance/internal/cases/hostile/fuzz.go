@@ -83,12 +83,14 @@ func discardResponse(from io.Reader) error {
 	return err
 }
 
-// fuzzer generates requests. On average one field in oneIn gets an unusual value and the others get
-// plausible ones, because the broker would reject a wholly invalid request at its first field.
+// fuzzer generates random requests. A field gets an unusual value with probability 1/oneIn, and
+// otherwise a plausible one. If all fields were invalid, the broker would reject every request at
+// its first field.
 type fuzzer struct {
 	random *rand.Rand
 	oneIn  int
-	// longLists is how many more long lists the request may contain. Nesting them would make it huge.
+	// longLists is the number of long lists that the request may still get. Nested long lists would
+	// make the request huge.
 	longLists int
 }
 

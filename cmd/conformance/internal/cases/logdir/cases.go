@@ -55,10 +55,10 @@ func Cases() []suite.Case {
 // badDirectory describes a log directory that the broker must reject.
 type badDirectory struct {
 	name string
-	// corrupt, if set, modifies the directory. The broker has shut down cleanly by default, because
-	// after a kill, journal replay might repair the corruption.
+	// corrupt, if set, modifies the directory after the broker has stopped.
 	corrupt func(dir string) error
-	// killed selects kill -9 instead of a clean shutdown.
+	// killed selects kill -9 instead of a clean shutdown. Most cases shut down cleanly, because
+	// journal replay after a kill might repair the corruption.
 	killed bool
 	// settings are extra arguments for the broker. Its error message must contain want.
 	settings []string

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// reporter prints progress and a final table. In JSON mode these go to errs, and out receives only
-// one line of JSON per transfer.
+// reporter prints progress and a final table to out. In JSON mode it prints them to errs instead,
+// and out receives only one line of JSON per transfer.
 type reporter struct {
 	lock   sync.Mutex
 	out    io.Writer

@@ -235,7 +235,8 @@ func (r *runner) write(ctx context.Context, t *transfer, topic string) (time.Dur
 	go func() { done <- t.writer.Produce(ctx, topic, t.codec, r.file.path) }()
 	end := int64(0)
 	for i := range t.kills {
-		// Also pass the offset of the previous kill, to be sure that the writer has resumed.
+		// Wait at least until the log has grown since the previous kill, which proves that the writer has
+		// resumed.
 		at := max(end, r.file.lines*int64(i+1)/int64(t.kills+1))
 		var err error
 		if end, err = crash.RestartAfter(ctx, r.suite, topic, at, done); err != nil {

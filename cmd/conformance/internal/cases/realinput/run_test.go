@@ -143,8 +143,8 @@ func TestReadsAreCompared(t *testing.T) {
 	}
 }
 
-// TestTransfers checks that every writer uses every codec and is read by all other clients, and
-// that only idempotent writers face kills.
+// TestTransfers checks that every writer uses every codec, that all other clients read its output,
+// and that the broker is killed only while an idempotent writer runs.
 func TestTransfers(t *testing.T) {
 	s := &suite.Suite{Only: regexp.MustCompile(""), Broker: &server.Broker{}}
 	s.Clients = []clients.Client{s.CLI(), s.Franz(), &clients.Kcat{}, &clients.Python{}}

@@ -27,8 +27,8 @@ type securedBroker struct {
 	suite     *suite.Suite
 	broker    *server.Broker
 	addresses map[string]string
-	// The broker accepts valid. invalid has the same user name, but credentials from another run of
-	// `security try`.
+	// valid holds credentials that the broker accepts. invalid has the same user name, but its
+	// credentials come from another run of `security try`.
 	valid, invalid identity
 }
 
@@ -48,7 +48,8 @@ type attempt struct {
 	err  error
 }
 
-// securedClient runs the attempts in order, and sets read or err in each.
+// securedClient runs the attempts in order, and stores each result in the attempt's read or err
+// field.
 type securedClient func(ctx context.Context, attempts []*attempt) error
 
 // securedLine is the value that each client writes. It spans several TLS records.
@@ -65,7 +66,7 @@ var (
 		`invalid_token|unexpected data in oauth response|KafkaJS\w+: Closed connection`)
 )
 
-// Cases returns the security/* cases. The odradek CLI represents franz-go.
+// Cases returns the security/* cases. franz-go is tested through the odradek CLI, which uses it.
 func Cases() (all []suite.Case) {
 	for _, name := range []string{
 		"odradek", "kcat", "confluent-kafka", "sarama", "kafka-go", "kafkajs", "java",
@@ -148,7 +149,7 @@ func (b *securedBroker) attempts(protocol, mechanism string) (both []*attempt) {
 }
 
 // check verifies that invalid credentials caused the expected authentication error, and that the
-// topic holds only the line written with valid ones.
+// topic holds only the line written with valid credentials.
 func (b *securedBroker) check(ctx context.Context, a *attempt) error {
 	if a.invalid {
 		wantError := saslError

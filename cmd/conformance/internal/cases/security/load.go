@@ -30,7 +30,8 @@ const rejectionsMin = 5
 // docs/security.md, docs/tls.md and docs/authorization.md specify the effect on open connections.
 type underLoad struct {
 	*securedBroker
-	// authority stays trusted. partner is a client CA that the case removes from the trust store.
+	// authority is a CA that stays trusted. partner is a client CA that the case removes from the
+	// trust store.
 	authority, partner *certs.Issued
 	// keyStore is the file from which the broker loads its certificate.
 	keyStore string
@@ -71,7 +72,7 @@ func securityUnderLoad(ctx context.Context, s *suite.Suite) error {
 }
 
 // writeCertificates replaces the certificates of `security try`, because the case needs CAs that
-// can issue more.
+// can issue further certificates.
 func (u *underLoad) writeCertificates() (err error) {
 	expires := time.Now().Add(time.Hour)
 	if u.authority, err = certs.NewAuthority("authority", expires); err != nil {

@@ -55,21 +55,24 @@ type loadWriter struct {
 	// revoked is nil if the writer never loses access.
 	revoked *revocation
 
-	// rounds counts the completed rounds. rejections counts the late ones that failed with
-	// revoked.wantError.
+	// rounds counts the completed rounds. rejections counts the rounds that started after the
+	// revocation took effect and failed with revoked.wantError.
 	rounds, rejections atomic.Int64
-	// failure is the first error that no revocation explains, or the first late acknowledgement.
+	// failure is the first unexpected error. An acknowledgement of a record sent after the revocation
+	// also counts as an error.
 	failure clients.FirstError
 
-	// records is indexed by record number. Only run may access records and clients until it returns.
+	// records is indexed by record number, and clients counts the clients created. While run is
+	// executing, no other goroutine may access either field.
 	records []loadRecord
 	clients int
 }
 
-// loadRecord is late if it was sent after the revocation took effect for its writer.
+// loadRecord is the outcome of one record. late is set if the record was sent after the revocation
+// took effect for its writer.
 type loadRecord struct{ acknowledged, late bool }
 
-// run writes until stop is set, and completes the current round.
+// run writes until stop is set. It completes the current round before it returns.
 func (w *loadWriter) run(ctx context.Context, stop *atomic.Bool) {
 	for !stop.Load() && ctx.Err() == nil && w.failure.Get() == nil {
 		w.runClient(ctx, stop)

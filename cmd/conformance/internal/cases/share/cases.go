@@ -78,7 +78,8 @@ func (q *shareQueue) join(options ...kgo.Opt) (*kgo.Client, error) {
 		[]kgo.Opt{kgo.ShareGroup(q.name), kgo.ConsumeTopics(q.name)})...)
 }
 
-// shareFranz runs more explicit workers than there are partitions.
+// shareFranz returns a case that runs more franz-go workers than there are partitions. The workers
+// acknowledge each record explicitly.
 func shareFranz(options ...kgo.Opt) shareCase {
 	return func(ctx context.Context, q *shareQueue) error {
 		ctx, fail := context.WithCancelCause(ctx)
@@ -111,7 +112,8 @@ func shareFranz(options ...kgo.Opt) shareCase {
 	}
 }
 
-// workExplicitly acknowledges and reports jobs until ctx ends or a fetch fails.
+// workExplicitly acknowledges each job explicitly and sends a line for it to deliveries. It returns
+// when ctx is done or a fetch fails.
 func workExplicitly(ctx context.Context, worker *kgo.Client, deliveries chan<- string) error {
 	for {
 		fetches := worker.PollFetches(ctx)

@@ -70,8 +70,8 @@ func (q *shareQueue) configure(ctx context.Context) error {
 	return kerr.ErrorForCode(response.Resources[0].ErrorCode)
 }
 
-// acknowledgement is the policy of explicit workers: job 0 always fails, a tenth of the jobs fail
-// once, and another tenth are rejected.
+// acknowledgement returns how a worker in explicit mode acknowledges a delivery. It always releases
+// job 0, releases a tenth of the jobs once, rejects another tenth and accepts the rest.
 func acknowledgement(job, deliveryCount int) kgo.AckStatus {
 	switch {
 	case job == 0, job%10 == 1 && deliveryCount == 1:
@@ -82,8 +82,8 @@ func acknowledgement(job, deliveryCount int) kgo.AckStatus {
 	return kgo.AckAccept
 }
 
-// expectedDeliveries returns a line "JOB DELIVERY_COUNT" for each delivery. Workers that are not
-// explicit accept every job.
+// expectedDeliveries returns a line "JOB DELIVERY_COUNT" for each delivery. Unless explicit is set,
+// the workers accept every job on its first delivery.
 func expectedDeliveries(explicit bool) []string {
 	var lines []string
 	for job := range queueJobs {

@@ -102,7 +102,7 @@ func Cases() []suite.Case {
 }
 
 // takeOver fills a directory with Kafka, and then migrates it to Odradek and back twice. Each
-// broker must serve exactly what the previous one left.
+// broker must serve exactly the data that the previous broker left.
 func takeOver(ctx context.Context, s *suite.Suite, sc scenario) error {
 	dir := filepath.Join(s.Dir, "kafka-"+sc.name)
 	if err := os.Mkdir(dir, 0o755); err != nil {

@@ -21,7 +21,7 @@ type dump map[string]string
 var dumpGroups = []string{"old", "new"}
 
 // keyedTopic is compacted. A dump covers only the latest record of each key, because the broker
-// decides when to remove the others.
+// decides when to remove older records.
 const keyedTopic = "keyed"
 
 func takeDump(ctx context.Context, s *suite.Suite, address string) (dump, error) {

@@ -134,7 +134,8 @@ func (m *migratingMember) fetch(ctx context.Context, count int) error {
 	return err
 }
 
-// leave accepts the acquired records other than the exceptions, and leaves the group.
+// leave acknowledges the acquired records and leaves the group. It accepts every record that has no
+// other status in exceptions.
 func (m *migratingMember) leave(ctx context.Context, exceptions map[int64]kgo.AckStatus) error {
 	var acks []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch
 	for _, offset := range slices.Sorted(maps.Keys(m.acquired)) {
@@ -188,8 +189,8 @@ func describeShareGroup(ctx context.Context, address string) (output string, err
 	return output, err
 }
 
-// checkShareGroupIDReserved checks that consumers cannot create a group with the share group's
-// ID. Kafka could not load that partition of __consumer_offsets afterwards.
+// checkShareGroupIDReserved checks that consumers cannot create a group with the share group's ID.
+// If they did, Kafka would fail to load that partition of __consumer_offsets.
 func checkShareGroupIDReserved(ctx context.Context, s *suite.Suite, b *server.Broker) error {
 	// The command's message for INCONSISTENT_GROUP_PROTOCOL and GROUP_ID_NOT_FOUND.
 	const want = "is a queue, not a consumer group"

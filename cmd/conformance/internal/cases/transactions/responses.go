@@ -48,7 +48,7 @@ func transactionTopics() []string {
 	return []string{transactionsTopic, compactedTopic, kafka.ConsumerOffsetsTopic}
 }
 
-// transactionPartitions returns the partition count of one of those topics.
+// transactionPartitions returns the partition count of a topic in transactionTopics.
 func transactionPartitions(topic string) int32 {
 	return map[string]int32{transactionsTopic: 2, compactedTopic: 1,
 		kafka.ConsumerOffsetsTopic: 3}[topic]
@@ -106,8 +106,9 @@ func (c *collector) partition(ctx context.Context, topic string, partition int32
 	return c.producers(ctx, topic, partition)
 }
 
-// batch collects one batch and its aborted transactions, and returns the offset after it. It drops
-// transactions that start after the batch, which Kafka lists up to the next offset index entry.
+// batch collects one batch and its aborted transactions, and returns the offset after the batch. It
+// ignores aborted transactions that start after the batch, because Kafka also lists those up to the
+// next offset index entry.
 func (c *collector) batch(ctx context.Context, topic string, partition int32, offset int64,
 	isolation int8) (next int64, err error) {
 	q := kmsg.NewPtrFetchRequest()

@@ -85,8 +85,8 @@ func writeTransactions(ctx context.Context, s *suite.Suite) (*kafkaDirectory, er
 	return w, w.kafka.StopJVM()
 }
 
-// serveTwice checks Odradek's responses on the directory, stops it with end, restarts it and checks
-// again.
+// serveTwice starts Odradek on the directory and checks its responses. It then ends the process by
+// calling end, restarts it and checks again.
 func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 	end func(*server.Broker) error) error {
 	odradek, err := server.StartOdradek(ctx, s.Binary, w.dir)

@@ -29,8 +29,8 @@ const (
 	transactionGroups = 3
 )
 
-// transactionWriter interleaves the transactions of several producers, and leaves one open. They
-// contain records for two topics and group offsets.
+// transactionWriter interleaves the transactions of several producers, and leaves one transaction
+// open. The transactions write to two topics and commit group offsets.
 type transactionWriter struct {
 	broker  string
 	random  *rand.Rand

@@ -14,7 +14,7 @@ type loads struct {
 	byName    map[string]*process
 	// copies lists the processes that have each task. The first has the active copy.
 	copies map[tasks.ID][]*process
-	// Every member may have quota tasks, and spare more members may have one more.
+	// quota is the number of tasks per member. spare counts the members that may still get one extra.
 	quota, spare int
 }
 

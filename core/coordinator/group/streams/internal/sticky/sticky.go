@@ -58,7 +58,7 @@ func (a *assignor) assignActive() {
 	left := interleave(a.Tasks)
 	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasActive[id]) })
 	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasStandby[id]) })
-	// Tasks with fewer candidates choose first.
+	// Assign the tasks with the fewest former processes first.
 	order.SortStable(left, func(x, y tasks.ID) int { return len(a.Former[x]) - len(a.Former[y]) })
 	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.returned(id)) })
 
@@ -116,7 +116,7 @@ func (a *assignor) offer(id tasks.ID, candidates []*member) bool {
 	return best != nil
 }
 
-// returned lists one member of each present process that had the task in an earlier membership.
+// returned lists one member of each current process that had the task in an earlier membership.
 func (a *assignor) returned(id tasks.ID) (members []*member) {
 	for _, name := range a.Former[id] {
 		if p := a.byName[name]; p != nil {

@@ -11,14 +11,14 @@ import (
 
 // These limits bound the time for which one heartbeat can occupy a shard.
 const (
-	// TasksMax also lets an assignment to a single member fit in a batch of the default size.
+	// TasksMax bounds the tasks. At this limit, one member's assignment still fits in a default batch.
 	TasksMax         = 50_000
 	subtopologiesMax = 2_000
 	// IDBytesMax bounds a subtopology ID, which is compared and hashed for every task.
 	IDBytesMax = 255
 	// entriesMax bounds the sum of topic references, topic configs and copartition entries.
 	entriesMax = 50_000
-	// inputPartitionsMax bounds the partitions that all tasks read, and so the endpoint information.
+	// inputPartitionsMax bounds the total input partitions, and thus the size of the routing table.
 	inputPartitionsMax = 200_000
 )
 

@@ -82,10 +82,12 @@ type resolver struct {
 	taskCounts  map[string]int32
 }
 
-// Resolve computes the layout, given the partition counts of those t.Topics that exist.
+// Resolve computes the layout. partitions has the partition count of each existing topic in
+// t.Topics.
 func (t *Topology) Resolve(partitions map[string]int32) *Layout {
 	l := &Layout{Partitions: partitions}
-	if problem := Check(t.StreamsGroupTopologyValue); problem != "" { // Kafka has no size limits
+	// Kafka may have stored a larger one
+	if problem := Check(t.StreamsGroupTopologyValue); problem != "" {
 		l.Problem = &Problem{Invalid, problem}
 		return l
 	}
@@ -123,8 +125,8 @@ func (r *resolver) checkSources() *Problem {
 		summarize(sortedSet(missing)))
 }
 
-// countTasks gives a subtopology as many tasks as its largest input has partitions, and its
-// changelogs one partition per task.
+// countTasks gives each subtopology one task per partition of its largest input topic. Its
+// changelog topics get one partition per task.
 func (r *resolver) countTasks() *Problem {
 	var total, partitions int64
 	for _, s := range r.visit {

@@ -8,7 +8,8 @@ import (
 )
 
 // sizeRepartitionTopics propagates partition counts from the source topics. A repartition topic
-// without a fixed count takes the largest known input count of the first subtopology to write it.
+// without a fixed count takes its count from the first subtopology that writes to it, namely the
+// largest known partition count among that subtopology's inputs.
 func (r *resolver) sizeRepartitionTopics() *Problem {
 	widest := make([]int32, len(r.visit))
 	index := map[string]int{}
@@ -87,8 +88,9 @@ func (r *resolver) copartition() *Problem {
 	return nil
 }
 
-// align handles one copartition group. The count is that of its source topics, otherwise that of
-// its fixed repartition topics, otherwise the largest.
+// align chooses the partition count of one copartition group. It uses the count of the source
+// topics or, if there are none, of the fixed repartition topics. With neither, it uses the largest
+// count in the group.
 func (r *resolver) align(topics []string) *Problem {
 	var sources, fixed, internal []string
 	var count int32

@@ -37,7 +37,7 @@ func spaceTests() []spaceTest {
 
 // Even if the States exceed FilesMax files, the journal accepts entries. It rewrites States in
 // proportion to new entries, its size stays bounded, and it stops writing when idle.
-func TestStatesAsLongAsAllFiles(t *testing.T) {
+func TestStatesExceedingAllFiles(t *testing.T) {
 	for _, test := range spaceTests() {
 		t.Run(test.name, func(t *testing.T) { testSpace(t, test) })
 	}
@@ -144,12 +144,12 @@ func TestAwaitReadyIsFIFO(t *testing.T) {
 
 // A State larger than a file can be rewritten repeatedly on a full disk, even if compaction also
 // writes States.
-func TestALongStateOnAFullDisk(t *testing.T) {
-	t.Run("alone", func(t *testing.T) { longStateOnAFullDisk(t, false) })
-	t.Run("with swaps", func(t *testing.T) { longStateOnAFullDisk(t, true) })
+func TestLargeStateOnFullDisk(t *testing.T) {
+	t.Run("alone", func(t *testing.T) { testLargeStateOnFullDisk(t, false) })
+	t.Run("with swaps", func(t *testing.T) { testLargeStateOnFullDisk(t, true) })
 }
 
-func longStateOnAFullDisk(t *testing.T, swaps bool) {
+func testLargeStateOnFullDisk(t *testing.T, swaps bool) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	log, filled := &counter{stateBytes: 20 * env.BlockSize}, 0
 	ended := run(loop, 400_000, func(tt *task.Task) {
@@ -205,7 +205,7 @@ func checkFiles(t *testing.T, disk *disktest.Disk, states int) {
 
 // A full disk limits the journal to two files, much of which is reserved for the States and the
 // largest commit. The current file must then be released early, or appends would block forever.
-func TestAFullDiskLeavesTwoFiles(t *testing.T) {
+func TestAppendsProceedWithTwoFilesOnFullDisk(t *testing.T) {
 	disk, loop := disktest.New(), task.NewLoop(0)
 	logs := make([]*counter, 7)
 	ended := run(loop, 20_000, func(tt *task.Task) {

@@ -15,11 +15,12 @@ import (
 // unassigned is the owner of a partition that has none yet.
 const unassigned = -1
 
-// division is an assignment being computed. owner[i] is the index of the member that gets parts[i].
-type division struct {
+// assignmentBuilder is an assignment being computed. owner[i] is the index of the member that gets
+// parts[i].
+type assignmentBuilder struct {
 	members []*Consumer
-	// wants holds each member's subscribed topics.
-	wants [][]TopicSize
+	// subscriptions holds each member's subscribed topics.
+	subscriptions [][]TopicSize
 	// topics holds all subscribed topics, and parts their partitions in order.
 	topics []TopicSize
 	parts  []Part
@@ -48,9 +49,9 @@ func (k *Kafka) assignor(c *Consumers) string {
 
 // assign gives every member its new target.
 func (k *Kafka) assign(c *Consumers, x *Exchange) {
-	d := division{members: c.Members, topics: k.allTopics(c)}
+	d := assignmentBuilder{members: c.Members, topics: k.allTopics(c)}
 	for _, m := range c.Members {
-		d.wants = append(d.wants, k.topicsOf(m.Topics))
+		d.subscriptions = append(d.subscriptions, k.topicsOf(m.Topics))
 	}
 	for _, t := range d.topics {
 		for p := range t.Partitions {
@@ -74,16 +75,17 @@ func (k *Kafka) assign(c *Consumers, x *Exchange) {
 	c.AssignmentEpoch, c.AssignedFrom, c.AssignedUntil = c.Epoch, x.WallFrom, x.WallUntil
 }
 
-// reads reports whether a member subscribes to a topic.
-func (d *division) reads(member int, topic kafka.TopicID) bool {
-	return slices.ContainsFunc(d.wants[member], func(t TopicSize) bool { return t.ID == topic })
+// subscribes reports whether a member subscribes to a topic.
+func (ab *assignmentBuilder) subscribes(member int, topic kafka.TopicID) bool {
+	return slices.ContainsFunc(ab.subscriptions[member],
+		func(t TopicSize) bool { return t.ID == topic })
 }
 
-// readers returns the members that subscribe to a topic.
-func (d *division) readers(topic kafka.TopicID) []int {
+// subscribers returns the members that subscribe to a topic.
+func (ab *assignmentBuilder) subscribers(topic kafka.TopicID) []int {
 	var all []int
-	for i := range d.members {
-		if d.reads(i, topic) {
+	for i := range ab.members {
+		if ab.subscribes(i, topic) {
 			all = append(all, i)
 		}
 	}
@@ -91,9 +93,9 @@ func (d *division) readers(topic kafka.TopicID) []int {
 }
 
 // count returns the number of partitions assigned to a member.
-func (d *division) count(member int) int {
+func (ab *assignmentBuilder) count(member int) int {
 	count := 0
-	for _, owner := range d.owner {
+	for _, owner := range ab.owner {
 		if owner == member {
 			count++
 		}
@@ -103,11 +105,11 @@ func (d *division) count(member int) int {
 
 // assignRange splits each topic into one range per subscriber, with the larger ranges first. Static
 // members come first, ordered by instance ID.
-func (d *division) assignRange() {
-	for _, t := range d.topics {
-		readers := d.readers(t.ID)
+func (ab *assignmentBuilder) assignRange() {
+	for _, t := range ab.topics {
+		readers := ab.subscribers(t.ID)
 		slices.SortStableFunc(readers, func(a, b int) int {
-			x, y := d.members[a].InstanceID, d.members[b].InstanceID
+			x, y := ab.members[a].InstanceID, ab.members[b].InstanceID
 			switch {
 			case x != nil && y != nil:
 				return cmp.Compare(*x, *y)
@@ -118,7 +120,7 @@ func (d *division) assignRange() {
 			}
 			return 0
 		})
-		for at, part := range d.parts {
+		for at, part := range ab.parts {
 			if part.Topic != t.ID {
 				continue
 			}
@@ -127,52 +129,53 @@ func (d *division) assignRange() {
 			if range0 >= larger {
 				range0 = larger + (int(part.Partition)-larger*(size+1))/size
 			}
-			d.owner[at] = readers[range0]
+			ab.owner[at] = readers[range0]
 		}
 	}
 }
 
 // assignUniform balances the partition counts while preserving existing targets where possible.
-func (d *division) assignUniform() {
-	for i, m := range d.members {
-		for at, part := range d.parts {
-			if d.owner[at] == unassigned && d.reads(i, part.Topic) && slices.Contains(m.Target, part) {
-				d.owner[at] = i
+func (ab *assignmentBuilder) assignUniform() {
+	for i, m := range ab.members {
+		for at, part := range ab.parts {
+			if ab.owner[at] == unassigned && ab.subscribes(i, part.Topic) &&
+				slices.Contains(m.Target, part) {
+				ab.owner[at] = i
 			}
 		}
 	}
-	for i := range d.members {
-		if !slices.Equal(d.wants[i], d.wants[0]) {
-			d.assignHeterogeneous()
+	for i := range ab.members {
+		if !slices.Equal(ab.subscriptions[i], ab.subscriptions[0]) {
+			ab.assignHeterogeneous()
 			return
 		}
 	}
-	d.assignHomogeneous()
+	ab.assignHomogeneous()
 }
 
 // assignHomogeneous balances identical subscriptions to within one partition. Members that already
 // exceed the minimum get the extra partitions first. A member over its quota loses its last
 // partitions.
-func (d *division) assignHomogeneous() {
-	size, larger := len(d.parts)/len(d.members), len(d.parts)%len(d.members)
-	quota := slices.Repeat([]int{size}, len(d.members))
+func (ab *assignmentBuilder) assignHomogeneous() {
+	size, larger := len(ab.parts)/len(ab.members), len(ab.parts)%len(ab.members)
+	quota := slices.Repeat([]int{size}, len(ab.members))
 	for _, hasMore := range []bool{true, false} {
-		for i := range d.members {
-			if larger > 0 && quota[i] == size && (!hasMore || d.count(i) > size) {
+		for i := range ab.members {
+			if larger > 0 && quota[i] == size && (!hasMore || ab.count(i) > size) {
 				quota[i]++
 				larger--
 			}
 		}
 	}
-	for at := len(d.parts) - 1; at >= 0; at-- {
-		if owner := d.owner[at]; owner != unassigned && d.count(owner) > quota[owner] {
-			d.owner[at] = unassigned
+	for at := len(ab.parts) - 1; at >= 0; at-- {
+		if owner := ab.owner[at]; owner != unassigned && ab.count(owner) > quota[owner] {
+			ab.owner[at] = unassigned
 		}
 	}
-	for at := range d.parts {
-		for i := 0; d.owner[at] == unassigned; i++ {
-			if d.count(i) < quota[i] {
-				d.owner[at] = i
+	for at := range ab.parts {
+		for i := 0; ab.owner[at] == unassigned; i++ {
+			if ab.count(i) < quota[i] {
+				ab.owner[at] = i
 			}
 		}
 	}
@@ -181,16 +184,16 @@ func (d *division) assignHomogeneous() {
 // assignHeterogeneous balances differing subscriptions, starting with the topics that have the most
 // partitions per subscriber. It gives unassigned partitions to the least loaded subscriber. Then it
 // moves partitions from the most to the least loaded while that improves the balance.
-func (d *division) assignHeterogeneous() {
-	topics := slices.Clone(d.topics)
+func (ab *assignmentBuilder) assignHeterogeneous() {
+	topics := slices.Clone(ab.topics)
 	order.SortStable(topics, func(a, b TopicSize) int {
-		ofA, ofB := len(d.readers(a.ID)), len(d.readers(b.ID))
+		ofA, ofB := len(ab.subscribers(a.ID)), len(ab.subscribers(b.ID))
 		return cmp.Or(cmp.Compare(b.Partitions*ofA, a.Partitions*ofB), cmp.Compare(ofA, ofB))
 	})
 	for _, t := range topics {
-		for at, part := range d.parts {
-			if part.Topic == t.ID && d.owner[at] == unassigned {
-				d.owner[at] = d.leastLoaded(t.ID)
+		for at, part := range ab.parts {
+			if part.Topic == t.ID && ab.owner[at] == unassigned {
+				ab.owner[at] = ab.leastLoaded(t.ID)
 			}
 		}
 	}
@@ -198,34 +201,35 @@ func (d *division) assignHeterogeneous() {
 	for moved, round := true, 0; moved && round < roundsMax; round++ {
 		moved = false
 		for _, t := range topics {
-			moved = d.balance(t.ID) || moved
+			moved = ab.balance(t.ID) || moved
 		}
 	}
 }
 
 // leastLoaded returns the first of a topic's subscribers with the fewest partitions.
-func (d *division) leastLoaded(topic kafka.TopicID) int {
-	return slices.MinFunc(d.readers(topic), func(a, b int) int {
-		return cmp.Compare(d.count(a), d.count(b))
+func (ab *assignmentBuilder) leastLoaded(topic kafka.TopicID) int {
+	return slices.MinFunc(ab.subscribers(topic), func(a, b int) int {
+		return cmp.Compare(ab.count(a), ab.count(b))
 	})
 }
 
-// balance moves a topic's partitions while that improves the balance. Each move takes the last
-// partition of the last of the most loaded members.
-func (d *division) balance(topic kafka.TopicID) (moved bool) {
+// balance moves a topic's partitions from the most loaded member to the least loaded while that
+// improves the balance. It moves the highest-numbered partition first, and among equally loaded
+// members it takes from the last.
+func (ab *assignmentBuilder) balance(topic kafka.TopicID) (moved bool) {
 	for {
 		from := unassigned
-		for at, part := range d.parts {
-			if owner := d.owner[at]; part.Topic == topic && (from == unassigned ||
-				d.count(owner) > d.count(d.owner[from]) ||
-				d.count(owner) == d.count(d.owner[from]) && owner >= d.owner[from]) {
+		for at, part := range ab.parts {
+			if owner := ab.owner[at]; part.Topic == topic && (from == unassigned ||
+				ab.count(owner) > ab.count(ab.owner[from]) ||
+				ab.count(owner) == ab.count(ab.owner[from]) && owner >= ab.owner[from]) {
 				from = at
 			}
 		}
-		to := d.leastLoaded(topic)
-		if from == unassigned || d.count(d.owner[from])-d.count(to) <= 1 {
+		to := ab.leastLoaded(topic)
+		if from == unassigned || ab.count(ab.owner[from])-ab.count(to) <= 1 {
 			return moved
 		}
-		d.owner[from], moved = to, true
+		ab.owner[from], moved = to, true
 	}
 }

@@ -114,7 +114,7 @@ func f(a, b int) int {
 // A partial line left by a killed process must not affect other lines.
 func TestLines(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "results.jsonl")
-	if empty, err := readLines[judgement](name); err != nil || empty != nil {
+	if empty, err := readLines[outcome](name); err != nil || empty != nil {
 		t.Errorf("no file is %v, %v", empty, err)
 	}
 	if err := os.WriteFile(name, []byte("{\"id\":\"a\"}\n{\"id\":\"b"), 0o600); err != nil {
@@ -125,10 +125,10 @@ func TestLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	if err := appendLine(file, &judgement{ID: "c"}); err != nil {
+	if err := appendLine(file, &outcome{ID: "c"}); err != nil {
 		t.Fatal(err)
 	}
-	all, err := readLines[judgement](name)
+	all, err := readLines[outcome](name)
 	var ids []string
 	for _, j := range all {
 		ids = append(ids, j.ID)
@@ -140,7 +140,7 @@ func TestLines(t *testing.T) {
 
 func TestTable(t *testing.T) {
 	var out bytes.Buffer
-	printTable(&out, []*judgement{
+	printTable(&out, []*outcome{
 		{Kind: mutate.Negate, Package: "core/log", Found: true, Runs: 3, Seeds: 100},
 		{Kind: mutate.Negate, Package: "broker", Found: true, Runs: 200, Seeds: 300},
 		{Kind: mutate.DropCall, Package: "broker", Test: "broker TestIt", Runs: 9, Seeds: 500},

@@ -23,17 +23,17 @@ const testTimeout = "5m"
 // longTests makes tests run at full size; see internal/base/suite.
 const longTests = "LONG_TESTS=1"
 
-// otherTests evaluates a mutation with the Go tests of its package and of the packages that import
+// unitTests evaluates a mutation with the Go tests of its package and of the packages that import
 // it, excluding the simulator's.
-type otherTests struct {
+type unitTests struct {
 	lock sync.Mutex
 	// importers maps an import path to the packages whose code or tests import it.
 	importers map[string][]string
 }
 
-// judge runs the tests with the mutation applied and records the outcome in j.
-func (o *otherTests) judge(ctx context.Context, dir string, m *mutate.Mutation, source []byte,
-	j *judgement) error {
+// evaluate runs the tests with the mutation applied and records the outcome in j.
+func (o *unitTests) evaluate(ctx context.Context, dir string, m *mutate.Mutation, source []byte,
+	j *outcome) error {
 	importers, err := o.importersOf(m.Package)
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func firstFailure(out []byte) string {
 }
 
 // importersOf returns the packages whose tests may detect a mutation in the package at path.
-func (o *otherTests) importersOf(path string) ([]string, error) {
+func (o *unitTests) importersOf(path string) ([]string, error) {
 	o.lock.Lock()
 	defer o.lock.Unlock()
 	if o.importers != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// moved reports whether a response contains NOT_LEADER_OR_FOLLOWER for any partition.
-func moved(response kmsg.Response) bool {
+// hasNotLeaderError reports whether a response contains NOT_LEADER_OR_FOLLOWER for any partition.
+func hasNotLeaderError(response kmsg.Response) bool {
 	switch r := response.(type) {
 	case *kmsg.ProduceResponse:
 		for i := range r.Topics {

@@ -58,8 +58,8 @@ func openCoverage(packages []*mutate.Package, dir string, jobs int) (*seedCovera
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range known {
-		r.runs[a.Seed] = a
+	for _, result := range known {
+		r.runs[result.Seed] = result
 	}
 	if r.cache, err = openLines(name + ".jsonl"); err != nil {
 		return nil, err
@@ -67,11 +67,12 @@ func openCoverage(packages []*mutate.Package, dir string, jobs int) (*seedCovera
 	return r, r.readBlocks(name + "-" + r.sourceHash() + ".jsonl")
 }
 
-// sourceHash returns a hash of the packages' source text. The binary's hash is not enough for
-// blocks: renaming a variable can move them without changing the binary.
-func (r *seedCoverage) sourceHash() string {
+// sourceHash returns a hash of the packages' source text, which keys the cached block positions.
+// The binary's hash would not do, because renaming a variable can move blocks without changing the
+// binary.
+func (c *seedCoverage) sourceHash() string {
 	hash := sha256.New()
-	for _, p := range r.packages {
+	for _, p := range c.packages {
 		for _, name := range p.Files() {
 			hash.Write(p.Source(name))
 		}
@@ -107,15 +108,15 @@ func cacheDir() (string, error) {
 }
 
 // readBlocks loads the blocks from a cache file, or computes them and writes the file.
-func (r *seedCoverage) readBlocks(name string) (err error) {
-	if r.blocks, err = readLines[block](name); err != nil || len(r.blocks) > 0 {
+func (c *seedCoverage) readBlocks(name string) (err error) {
+	if c.blocks, err = readLines[block](name); err != nil || len(c.blocks) > 0 {
 		return err
 	}
-	if err := r.build(); err != nil {
+	if err := c.build(); err != nil {
 		return err
 	}
 	var text bytes.Buffer
-	for _, b := range r.blocks {
+	for _, b := range c.blocks {
 		if err := json.NewEncoder(&text).Encode(b); err != nil {
 			return err
 		}
@@ -128,28 +129,28 @@ func (r *seedCoverage) readBlocks(name string) (err error) {
 }
 
 // build builds the seeds program with coverage counters.
-func (r *seedCoverage) build() error {
-	replaced, blocks, err := instrument(r.packages)
+func (c *seedCoverage) build() error {
+	replaced, blocks, err := instrument(c.packages)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(r.dir, "counting-")
+	dir, err := os.MkdirTemp(c.dir, "counting-")
 	if err != nil {
 		return err
 	}
-	r.blocks = blocks
+	c.blocks = blocks
 	built, err := buildSeeds(dir, replaced)
-	r.binary = built.binary
+	c.binary = built.binary
 	return err
 }
 
 // measure runs the seeds in [from, to] that are not cached yet.
-func (r *seedCoverage) measure(ctx context.Context, from, to uint64) error {
-	r.lock.Lock()
-	defer r.lock.Unlock()
+func (c *seedCoverage) measure(ctx context.Context, from, to uint64) error {
+	c.lock.Lock()
+	defer c.lock.Unlock()
 	seeds := make(chan uint64, to-from+1)
 	for seed := from; seed <= to; seed++ {
-		if _, known := r.runs[seed]; !known {
+		if _, known := c.runs[seed]; !known {
 			seeds <- seed
 		}
 	}
@@ -157,21 +158,21 @@ func (r *seedCoverage) measure(ctx context.Context, from, to uint64) error {
 	if len(seeds) == 0 {
 		return nil
 	}
-	if r.binary == "" {
-		if err := r.build(); err != nil {
+	if c.binary == "" {
+		if err := c.build(); err != nil {
 			return err
 		}
 	}
 	fmt.Printf("# measuring the coverage of %d seeds\n", len(seeds))
-	results, failed := make(chan runResult), make(chan error, r.jobs)
-	for range r.jobs {
-		go func() { failed <- r.runSeeds(ctx, seeds, results) }()
+	results, failed := make(chan runResult), make(chan error, c.jobs)
+	for range c.jobs {
+		go func() { failed <- c.runSeeds(ctx, seeds, results) }()
 	}
-	for left := r.jobs; left > 0; {
+	for left := c.jobs; left > 0; {
 		select {
-		case a := <-results:
-			r.runs[a.Seed] = a
-			if err := appendLine(r.cache, a); err != nil {
+		case result := <-results:
+			c.runs[result.Seed] = result
+			if err := appendLine(c.cache, result); err != nil {
 				return err
 			}
 		case err := <-failed:
@@ -184,23 +185,23 @@ func (r *seedCoverage) measure(ctx context.Context, from, to uint64) error {
 }
 
 // runSeeds runs seeds in one process and sends their results.
-func (r *seedCoverage) runSeeds(ctx context.Context, seeds <-chan uint64,
+func (c *seedCoverage) runSeeds(ctx context.Context, seeds <-chan uint64,
 	results chan<- runResult) error {
-	p, err := startProcess(ctx, r.binary)
+	p, err := startProcess(ctx, c.binary)
 	if err != nil {
 		return err
 	}
 	defer p.kill()
 	for seed := range seeds {
-		a, err := p.run(seed, runCPUMax, defaultRun())
-		if err == nil && a.killedProcess() {
-			err = fmt.Errorf("seed %d of the tree without mutations: %s", seed, a.Reason)
+		result, err := p.run(seed, runCPUMax, defaultRun())
+		if err == nil && result.killedProcess() {
+			err = fmt.Errorf("seed %d of the tree without mutations: %s", seed, result.Reason)
 		}
 		if err != nil {
 			return err
 		}
 		select {
-		case results <- a:
+		case results <- result:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -210,13 +211,13 @@ func (r *seedCoverage) runSeeds(ctx context.Context, seeds <-chan uint64,
 
 // reaching returns the baseline runs in [from, to] that reach a mutation. It omits failing
 // baselines, which prove nothing.
-func (r *seedCoverage) reaching(m *mutate.Mutation, from, to uint64) (runs []runResult) {
-	r.lock.Lock()
-	defer r.lock.Unlock()
-	counters := countersOf(r.blocks, m)
+func (c *seedCoverage) reaching(m *mutate.Mutation, from, to uint64) (runs []runResult) {
+	c.lock.Lock()
+	defer c.lock.Unlock()
+	counters := countersOf(c.blocks, m)
 	for seed := from; seed <= to; seed++ {
-		if a := r.runs[seed]; a.Verdict == "pass" && hasAny(a.Reached, counters) {
-			runs = append(runs, a)
+		if result := c.runs[seed]; result.Verdict == "pass" && hasAny(result.Reached, counters) {
+			runs = append(runs, result)
 		}
 	}
 	return runs
@@ -231,9 +232,9 @@ func hasAny(reached []byte, counters []int) bool {
 	return false
 }
 
-// countersOf returns a set of counters, at least one of which is nonzero in every run that reaches
-// a mutation. It is the counter of the innermost enclosing block or, for a mutation between blocks,
-// all counters of the function.
+// countersOf returns the counters that show whether a run may have reached a mutation: if they are
+// all zero, it has not. The result is the counter of the innermost enclosing block or, for a
+// mutation between blocks, all counters of the function.
 func countersOf(blocks []block, m *mutate.Mutation) []int {
 	at := position{m.At.Line, m.At.Column}
 	from := position{m.FunctionFrom.Line, m.FunctionFrom.Column}

@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// otherLogs returns the states that differ from k by one unobserved event in a log that the request
-// concerns.
-func (k *Kafka) otherLogs(x *Exchange) (all []*Kafka) {
+// unobservedLogStates returns the states that differ from k by one unobserved event, such as
+// retention or a leader epoch change, in a log that the request concerns.
+func (k *Kafka) unobservedLogStates(x *Exchange) (all []*Kafka) {
 	for i, t := range k.Topics {
 		for j, p := range t.Partitions {
 			if !k.isAboutLog(x.Request, p) {

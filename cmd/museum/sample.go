@@ -37,7 +37,7 @@ type sample struct {
 	// binary is the seeds program with all unfinished mutations built in.
 	binary string
 
-	// lock guards the judgements, the results file and the output.
+	// lock guards the outcomes, the results file and the output.
 	lock    sync.Mutex
 	results *os.File
 	done    int
@@ -70,7 +70,7 @@ func (s *sample) run() (err error) {
 			s.sources[name] = p.Source(name)
 		}
 	}
-	judgements, err := s.resume(mutations)
+	outcomes, err := s.resume(mutations)
 	if err != nil {
 		return err
 	}
@@ -78,29 +78,29 @@ func (s *sample) run() (err error) {
 	if s.coverage, err = openCoverage(packages, s.dir, s.jobs); err != nil {
 		return err
 	}
-	if s.binary, err = s.build(packages, mutations, judgements); err != nil {
+	if s.binary, err = s.build(packages, mutations, outcomes); err != nil {
 		return err
 	}
 	var all []*candidate
 	for i, m := range mutations {
-		all = append(all, &candidate{judgements[i], m, i + 1})
+		all = append(all, &candidate{outcomes[i], m, i + 1})
 	}
 	began := time.Now()
 	if err = s.evaluateAll(ctx, all); err == nil && s.tests {
 		err = s.testSurvivors(ctx, all)
 	}
 	fmt.Printf("\n%d mutations in %v\n", s.done, time.Since(began).Round(time.Second))
-	printTable(os.Stdout, judgements, s.finished)
-	printSurvivors(os.Stdout, judgements)
+	printTable(os.Stdout, outcomes, s.finished)
+	printSurvivors(os.Stdout, outcomes)
 	return err
 }
 
 // build builds the seeds program with the unfinished mutations.
 func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
-	judgements []*judgement) (string, error) {
+	outcomes []*outcome) (string, error) {
 	wanted := slices.Clone(mutations)
-	for i, j := range judgements {
-		if s.finished(j) {
+	for i, o := range outcomes {
+		if s.finished(o) {
 			wanted[i] = nil
 		}
 	}
@@ -113,13 +113,14 @@ func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
 }
 
 // finished reports whether a mutation needs no more simulator runs.
-func (s *sample) finished(j *judgement) bool {
-	return j.Found || j.Seeds >= s.budget || s.abandoned(j)
+func (s *sample) finished(o *outcome) bool {
+	return o.Found || o.Seeds >= s.budget || s.abandoned(o)
 }
 
-// abandoned reports whether a mutation has changed --differing runs without being detected.
-func (s *sample) abandoned(j *judgement) bool {
-	return !j.Found && s.differing > 0 && j.Differed >= s.differing
+// abandoned reports whether a mutation is still undetected after changing as many runs as
+// --differing allows.
+func (s *sample) abandoned(o *outcome) bool {
+	return !o.Found && s.differing > 0 && o.Differed >= s.differing
 }
 
 // selectPackages returns the packages that match --only.
@@ -132,27 +133,27 @@ func (s *sample) selectPackages(packages []*mutate.Package) (chosen []*mutate.Pa
 	return chosen
 }
 
-// resume returns the mutations' judgements, restored from the results file if it has them.
-func (s *sample) resume(mutations []*mutate.Mutation) ([]*judgement, error) {
+// resume returns the mutations' outcomes, restored from the results file if it has them.
+func (s *sample) resume(mutations []*mutate.Mutation) ([]*outcome, error) {
 	if s.out == "" {
 		s.out = fmt.Sprintf("%s/museum-%d.jsonl", os.TempDir(), s.draw)
 	}
-	known := map[string]*judgement{}
-	earlier, err := readLines[*judgement](s.out)
+	known := map[string]*outcome{}
+	earlier, err := readLines[*outcome](s.out)
 	if err != nil {
 		return nil, err
 	}
-	for _, j := range earlier {
-		known[j.ID] = j
+	for _, o := range earlier {
+		known[o.ID] = o
 	}
-	var all []*judgement
+	var all []*outcome
 	for _, m := range mutations {
-		j := newJudgement(m, s.sources[m.File])
-		if before := known[j.ID]; before != nil {
-			before.Line = j.Line // lines above it may have been added or removed
-			j = before
+		o := newOutcome(m, s.sources[m.File])
+		if before := known[o.ID]; before != nil {
+			before.Line = o.Line // lines above the mutation may have been added or removed
+			o = before
 		}
-		all = append(all, j)
+		all = append(all, o)
 	}
 	s.results, err = openLines(s.out)
 	fmt.Printf("# %d mutations, results in %s\n", len(all), s.out)
@@ -162,18 +163,18 @@ func (s *sample) resume(mutations []*mutate.Mutation) ([]*judgement, error) {
 // testSurvivors runs the Go tests on the mutations that the simulator did not detect.
 func (s *sample) testSurvivors(ctx context.Context, all []*candidate) error {
 	var taken atomic.Int64
-	others := &otherTests{}
+	others := &unitTests{}
 	return inParallel(s.jobs, func() error {
 		for i := taken.Add(1) - 1; i < int64(len(all)); i = taken.Add(1) - 1 {
 			c := all[i]
 			if c.Found || c.Tested != nil {
 				continue
 			}
-			if err := others.judge(ctx, s.dir, c.mutation, s.sources[c.File], c.judgement); err != nil {
+			if err := others.evaluate(ctx, s.dir, c.mutation, s.sources[c.File], c.outcome); err != nil {
 				return fmt.Errorf("%s: %w", c.mutation, err)
 			}
-			fmt.Println(c.judgement)
-			if err := s.save(c.judgement); err != nil {
+			fmt.Println(c.outcome)
+			if err := s.save(c.outcome); err != nil {
 				return err
 			}
 		}
@@ -181,15 +182,15 @@ func (s *sample) testSurvivors(ctx context.Context, all []*candidate) error {
 	})
 }
 
-func (s *sample) save(j *judgement) error {
+func (s *sample) save(o *outcome) error {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	return appendLine(s.results, j)
+	return appendLine(s.results, o)
 }
 
-func (s *sample) printProgress(j *judgement, total int) {
+func (s *sample) printProgress(o *outcome, total int) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	s.done++
-	fmt.Printf("%4d/%d  %s\n", s.done, total, j)
+	fmt.Printf("%4d/%d  %s\n", s.done, total, o)
 }

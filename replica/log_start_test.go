@@ -44,7 +44,7 @@ func TestFollowerBelowReportedStartCannotJoinISR(t *testing.T) {
 }
 
 // Retention has deleted the leader's records up to the follower's log end offset. The follower's
-// own may be from a deposed leader, and it would serve them if it were elected.
+// records may be from a deposed leader, and it would serve them if it were elected.
 func TestFollowerDeletesUncheckedRecordsBeforeItJoins(t *testing.T) {
 	const other = 2
 	w := newWorld(t)

@@ -8,9 +8,9 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestOtherTests checks that the tests of core/order detect a negated condition, and pass when the
+// TestUnitTests checks that the tests of core/order detect a negated condition, and pass when the
 // mutation changes nothing.
-func TestOtherTests(t *testing.T) {
+func TestUnitTests(t *testing.T) {
 	suite.LongOnly(t)
 	t.Chdir("../..")
 	packages, err := mutate.Load(".", "./core/order")
@@ -22,17 +22,17 @@ func TestOtherTests(t *testing.T) {
 			continue
 		}
 		source := packages[0].Source(m.File)
-		j := &judgement{}
+		j := &outcome{}
 		// Pretend that the package has no importers.
-		o := &otherTests{importers: map[string][]string{}}
-		if err := o.judge(t.Context(), t.TempDir(), m, source, j); err != nil {
+		o := &unitTests{importers: map[string][]string{}}
+		if err := o.evaluate(t.Context(), t.TempDir(), m, source, j); err != nil {
 			t.Fatal(err)
 		}
 		if len(j.Tested) != 1 || !strings.HasPrefix(j.Test, "core/order Test") {
 			t.Errorf("%s: tested %v, found by %q", m, j.Tested, j.Test)
 		}
-		m.Text, j = string(source[m.From:m.To]), &judgement{}
-		if err := o.judge(t.Context(), t.TempDir(), m, source, j); err != nil || j.Test != "" {
+		m.Text, j = string(source[m.From:m.To]), &outcome{}
+		if err := o.evaluate(t.Context(), t.TempDir(), m, source, j); err != nil || j.Test != "" {
 			t.Errorf("no mutation is found by %q, %v", j.Test, err)
 		}
 		return

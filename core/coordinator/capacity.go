@@ -2,7 +2,8 @@ package coordinator
 
 // Limits on the output of a step that can be resumed later.
 const (
-	// recordsMax limits the record count. At about 100 bytes each, they take a few milliseconds.
+	// recordsMax limits the record count. Writing this many records of about 100 bytes takes a few
+	// milliseconds.
 	recordsMax = 1000
 	// bytesMax limits the total size, because names can be long.
 	bytesMax = 256 << 10

@@ -20,24 +20,25 @@ import (
 //	CONCURRENT_TRANSACTIONS   NOT_ENOUGH_REPLICAS                       CONCURRENT_TRANSACTIONS
 //	no coordinator            NOT_ENOUGH_REPLICAS
 
-// enter verifies that a batch's partition is in the transaction, or adds it.
-func (a *appending) enter(b *Batch) verdict {
+// checkTransaction verifies that a batch's partition is in the transaction, or adds it.
+func (a *appending) checkTransaction(b *Batch) verdict {
 	if a.version < 12 && !a.k.verifies() {
 		return verdict{}
 	}
-	if t := a.k.transaction(*a.transaction); a.responded && t.endsMeanwhile(a.x, b) &&
+	if t := a.k.transaction(*a.transaction); a.responded && t.mayTimeOutMidRequest(a.x, b) &&
 		kafka.ErrorCode(a.seen.ErrorCode) == kafka.ErrInvalidProducerEpoch {
 		return verdict{code: kafka.ErrInvalidProducerEpoch, outright: true}
 	}
 	place := TopicPartition{a.topic.Name, int32(a.at.Number)}
-	if a.responded && a.seen.ErrorMessage == nil && a.k.isOvertaken(a.x, *a.transaction, place,
-		b.ProducerEpoch, a.version >= 12, kafka.ErrorCode(a.seen.ErrorCode)) {
+	if a.responded && a.seen.ErrorMessage == nil &&
+		a.k.markerArrivedDuringCheck(a.x, *a.transaction, place, b.ProducerEpoch, a.version >= 12,
+			kafka.ErrorCode(a.seen.ErrorCode)) {
 		return verdict{code: kafka.ErrInvalidTxnState, outright: true}
 	}
 	seen := kafka.ErrorCode(a.seen.ErrorCode)
 	p := a.at.Log.producer(kafka.ProducerID(b.ProducerID))
 	if p != nil && p.Open && int16(p.Epoch) == b.ProducerEpoch &&
-		!(a.responded && a.k.isEnded(a.k.transaction(*a.transaction), place, seen)) {
+		!(a.responded && a.k.markerWritten(a.k.transaction(*a.transaction), place, seen)) {
 		return verdict{}
 	}
 	if seen == kafka.ErrNotEnoughReplicas {
@@ -48,8 +49,8 @@ func (a *appending) enter(b *Batch) verdict {
 			seen = kafka.ErrConcurrentTransactions
 		}
 	}
-	code := a.k.enter(a.x, entering{id: *a.transaction, producer: b.ProducerID,
-		epoch: b.ProducerEpoch, places: []TopicPartition{place}, add: a.version >= 12,
+	code := a.k.addOrVerify(a.x, partitionAddition{id: *a.transaction, producer: b.ProducerID,
+		epoch: b.ProducerEpoch, partitions: []TopicPartition{place}, add: a.version >= 12,
 		responded: a.responded, seen: seen})
 	a.entered = code == kafka.None
 	v := verdict{code: code, outright: true}
@@ -70,18 +71,19 @@ func (k *Kafka) verifies() bool {
 	return k.Broker.value("transaction.partition.verification.enable") == "true"
 }
 
-// endsMeanwhile reports whether the transaction may have timed out just before this batch, after
-// accepting others of the same request.
-func (t *Transaction) endsMeanwhile(x *Exchange, b *Batch) bool {
-	return t != nil && t.State == Ongoing && t.isOver(x) && t.validateProducer(b.ProducerID,
+// mayTimeOutMidRequest reports whether the transaction may have timed out just before this batch,
+// after the broker accepted other batches of the same request.
+func (t *Transaction) mayTimeOutMidRequest(x *Exchange, b *Batch) bool {
+	return t != nil && t.State == Ongoing && t.mayHaveTimedOut(x) && t.validateProducer(b.ProducerID,
 		b.ProducerEpoch) == kafka.None
 }
 
-// isOvertaken reports whether the observed error shows that the previous transaction's marker
-// arrived during the coordinator check. If add is set, the partition may already be in the next
-// transaction. A marker with a later epoch yields INVALID_PRODUCER_EPOCH instead.
-func (k *Kafka) isOvertaken(x *Exchange, id string, place TopicPartition, epoch int16, add bool,
-	seen kafka.ErrorCode) bool {
+// markerArrivedDuringCheck reports whether an observed INVALID_TXN_STATE means that the previous
+// transaction's marker reached the partition while the broker was checking with the coordinator. If
+// add is set, that check may already have added the partition to the next transaction. A marker
+// with a higher epoch would yield INVALID_PRODUCER_EPOCH instead.
+func (k *Kafka) markerArrivedDuringCheck(x *Exchange, id string, place TopicPartition, epoch int16,
+	add bool, seen kafka.ErrorCode) bool {
 	t := k.transaction(id)
 	switch {
 	case seen != kafka.ErrInvalidTxnState || t == nil || t.Epoch != epoch:
@@ -98,12 +100,12 @@ func (k *Kafka) isOvertaken(x *Exchange, id string, place TopicPartition, epoch 
 	return false
 }
 
-// entering is a request to add partitions to a transaction, or to verify them.
-type entering struct {
-	id       string
-	producer int64
-	epoch    int16
-	places   []TopicPartition
+// partitionAddition is a request to add partitions to a transaction, or to verify them.
+type partitionAddition struct {
+	id         string
+	producer   int64
+	epoch      int16
+	partitions []TopicPartition
 	// add is set to add the partitions. Otherwise they must already be in the transaction.
 	add bool
 	// seen is the coordinator's error code as inferred from the response, if responded is set.
@@ -111,13 +113,13 @@ type entering struct {
 	seen      kafka.ErrorCode
 }
 
-// enter returns the coordinator's result for e:
+// addOrVerify returns the coordinator's result for e:
 //  1. An empty ID is INVALID_REQUEST.
 //  2. If the last transaction is still completing: CONCURRENT_TRANSACTIONS. Verification checks
 //     this after step 3.
 //  3. A stale producer gets INVALID_PRODUCER_ID_MAPPING or PRODUCER_FENCED.
 //  4. Verifying a partition outside the transaction is TRANSACTION_ABORTABLE.
-func (k *Kafka) enter(x *Exchange, e entering) kafka.ErrorCode {
+func (k *Kafka) addOrVerify(x *Exchange, e partitionAddition) kafka.ErrorCode {
 	t := k.transaction(e.id)
 	switch {
 	case e.id == "":
@@ -125,18 +127,18 @@ func (k *Kafka) enter(x *Exchange, e entering) kafka.ErrorCode {
 	case e.responded && k.isLoading(e.id, e.seen):
 		return e.seen
 	}
-	if e.add && k.awaits(t, e.responded, e.seen) {
+	if e.add && k.stillCompleting(t, e.responded, e.seen) {
 		return kafka.ErrConcurrentTransactions
 	}
 	if code := t.validateProducer(e.producer, e.epoch); code != kafka.None {
 		return code
 	}
 	switch {
-	case k.awaits(t, e.responded, e.seen):
+	case k.stillCompleting(t, e.responded, e.seen):
 		return kafka.ErrConcurrentTransactions
 	case e.add:
-		t.begin(x, e.places)
-	case slices.ContainsFunc(e.places, func(p TopicPartition) bool { return !t.has(p) }):
+		t.begin(x, e.partitions)
+	case slices.ContainsFunc(e.partitions, func(p TopicPartition) bool { return !t.has(p) }):
 		return kafka.ErrTransactionAbortable
 	}
 	return kafka.None

@@ -25,7 +25,7 @@ const (
 )
 
 // As in Kafka, a Produce that times out returns the base offset of the appended records, even for
-// partitions on a different shard from its connection.
+// partitions that are on a different shard from the connection.
 func TestTimedOutProduceReturnsBaseOffset(t *testing.T) {
 	for _, shards := range []int{1, 3} {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {

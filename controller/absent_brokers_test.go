@@ -113,7 +113,7 @@ func TestReplicasOnAbsentBrokersCanBeRemoved(t *testing.T) {
 
 // The replication factor changes only if the request allows it, and a duplicate partition changes
 // only once.
-func TestReassignmentsAreGuarded(t *testing.T) {
+func TestReassignmentValidation(t *testing.T) {
 	n := newSurvivor(t)
 	q := reassignment(1, 1)
 	q.AllowReplicationFactorChange = false
@@ -199,7 +199,7 @@ func TestMetadataVersionIsRaised(t *testing.T) {
 }
 
 // The result of UpdateFeatures survives a controller restart.
-func TestALoweredTransactionVersionStays(t *testing.T) {
+func TestLoweredTransactionVersionSurvivesRestart(t *testing.T) {
 	for requested, want := range []int16{2, 1} {
 		n := newNode(t)
 		q := kmsg.NewPtrUpdateFeaturesRequest()
@@ -215,9 +215,9 @@ func TestALoweredTransactionVersionStays(t *testing.T) {
 	}
 }
 
-// A broker that registered before metadata.version supported directories lists none. An election
-// must not take its partitions away.
-func TestAnElectionAfterAnUpgrade(t *testing.T) {
+// A broker that registered before metadata.version supported directories lists no directories. An
+// election must not remove its leaderships.
+func TestElectionKeepsLeaderWithoutDirectories(t *testing.T) {
 	n := newSurvivor(t)
 	b := n.view.Image.Broker(1)
 	other := record.NewPartitionChange(n.view.Image.Topic("a").ID, 1)

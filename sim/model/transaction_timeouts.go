@@ -8,12 +8,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionsPass returns the states that may result from one background event, before x's
-// response, in a transaction that include selects:
-//   - Its markers are written and it completes.
-//   - It times out: it is aborted and its producer is fenced.
-//   - Its ID expires after transactional.id.expiration.ms without use.
-func (k *Kafka) transactionsPass(x *Exchange, include func(*Transaction) bool) []*Kafka {
+// transactionBackgroundStates returns the states that may result from one background event before
+// x's response. It considers the transactions for which include returns true. The events are:
+//   - The transaction's markers are written and it completes.
+//   - The transaction times out: it is aborted and its producer is fenced.
+//   - The transactional ID expires after transactional.id.expiration.ms without use.
+func (k *Kafka) transactionBackgroundStates(x *Exchange, include func(*Transaction) bool) []*Kafka {
 	var all []*Kafka
 	for i, t := range k.Transactions {
 		if happens := k.transactionDue(i, x); happens != nil && include(t) {
@@ -30,7 +30,7 @@ func (k *Kafka) transactionDue(i int, x *Exchange) func(*Kafka) {
 	switch t := k.Transactions[i]; {
 	case t.prepared():
 		return func(k *Kafka) { k.complete(k.Transactions[i]) }
-	case t.State == Ongoing && t.isOver(x):
+	case t.State == Ongoing && t.mayHaveTimedOut(x):
 		return func(k *Kafka) { k.fence(x, k.Transactions[i]) }
 	case t.State != Ongoing &&
 		int64(k.Peak-t.UsedWall) >= k.Setting("transactional.id.expiration.ms"):
@@ -52,9 +52,9 @@ func (k *Kafka) commitsDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	return all
 }
 
-// isOver reports whether a transaction may have timed out before x's response.
-func (t *Transaction) isOver(x *Exchange) bool {
-	clock := max(t.Clock, x.WallUntil) // it may have jumped since the last response
+// mayHaveTimedOut reports whether a transaction may have timed out before x's response.
+func (t *Transaction) mayHaveTimedOut(x *Exchange) bool {
+	clock := max(t.Clock, x.WallUntil) // the clock may have jumped since the last response
 	return t.Until <= x.Returned || int64(clock-t.BegunFrom) >= int64(t.TimeoutMillis)
 }
 
@@ -88,9 +88,9 @@ func idsIn(request kmsg.Request) (ids []string, all bool) {
 	return ids, false
 }
 
-// namesOthers reports whether a request names a transactional ID that the client does not own. Such
-// IDs are added to OtherIDs and no longer checked.
-func (k *Kafka) namesOthers(request kmsg.Request) (some bool) {
+// hasForeignID reports whether a request names a transactional ID that the client does not own.
+// Such IDs are added to OtherIDs and no longer checked.
+func (k *Kafka) hasForeignID(request kmsg.Request) (some bool) {
 	ids, _ := idsIn(request)
 	for _, id := range ids {
 		if id == "" || k.Owns(id) {
@@ -148,18 +148,19 @@ func (k *Kafka) mayMatterToTransactions(late, x *Exchange) bool {
 	})
 }
 
-// mayDoAgain reports whether an unanswered InitProducerId may be applied again. After aborting a
-// transaction, the broker waits for the abort and retries.
+// mayDoAgain reports whether an unanswered InitProducerId may be applied a second time. If the
+// request aborts an open transaction, the broker waits for the abort and then retries the request
+// itself.
 func (k *Kafka) mayDoAgain(x *Exchange) bool {
 	q, inits := x.Request.(*kmsg.InitProducerIDRequest)
 	return inits && x.Seen == nil && q.TransactionalID != nil &&
 		k.transaction(*q.TransactionalID).prepared()
 }
 
-// withLastEnded returns a copy of the state in which the producer's last transaction completes
-// before x writes, or nil if it is not completing. A duplicate batch gets the same response in
-// either transaction, so the response cannot decide.
-func (k *Kafka) withLastEnded(x *Exchange) *Kafka {
+// withLastCompleted returns a copy of the state in which the producer's last transaction completes
+// before x writes. It returns nil if that transaction is not completing. Both cases must be kept,
+// because a duplicate batch gets the same response in the old transaction and in the new one.
+func (k *Kafka) withLastCompleted(x *Exchange) *Kafka {
 	switch x.Request.(type) {
 	case *kmsg.ProduceRequest, *kmsg.TxnOffsetCommitRequest:
 	default:
@@ -176,8 +177,9 @@ func (k *Kafka) withLastEnded(x *Exchange) *Kafka {
 	return other
 }
 
-// withMarkersOwed returns a copy of the state in which the next pipelined Produce may reach a
-// partition before a marker that x waits for, or nil if that is impossible.
+// withMarkersOwed returns a copy of the state in which the markers that x waits for stay pending
+// for one more response, because the next pipelined Produce may reach a partition first. It returns
+// nil if that is impossible.
 func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	ids, _ := idsIn(x.Request)
 	if !x.Overlapped || !slices.ContainsFunc(k.Transactions, func(t *Transaction) bool {
@@ -190,9 +192,10 @@ func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	return other
 }
 
-// entriesPass returns the states in which an answered request has so far only added one more
-// partition to its transaction, if the transaction may time out before the request continues.
-func (k *Kafka) entriesPass(x *Exchange) (all []*Kafka) {
+// partlyAppliedStates returns the states in which x has added one more partition to its transaction
+// but has not written anything yet. It includes only states in which the transaction may time out
+// before x continues.
+func (k *Kafka) partlyAppliedStates(x *Exchange) (all []*Kafka) {
 	ids, _ := idsIn(x.Request)
 	if len(ids) == 0 || !slices.Contains(k.Late, x) {
 		return nil
@@ -204,21 +207,21 @@ func (k *Kafka) entriesPass(x *Exchange) (all []*Kafka) {
 		parts = partsOfProduce(&unanswered, q)
 	}
 	for _, part := range parts {
-		entered := k.withOnlyEntered(part)
+		entered := k.withOnlyPartitionsAdded(part)
 		if entered == nil {
 			continue
 		}
-		if t := entered.transaction(ids[0]); t != nil && t.State == Ongoing && t.isOver(x) {
+		if t := entered.transaction(ids[0]); t != nil && t.State == Ongoing && t.mayHaveTimedOut(x) {
 			all = append(all, entered)
 		}
 	}
 	return all
 }
 
-// withOnlyEntered returns a copy of the state in which an unanswered request has added its
+// withOnlyPartitionsAdded returns a copy of the state in which an unanswered request has added its
 // partitions to the transaction but written nothing, since the broker may crash in between. The
 // request stays in flight. It returns nil if the request has no such step.
-func (k *Kafka) withOnlyEntered(x *Exchange) *Kafka {
+func (k *Kafka) withOnlyPartitionsAdded(x *Exchange) *Kafka {
 	switch q := x.Request.(type) {
 	case *kmsg.ProduceRequest:
 		if q.TransactionID == nil || q.Version < 12 {

@@ -10,13 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The model keeps the fewest terms that explain the responses so far. There may have been more,
-// from a broker process that the client never saw or from an unobserved epoch bump. A response
-// reveals such a term by an offset at which the epoch changes:
+// A term is the part of a log that was written in one leader epoch. The model keeps the fewest
+// terms that explain the responses so far. There may have been more, caused by a broker process
+// that the client never saw or by an unobserved epoch bump. A response reveals such a term by
+// showing an offset at which the epoch changes. In this example, the numbers are epochs:
 //
-//	known     |---- 4 ----------|---- 6 or more
+//	before    |---- 4 ----------|---- 6 or more
 //	response        4   5
-//	then      |---- 4 --|-- 5 --|---- 6 or more
+//	after     |---- 4 --|-- 5 --|---- 6 or more
 
 // Bound records that every offset below End was written in Epoch or earlier.
 type Bound struct {
@@ -37,13 +38,13 @@ func (l *Log) bound(end kafka.Offset, epoch kafka.LeaderEpoch) {
 	l.Bounds[at].End = max(l.Bounds[at].End, end)
 }
 
-// withOtherTerms returns variants of the log that have a term boundary which the response shows and
-// the log lacks.
+// withOtherTerms returns variants of the log, each with an additional term boundary that the
+// response reveals.
 func (l *Log) withOtherTerms(seen kmsg.Response, t *Topic, partition int32) (all []*Log) {
 	for _, start := range l.observedTermStarts(seen, t, partition) {
 		for _, begins := range []func(*Log, kafka.Offset) bool{(*Log).splitTerm, (*Log).delayTerm} {
 			other := copyOf(l)
-			if other.reaches(start); start <= other.End && begins(other, start) {
+			if other.writeMarkersUpTo(start); start <= other.End && begins(other, start) {
 				all = append(all, other)
 			}
 		}
@@ -132,7 +133,7 @@ func (l *Log) delayTerm(start kafka.Offset) bool {
 		return false
 	}
 	for t := &l.Later[at]; t.Start < start; t.Start++ {
-		if !l.mayBeOfLeaderBefore(t.Start) {
+		if !l.isMarkerOfUnknownEpoch(t.Start) {
 			return false
 		}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // unsupportedReason returns a message that names a registered node without support for a feature
-// level, or "" if all nodes support it. Only controllers that are voters count, because controllers
-// are never unregistered.
+// level, or "" if all nodes support it. Controllers that are not voters are ignored, because the
+// registration of a removed controller is never deleted.
 func (v View) unsupportedReason(feature string, level int16) string {
 	if !v.Layers().Clustered() {
 		return ""

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/trace"
 )
 
-// failing is an I/O error scheduled for a future operation.
-type failing struct {
+// pendingError is an I/O error scheduled for a future operation.
+type pendingError struct {
 	fault fault.Kind
 	// where restricts the error to a place. Nil matches any.
 	where *Place
@@ -21,8 +21,9 @@ type failing struct {
 	value uint64
 }
 
-// These bound the base-2 logarithm of the number of operations before the failing one. The
-// distribution favours early operations, so that infrequent ones also fail.
+// The failing operation is one of the next 1<<n, where n is chosen uniformly below one of these
+// bounds. This favours early operations, so that operations that occur only a few times can fail
+// too.
 const (
 	failingAtStart = 10
 	failingAtPlace = 4
@@ -34,7 +35,7 @@ const readOnly = verbs
 // FailAtStart fails one of the first operations of a program that is starting. value is the fault
 // decision's value.
 func (d *Disk) FailAtStart(value uint64) {
-	d.fail(failing{fault: fault.DiskStartError, value: value}, failingAtStart)
+	d.fail(pendingError{fault: fault.DiskStartError, value: value}, failingAtStart)
 }
 
 // FailAt fails one of the next operations at a place, or a read-only operation on that kind of
@@ -44,29 +45,29 @@ func (d *Disk) FailAt(place Place, value uint64) {
 	if pick.OneIn(3) {
 		place.Verb = readOnly
 	}
-	d.fail(failing{fault: fault.DiskErrorAtPlace, where: &place, value: value}, failingAtPlace)
+	d.fail(pendingError{fault: fault.DiskErrorAtPlace, where: &place, value: value}, failingAtPlace)
 }
 
 // FailSoon fails one of the next few operations, on behalf of a planned fault.
 func (d *Disk) FailSoon(by fault.Kind, value uint64) {
-	d.fail(failing{fault: by, value: value}, failingAtPlace)
+	d.fail(pendingError{fault: by, value: value}, failingAtPlace)
 }
 
 // FailNextRead fails the next open or read of a file in dir.
 func (d *Disk) FailNextRead(dir string, value uint64) {
-	d.failing = append(d.failing,
-		failing{fault: fault.DiskErrorAtPlace, readOf: dir + "/", left: 1, value: value})
+	d.pendingErrors = append(d.pendingErrors,
+		pendingError{fault: fault.DiskErrorAtPlace, readOf: dir + "/", left: 1, value: value})
 }
 
-func (d *Disk) fail(f failing, within uint64) {
+func (d *Disk) fail(f pendingError, within uint64) {
 	pick := chance.New(f.value, "start")
 	f.left = 1 + int(pick.Below(1<<pick.Below(within)))
-	d.failing = append(d.failing, f)
+	d.pendingErrors = append(d.pendingErrors, f)
 }
 
 // DropFailing cancels the errors scheduled by a fault kind.
 func (d *Disk) DropFailing(by fault.Kind) {
-	d.failing = slices.DeleteFunc(d.failing, func(f failing) bool {
+	d.pendingErrors = slices.DeleteFunc(d.pendingErrors, func(f pendingError) bool {
 		if f.fault == by {
 			d.plan.Void(by)
 		}
@@ -89,8 +90,8 @@ func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64
 	if d.broken && (verb != readOnly || !d.readable) {
 		return d.noise.Uint64(), d.injectedError()
 	}
-	for i := range d.failing {
-		f := &d.failing[i]
+	for i := range d.pendingErrors {
+		f := &d.pendingErrors[i]
 		if f.where != nil && *f.where != (Place{verb, kind.name}) {
 			continue
 		}
@@ -101,7 +102,7 @@ func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64
 			continue
 		}
 		by, value := f.fault, f.value
-		d.failing = slices.Delete(d.failing, i, i+1)
+		d.pendingErrors = slices.Delete(d.pendingErrors, i, i+1)
 		d.plan.Fired(by)
 		d.scheduler.Trace.Alarm(trace.Note{At: d.scheduler.Now(), Who: d.name, Kind: by.String(),
 			Subject: subject})

@@ -24,7 +24,7 @@ func (s *sample) evaluateAll(ctx context.Context, all []*candidate) error {
 		from := to + 1
 		to = min(to+seedsPerBatch, s.budget)
 		pending := slices.DeleteFunc(slices.Clone(all),
-			func(c *candidate) bool { return s.finished(c.judgement) || c.Seeds >= to })
+			func(c *candidate) bool { return s.finished(c.outcome) || c.Seeds >= to })
 		if len(pending) == 0 {
 			continue
 		}
@@ -35,14 +35,14 @@ func (s *sample) evaluateAll(ctx context.Context, all []*candidate) error {
 			return err
 		}
 		for _, c := range pending {
-			if !s.abandoned(c.judgement) {
+			if !s.abandoned(c.outcome) {
 				c.Seeds = to
 			}
-			if err := s.save(c.judgement); err != nil {
+			if err := s.save(c.outcome); err != nil {
 				return err
 			}
-			if s.finished(c.judgement) {
-				s.printProgress(c.judgement, len(all))
+			if s.finished(c.outcome) {
+				s.printProgress(c.outcome, len(all))
 			}
 		}
 	}
@@ -69,12 +69,12 @@ func (s *sample) trials(pending []*candidate, from, to uint64) []*trial {
 
 // runTrials runs the trials in parallel.
 func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
-	var taken atomic.Int64
+	var claimed atomic.Int64
 	return inParallel(s.jobs, func() error {
 		r := &runner{ctx: ctx, binary: s.binary}
 		defer r.close()
-		for i := taken.Add(1) - 1; i < int64(len(trials)); i = taken.Add(1) - 1 {
-			if err := trials[i].judge(r.run, s.finished); err != nil {
+		for i := claimed.Add(1) - 1; i < int64(len(trials)); i = claimed.Add(1) - 1 {
+			if err := trials[i].evaluate(r.run, s.finished); err != nil {
 				return err
 			}
 		}
@@ -82,8 +82,8 @@ func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
 	})
 }
 
-// runner runs seeds with mutations. It starts a new process whenever a run has terminated the
-// previous one.
+// runner runs seeds with mutations in a child process. It starts a new process whenever a run
+// terminates the current one.
 type runner struct {
 	ctx     context.Context
 	binary  string
@@ -91,17 +91,18 @@ type runner struct {
 }
 
 // run repeats a baseline run with the given mutations enabled.
-func (r *runner) run(baseline runResult, numbers []int) (a runResult, err error) {
+func (r *runner) run(baseline runResult, numbers []int) (result runResult, err error) {
 	if r.process == nil {
 		if r.process, err = startProcess(r.ctx, r.binary); err != nil {
-			return a, err
+			return result, err
 		}
 	}
 	cpuLimit := cpuLimitFactor*time.Duration(baseline.CPUMs)*time.Millisecond + cpuLimitSlack
-	if a, err = r.process.run(baseline.Seed, cpuLimit, defaultRun(), numbers...); a.killedProcess() {
+	if result, err = r.process.run(baseline.Seed, cpuLimit, defaultRun(),
+		numbers...); result.killedProcess() {
 		r.close()
 	}
-	return a, cmp.Or(r.ctx.Err(), err)
+	return result, cmp.Or(r.ctx.Err(), err)
 }
 
 func (r *runner) close() {

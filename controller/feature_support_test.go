@@ -52,7 +52,7 @@ func (n *node) wantUpgrade(t *testing.T, wantErr string) {
 	}
 }
 
-func TestALevelWaitsForEveryVoter(t *testing.T) {
+func TestFeatureUpgradeNeedsEveryVoter(t *testing.T) {
 	n := newOlderCluster(t)
 	n.registerController(t, 9, 1, 0) // not a voter
 	n.registerController(t, 1, 1, 0) // also registered as a broker
@@ -65,7 +65,7 @@ func TestALevelWaitsForEveryVoter(t *testing.T) {
 	n.wantUpgrade(t, "")
 }
 
-func TestALevelWaitsForEveryBroker(t *testing.T) {
+func TestFeatureUpgradeNeedsEveryBroker(t *testing.T) {
 	n := newOlderCluster(t)
 	n.apply(t, []record.Record{&record.RegisterBrokerRecord{BrokerID: 4, BrokerEpoch: 70,
 		Features: []record.Feature{{Name: controller.TransactionVersionFeature, Max: 1}}}})

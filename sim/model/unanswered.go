@@ -11,7 +11,7 @@ import (
 // crash can leave only some partitions written. It returns nil if the request changes nothing that
 // is modelled.
 func (j *Judge) partsOf(x *Exchange) []*Exchange {
-	if !changes(x.Request) || copyOf(j.states[0]).Answer(x) == nil {
+	if !mayModify(x.Request) || copyOf(j.states[0]).Answer(x) == nil {
 		return nil
 	}
 	switch q := x.Request.(type) {
@@ -61,7 +61,7 @@ func partsOfDeletion(x *Exchange, q *kmsg.DeleteRecordsRequest) (parts []*Exchan
 }
 
 // mayMatterToLogs reports whether applying a late request first may change x's response. Produce
-// and DeleteRecords cannot affect record requests for other partitions.
+// and DeleteRecords cannot affect requests that read or write other partitions.
 func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	switch late.Request.(type) {
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest:
@@ -86,7 +86,7 @@ func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	})
 }
 
-// partitionsIn returns the existing partitions that a record request lists.
+// partitionsIn returns the existing partitions that a request such as Produce or Fetch lists.
 func (k *Kafka) partitionsIn(request kmsg.Request) (all []*Partition) {
 	topics := reflect.ValueOf(request).Elem().FieldByName("Topics")
 	for i := range topics.Len() {

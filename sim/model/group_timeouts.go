@@ -9,22 +9,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timePasses returns the states that may result from one background event before x's response. It
-// considers the transactions, logs and groups that the request concerns, and the groups in others.
-func (k *Kafka) timePasses(x *Exchange, others []string) []*Kafka {
+// backgroundStates returns the states that may result from one background event before x's
+// response. It considers the transactions, logs and groups that the request concerns, and also the
+// groups named in others.
+func (k *Kafka) backgroundStates(x *Exchange, others []string) []*Kafka {
 	dependsOn := func(t *Transaction) bool { return k.isAboutTransaction(x.Request, t) }
-	all := slices.Concat(k.transactionsPass(x, dependsOn), k.startsPass(x), k.endsPass(x),
-		k.startsFallBack(x), k.entriesPass(x))
+	all := slices.Concat(k.transactionBackgroundStates(x, dependsOn), k.advancedStartStates(x),
+		k.unreadableMarkerStates(x), k.revertedStartStates(x), k.partlyAppliedStates(x))
 	for _, g := range k.Groups {
 		if isAbout(x.Request, g.Name) || slices.Contains(others, g.Name) {
-			all = append(all, k.timePassesIn(g.Name, x)...)
+			all = append(all, k.groupBackgroundStates(g.Name, x)...)
 		}
 	}
 	return all
 }
 
-// timePassesIn returns the states that result from one background event in a group.
-func (k *Kafka) timePassesIn(group string, x *Exchange) []*Kafka {
+// groupBackgroundStates returns the states that result from one background event in a group.
+func (k *Kafka) groupBackgroundStates(group string, x *Exchange) []*Kafka {
 	g := k.group(group)
 	if g == nil {
 		return nil
@@ -40,23 +41,24 @@ func (k *Kafka) timePassesIn(group string, x *Exchange) []*Kafka {
 	return all
 }
 
-// settle applies background events to a group until fits accepts it. If no outcome fits, the state
-// is unchanged. Requests about many groups call it for each one.
-func (k *Kafka) settle(group string, x *Exchange, fits func(*Group) bool) {
+// advanceGroupUntil applies background events to a group until the predicate fits returns true. If
+// no sequence of events satisfies it, the state is unchanged. Requests about many groups call this
+// function once per group.
+func (k *Kafka) advanceGroupUntil(group string, x *Exchange, fits func(*Group) bool) {
 	set := stateSet{all: []*Kafka{k}}
 	for i := 0; i < len(set.all) && len(set.all) <= statesMax; i++ {
 		if fits(set.all[i].group(group)) {
 			*k = *set.all[i]
 			return
 		}
-		for _, next := range set.all[i].timePassesIn(group, x) {
+		for _, next := range set.all[i].groupBackgroundStates(group, x) {
 			set.add(next)
 		}
 	}
 }
 
-// mayMatter reports whether x's response may depend on a late request. A member's request affects
-// only its own group.
+// mayMatter reports whether x's response may depend on a late request, which is a request that may
+// or may not have been applied yet. A member's request affects only its own group.
 func mayMatter(late, x *Exchange) bool {
 	group := ""
 	switch q := late.Request.(type) {
@@ -88,7 +90,8 @@ func depends(request kmsg.Request, group string) bool {
 	return isAbout(request, group)
 }
 
-// isAbout reports whether a request concerns a group. It excludes the requests that call settle.
+// isAbout reports whether a request concerns a group. It returns false for the requests about many
+// groups, which use advanceGroupUntil instead.
 func isAbout(request kmsg.Request, name string) bool {
 	switch q := request.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -115,8 +118,8 @@ func isAbout(request kmsg.Request, name string) bool {
 }
 
 // due returns the background events that may have occurred in a group by now:
-//   - A member's session expires and the others rebalance. A waiting member is exempt unless it is
-//     new.
+//   - A member's session expires and the others rebalance. A member that awaits a JoinGroup or
+//     SyncGroup response does not expire, unless it is new.
 //   - A pending member ID expires unused.
 //   - The join or sync phase times out.
 //   - The offsets of a deleted topic are removed.
@@ -143,7 +146,7 @@ func (g *Group) due(now kafka.Instant) []func(*Kafka, *Group) {
 	return all
 }
 
-// membersDue returns the events of due that affect membership.
+// membersDue returns the subset of Group.due's events that affect membership.
 func (g *Group) membersDue(now kafka.Instant) []func(*Kafka, *Group) {
 	var all []func(*Kafka, *Group)
 	m := &g.Membership
